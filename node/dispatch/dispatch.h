@@ -178,8 +178,9 @@ struct dispatch_call {
      * again. */
     void (*done)(struct dispatch_call *call);
     /* Runs on the node's thread when the call's outcome is known. It must not do the work of the
-     * answer there: it has dispatch_complete() called on a thread of the frontend, and done() runs
-     * inside that call. NULL: done() runs on the node's thread. */
+     * answer there: it has dispatch_complete() called on a thread of the frontend. done() runs
+     * inside that call or, for a read that needs the store, later on a reader's thread. NULL:
+     * done() runs on the node's or a reader's thread. */
     void (*ready)(struct dispatch_call *call);
     /* Results, valid during done(). */
     struct dispatch_status status;

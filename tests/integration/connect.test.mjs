@@ -217,6 +217,13 @@ describe('Connect', () => {
     }
   });
 
+  test('pages that a reader\'s thread encodes are answered whole', async () => {
+    await call(leader, 'Messenger/CreateChannel', { channelId: 'pages' });
+    for (let i = 0; i < 4; i += 1) await call(leader, 'Messenger/SendMessage', { channelId: 'pages', text: 'x'.repeat(30000) });
+    const answers = await Promise.all(Array.from({ length: 50 }, () => call(leader, 'Messenger/ReadHistory', { channelId: 'pages', limit: 10 })));
+    for (const { status, json } of answers) assert.deepEqual([status, json.messages.length], [200, 4]);
+  });
+
   test('an answer is compressed when that is asked for', async () => {
     await call(leader, 'Messenger/CreateChannel', { channelId: 'long' });
     await call(leader, 'Messenger/SendMessage', { channelId: 'long', text: 'x'.repeat(20000) });

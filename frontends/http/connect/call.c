@@ -24,10 +24,12 @@ struct connect_work {
     bool is_json;
     bool is_text; /* messages in the answer have `text` */
     bool accepts_gzip;
-    bool is_completing; /* inside dispatch_complete(), on the service thread */
     bool is_done;
     char address[CLIENT_ADDRESS_BYTES_MAX]; /* the caller's */
 };
+
+/* Whose dispatch_complete() this thread is in, until that call is done. */
+static _Thread_local struct connect_work *completing;
 
 /* ---- answers: any thread ---- */
 
@@ -69,7 +71,9 @@ static void on_done(struct dispatch_call *call)
 {
     struct connect_work *work = (struct connect_work *)(void *)call;
     encode_answer(work);
-    if (!work->is_completing) {
+    if (completing == work) {
+        completing = NULL;
+    } else {
         frontend_post_task(work->frontend, &work->done_task);
     }
 }
@@ -108,9 +112,13 @@ static void run_done(struct task *task)
 static void run_complete(struct task *task)
 {
     struct connect_work *work = CONTAINER_OF(task, struct connect_work, complete_task);
-    work->is_completing = true;
+    completing = work;
     dispatch_complete(&work->call);
-    run_done(&work->done_task);
+    bool is_done = completing == NULL; /* else a reader has it */
+    completing = NULL;
+    if (is_done) {
+        run_done(&work->done_task);
+    }
 }
 
 static int write_answer(struct responder *responder)
