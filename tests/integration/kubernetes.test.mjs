@@ -10,7 +10,7 @@ import { until } from './lib/cluster.mjs';
 import { Client } from './lib/messenger.mjs';
 import { ROOT_RUNS, needs, runs } from './lib/needs.mjs';
 import { BUILD, ROOT } from './lib/paths.mjs';
-import { Pods } from './lib/pods.mjs';
+import { Pods, killPods } from './lib/pods.mjs';
 
 const VERSIONS = ['1.27', '1.37']; // of Kubernetes: the oldest and the newest
 const CHART = join(ROOT, 'conf/kubernetes/chart');
@@ -89,7 +89,10 @@ if (process.env.RAFTOGRAM_PODS_INSIDE === undefined) {
     let dir;
     let backup;
     before(() => { dir = mkdtempSync(join(tmpdir(), 'raftogram-pods-')); });
-    after(() => rmSync(dir, { recursive: true, force: true }));
+    after(() => {
+      killPods();
+      rmSync(dir, { recursive: true, force: true });
+    });
 
     test('of the manifests found a cluster, and one that moves to another address finds the others', async () => {
       const pods = new Pods(mkdtempSync(join(dir, 'plain-')), parse(plain));
@@ -136,7 +139,7 @@ if (process.env.RAFTOGRAM_PODS_INSIDE === undefined) {
 
     test('of the chart have TLS and logins from secrets', hasHelm, async () => {
       const secrets = mkdtempSync(join(dir, 'secrets-'));
-      const names = ['IP:10.244.0.10', ...[0, 1, 2].map((i) => `DNS:raftogram-${i}`)].join();
+      const names = [0, 1, 2].map((i) => `IP:10.244.0.1${i},DNS:raftogram-${i}`).join();
       succeed('sh', ['-euc', `cd "$0"
         openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=ca -addext keyUsage=critical,keyCertSign -keyout ca.key -out ca.crt
         openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=all -keyout tls.key -out csr
@@ -156,7 +159,9 @@ if (process.env.RAFTOGRAM_PODS_INSIDE === undefined) {
       assert.match(pod.log, /"tls":"on"/);
       const ctl = join(BUILD, 'raftogramctl');
       const token = join(secrets, 'token');
-      const status = [ctl, ['-ca', join(secrets, 'ca.crt'), '-addr', `${pod.address}:${pods.port('grpc')}`, 'status']];
+      // Outside the pods nobody knows their names.
+      const addresses = pods.pods.map(({ address }) => `${address}:${pods.port('grpc')}`).join();
+      const status = [ctl, ['-ca', join(secrets, 'ca.crt'), '-addr', addresses, 'status']];
       assert.match(run(...status).stderr, /who calls: send a token/);
       writeFileSync(token, succeed(ctl, ['token', 'new', 'ann', '-key', join(secrets, 'token.key'), '-kid', 'k1', '-roles', 'admin', '-ttl', '1h']), { mode: 0o600 });
       succeed(status[0], ['-token-file', token, ...status[1]]);

@@ -258,6 +258,8 @@ describe('the space of a store', () => {
     for (let at = 0; at < 2000; at += 200) {
       await client.sendAll(Array.from({ length: 200 }, (_, i) => of('big', text, `big-${at + i}`)));
     }
+    // What is purged before it is flushed never takes space.
+    await until('the store to hold the messages', () => storeBytes() > 8e6);
     await client.call('messenger', 'PurgeChannel', { channelId: 'big', upToSequence: 1990 });
     await until('the store to have free space',
       async () => await metric(cluster.nodes[0], 'raftogram_store_free_bytes') > 4e6);

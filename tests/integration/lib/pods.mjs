@@ -9,6 +9,13 @@ import { BUILD, ROOT, until } from './cluster.mjs';
 const NETWORK = '10.244.0';
 let networks = 0; // whose names are taken
 
+const children = [];
+
+// Those that a failed test has left would keep this process alive.
+export function killPods() {
+  for (const child of children) child.kill('SIGKILL');
+}
+
 function run(command, ...args) {
   const { status, stderr } = spawnSync(command, args, { encoding: 'utf8' });
   assert.equal(status, 0, `${command} ${args.join(' ')}: ${stderr}`);
@@ -119,6 +126,7 @@ export class Pods {
       'env', '-i', '-C', '/etc/raftogram', ...this.environment(pod), ...command], { stdio: ['ignore', 'pipe', 'pipe'] });
     child.stderr.on('data', (data) => { pod.log += data; });
     pod.child = child;
+    children.push(child);
     pod.exited = new Promise((done) => child.on('close', (code, signal) => done({ code, signal })));
   }
 
