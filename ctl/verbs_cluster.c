@@ -166,6 +166,10 @@ static void print_status(const struct node *nodes, size_t count,
     text_append_printable(&line, bytes_of_text(best->node_id));
     printf("%s%s\n", has_leader ? "has a quorum, led by " : "has NO QUORUM: there is NO LEADER",
            has_leader ? buf_text(&line) : "");
+    if (!has_leader && best->has_quorum) {
+        printf("but %s hears one that does not answer here: give its address in -addr\n",
+               buf_text(&line));
+    }
     buf_finish(&line);
 }
 
