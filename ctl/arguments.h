@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #define ARGUMENTS_TIMEOUT_MS_DEFAULT 5000
-#define ARGUMENTS_OPERANDS_MAX 4
+#define ARGUMENTS_OPERANDS_MAX 12
 
 struct verb;
 

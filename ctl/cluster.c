@@ -494,6 +494,9 @@ enum answer_class answer_classify(const struct answer *answer)
          * none, and may mean that the connection broke during the call. */
         return answer->reason[0] != '\0' || answer->is_unconnected ? ANSWER_RETRY : ANSWER_UNKNOWN;
     case GRPC_STATUS_FAILED_PRECONDITION:
+        if (strcmp(answer->reason, "CHANGE_IN_PROGRESS") == 0) {
+            return ANSWER_RETRY; /* of the members: the leader finishes it soon */
+        }
         return answer->is_not_leader ? ANSWER_REDIRECT : ANSWER_REFUSED;
     case GRPC_STATUS_RESOURCE_EXHAUSTED:
         return strcmp(answer->reason, "OVERLOADED") == 0 ? ANSWER_RETRY : ANSWER_REFUSED;

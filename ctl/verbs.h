@@ -49,6 +49,7 @@ extern const struct verb verb_transfer_leader;
 extern const struct verb verb_backup;
 extern const struct verb verb_verify;
 extern const struct verb verb_compact;
+extern const struct verb verb_member;
 extern const struct verb verb_token;
 extern const struct verb verb_completion;
 extern const struct verb verb_version;

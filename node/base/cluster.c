@@ -1,5 +1,73 @@
-/* The text form of a cluster's id. */
+/* The text form of a cluster's id, and the records of its members. */
 #include "base/cluster.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+
+/* Records are few and never freed: membership changes by an operator's hand. */
+struct record {
+    struct cluster_member member;
+    struct record *next;
+    char texts[];
+};
+
+static pthread_mutex_t records_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct record *records; /* newest first */
+static unsigned record_count;
+
+static bool is_same(const struct cluster_member *a, const struct cluster_member *b)
+{
+    return strcmp(a->node_id, b->node_id) == 0 && strcmp(a->raft_addr, b->raft_addr) == 0 &&
+           strcmp(a->grpc_addr, b->grpc_addr) == 0 && strcmp(a->http_addr, b->http_addr) == 0;
+}
+
+static const char *put_text(char **at, const char *text)
+{
+    size_t size = strlen(text) + 1;
+    char *copy = memcpy(*at, text, size);
+    *at += size;
+    return copy;
+}
+
+static const struct record *add_record(const struct cluster_member *member)
+{
+    size_t size = strlen(member->node_id) + strlen(member->raft_addr) + strlen(member->grpc_addr) +
+                  strlen(member->http_addr) + 4;
+    struct record *record =
+        record_count < CLUSTER_RECORDS_MAX ? malloc(sizeof(*record) + size) : NULL;
+    if (record == NULL) {
+        return NULL;
+    }
+    char *at = record->texts;
+    record->member.node_id = put_text(&at, member->node_id);
+    record->member.raft_addr = put_text(&at, member->raft_addr);
+    record->member.grpc_addr = put_text(&at, member->grpc_addr);
+    record->member.http_addr = put_text(&at, member->http_addr);
+    record->next = records;
+    records = record;
+    record_count++;
+    return record;
+}
+
+const struct cluster_member *cluster_member_intern(const struct cluster_member *member)
+{
+    const struct cluster_member whole = {
+        .node_id = member->node_id,
+        .raft_addr = member->raft_addr == NULL ? "" : member->raft_addr,
+        .grpc_addr = member->grpc_addr == NULL ? "" : member->grpc_addr,
+        .http_addr = member->http_addr == NULL ? "" : member->http_addr,
+    };
+    pthread_mutex_lock(&records_lock);
+    const struct record *record = records;
+    while (record != NULL && !is_same(&record->member, &whole)) {
+        record = record->next;
+    }
+    if (record == NULL) {
+        record = add_record(&whole);
+    }
+    pthread_mutex_unlock(&records_lock);
+    return record == NULL ? NULL : &record->member;
+}
 
 void cluster_id_to_hex(const uint8_t cluster_id[CLUSTER_ID_BYTES],
                        char out[CLUSTER_ID_HEX_BYTES + 1])

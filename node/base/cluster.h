@@ -10,16 +10,25 @@
 #define CLUSTER_ID_BYTES 16
 #define CLUSTER_ID_HEX_BYTES (2 * CLUSTER_ID_BYTES)
 #define CLUSTER_NODE_ID_BYTES_MAX 256
-#define CLUSTER_MEMBERS_MAX 9
+/* Members that a node can know at once: voters, learners, and those in the log that have left. */
+#define CLUSTER_MEMBERS_MAX 32
+#define CLUSTER_VOTERS_MAX 9 /* but for the moment in which one replaces another */
 
-/* One node as the configuration names it. Arrays of members are sorted bytewise by node id, so that
- * a member has the same index on every node (raft_member). */
+#define CLUSTER_ADDRESS_BYTES_MAX 272 /* host:port */
+#define CLUSTER_RECORDS_MAX 4096
+
+/* One node: its id and where it is reached. */
 struct cluster_member {
     const char *node_id;
     const char *raft_addr;
     const char *grpc_addr;
     const char *http_addr; /* "" if not configured */
 };
+
+/* Returns the record of these texts. It never changes and lives as long as the process, so any
+ * thread may read and keep it; two records are the same member at the same addresses only if their
+ * pointers are equal. Any thread. Returns NULL without memory, or after CLUSTER_RECORDS_MAX. */
+const struct cluster_member *cluster_member_intern(const struct cluster_member *member);
 
 static inline bool cluster_id_is_set(const uint8_t *cluster_id)
 {

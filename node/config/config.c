@@ -33,6 +33,10 @@ static const struct config_key peer_keys[] = {
 };
 static const struct config_section peer_section = SECTION_OF(peer_keys);
 
+static const struct config_key join_item = {
+    .kind = CONFIG_ADDRESS,
+    .text_size = ADDRESS_BYTES_MAX + 1,
+};
 static const struct config_key cluster_keys[] = {
     TEXT(struct config_cluster, node_id, CONFIG_STRING, true),
     TEXT(struct config_cluster, raft_bind_addr, CONFIG_ADDRESS, true),
@@ -43,11 +47,21 @@ static const struct config_key cluster_keys[] = {
         .name = "peers",
         .kind = CONFIG_LIST,
         .is_required = true,
+        .alternative = "join",
         .offset = offsetof(struct config_cluster, peers),
         .section = &peer_section,
         .item_size = sizeof(struct config_peer),
         .count_offset = offsetof(struct config_cluster, peer_count),
-        .count_max = CLUSTER_MEMBERS_MAX,
+        .count_max = CLUSTER_VOTERS_MAX,
+    },
+    {
+        .name = "join",
+        .kind = CONFIG_LIST,
+        .offset = offsetof(struct config_cluster, join),
+        .item = &join_item,
+        .item_size = ADDRESS_BYTES_MAX + 1,
+        .count_offset = offsetof(struct config_cluster, join_count),
+        .count_max = CONFIG_JOIN_MAX,
     },
 };
 static const struct config_section cluster_section = SECTION_OF(cluster_keys);
@@ -276,7 +290,7 @@ static int fail_duplicate_address(struct config_reader *reader, const struct nam
 
 static int check_peer_addresses(struct config_reader *reader, const struct config_cluster *cluster)
 {
-    struct named_address all[3 * CLUSTER_MEMBERS_MAX];
+    struct named_address all[3 * CLUSTER_VOTERS_MAX];
     size_t count = 0;
     for (size_t i = 0; i < cluster->peer_count; i++) {
         const struct config_peer *peer = &cluster->peers[i];
@@ -360,11 +374,41 @@ static void sort_members(struct config_cluster *cluster)
                                                       .http_addr = peer->http_addr};
     }
     qsort(cluster->members, cluster->peer_count, sizeof(cluster->members[0]), compare_members);
+    cluster->member_count = cluster->peer_count;
+}
+
+/* The membership comes from the others. */
+static int check_join(struct config_reader *reader, struct config_cluster *cluster)
+{
+    if (cluster->peer_count > 0) {
+        return config_reader_fail(reader, config_reader_line(reader, &cluster->join_count),
+                                  "cluster.join",
+                                  "stands in place of cluster.peers: a node that joins a cluster "
+                                  "has only join, one that founds a cluster only peers");
+    }
+    cluster->members[0] = (struct cluster_member){cluster->node_id, "", "", ""};
+    cluster->member_count = 1;
+    for (size_t i = 0; i < cluster->join_count; i++) {
+        cluster->contacts[cluster->contact_count++] = cluster->join[i];
+    }
+    return 0;
+}
+
+static void set_contacts(struct config_cluster *cluster)
+{
+    for (size_t i = 0; i < cluster->member_count; i++) {
+        if (i != cluster->self) {
+            cluster->contacts[cluster->contact_count++] = cluster->members[i].raft_addr;
+        }
+    }
 }
 
 static int check_peers(struct config_reader *reader, struct config_cluster *cluster)
 {
     int line = config_reader_line(reader, &cluster->peer_count);
+    if (cluster->join_count > 0) {
+        return check_join(reader, cluster);
+    }
     if (cluster->peer_count == 0) {
         return config_reader_fail(reader, line, "cluster.peers",
                                   "is empty; list every node, this one included");
@@ -387,6 +431,7 @@ static int check_peers(struct config_reader *reader, struct config_cluster *clus
     for (size_t i = 0; i < cluster->peer_count; i++) {
         if (strcmp(cluster->members[i].node_id, cluster->node_id) == 0) {
             cluster->self = i;
+            set_contacts(cluster);
             return 0;
         }
     }

@@ -16,6 +16,7 @@
 
 #define CONFIG_ORIGINS_MAX 64
 #define CONFIG_HOSTS_MAX 32
+#define CONFIG_JOIN_MAX 16
 #define CONFIG_HOST_BYTES_MAX 253 /* RFC 1035 */
 #define CONFIG_ORIGIN_BYTES_MAX 256
 #define CONFIG_TOKEN_URL_BYTES_MAX 512
@@ -37,10 +38,16 @@ struct config_cluster {
     char grpc_bind_addr[ADDRESS_BYTES_MAX + 1];
     char health_bind_addr[ADDRESS_BYTES_MAX + 1];
     char data_dir[CONFIG_PATH_BYTES_MAX + 1];
-    struct config_peer peers[CLUSTER_MEMBERS_MAX];      /* in the file's order */
-    size_t peer_count;                                  /* odd */
-    struct cluster_member members[CLUSTER_MEMBERS_MAX]; /* the peers, sorted by node id */
-    size_t self;                                        /* index of node_id in members */
+    struct config_peer peers[CLUSTER_VOTERS_MAX];      /* in the file's order */
+    size_t peer_count;                                 /* odd; 0 with `join` */
+    char join[CONFIG_JOIN_MAX][ADDRESS_BYTES_MAX + 1]; /* raft_addrs of members */
+    size_t join_count;
+    /* The peers, sorted by node id; with `join` this node alone, without addresses. */
+    struct cluster_member members[CLUSTER_VOTERS_MAX];
+    size_t member_count;
+    size_t self;                                                /* index of node_id in members */
+    const char *contacts[CONFIG_JOIN_MAX + CLUSTER_VOTERS_MAX]; /* raft_addrs of other nodes */
+    size_t contact_count;
 };
 
 struct config_raft {

@@ -592,6 +592,18 @@ static int read_pair(struct config_reader *reader, const struct config_section *
     return read_value(reader, key, node_at(reader, pair->value), *line, key_path, base);
 }
 
+/* Whether the key may be left out because its alternative is there. */
+static bool is_excused(const struct config_section *section, const int *lines,
+                       const struct config_key *key)
+{
+    for (size_t i = 0; i < section->key_count && key->alternative != NULL; i++) {
+        if (strcmp(section->keys[i].name, key->alternative) == 0) {
+            return lines[i] != 0;
+        }
+    }
+    return false;
+}
+
 static int read_mapping(struct config_reader *reader, const struct config_section *section,
                         yaml_node_t *node, int line, const char *path, char *base)
 {
@@ -611,7 +623,8 @@ static int read_mapping(struct config_reader *reader, const struct config_sectio
                                   "is %s; it must be a mapping of keys to values", kind_text(node));
     }
     for (size_t i = 0; i < section->key_count; i++) {
-        if (section->keys[i].is_required && lines[i] == 0) {
+        if (section->keys[i].is_required && lines[i] == 0 &&
+            !is_excused(section, lines, &section->keys[i])) {
             char key_path[PATH_TEXT_SIZE];
             join_path(key_path, path, section->keys[i].name);
             char examples[PATH_MAX];

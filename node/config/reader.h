@@ -31,6 +31,8 @@ struct config_key {
     const char *name;
     enum config_kind kind;
     bool is_required;
+    const char
+        *alternative; /* NULL, or the key of the section in whose place this one is required */
     size_t offset;    /* of the field in the structure that the mapping fills */
     size_t text_size; /* strings, and names of a map: with the NUL */
     uint64_t min;     /* numbers: the range; strings and addresses: 1 if "" is refused */

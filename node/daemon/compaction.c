@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "daemon/daemon_internal.h"
 
+#include <string.h>
 #include <sys/statvfs.h>
 
 #define LOOK_INTERVAL_NS (5 * NS_PER_S)
@@ -44,15 +45,20 @@ static void compacted(void *context, int rc, const char *reason)
     atomic_store(&daemon->compaction.is_running, false);
 }
 
-/* Whether it is this node's turn. */
-static bool is_turn(struct daemon *daemon, uint64_t slot, bool is_leader)
+/* Whether it is this node's turn. Members take turns in the order of their ids. */
+static bool is_turn(struct daemon *daemon, uint64_t slot, const struct node_status *status)
 {
-    const struct config_cluster *cluster = &daemon->config->cluster;
-    if (cluster->peer_count <= 1) {
+    unsigned count = 0;
+    unsigned rank = 0;
+    RAFT_FOR_EACH (i, status->raft.voters | status->raft.learners) {
+        count++;
+        rank += strcmp(status->who[i]->node_id, daemon->config->cluster.node_id) < 0;
+    }
+    if (count <= 1) {
         return true;
     }
-    return slot % cluster->peer_count == cluster->self &&
-           (!is_leader || slot >= daemon->compaction.since_slot + cluster->peer_count);
+    return slot % count == rank &&
+           (status->raft.role != RAFT_LEADER || slot >= daemon->compaction.since_slot + count);
 }
 
 uint64_t daemon_consider_compaction(struct daemon *daemon, uint64_t now_ns)
@@ -74,7 +80,7 @@ uint64_t daemon_consider_compaction(struct daemon *daemon, uint64_t now_ns)
     }
     struct node_status status;
     node_get_status(daemon->node, &status);
-    if (status.is_ready && is_turn(daemon, slot, status.raft.role == RAFT_LEADER)) {
+    if (status.is_ready && is_turn(daemon, slot, &status)) {
         log_info("store", "most of the store is free: compacting it", LOG_U64("slot", slot));
         atomic_store(&compaction->is_running, true);
         compaction->since_slot = 0;

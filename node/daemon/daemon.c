@@ -54,8 +54,11 @@ static int create_node(struct daemon *daemon, char *error, size_t error_size)
     const struct config *config = daemon->config;
     struct node_options options = {
         .members = config->cluster.members,
-        .member_count = (int)config->cluster.peer_count,
+        .member_count = (int)config->cluster.member_count,
         .self = (int)config->cluster.self,
+        .is_joining = config->cluster.join_count > 0,
+        .contacts = config->cluster.contacts,
+        .contact_count = config->cluster.contact_count,
         .election_timeout_ns = config->raft.election_timeout_ns,
         .heartbeat_interval_ns = config->raft.heartbeat_interval_ns,
         .requests_max = (uint32_t)config->limits.max_in_flight,
@@ -138,8 +141,9 @@ static int create_peer(struct daemon *daemon, char *error, size_t error_size)
     struct peer_options options = {
         .bind_addr = config->cluster.raft_bind_addr,
         .members = config->cluster.members,
-        .member_count = (int)config->cluster.peer_count,
+        .member_count = (int)config->cluster.member_count,
         .self = (int)config->cluster.self,
+        .is_joining = config->cluster.join_count > 0,
         .incarnation = daemon->boot.incarnation,
         .is_fresh = node_is_fresh(daemon->boot.wal, daemon->boot.chat),
         .restored = node_restored_digest(daemon->boot.chat),
@@ -219,9 +223,7 @@ static int create_dispatch(struct daemon *daemon)
         .chat = daemon->boot.chat,
         .auth = daemon->auth,
         .audit = daemon->audit,
-        .members = config->cluster.members,
-        .member_count = config->cluster.peer_count,
-        .self = config->cluster.self,
+        .self = (int)config->cluster.self,
         .per_client =
             {
                 .connections = (uint32_t)config->limits.per_client.connections,
@@ -332,7 +334,7 @@ static int open_modules(struct daemon *daemon, char *error, size_t error_size)
     struct boot_options boot = {
         .data_dir = config->cluster.data_dir,
         .node_id = config->cluster.node_id,
-        .is_alone = config->cluster.peer_count == 1,
+        .is_alone = config->cluster.peer_count == 1, /* one that joined has others */
         .store_kind = &daemon->store.kind,
     };
     store_lmdb_kind_init(&daemon->store, config->limits.store_size_bytes);
@@ -348,6 +350,10 @@ static int open_modules(struct daemon *daemon, char *error, size_t error_size)
     if (rc == 0) {
         snprintf(error, error_size, "cannot start: not enough memory or threads");
         rc = mailbox_init(&daemon->bell);
+    }
+    if (rc == 0 && data_dir_is_removed(&daemon->boot.dir)) {
+        atomic_store(&daemon->is_removed, true);
+        return ERR_CLOSED;
     }
     if (rc == 0) {
         rc = create_dispatch(daemon);
@@ -448,6 +454,23 @@ static void notice_damage(struct daemon *daemon, uint64_t now_ns)
     node_wake(daemon->node);
 }
 
+/* Marks the data_dir: this node never starts again with it. */
+static void notice_removal(struct daemon *daemon)
+{
+    if (atomic_load(&daemon->is_removed) || !node_is_removed(daemon->node)) {
+        return;
+    }
+    int rc = data_dir_mark_removed(&daemon->boot.dir);
+    if (rc != 0) {
+        log_error("daemon",
+                  "the data_dir cannot be marked as removed: the next start asks the "
+                  "cluster again",
+                  LOG_STR("reason", error_text(rc)));
+    }
+    atomic_store(&daemon->is_removed, true);
+    mailbox_wake(&daemon->bell);
+}
+
 /* Raises the thread's priority for a while after a late turn, so that heartbeats wait neither
  * for our other threads nor for other programs. A permanent raise would cost throughput: a
  * thread that always runs at once finds less work at a time, and 64 reads in flight took a third
@@ -481,6 +504,7 @@ static uint64_t turn_node(void *context)
     uint64_t now_ns = clock_monotonic_ns(clock_system());
     hurry_when_late(daemon, now_ns);
     uint64_t deadline_ns = node_turn(daemon->node, now_ns);
+    notice_removal(daemon);
     notice_damage(daemon, now_ns); /* first, because a damaged row may be what ended the node */
     if (node_fatal(daemon->node) != NULL) {
         node_fail_all(
@@ -561,6 +585,11 @@ static int serve(struct daemon *daemon, int signals, char *error, size_t error_s
             log_info("daemon", "stopping", LOG_I64("signal", signal));
             daemon_begin_stop(daemon, now_ns);
         }
+        if (atomic_load(&daemon->is_removed) && daemon->phase == PHASE_SERVING) {
+            log_warn("daemon", "this node was removed from the cluster: stopping; to use the host "
+                               "again, start with an empty data_dir and cluster.join");
+            daemon_begin_stop(daemon, now_ns);
+        }
         daemon_watch_node(daemon, now_ns);
         daemon_go_on_stopping(daemon, now_ns);
     }
@@ -613,6 +642,15 @@ int daemon_run(const struct config *config, const char *config_path, char *error
     close_modules(daemon);
     if (!is_open) {
         log_release(true); /* the caller prints the reason */
+    }
+    if (!is_open && atomic_load(&daemon->is_removed)) {
+        char line[PATH_MAX + 160];
+        snprintf(line, sizeof(line),
+                 "raftogram: %s: this node was removed from its cluster; to use the host again, "
+                 "start with an empty data_dir and cluster.join",
+                 config->cluster.data_dir);
+        log_plain(line);
+        rc = 0;
     }
     if (signals >= 0) {
         close(signals);

@@ -136,6 +136,7 @@ struct daemon {
 
     /* The main thread waits for signals and on this mailbox. */
     struct mailbox bell;
+    atomic_bool is_removed;           /* from the cluster: the process ends in order */
     atomic_bool is_node_over;         /* node_fatal() has the reason; no turn follows */
     atomic_uint_least64_t leave_ns;   /* time limit for leaving; 0: not leaving */
     atomic_uint_least64_t give_up_ns; /* 0: not wanted */

@@ -30,7 +30,7 @@ void daemon_warn_of_exposure(const struct config *config)
                  "could read them on their way",
                  LOG_STR("address", open));
     }
-    if (config->peer_tls.mode != CONFIG_PEER_TLS_REQUIRED && cluster->peer_count > 1 &&
+    if (config->peer_tls.mode != CONFIG_PEER_TLS_REQUIRED && cluster->peer_count != 1 &&
         !is_loopback(cluster->raft_bind_addr)) {
         log_warn("daemon",
                  "peer_tls.mode is not required: whoever reaches this address can act as a node",

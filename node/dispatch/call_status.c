@@ -20,6 +20,8 @@ const char *dispatch_code_name(int code)
         return "DEADLINE_EXCEEDED";
     case DISPATCH_NOT_FOUND:
         return "NOT_FOUND";
+    case DISPATCH_ALREADY_EXISTS:
+        return "ALREADY_EXISTS";
     case DISPATCH_PERMISSION_DENIED:
         return "PERMISSION_DENIED";
     case DISPATCH_RESOURCE_EXHAUSTED:
@@ -147,12 +149,10 @@ void dispatch_status_of_outcome(struct dispatch *dispatch, const struct node_req
     case NODE_NOT_LEADER: {
         dispatch_status_set(status, DISPATCH_FAILED_PRECONDITION, "NOT_LEADER", "%s",
                             NOT_LEADER_MESSAGE);
-        bool is_known = request->leader != RAFT_NO_MEMBER;
-        const struct cluster_member *leader =
-            is_known ? &dispatch->options.members[request->leader] : NULL;
+        const struct cluster_member *leader = dispatch_member_record(dispatch, request->leader);
         status->is_not_leader = true;
-        status->leader_grpc_target = is_known ? leader->grpc_addr : "";
-        status->leader_id = is_known ? leader->node_id : "";
+        status->leader_grpc_target = leader->grpc_addr;
+        status->leader_id = leader->node_id;
         break;
     }
     case NODE_NO_QUORUM:
@@ -188,7 +188,30 @@ void dispatch_status_of_outcome(struct dispatch *dispatch, const struct node_req
                             "done, try again once all members run it",
                             request->lagging == RAFT_NO_MEMBER
                                 ? "a member"
-                                : dispatch->options.members[request->lagging].node_id);
+                                : dispatch_member_record(dispatch, request->lagging)->node_id);
+        break;
+    case NODE_CHANGE_IN_PROGRESS:
+        dispatch_status_set(status, DISPATCH_FAILED_PRECONDITION, "CHANGE_IN_PROGRESS",
+                            "another change of the members is not done yet: try again later");
+        break;
+    case NODE_WOULD_LOSE_QUORUM:
+        dispatch_status_set(status, DISPATCH_FAILED_PRECONDITION, "WOULD_LOSE_QUORUM",
+                            "the leader hears too few of the members that would be left: the "
+                            "cluster could not go on without this one");
+        break;
+    case NODE_MEMBER_EXISTS:
+        dispatch_status_set(status, DISPATCH_ALREADY_EXISTS, "MEMBER_EXISTS",
+                            "a member has this node_id");
+        break;
+    case NODE_MEMBER_UNKNOWN:
+        dispatch_status_set(status, DISPATCH_NOT_FOUND, "MEMBER_UNKNOWN",
+                            "no member has this node_id");
+        break;
+    case NODE_TOO_MANY_MEMBERS:
+        dispatch_status_set(status, DISPATCH_FAILED_PRECONDITION, "TOO_MANY_MEMBERS",
+                            "a cluster has at most %d members, and their names and addresses are "
+                            "bounded in size",
+                            CLUSTER_VOTERS_MAX);
         break;
     case NODE_FORBIDDEN:
         dispatch_status_set(status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
@@ -202,9 +225,10 @@ void dispatch_status_of_outcome(struct dispatch *dispatch, const struct node_req
             dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
                                 "no follower could take over within an election timeout");
         } else {
-            dispatch_status_set(status, DISPATCH_FAILED_PRECONDITION, "TARGET_UNFIT",
-                                "%s could not take over within an election timeout",
-                                dispatch->options.members[request->transfer_target].node_id);
+            dispatch_status_set(
+                status, DISPATCH_FAILED_PRECONDITION, "TARGET_UNFIT",
+                "%s could not take over within an election timeout",
+                dispatch_member_record(dispatch, request->transfer_target)->node_id);
         }
         break;
     }

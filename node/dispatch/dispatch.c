@@ -11,7 +11,6 @@ int dispatch_create(const struct dispatch_options *options, struct dispatch **ou
     if (dispatch == NULL) {
         return ERR_NOMEM;
     }
-    CHECK(options->member_count <= CLUSTER_MEMBERS_MAX);
     CHECK(options->reader_count > 0);
     CHECK(options->reader_count <= READERS_MAX);
     dispatch->options = *options;

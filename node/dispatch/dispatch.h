@@ -47,6 +47,10 @@ enum dispatch_method_id {
     DISPATCH_MARK_READ,
     DISPATCH_LIST_UNREAD,
     DISPATCH_READ_RELATED,
+    DISPATCH_ADD_MEMBER,
+    DISPATCH_REMOVE_MEMBER,
+    DISPATCH_REPLACE_MEMBER,
+    DISPATCH_UPDATE_MEMBER,
     DISPATCH_METHOD_COUNT,
 };
 
@@ -79,6 +83,7 @@ enum dispatch_code {
     DISPATCH_INVALID_ARGUMENT = 3,
     DISPATCH_DEADLINE_EXCEEDED = 4,
     DISPATCH_NOT_FOUND = 5,
+    DISPATCH_ALREADY_EXISTS = 6,
     DISPATCH_PERMISSION_DENIED = 7,
     DISPATCH_RESOURCE_EXHAUSTED = 8,
     DISPATCH_FAILED_PRECONDITION = 9,
@@ -398,14 +403,16 @@ void dispatch_stream_close(struct dispatch_stream *stream);
 /* ---- state of this node ---- */
 
 struct dispatch_member {
-    const char *node_id; /* static for the life of dispatch, like the addresses */
+    const char *node_id; /* valid as long as the process, like the addresses */
     const char *raft_addr;
     const char *grpc_addr;
     const char *http_addr; /* "" when not configured */
     bool is_self;
     bool is_leader;
+    bool is_voter; /* else a learner, which does not count for a quorum */
     bool is_connected;
     bool is_whole;
+    uint32_t progress;    /* percent of the log that it has, as far as this node knows */
     uint64_t match_index; /* highest index known to be in its log; on the leader */
     /* On the leader: time since its last message; UINT64_MAX: never heard. */
     uint64_t last_contact_ms;
@@ -424,6 +431,8 @@ struct dispatch_node_status {
     bool is_ready; /* a leader is known, this node has caught up and is not draining */
     bool is_caught_up;
     /* Reasons why the node is not ready. */
+    bool is_learner;        /* it does not vote, or not yet; it may be ready */
+    bool is_config_other;   /* the configuration's peers are not the members */
     bool is_recovering;     /* its data_dir is not admitted yet; it does not count for a quorum */
     bool is_diverged;       /* it applied something other than the majority */
     bool is_damaged;        /* its store is damaged */

@@ -205,6 +205,19 @@ extern const struct method_handler dispatch_handle_compact;
 extern const struct method_handler dispatch_handle_mark_read;
 extern const struct method_handler dispatch_handle_list_unread;
 extern const struct method_handler dispatch_handle_read_related;
+extern const struct method_handler dispatch_handle_add_member;
+extern const struct method_handler dispatch_handle_remove_member;
+extern const struct method_handler dispatch_handle_replace_member;
+extern const struct method_handler dispatch_handle_update_member;
+
+/* The members as a response has them. */
+struct member_rows {
+    size_t count;
+    Raftogram__V1__Member rows[CLUSTER_MEMBERS_MAX];
+    Raftogram__V1__Member *list[CLUSTER_MEMBERS_MAX];
+};
+/* `node` must outlive `out`. */
+void dispatch_fill_members(const struct dispatch_node_status *node, struct member_rows *out);
 
 /* ---- calls.c ---- */
 
@@ -352,6 +365,10 @@ int readers_start(struct dispatch *dispatch, size_t count);
 void readers_stop(struct dispatch *dispatch);
 
 /* ---- node_status.c ---- */
+
+/* Returns the member's record, with empty texts for nobody. Valid as long as the process. */
+const struct cluster_member *dispatch_member_record(const struct dispatch *dispatch,
+                                                    raft_member member);
 
 /* Writes the cluster id in hex, as of the last turn; "" until the cluster is founded. */
 void dispatch_get_cluster_id(const struct dispatch *dispatch, char out[CLUSTER_ID_HEX_BYTES + 1]);

@@ -25,4 +25,8 @@ const struct method_handler *const dispatch_method_handlers[DISPATCH_METHOD_COUN
     [DISPATCH_MARK_READ] = &dispatch_handle_mark_read,
     [DISPATCH_LIST_UNREAD] = &dispatch_handle_list_unread,
     [DISPATCH_READ_RELATED] = &dispatch_handle_read_related,
+    [DISPATCH_ADD_MEMBER] = &dispatch_handle_add_member,
+    [DISPATCH_REMOVE_MEMBER] = &dispatch_handle_remove_member,
+    [DISPATCH_REPLACE_MEMBER] = &dispatch_handle_replace_member,
+    [DISPATCH_UPDATE_MEMBER] = &dispatch_handle_update_member,
 };

@@ -5,21 +5,6 @@
 
 #include <string.h>
 
-static const char *member_state(const struct dispatch_node_status *node,
-                                const struct dispatch_member *member)
-{
-    if (member->is_self) {
-        return node->role;
-    }
-    if (!member->is_connected) {
-        return "unreachable";
-    }
-    if (!member->is_whole) {
-        return "recovering";
-    }
-    return member->is_leader ? "leader" : "follower";
-}
-
 static bool status_prepare(struct work *work)
 {
     work->is_local = true;
@@ -31,20 +16,8 @@ static void status_applied(struct work *work)
     struct dispatch_node_status node;
     dispatch_get_node_status(work->dispatch, &node);
     Raftogram__V1__StatusResponse response = RAFTOGRAM__V1__STATUS_RESPONSE__INIT;
-    Raftogram__V1__Member rows[CLUSTER_MEMBERS_MAX];
-    Raftogram__V1__Member *list[CLUSTER_MEMBERS_MAX];
-    for (size_t i = 0; i < node.member_count; i++) {
-        const struct dispatch_member *member = &node.members[i];
-        raftogram__v1__member__init(&rows[i]);
-        rows[i].node_id = unconst(member->node_id);
-        rows[i].raft_addr = unconst(member->raft_addr);
-        rows[i].grpc_addr = unconst(member->grpc_addr);
-        rows[i].http_addr = unconst(member->http_addr);
-        rows[i].state = unconst(member_state(&node, member));
-        rows[i].match_index = node.is_leader ? member->match_index : 0;
-        rows[i].last_contact_ms = node.is_leader ? member->last_contact_ms : 0;
-        list[i] = &rows[i];
-    }
+    struct member_rows rows;
+    dispatch_fill_members(&node, &rows);
     response.node_id = unconst(node.node_id);
     response.role = unconst(node.role);
     response.leader_id = unconst(node.leader_id);
@@ -58,23 +31,24 @@ static void status_applied(struct work *work)
     response.version = unconst(RAFTOGRAM_VERSION);
     response.uptime_seconds = node.uptime_seconds;
     response.has_quorum = node.has_quorum;
-    response.n_members = node.member_count;
-    response.members = list;
+    response.n_members = rows.count;
+    response.members = rows.list;
     dispatch_finish_work(work, &response.base);
 }
 
 static bool transfer_prepare(struct work *work)
 {
     const Raftogram__V1__TransferLeadershipRequest *request = (const void *)work->call->request;
-    const struct dispatch_options *options = &work->dispatch->options;
     work->request.kind = NODE_REQUEST_TRANSFER;
     work->request.transfer_target = RAFT_NO_MEMBER;
     if (request->target_node_id[0] == '\0') {
         return true;
     }
-    for (size_t i = 0; i < options->member_count; i++) {
-        if (strcmp(options->members[i].node_id, request->target_node_id) == 0) {
-            work->request.transfer_target = (raft_member)i;
+    struct node_status node;
+    node_get_status(work->dispatch->node, &node);
+    RAFT_FOR_EACH (i, node.raft.voters) {
+        if (node.who[i] != NULL && strcmp(node.who[i]->node_id, request->target_node_id) == 0) {
+            work->request.transfer_target = i;
             return true;
         }
     }
@@ -90,11 +64,10 @@ static void transfer_applied(struct work *work)
     }
     struct dispatch_node_status node;
     dispatch_get_node_status(work->dispatch, &node);
-    raft_member leader = work->request.leader;
     Raftogram__V1__TransferLeadershipResponse response =
         RAFTOGRAM__V1__TRANSFER_LEADERSHIP_RESPONSE__INIT;
     response.leader_id =
-        unconst(leader == RAFT_NO_MEMBER ? "" : work->dispatch->options.members[leader].node_id);
+        unconst(dispatch_member_record(work->dispatch, work->request.leader)->node_id);
     response.term = node.term;
     dispatch_finish_work(work, &response.base);
 }

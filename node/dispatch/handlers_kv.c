@@ -13,7 +13,7 @@
 static const char *leader_addr(struct work *work)
 {
     raft_member leader = work->request.leader;
-    return leader == RAFT_NO_MEMBER ? "" : work->dispatch->options.members[leader].grpc_addr;
+    return dispatch_member_record(work->dispatch, leader)->grpc_addr;
 }
 
 static void finish_propose(struct work *work, const char *error, const char *leader)

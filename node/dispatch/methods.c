@@ -54,6 +54,10 @@ static void make_methods(void)
         {DISPATCH_MARK_READ, messenger, "MarkRead", UNARY, true, AUTH_READ},
         {DISPATCH_LIST_UNREAD, messenger, "ListUnread", UNARY, false, AUTH_READ | LISTING},
         {DISPATCH_READ_RELATED, messenger, "ReadRelated", UNARY, false, AUTH_READ},
+        {DISPATCH_ADD_MEMBER, cluster, "AddMember", UNARY, false, AUTH_OPERATE},
+        {DISPATCH_REMOVE_MEMBER, cluster, "RemoveMember", UNARY, false, AUTH_OPERATE},
+        {DISPATCH_REPLACE_MEMBER, cluster, "ReplaceMember", UNARY, false, AUTH_OPERATE},
+        {DISPATCH_UPDATE_MEMBER, cluster, "UpdateMember", UNARY, false, AUTH_OPERATE},
     };
     static_assert(sizeof(rows) / sizeof(rows[0]) == DISPATCH_METHOD_COUNT, "a row for each method");
     for (size_t i = 0; i < DISPATCH_METHOD_COUNT; i++) {

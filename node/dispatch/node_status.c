@@ -27,30 +27,75 @@ static void set_role(const struct node_status *node, struct dispatch_node_status
     }
 }
 
+const struct cluster_member *dispatch_member_record(const struct dispatch *dispatch,
+                                                    raft_member member)
+{
+    static const struct cluster_member nobody = {"", "", "", ""};
+    struct node_status node;
+    node_get_status(dispatch->node, &node);
+    return member < 0 || node.who[member] == NULL ? &nobody : node.who[member];
+}
+
+/* How much of the log a member has, as far as this node knows: on the leader of all, else of
+ * itself.
+ */
+static uint32_t progress_of(const struct node_status *node, raft_member member, bool is_self)
+{
+    uint64_t has = node->raft.members[member].match_index;
+    uint64_t all = node->raft.last_index;
+    if (is_self) {
+        has = node->applied_index;
+        all = node->known_commit;
+    } else if (node->raft.role != RAFT_LEADER) {
+        return (node->raft.voters >> member & 1u) != 0 ? 100 : 0;
+    }
+    bool is_there = has > 0 && has + RAFT_PROMOTE_LAG >= all;
+    return is_there ? 100 : all == 0 ? 0 : (uint32_t)(has * 100 / all);
+}
+
+static void set_member(const struct dispatch *dispatch, const struct node_status *node,
+                       raft_member i, struct dispatch_member *out)
+{
+    const struct cluster_member *address = node->who[i];
+    const struct raft_member_status *member = &node->raft.members[i];
+    bool is_self = i == dispatch->options.self;
+    uint64_t silence_ns =
+        node->taken_ns > member->last_contact_ns ? node->taken_ns - member->last_contact_ns : 0;
+    *out = (struct dispatch_member){
+        .node_id = address->node_id,
+        .raft_addr = address->raft_addr,
+        .grpc_addr = address->grpc_addr,
+        .http_addr = address->http_addr,
+        .is_self = is_self,
+        .is_leader = node->raft.leader == i,
+        .is_voter = (node->raft.voters >> i & 1u) != 0,
+        .is_connected = is_self || member->is_connected,
+        .is_whole = is_self ? node->raft.is_whole : member->is_whole,
+        .progress = progress_of(node, i, is_self),
+        .match_index = is_self ? node->raft.last_index : member->match_index,
+        .last_contact_ms = is_self                        ? 0
+                           : member->last_contact_ns == 0 ? UINT64_MAX
+                                                          : silence_ns / NS_PER_MS,
+    };
+}
+
+/* Sorted by node id. */
 static void set_members(const struct dispatch *dispatch, const struct node_status *node,
                         struct dispatch_node_status *out)
 {
-    out->member_count = dispatch->options.member_count;
+    raft_member sorted[CLUSTER_MEMBERS_MAX];
+    RAFT_FOR_EACH (i, node->raft.voters | node->raft.learners) {
+        size_t at = node->who[i] == NULL ? 0 : out->member_count++;
+        for (; at > 0 && strcmp(node->who[sorted[at - 1]]->node_id, node->who[i]->node_id) > 0;
+             at--) {
+            sorted[at] = sorted[at - 1];
+        }
+        if (node->who[i] != NULL) {
+            sorted[at] = i;
+        }
+    }
     for (size_t i = 0; i < out->member_count; i++) {
-        const struct cluster_member *address = &dispatch->options.members[i];
-        const struct raft_member_status *member = &node->raft.members[i];
-        bool is_self = i == dispatch->options.self;
-        uint64_t silence_ns =
-            node->taken_ns > member->last_contact_ns ? node->taken_ns - member->last_contact_ns : 0;
-        out->members[i] = (struct dispatch_member){
-            .node_id = address->node_id,
-            .raft_addr = address->raft_addr,
-            .grpc_addr = address->grpc_addr,
-            .http_addr = address->http_addr,
-            .is_self = is_self,
-            .is_leader = node->raft.leader == (raft_member)i,
-            .is_connected = is_self || member->is_connected,
-            .is_whole = is_self ? node->raft.is_whole : member->is_whole,
-            .match_index = is_self ? node->raft.last_index : member->match_index,
-            .last_contact_ms = is_self                        ? 0
-                               : member->last_contact_ns == 0 ? UINT64_MAX
-                                                              : silence_ns / NS_PER_MS,
-        };
+        set_member(dispatch, node, sorted[i], &out->members[i]);
     }
 }
 
@@ -129,11 +174,11 @@ void dispatch_get_node_status(struct dispatch *dispatch, struct dispatch_node_st
     struct node_status node;
     node_get_status(dispatch->node, &node);
     uint64_t now_ns = clock_monotonic_ns(clock_system());
-    const struct cluster_member *members = dispatch->options.members;
-    bool has_leader = node.raft.leader != RAFT_NO_MEMBER;
-    const struct cluster_member *leader = has_leader ? &members[node.raft.leader] : NULL;
+    const struct cluster_member *self = node.who[dispatch->options.self];
+    bool has_leader = node.raft.leader != RAFT_NO_MEMBER && node.who[node.raft.leader] != NULL;
+    const struct cluster_member *leader = has_leader ? node.who[node.raft.leader] : NULL;
     *out = (struct dispatch_node_status){
-        .node_id = members[dispatch->options.self].node_id,
+        .node_id = self->node_id,
         .has_leader = has_leader,
         .leader_id = has_leader ? leader->node_id : "",
         .leader_raft_addr = has_leader ? leader->raft_addr : "",
@@ -141,7 +186,10 @@ void dispatch_get_node_status(struct dispatch *dispatch, struct dispatch_node_st
         .has_quorum = node.raft.has_quorum,
         .is_ready = node.is_ready,
         .is_caught_up = node.is_caught_up,
-        .is_recovering = node.raft.config.is_founded && !node.raft.is_whole,
+        .is_recovering =
+            node.raft.config.is_founded && !node.raft.is_whole && !node.raft.is_learner,
+        .is_learner = node.raft.is_learner,
+        .is_config_other = node.is_config_other,
         .is_diverged = node.is_diverged,
         .is_damaged = node.is_store_damaged,
         .is_standing_still = node.is_standing_still,

@@ -70,7 +70,7 @@ int dispatch_presences_start(struct dispatch *dispatch)
     struct dispatch_presences *presences = &dispatch->presences;
     struct presence_options options = {
         .self = (int)dispatch->options.self,
-        .member_count = (int)dispatch->options.member_count,
+        .member_count = CLUSTER_MEMBERS_MAX, /* whoever is none cannot be sent to */
         .send = send_note,
         .context = presences,
     };

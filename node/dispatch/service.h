@@ -35,11 +35,9 @@ struct dispatch_store_sizes {
 
 struct dispatch_options {
     struct chat *chat;
-    struct auth *auth;                    /* NULL: everybody may do everything */
-    struct audit *audit;                  /* NULL: no audit file */
-    const struct cluster_member *members; /* must outlive dispatch */
-    size_t member_count;
-    size_t self; /* index of this node in `members` */
+    struct auth *auth;   /* NULL: everybody may do everything */
+    struct audit *audit; /* NULL: no audit file */
+    int self;            /* the number that the node has for itself: raft_member */
     struct dispatch_client_limits per_client;
     uint32_t max_payload_bytes;
     uint32_t reader_count;

@@ -96,11 +96,18 @@ static const struct state_report *find_report(const struct dispatch_verify *veri
     return NULL;
 }
 
+static uint32_t current_members(const struct dispatch *dispatch)
+{
+    struct node_status status;
+    node_get_status(dispatch->node, &status);
+    return status.raft.voters | status.raft.learners;
+}
+
 static size_t count_reports(const struct dispatch *dispatch, uint64_t index)
 {
     size_t count = 0;
-    for (size_t i = 0; i < dispatch->options.member_count; i++) {
-        count += find_report(&dispatch->verify, i, index) != NULL;
+    RAFT_FOR_EACH (i, current_members(dispatch)) {
+        count += find_report(&dispatch->verify, (size_t)i, index) != NULL;
     }
     return count;
 }
@@ -111,7 +118,7 @@ static size_t count_expected(struct dispatch *dispatch)
     struct node_status status;
     node_get_status(dispatch->node, &status);
     size_t count = 1;
-    for (size_t i = 0; i < dispatch->options.member_count; i++) {
+    RAFT_FOR_EACH (i, status.raft.voters | status.raft.learners) {
         count += i != dispatch->options.self && status.raft.members[i].is_connected;
     }
     return count;
@@ -121,23 +128,25 @@ static size_t count_expected(struct dispatch *dispatch)
 static void compare(struct dispatch *dispatch, size_t member, const struct state_report *report)
 {
     struct dispatch_verify *verify = &dispatch->verify;
-    const struct state_report *own = find_report(verify, dispatch->options.self, report->index);
+    const struct state_report *own =
+        find_report(verify, (size_t)dispatch->options.self, report->index);
     if (own == NULL) {
         return;
     }
     bool is_different = false;
-    for (size_t i = 0; i < dispatch->options.member_count; i++) {
+    for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
         const struct state_report *other = find_report(verify, i, report->index);
-        if (other != NULL && i != dispatch->options.self) {
+        if (other != NULL && (int)i != dispatch->options.self) {
             verify->compared_ms = clock_wall_ms(clock_system());
             is_different |= other->hash != own->hash;
         }
     }
     bool is_complete = count_reports(dispatch, report->index) >= count_expected(dispatch);
     if (is_different && !verify->is_different) {
-        log_error("verify", "members hold different contents at the same index",
-                  LOG_U64("index", report->index),
-                  LOG_STR("member", dispatch->options.members[member].node_id));
+        log_error(
+            "verify", "members hold different contents at the same index",
+            LOG_U64("index", report->index),
+            LOG_STR("member", dispatch_member_record(dispatch, (raft_member)member)->node_id));
     }
     /* The first to answer may agree while another does not. */
     verify->is_different = is_different || (verify->is_different && !is_complete);
@@ -162,9 +171,9 @@ static void tell_others(struct dispatch *dispatch, const struct state_report *re
     store_u64(note + 1, report->index);
     store_u64(note + 9, report->hash);
     store_u64(note + 17, (uint64_t)report->scrubbed_ms);
-    for (size_t i = 0; i < dispatch->options.member_count; i++) {
+    for (int i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
         if (i != dispatch->options.self) {
-            (void)dispatch_send_note(dispatch, (int)i, (struct bytes){note, sizeof(note)});
+            (void)dispatch_send_note(dispatch, i, (struct bytes){note, sizeof(note)});
         }
     }
 }
@@ -175,7 +184,7 @@ void dispatch_report_state(struct dispatch *dispatch, uint64_t index, uint64_t h
     const struct state_report report = {
         .index = index, .hash = hash, .scrubbed_ms = dispatch->verify.scrubbed_ms};
     pthread_mutex_unlock(&dispatch->verify.lock);
-    take_report(dispatch, dispatch->options.self, &report);
+    take_report(dispatch, (size_t)dispatch->options.self, &report);
     tell_others(dispatch, &report);
 }
 
@@ -264,7 +273,7 @@ bool dispatch_verify_take_note(struct dispatch *dispatch, int from, struct bytes
     if (note.size == 0 || data[0] != NOTE_KIND) {
         return false;
     }
-    if (note.size < NOTE_BYTES || from < 0 || (size_t)from >= dispatch->options.member_count) {
+    if (note.size < NOTE_BYTES || from < 0 || from >= CLUSTER_MEMBERS_MAX) {
         return true;
     }
     const struct state_report report = {.index = load_u64(data + 1),
@@ -338,16 +347,15 @@ static void answer(struct work *work, uint64_t index)
     const struct state_report *own = NULL;
     response.index = index;
     response.is_consistent = true;
-    response.n_members = dispatch->options.member_count;
     response.members = list;
     pthread_mutex_lock(&dispatch->verify.lock);
-    own = find_report(&dispatch->verify, dispatch->options.self, index);
-    for (size_t i = 0; i < dispatch->options.member_count; i++) {
+    own = find_report(&dispatch->verify, (size_t)dispatch->options.self, index);
+    RAFT_FOR_EACH (i, current_members(dispatch)) {
         Raftogram__V1__VerifiedMember *member = &members[i];
-        const struct state_report *report = find_report(&dispatch->verify, i, index);
+        const struct state_report *report = find_report(&dispatch->verify, (size_t)i, index);
         *member = (Raftogram__V1__VerifiedMember)RAFTOGRAM__V1__VERIFIED_MEMBER__INIT;
-        member->node_id = unconst(dispatch->options.members[i].node_id);
-        list[i] = member;
+        member->node_id = unconst(dispatch_member_record(dispatch, i)->node_id);
+        list[response.n_members++] = member;
         if (report == NULL) {
             member->error = unconst("no answer: the node is down, busy, or of an older version");
             continue;

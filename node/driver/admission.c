@@ -88,7 +88,7 @@ static void admit_transfer(struct node *node, struct node_request *request)
         node_finish_request(node, request, NODE_NOT_LEADER);
         return;
     }
-    if (target != RAFT_NO_MEMBER && (target < 0 || target >= node->options.member_count)) {
+    if (target != RAFT_NO_MEMBER && (target < 0 || target >= CLUSTER_MEMBERS_MAX)) {
         node_finish_request(node, request, NODE_BAD_TARGET);
         return;
     }
@@ -132,6 +132,9 @@ void node_admit(struct node *node, struct node_request *request)
         break;
     case NODE_REQUEST_TRANSFER:
         admit_transfer(node, request);
+        break;
+    case NODE_REQUEST_CHANGE:
+        node_admit_change(node, request);
         break;
     }
 }

@@ -10,6 +10,7 @@ static int apply_config(struct node *node, const struct wal_entry *entry)
     if (rc != 0) {
         return rc;
     }
+    struct raft_config before = node->config;
     raft_config_apply(&node->config, &change);
     buf_reset(&node->encode_scratch);
     node_config_encode(node, &node->config, &node->encode_scratch);
@@ -18,12 +19,15 @@ static int apply_config(struct node *node, const struct wal_entry *entry)
     if (rc != 0) {
         return rc;
     }
+    node_note_applied_members(node, &before);
     if (change.kind == RAFT_CHANGE_GENESIS) {
         node_founded(node);
         log_info("node", "the cluster is founded");
+    } else if (change.kind == RAFT_CHANGE_MEMBERS) {
+        node_log_change(node, &before);
     } else {
         log_info("node", "a member's new data_dir is admitted",
-                 LOG_STR("member", node->node_ids[change.member]));
+                 LOG_STR("member", node_name(node, change.member)));
     }
     return 0;
 }
@@ -144,5 +148,7 @@ void node_apply(struct node *node)
 void node_note_state_replaced(struct node *node, raft_index index, const struct raft_config *config)
 {
     node->applied_index = index;
+    const struct raft_config before = node->config;
     node->config = *config;
+    node_note_applied_members(node, &before);
 }

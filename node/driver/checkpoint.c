@@ -6,10 +6,17 @@
 #include "base/log.h"
 #include "driver/node_internal.h"
 
+#include <string.h>
+
 static struct checkpoint *at(struct node *node, raft_member member, raft_index index)
 {
     return &node->checkpoints
                 .kept[member][(index / NODE_CHECKPOINT_ENTRIES) % NODE_CHECKPOINTS_MAX];
+}
+
+void node_forget_checkpoints(struct node *node, raft_member member)
+{
+    memset(node->checkpoints.kept[member], 0, sizeof(node->checkpoints.kept[member]));
 }
 
 static bool is_same(const struct checkpoint *a, const struct checkpoint *b)
@@ -18,11 +25,16 @@ static bool is_same(const struct checkpoint *a, const struct checkpoint *b)
            (a->contents == b->contents || a->contents == 0 || b->contents == 0);
 }
 
-/* Counts the members that have reported this checkpoint. */
+static uint32_t voters(const struct node *node)
+{
+    return raft_newest_config(node->raft)->voters;
+}
+
+/* Counts the voters that have reported this checkpoint. */
 static int count_votes(struct node *node, const struct checkpoint *wanted)
 {
     int votes = 0;
-    for (raft_member member = 0; member < node->options.member_count; member++) {
+    RAFT_FOR_EACH (member, voters(node)) {
         votes += is_same(at(node, member, wanted->index), wanted);
     }
     return votes;
@@ -30,7 +42,7 @@ static int count_votes(struct node *node, const struct checkpoint *wanted)
 
 static bool is_majority(const struct node *node, int votes)
 {
-    return 2 * votes > node->options.member_count;
+    return 2 * votes > __builtin_popcount(voters(node));
 }
 
 static void set_diverged(struct node *node, bool is_diverged, raft_index index)
@@ -71,7 +83,7 @@ static void judge(struct node *node, raft_index index)
         set_diverged(node, false, index);
         return;
     }
-    for (raft_member member = 0; member < node->options.member_count; member++) {
+    RAFT_FOR_EACH (member, voters(node)) {
         const struct checkpoint *said = at(node, member, index);
         if (said->index != index || is_same(said, own)) {
             continue;
@@ -102,7 +114,7 @@ static void send_checkpoint(struct node *node, const struct checkpoint *own)
     struct peer_message message = {
         .kind = PEER_MESSAGE_APPLY_HASH,
         .apply_hash = {.index = own->index, .hash = own->hash, .contents = own->contents}};
-    for (raft_member member = 0; member < node->options.member_count; member++) {
+    RAFT_FOR_EACH (member, raft_config_members(raft_newest_config(node->raft))) {
         if (member != node->self) {
             (void)node->transport->ops->send(node->transport, member, &message);
         }

@@ -34,5 +34,6 @@ void node_take_checkpoint(struct node *node);
 void node_send_checkpoints(struct node *node);
 /* Compares a checkpoint of a member with the checkpoint of this node. */
 void node_compare_checkpoint(struct node *node, raft_member from, const struct checkpoint *said);
+void node_forget_checkpoints(struct node *node, raft_member member);
 
 #endif

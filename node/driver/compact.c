@@ -21,6 +21,11 @@ void node_note_log_replaced(struct node *node, raft_index index)
     node->compaction.last_index = index;
 }
 
+void node_release_log(struct node *node, raft_member member)
+{
+    node->compaction.holds[member] = (struct log_hold){0};
+}
+
 void node_hold_log(struct node *node, raft_member member, raft_index index, bool is_transfer)
 {
     node->compaction.holds[member] = (struct log_hold){
@@ -37,7 +42,7 @@ static void hold_for_followers(struct node *node)
 {
     struct raft_status status;
     raft_get_status(node->raft, node->now_ns, &status);
-    for (raft_member i = 0; i < node->options.member_count; i++) {
+    for (raft_member i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
         const struct raft_member_status *member = &status.members[i];
         struct log_hold *hold = &node->compaction.holds[i];
         if (status.role != RAFT_LEADER || i == node->self ||
@@ -56,7 +61,7 @@ static raft_index held_back(const struct node *node, raft_index target)
     if (wal_bytes(node->wal) > NODE_HOLD_BYTES_MAX) {
         return target;
     }
-    for (raft_member i = 0; i < node->options.member_count; i++) {
+    for (raft_member i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
         const struct log_hold *hold = &node->compaction.holds[i];
         if (hold->until_ns > node->now_ns) {
             target = lower(target, hold->index);
@@ -89,7 +94,7 @@ static bool knows_followers(const struct node *node)
 {
     struct raft_status status;
     raft_get_status(node->raft, node->now_ns, &status);
-    for (raft_member i = 0; i < node->options.member_count; i++) {
+    for (raft_member i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
         const struct raft_member_status *member = &status.members[i];
         if (status.role == RAFT_LEADER && i != node->self && member->is_connected &&
             member->match_index == 0) {

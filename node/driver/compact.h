@@ -36,6 +36,7 @@ void node_compact(struct node *node);
 void node_cut_for_room(struct node *node, bool keeps_trailing);
 /* Keeps the entries after `index` for a peer that makes progress, for NODE_HOLD_NS. */
 void node_hold_log(struct node *node, raft_member member, raft_index index, bool is_transfer);
+void node_release_log(struct node *node, raft_member member); /* keeps nothing for it any more */
 /* Notes that a snapshot up to `index` has replaced the log. */
 void node_note_log_replaced(struct node *node, raft_index index);
 

@@ -19,6 +19,7 @@ struct node_requests {
     struct list forwarded; /* sent to the leader, by link, in order of their ids */
     struct list answered;  /* answered by the leader; repeats.c still checks `deduplicated` */
     struct list transfers;
+    struct list changes;    /* of members, in order */
     struct list finished;   /* done() is due */
     size_t completions;     /* in this turn */
     uint64_t completing_ns; /* time spent on them in this turn */

@@ -32,6 +32,7 @@ void node_expire(struct node *node)
     expire_list(node, &node->requests.answered, NODE_OK);
     expire_list(node, &node->reads.waiting, NODE_NO_QUORUM);
     expire_list(node, &node->requests.transfers, NODE_DEADLINE);
+    expire_list(node, &node->requests.changes, NODE_COMMIT_UNKNOWN);
     LIST_FOR_EACH (link, &node->reads.asked) {
         expire_list(node, &LIST_ENTRY(link, struct read_group, link)->requests, NODE_NO_QUORUM);
     }
@@ -61,6 +62,7 @@ void node_fail_all(struct node *node)
     node_finish_requests(node, &node->requests.answered, NODE_OK);
     node_finish_requests(node, &node->reads.waiting, NODE_DRAINING);
     node_finish_requests(node, &node->requests.transfers, NODE_COMMIT_UNKNOWN);
+    node_finish_requests(node, &node->requests.changes, NODE_COMMIT_UNKNOWN);
     struct list *lists[] = {&node->reads.asked, &node->reads.indexed};
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
         LIST_FOR_EACH (link, lists[i]) {

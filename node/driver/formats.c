@@ -13,6 +13,11 @@ void node_note_member_format(struct node *node, raft_member member, uint32_t for
     node->formats.members[member] = format;
 }
 
+void node_forget_member_format(struct node *node, raft_member member)
+{
+    node->formats.members[member] = 0;
+}
+
 void node_note_format(struct node *node, struct bytes command)
 {
     unsigned format = command_format(command);
@@ -47,7 +52,8 @@ static bool members_understand(struct node *node, unsigned format, raft_member *
     if (format <= COMMAND_FORMAT_OLDEST || format <= node->formats.log) {
         return true;
     }
-    for (raft_member i = 0; i < node->options.member_count; i++) {
+    /* A learner that does not know the format refuses the log, and never votes. */
+    RAFT_FOR_EACH (i, raft_newest_config(node->raft)->voters) {
         if (i != node->self && node->formats.members[i] < format) {
             found = i;
         }

@@ -16,6 +16,7 @@ struct node_formats {
 
 /* Notes what a member says at the beginning of a stream. */
 void node_note_member_format(struct node *node, raft_member member, uint32_t format);
+void node_forget_member_format(struct node *node, raft_member member);
 /* Notes that the log has this command: all members understand its format. */
 void node_note_format(struct node *node, struct bytes command);
 /* Returns whether all members are known to understand commands of the format. */

@@ -31,7 +31,7 @@ bool node_follow_leader(struct node *node)
     if (before != status.leader) {
         node->counters.leader_changes++;
         log_info("node", status.leader == node->self ? "this node leads" : "new leader",
-                 LOG_STR("leader", node->node_ids[status.leader]), LOG_U64("term", status.term));
+                 LOG_STR("leader", node_name(node, status.leader)), LOG_U64("term", status.term));
     }
     return true;
 }
@@ -85,7 +85,7 @@ bool node_has_successor(const struct node *node)
 {
     struct raft_status status;
     raft_get_status(node->raft, node->now_ns, &status);
-    for (raft_member member = 0; member < node->options.member_count; member++) {
+    for (raft_member member = 0; member < CLUSTER_MEMBERS_MAX; member++) {
         if (member != node->self && is_fit_to_lead(&status.members[member])) {
             return true;
         }
@@ -138,7 +138,7 @@ static bool has_ready_successor(const struct node *node)
 {
     struct raft_status status;
     raft_get_status(node->raft, node->now_ns, &status);
-    for (raft_member member = 0; member < node->options.member_count; member++) {
+    for (raft_member member = 0; member < CLUSTER_MEMBERS_MAX; member++) {
         const struct raft_member_status *other = &status.members[member];
         if (member != node->self && is_fit_to_lead(other) && !other->needs_snapshot &&
             other->match_index + RAFT_APPEND_ENTRIES_MAX >= status.last_index) {

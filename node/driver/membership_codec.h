@@ -4,14 +4,15 @@
 
 #include "driver/node.h"
 
-/* Encodes the data of a CONFIG_CHANGE entry. Members are named by id, so that a node with another
- * membership cannot read the log. */
+#define NODE_CONFIG_BYTES_MAX 6144 /* of an encoded membership */
+
+/* Encodes the data of a CONFIG_CHANGE entry. Members are named by id. */
 void node_change_encode(const struct node *node, const struct raft_change *change, struct buf *out);
-/* Decodes the data of a CONFIG_CHANGE entry. Errors: ERR_CORRUPT, ERR_VERSION, ERR_FOREIGN (names
- * other members). */
-int node_change_decode(const struct node *node, struct bytes data, struct raft_change *out);
+/* Decodes the data of a CONFIG_CHANGE entry, and gives new node ids their numbers. Errors:
+ * ERR_CORRUPT, ERR_VERSION, ERR_FULL (no number is free yet). */
+int node_change_decode(struct node *node, struct bytes data, struct raft_change *out);
 /* Encodes and decodes the membership as the store keeps it. */
 void node_config_encode(const struct node *node, const struct raft_config *config, struct buf *out);
-int node_config_decode(const struct node *node, struct bytes data, struct raft_config *out);
+int node_config_decode(struct node *node, struct bytes data, struct raft_config *out);
 
 #endif

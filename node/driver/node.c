@@ -29,42 +29,15 @@ static raft_index view_fit(void *context, raft_index first, raft_index last_max,
 
 /* ---- create ---- */
 
-static int copy_members(struct node *node)
-{
-    size_t count = (size_t)node->options.member_count;
-    node->node_ids = calloc(count, sizeof(*node->node_ids));
-    if (node->node_ids == NULL) {
-        return ERR_NOMEM;
-    }
-    for (size_t i = 0; i < count; i++) {
-        const char *id = node->options.members[i].node_id;
-        CHECK(strlen(id) <= CLUSTER_NODE_ID_BYTES_MAX);
-        CHECK(i == 0 || strcmp(node->options.members[i - 1].node_id, id) < 0);
-        strcpy(node->node_ids[i], id);
-    }
-    node->options.members = NULL;
-    return 0;
-}
-
-static raft_member member_by_id(const struct node *node, const char *id)
-{
-    for (raft_member member = 0; member < node->options.member_count; member++) {
-        if (strcmp(node->node_ids[member], id) == 0) {
-            return member;
-        }
-    }
-    return RAFT_NO_MEMBER;
-}
-
 /* Two nodes on copies of one data_dir would vote twice. */
 static int check_owner(const struct node *node, char *error, size_t error_size)
 {
     uint64_t incarnation = wal_hard_state(node->wal)->incarnation;
-    for (raft_member member = 0; member < node->options.member_count; member++) {
+    for (raft_member member = 0; member < CLUSTER_MEMBERS_MAX; member++) {
         if (member != node->self && node->config.incarnations[member] == incarnation) {
             snprintf(error, error_size,
                      "the data belongs to node \"%s\": give this node its own data_dir",
-                     node->node_ids[member]);
+                     node_name(node, member));
             return ERR_FOREIGN;
         }
     }
@@ -80,11 +53,7 @@ static int load_config(struct node *node, char *error, size_t error_size)
     }
     struct bytes data = {meta.config, meta.config_size};
     int rc = node_config_decode(node, data, &node->config);
-    if (rc == ERR_FOREIGN) {
-        snprintf(error, error_size,
-                 "the data belongs to a cluster of other node ids: the peers in the configuration "
-                 "must keep their ids");
-    } else if (rc != 0) {
+    if (rc != 0) {
         snprintf(error, error_size, "the stored membership cannot be read: %s", error_text(rc));
     }
     return rc == 0 ? check_owner(node, error, error_size) : rc;
@@ -134,8 +103,7 @@ static int load_changes(struct node *node, struct raft_config *config, struct ch
         }
         if (rc != 0) {
             snprintf(error, error_size, "log entry %llu: %s", (unsigned long long)index,
-                     rc == ERR_FOREIGN ? "it names nodes that are not among the peers"
-                                       : error_text(rc));
+                     error_text(rc));
             return rc;
         }
         if (entry.type != RAFT_ENTRY_CONFIG_CHANGE) {
@@ -159,14 +127,13 @@ static int create_core(struct node *node, char *error, size_t error_size)
     CHECK(state->incarnation != 0);
     struct raft_options options = {
         .self = node->self,
-        .member_count = node->options.member_count,
+        .member_count = node->options.is_joining ? 0 : node->options.member_count,
         .election_timeout_ns = node->options.election_timeout_ns,
         .heartbeat_interval_ns = node->options.heartbeat_interval_ns,
         .seed = node->options.seed,
         .log = {.context = node->wal, .first = view_first, .term = view_term, .fit = view_fit},
         .term = state->term,
-        .voted_for =
-            state->voted_for[0] == '\0' ? RAFT_NO_MEMBER : member_by_id(node, state->voted_for),
+        .voted_for = node_find_member(node, bytes_of_text(state->voted_for)),
         .last_index = wal_last_index(node->wal),
         .applied_index = node->applied_index,
         .config = node->config,
@@ -176,10 +143,9 @@ static int create_core(struct node *node, char *error, size_t error_size)
         .now_ns = node->now_ns,
     };
     if (state->voted_for[0] != '\0' && options.voted_for == RAFT_NO_MEMBER) {
-        snprintf(error, error_size, "the log holds a vote for \"%s\", which is not among the peers",
-                 state->voted_for);
-        return ERR_FOREIGN;
+        options.voted_for = RAFT_GONE_MEMBER;
     }
+    memcpy(options.who, node->members.who, sizeof(options.who));
     memcpy(options.new_cluster_id, node->options.new_cluster_id, sizeof(options.new_cluster_id));
     raft_term last_term = options.last_index == 0 ? 0 : wal_term(node->wal, options.last_index);
     raft_term term = options.term > last_term ? options.term : last_term;
@@ -237,7 +203,9 @@ int node_create(const struct node_options *options, struct node **out, char *err
     node_compaction_init(node);
     node_status_init(node);
     node->entry_scratch = calloc(RAFT_APPEND_ENTRIES_MAX, sizeof(*node->entry_scratch));
-    int rc = node->entry_scratch == NULL ? ERR_NOMEM : copy_members(node);
+    int rc = node->entry_scratch == NULL
+                 ? ERR_NOMEM
+                 : node_members_init(node, options->members, options->member_count);
     if (rc == 0) {
         rc = load_config(node, error, error_size);
     }
@@ -275,7 +243,6 @@ void node_destroy(struct node *node)
     raft_destroy(node->raft);
     buf_finish(&node->encode_scratch);
     free(node->entry_scratch);
-    free(node->node_ids);
     free(node);
 }
 

@@ -33,6 +33,20 @@ enum node_request_kind {
     NODE_REQUEST_COMMAND,  /* propose `command`; done when applied */
     NODE_REQUEST_READ,     /* ReadIndex barrier; done when chat_applied() has reached it */
     NODE_REQUEST_TRANSFER, /* transfer leadership to transfer_target */
+    NODE_REQUEST_CHANGE,   /* change the members; done when a majority has that on disk */
+};
+
+enum node_change_kind {
+    NODE_ADD_MEMBER,
+    NODE_REMOVE_MEMBER,
+    NODE_REPLACE_MEMBER,
+    NODE_UPDATE_MEMBER,
+};
+
+struct node_change {
+    enum node_change_kind kind;
+    const struct cluster_member *who; /* interned; of REMOVE only the id counts */
+    const char *old_node_id;          /* REPLACE; must outlive the request */
 };
 
 /* The outcome of a request. The numbers are on the wire (ForwardResponse.code) and are never
@@ -53,6 +67,12 @@ enum node_outcome {
         11, /* not all members are known to understand the command; nothing was proposed */
     NODE_FORBIDDEN = 12, /* COMMAND: the leader does not allow it to the caller */
     NODE_HIDDEN = 13,    /* the same, and the caller is told that there is no such channel */
+    /* CHANGE only; nothing was changed. */
+    NODE_CHANGE_IN_PROGRESS = 32, /* another change is not done */
+    NODE_WOULD_LOSE_QUORUM = 33,  /* the members that would be left cannot be heard now */
+    NODE_MEMBER_EXISTS = 34,
+    NODE_MEMBER_UNKNOWN = 35,
+    NODE_TOO_MANY_MEMBERS = 36, /* or their names and addresses are too long */
 };
 
 /* Commands of which none is proposed after one that has failed, whether it was refused or its
@@ -79,6 +99,7 @@ struct node_request {
     struct bytes caller;
     struct node_chain *chain; /* COMMAND: NULL, or refused with NODE_NOT_LEADER once it is broken */
     raft_member transfer_target;
+    struct node_change change;
     /* Runs exactly once on the node's thread, never inside node_submit(). Views in `result` are
      * valid during the call. */
     void (*done)(struct node_request *request);
@@ -130,6 +151,11 @@ struct node_options {
     const struct cluster_member *members; /* sorted by node id bytewise; copied */
     int member_count;
     raft_member self;
+    /* This node joins a cluster, or joined it once: `members` has only itself, and founds nothing.
+     */
+    bool is_joining;
+    const char *const *contacts; /* raft_addrs to ask who the members are; must outlive the node */
+    size_t contact_count;
     uint64_t election_timeout_ns;
     uint64_t heartbeat_interval_ns;
     uint32_t requests_max; /* limit of open requests; more are OVERLOADED */
@@ -239,6 +265,10 @@ void node_fail_all(struct node *node);
  * and makes the next start discard the state. Node's thread. */
 bool node_is_outvoted(const struct node *node);
 
+/* True once this node knows that it was removed from the cluster, and has handed leadership over.
+ * The caller marks the data_dir and ends the process. Node's thread. */
+bool node_is_removed(const struct node *node);
+
 /* Reports a damaged store. The node is not ready and may not lead; the caller ends the process.
  * Node's thread. */
 void node_set_damaged(struct node *node);
@@ -246,6 +276,10 @@ void node_set_damaged(struct node *node);
 /* A copy of the node's state as of its last turn. */
 struct node_status {
     struct raft_status raft;
+    /* Whom the numbers of members stand for; NULL: nobody. The records live as long as the process.
+     */
+    const struct cluster_member *who[CLUSTER_MEMBERS_MAX];
+    bool is_config_other;                 /* the configuration's peers are not the members */
     uint8_t cluster_id[CLUSTER_ID_BYTES]; /* all zero: not founded */
     uint64_t taken_ns;                    /* while a commit of the log is under way: its begin */
     bool has_hung; /* it has lost leadership because the disk of its log hangs, and still does */

@@ -6,9 +6,11 @@
 #include "base/random.h"
 #include "driver/admission.h"
 #include "driver/apply.h"
+#include "driver/changes.h"
 #include "driver/checkpoint.h"
 #include "driver/compact.h"
 #include "driver/completion.h"
+#include "driver/directory.h"
 #include "driver/drain.h"
 #include "driver/expiry.h"
 #include "driver/formats.h"
@@ -16,11 +18,13 @@
 #include "driver/inbox.h"
 #include "driver/leadership.h"
 #include "driver/log_room.h"
+#include "driver/members.h"
 #include "driver/membership_codec.h"
 #include "driver/node.h"
 #include "driver/progress.h"
 #include "driver/propose.h"
 #include "driver/reads.h"
+#include "driver/renames.h"
 #include "driver/repeats.h"
 #include "driver/restored.h"
 #include "driver/save.h"
@@ -45,7 +49,6 @@ struct node_counters {
 
 struct node {
     struct node_options options;
-    char (*node_ids)[CLUSTER_NODE_ID_BYTES_MAX + 1];
     struct raft *raft;
     struct wal *wal;
     struct chat *chat;
@@ -59,6 +62,8 @@ struct node {
     bool is_changed;           /* on_change is due after the next publication */
     char fatal[256];           /* node_set_fatal() */
 
+    struct node_members members;
+    struct node_directory directory;
     struct node_inbox inbox;
     struct node_requests requests;
     struct node_proposals proposals;

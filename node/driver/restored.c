@@ -40,7 +40,7 @@ void node_note_other_cluster(struct node *node, raft_member member, bool is_othe
         log_warn("node",
                  "this node was restored from a backup, but that peer belongs to a cluster that "
                  "was not founded on it",
-                 LOG_STR("peer", node->node_ids[member]));
+                 LOG_STR("peer", node_name(node, member)));
     }
     node->restored.others = is_other ? node->restored.others | bit : node->restored.others & ~bit;
 }
@@ -70,7 +70,7 @@ bool node_is_from_other_cluster(struct node *node, const struct peer_event *even
         node->restored.is_superseded = true;
         node_set_fatal(node,
                        "this node was restored from a backup, but its cluster lives, led by %s",
-                       node->node_ids[event->peer]);
+                       node_name(node, event->peer));
     }
     return true;
 }

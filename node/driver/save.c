@@ -190,7 +190,7 @@ void node_forget_incarnation(struct node *node)
               "disk that lost writes): recovering from the other nodes",
               LOG_STR("leader", node->leadership.leader == RAFT_NO_MEMBER
                                     ? NULL
-                                    : node->node_ids[node->leadership.leader]),
+                                    : node_name(node, node->leadership.leader)),
               LOG_U64("last_index", wal_last_index(node->wal)));
     int rc = wal_stage_hard_state(node->wal, &state);
     if (rc != 0) {

@@ -13,7 +13,7 @@ static const struct transport_ops *ops(const struct node *node)
 
 static const char *name_of(const struct node *node, raft_member member)
 {
-    return node->node_ids[member];
+    return node_name(node, member);
 }
 
 static void answer(struct node *node, raft_member from, uint64_t epoch, enum peer_snapshot_end end,
@@ -59,9 +59,10 @@ static const char *find_fault(struct node *node, const struct peer_event *event,
     /* What was restored has no members until the founding is in the store. */
     *config = (struct raft_config){0};
     int rc = members.size > 0 ? node_config_decode(node, members, config) : 0;
+    node_forget_renamed(node);
     if (rc != 0 || manifest->term > event->snapshot_offer.term ||
         manifest->index > RAFT_INDEX_MAX) {
-        return rc == ERR_FOREIGN ? "the snapshot names other members" : "the snapshot is malformed";
+        return "the snapshot is malformed";
     }
     *end = PEER_SNAPSHOT_DONE;
     bool is_needed =
@@ -248,7 +249,7 @@ static void tell_core(struct node *node)
     struct raft_event step = {.kind = RAFT_EVENT_SNAPSHOT_INSTALLED,
                               .snapshot = {.index = receiving->index,
                                            .term = receiving->term,
-                                           .config = receiving->config}};
+                                           .config = &receiving->config}};
     int rc = node_step(node, &step);
     CHECK(rc == 0);
     node_set_not_fresh(node);

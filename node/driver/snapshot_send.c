@@ -11,7 +11,7 @@ static const struct transport_ops *ops(const struct node *node)
 
 static const char *name_of(const struct node *node, raft_member member)
 {
-    return node->node_ids[member];
+    return node_name(node, member);
 }
 
 /* Snapshots of two nodes must have different ids, even if index and term are equal. */
@@ -41,7 +41,7 @@ static void make(struct node *node)
     /* The copy holds the current or a later state. The log after the current index must still exist
      * when the copy is complete. */
     raft_index durable = chat_durable_applied(node->chat);
-    for (raft_member i = 0; i < node->options.member_count; i++) {
+    for (raft_member i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
         if ((node->core.snapshot_wanted >> i & 1u) != 0) {
             node_hold_log(node, i, durable, true);
         }
@@ -78,7 +78,7 @@ static void start_sending(struct node *node)
 {
     struct raft_status status;
     raft_get_status(node->raft, node->now_ns, &status);
-    for (raft_member i = 0; i < node->options.member_count; i++) {
+    for (raft_member i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
         const struct snapshot_sending *sending = &node->snapshots.sendings[i];
         bool is_due = (node->core.snapshot_wanted >> i & 1u) != 0 &&
                       status.members[i].is_connected && !sending->is_active &&
@@ -105,7 +105,7 @@ static void drop_served(struct node *node)
 
 static bool is_any_sending(const struct node *node)
 {
-    for (raft_member i = 0; i < node->options.member_count; i++) {
+    for (raft_member i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
         if (node->snapshots.sendings[i].is_active) {
             return true;
         }
@@ -117,7 +117,7 @@ static bool is_any_sending(const struct node *node)
  * whole snapshot. */
 static void end_stalled(struct node *node, bool is_leader)
 {
-    for (raft_member i = 0; i < node->options.member_count; i++) {
+    for (raft_member i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
         const struct snapshot_sending *sending = &node->snapshots.sendings[i];
         bool is_last = sending->chunk >= node->snapshots.served.chunk_count;
         uint64_t patience_ns = is_last ? NODE_SNAPSHOT_INSTALL_NS : NODE_SNAPSHOT_STALL_NS;

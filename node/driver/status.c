@@ -16,8 +16,8 @@ void node_status_finish(struct node *node)
 
 static bool is_caught_up(const struct node *node, const struct raft_status *status)
 {
-    if (!status->is_whole || node->checkpoints.is_diverged || node->leadership.is_store_damaged ||
-        node->progress.is_still) {
+    if ((!status->is_whole && !status->is_learner) || node->checkpoints.is_diverged ||
+        node->leadership.is_store_damaged || node->progress.is_still) {
         return false;
     }
     if (status->role == RAFT_LEADER) {
@@ -64,6 +64,8 @@ void node_publish_status(struct node *node)
         .log_bytes = wal_bytes(node->wal),
     };
     wal_get_stats(node->wal, &status.wal);
+    memcpy(status.who, node->members.who, sizeof(status.who));
+    status.is_config_other = node->members.is_config_other;
     raft_get_status(node->raft, node->now_ns, &status.raft);
     /* The log has the id before its entry is known to be committed. */
     memcpy(status.cluster_id,

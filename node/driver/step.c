@@ -46,9 +46,10 @@ static void stage_hard_state(struct node *node, const struct raft_effects *effec
 {
     struct wal_hard_state state = *wal_hard_state(node->wal);
     state.term = effects->term;
-    const char *vote =
-        effects->voted_for == RAFT_NO_MEMBER ? "" : node->node_ids[effects->voted_for];
-    snprintf(state.voted_for, sizeof(state.voted_for), "%s", vote);
+    if (effects->voted_for != RAFT_GONE_MEMBER) { /* else the log has the name */
+        snprintf(state.voted_for, sizeof(state.voted_for), "%s",
+                 node_name(node, effects->voted_for));
+    }
     int rc = wal_stage_hard_state(node->wal, &state);
     if (rc != 0) {
         node_set_fatal(node, "cannot stage the hard state: %s", error_text(rc));
@@ -201,6 +202,10 @@ int node_step(struct node *node, struct raft_event *event)
     CHECK(effects->commit_index >= node->core.commit_index);
     node->core.commit_index = effects->commit_index;
     keep_ready_reads(node, effects);
+    if (effects->is_config_changed) {
+        node->is_changed = true;
+        node_follow_members(node);
+    }
     if (effects->is_role_changed) {
         node->is_changed = true;
         node_leader_changed(node);
@@ -209,12 +214,12 @@ int node_step(struct node *node, struct raft_event *event)
         node->core.is_transfer_over = true;
     }
     node->core.has_forgotten |= effects->has_forgotten;
-    for (raft_member member = 0; member < node->options.member_count; member++) {
+    for (raft_member member = 0; member < CLUSTER_MEMBERS_MAX; member++) {
         if ((effects->forgetful >> member & 1u) != 0) {
             log_error("node",
                       "a member lacks entries that it had acknowledged: it does not count until it "
                       "has them again",
-                      LOG_STR("member", node->node_ids[member]));
+                      LOG_STR("member", node_name(node, member)));
         }
     }
     node->core.snapshot_wanted = effects->snapshot_wanted;

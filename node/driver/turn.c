@@ -18,6 +18,7 @@ void node_attach(struct node *node, struct transport *transport)
     if (node->config.is_founded) {
         transport->ops->set_cluster_id(transport, node->config.cluster_id);
     }
+    node_follow_members(node);
     node_look_for_first_room(node);
 }
 
@@ -54,12 +55,18 @@ static int decode_changes(struct node *node, struct raft_message *message)
         }
         struct bytes data = {entry->data, entry->size};
         int rc = node_change_decode(node, data, &node->turns.change_scratch[next]);
+        if (rc == ERR_FULL && i > 0) {
+            /* Too many names at once. The rest comes again, when what is before it is applied. */
+            message->append_request.count = i;
+            break;
+        }
         if (rc != 0) {
             return rc;
         }
         entry->change = &node->turns.change_scratch[next++];
     }
     message->append_request.entries = node->entry_scratch;
+    node_forget_renamed(node);
     return 0;
 }
 
@@ -94,7 +101,7 @@ static void warn_of_message(struct node *node, raft_member from, const struct ra
     uint64_t suppressed;
     if (log_limit_passes(&node->turns.message_faults[from], node->now_ns, reason, &suppressed)) {
         log_warn("node", "a peer sent a message that no correct node sends",
-                 LOG_STR("peer", node->node_ids[from]), LOG_STR("reason", reason),
+                 LOG_STR("peer", node_name(node, from)), LOG_STR("reason", reason),
                  LOG_U64("kind", message->kind), LOG_U64("suppressed", suppressed));
     }
 }
@@ -196,15 +203,23 @@ static void handle_event(struct node *node, struct peer_event *event)
         handle_stream(node, event, RAFT_EVENT_STREAM_LOST);
         break;
     case PEER_EVENT_DIAL_UP:
+        node_note_reached(node, event->peer, true);
         handle_stream(node, event, RAFT_EVENT_DIAL_UP);
         node_forward_at_once(node);
         break;
     case PEER_EVENT_DIAL_LOST:
+        node_note_reached(node, event->peer, false);
         node_peer_lost(node, event->peer, &event->dial_lost.unsent);
         handle_stream(node, event, RAFT_EVENT_DIAL_LOST);
         break;
     case PEER_EVENT_DIAL_REFUSED:
         handle_stream(node, event, RAFT_EVENT_DIAL_REFUSED);
+        break;
+    case PEER_EVENT_MEMBERS:
+        node_take_directory(node, event);
+        break;
+    case PEER_EVENT_INTRODUCTION:
+        node_take_introduction(node, event);
         break;
     case PEER_EVENT_QUERY:
         answer_query(node, event);
@@ -233,15 +248,21 @@ static void say_who_is_missing(struct node *node)
     if (is_first) {
         return; /* the other nodes have not had time to connect yet */
     }
+    if (node->options.is_joining) {
+        log_info("node",
+                 "this node is not a member of the cluster yet: raftogramctl member add adds it",
+                 LOG_STR("node_id", node_name(node, node->self)));
+        return;
+    }
     struct raft_status status;
     raft_get_status(node->raft, node->now_ns, &status);
     struct buf missing = {0};
     struct buf begun = {0};
-    for (raft_member member = 0; member < node->options.member_count; member++) {
+    RAFT_FOR_EACH (member, raft_newest_config(node->raft)->voters) {
         const struct raft_member_status *other = &status.members[member];
         if (member != node->self && !(other->is_connected && other->is_fresh)) {
             struct buf *names = other->is_connected ? &begun : &missing;
-            buf_printf(names, "%s%s", names->size == 0 ? "" : ", ", node->node_ids[member]);
+            buf_printf(names, "%s%s", names->size == 0 ? "" : ", ", node_name(node, member));
         }
     }
     if (begun.size > 0) {
@@ -313,6 +334,8 @@ static uint64_t next_turn_ns(const struct node *node)
         next = least(next, node->compaction.at_ns);
     }
     next = least(next, node->snapshots.turn_ns);
+    next = least(next, node->members.look_ns);
+    next = least(next, node->directory.ask_ns);
     if (node->progress.still_since_ns != 0 && !node->progress.is_still) {
         uint64_t limit_ns = NODE_STILL_TIMEOUTS * node->options.election_timeout_ns;
         next = least(next, node->progress.still_since_ns + limit_ns);
@@ -346,9 +369,11 @@ uint64_t node_turn(struct node *node, uint64_t now_ns)
     node_take_ready_reads(node);
     node_drain_turn(node);
     node_push_requests(node);
+    node_push_changes(node);
     struct raft_event replicate = {.kind = RAFT_EVENT_REPLICATE};
     (void)node_step(node, &replicate);
     node_snapshots_turn(node);
+    node_members_turn(node);
     node_save(node);
     if (node->core.has_forgotten && node->fatal[0] == '\0' &&
         wal_has_room(node->wal, NODE_HARD_STATE_BYTES)) {
@@ -363,6 +388,8 @@ uint64_t node_turn(struct node *node, uint64_t now_ns)
     node_release_reads(node);
     node_publish_status(node); /* before done(), so that a caller who then asks sees it */
     node_settle_transfers(node);
+    node_settle_changes(node);
+    node_directory_turn(node);
     node_take_ready_reads(node);
     node_expire(node);
     node_complete(node);

@@ -18,8 +18,8 @@ struct bytes peer_node_id(const struct peer *peer, raft_member member)
 
 raft_member peer_find_member(const struct peer *peer, struct bytes node_id)
 {
-    for (raft_member i = 0; i < peer->member_count; i++) {
-        if (bytes_equal(peer_node_id(peer, i), node_id)) {
+    for (raft_member i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
+        if (peer_is_present(peer, i) && bytes_equal(peer_node_id(peer, i), node_id)) {
             return i;
         }
     }
@@ -58,6 +58,7 @@ struct peer_header peer_header_to(struct peer *peer, raft_member to, uint64_t st
         .process = peer->process,
         .listen_addr = bytes_of_text(peer->listen_addr),
         .command_format = peer->command_format,
+        .joined = peer->joined[peer->self],
     };
     pthread_mutex_lock(&peer->lock);
     const uint8_t *cluster_id = cluster_id_is_set(peer->cluster_id)
@@ -138,6 +139,13 @@ bool peer_is_of_other_cluster(struct peer *peer, const struct peer_header *heade
                0;
 }
 
+static bool is_of_this_cluster(struct peer *peer, const struct peer_header *header)
+{
+    uint8_t ours[CLUSTER_ID_BYTES];
+    peer_get_cluster_id(peer, ours);
+    return cluster_id_is_set(ours) && memcmp(ours, header->cluster_id, sizeof(ours)) == 0;
+}
+
 static void check_cluster(struct peer *peer, const struct peer_header *header, raft_member from,
                           struct peer_refusal *refusal)
 {
@@ -166,6 +174,20 @@ static void check_cluster(struct peer *peer, const struct peer_header *header, r
     }
 }
 
+/* Founders must agree on who they are. Later the log says who the members are, and a node without
+ * data cannot know. */
+static bool has_other_founders(struct peer *peer, const struct peer_header *header)
+{
+    if (header->membership_hash == peer->membership_hash || is_of_this_cluster(peer, header)) {
+        return false;
+    }
+    uint8_t ours[CLUSTER_ID_BYTES];
+    peer_get_cluster_id(peer, ours);
+    bool is_by_log = header->membership_hash == PEER_MEMBERS_BY_LOG ||
+                     peer->membership_hash == PEER_MEMBERS_BY_LOG;
+    return !is_by_log || !(cluster_id_is_set(ours) || cluster_id_is_set(header->cluster_id));
+}
+
 void peer_check_header(struct peer *peer, const struct peer_header *header, raft_member from,
                        struct peer_refusal *refusal)
 {
@@ -182,11 +204,19 @@ void peer_check_header(struct peer *peer, const struct peer_header *header, raft
     } else if (from == peer->self) {
         peer_refuse(refusal, code, "another node says that it is %s, too: check node_id", self);
     } else if (from == RAFT_NO_MEMBER) {
-        peer_refuse(refusal, code, "%s is not among the peers that %s is configured with",
+        bool is_founded = is_of_this_cluster(peer, header);
+        peer_refuse(refusal, code,
+                    is_founded ? "%s is not a member of the cluster that %s belongs to"
+                               : "%s is not among the peers that %s is configured with",
                     claimed.text, self);
     } else if (header->incarnation == 0) {
         peer_refuse(refusal, code, "%s does not say which data_dir it has", claimed.text);
-    } else if (header->membership_hash != peer->membership_hash) {
+    } else if (header->joined != 0 && header->joined < peer->joined[from]) {
+        peer_refuse(refusal, code,
+                    "%s was removed and added again since its data was written: start it with an "
+                    "empty data_dir",
+                    claimed.text);
+    } else if (has_other_founders(peer, header)) {
         peer_refuse(refusal, code,
                     "%s and %s are configured with different peers (hash %016" PRIx64
                     " and %016" PRIx64 "): the node ids must be the same on every node",

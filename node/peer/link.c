@@ -29,13 +29,16 @@
 #define RECEIVE_BYTES_MAX (64u << 10)
 /* What tls/nodes.h says begins so, somewhere in gRPC's text. */
 #define TLS_VERDICT "expected a certificate"
+#define HEADER_BYTES_MAX (2 * CLUSTER_NODE_ID_BYTES_MAX + PEER_LISTEN_ADDR_BYTES_MAX + 128)
 
 struct peer_link {
     struct peer *peer;
     raft_member member;
 
     /* Used on the loop's thread only. */
-    struct rpc_name *name; /* the peer's address */
+    struct rpc_name *name;     /* the peer's address */
+    const char *named_address; /* which that is; interned, or as long as the peer */
+    bool is_gone;              /* it is no member now: nothing is dialled */
     struct rpc_channel *channel;
     struct random random;
     uint32_t backoff_ms; /* 0: the next dial is immediate */
@@ -65,6 +68,7 @@ struct peer_link {
 };
 
 static void dial(struct peer_link *link);
+static void post_name_found(void *context);
 
 static const char *name_of(const struct peer_link *link)
 {
@@ -83,7 +87,7 @@ static void reset_pending(struct peer_link *link)
 {
     buf_reset(&link->pending);
     void *room = buf_extend(&link->pending, link->header_size);
-    CHECK(room != NULL); /* peer_link_create() allocated it, and buf_reset() keeps it */
+    CHECK(room != NULL); /* peer_link_create() allocated the most, and buf_reset() keeps it */
     link->pending_messages = 0;
     link->pending_entries = 0;
     link->pending_notes_bytes = 0;
@@ -212,7 +216,7 @@ static void on_timer(void *context)
         rpc_client_cancel(link->call);
     }
     pthread_mutex_unlock(&link->lock);
-    if (is_idle && now_ns >= link->redial_ns) {
+    if (is_idle && !link->is_gone && now_ns >= link->redial_ns) {
         dial(link);
     }
 }
@@ -431,6 +435,8 @@ static int open_stream(struct peer_link *link)
         return rc;
     }
     link->stream_id = random_next(&link->random);
+    const struct peer_header header = peer_header_to(link->peer, link->member, 0);
+    link->header_size = peer_header_size(&header); /* the number may stand for another node now */
     reset_pending(link);
     send_batch(link);
     return 0;
@@ -450,12 +456,30 @@ static void wait_for_name(struct peer_link *link, const char *reason)
     set_timer(link, link->redial_ns);
 }
 
+/* Looks the peer's new address up from now on. Errors: ERR_NOMEM, ERR_INVALID. */
+static int rename_link(struct peer_link *link)
+{
+    struct rpc_name *name;
+    int rc = rpc_name_create(address_of(link), post_name_found, link, &name);
+    if (rc == 0) {
+        rpc_name_destroy(link->name);
+        link->name = name;
+        link->named_address = address_of(link);
+    }
+    return rc;
+}
+
 static void dial(struct peer_link *link)
 {
     char target[RPC_TARGET_BYTES_MAX];
     char reason[RPC_NAME_REASON_BYTES_MAX];
     rpc_channel_destroy(link->channel);
     link->channel = NULL;
+    if (link->named_address != address_of(link) && rename_link(link) != 0) {
+        plan_backoff(link, false);
+        schedule_redial(link);
+        return;
+    }
     if (!rpc_name_target(link->name, target, reason)) {
         wait_for_name(link, reason);
         return;
@@ -518,6 +542,7 @@ int peer_link_create(struct peer *peer, raft_member member, struct peer_link **o
     }
     link->peer = peer;
     link->member = member;
+    link->named_address = address_of(link);
     int rc = rpc_name_create(address_of(link), post_name_found, link, &link->name);
     if (rc != 0) {
         free(link);
@@ -526,12 +551,10 @@ int peer_link_create(struct peer *peer, raft_member member, struct peer_link **o
     uint64_t seed;
     random_bytes(&seed, sizeof(seed));
     random_seed(&link->random, seed);
-    const struct peer_header header = peer_header_to(peer, member, 0);
-    link->header_size = peer_header_size(&header);
-    static_assert(PEER_QUEUE_BYTES_MAX + 4 * CLUSTER_NODE_ID_BYTES_MAX < PEER_BATCH_BYTES_MAX,
+    static_assert(PEER_QUEUE_BYTES_MAX + HEADER_BYTES_MAX < PEER_BATCH_BYTES_MAX,
                   "a full queue and its header must be acceptable as one batch");
-    buf_init(&link->pending, link->header_size + PEER_QUEUE_BYTES_MAX);
-    if (buf_extend(&link->pending, link->header_size) == NULL) {
+    buf_init(&link->pending, HEADER_BYTES_MAX + PEER_QUEUE_BYTES_MAX);
+    if (buf_extend(&link->pending, HEADER_BYTES_MAX) == NULL) {
         rpc_name_destroy(link->name);
         free(link);
         return ERR_NOMEM;
@@ -545,6 +568,16 @@ int peer_link_create(struct peer *peer, raft_member member, struct peer_link **o
 void peer_link_start(struct peer_link *link)
 {
     set_timer(link, 0);
+}
+
+void peer_link_retarget(struct peer_link *link, bool is_gone)
+{
+    link->is_gone = is_gone;
+    if (is_gone) {
+        peer_link_redial(link); /* which on_timer() then does not do */
+    } else {
+        peer_link_hurry(link);
+    }
 }
 
 void peer_link_hurry(struct peer_link *link)

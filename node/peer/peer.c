@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/errors.h"
+#include "base/log.h"
 #include "peer/peer_internal.h"
 
 #include <stdio.h>
@@ -30,15 +31,15 @@ static int transport_send(struct transport *transport, raft_member to,
 {
     struct peer *peer = peer_of(transport);
     CHECK(to >= 0);
-    CHECK(to < peer->member_count);
+    CHECK(to < CLUSTER_MEMBERS_MAX);
     CHECK(to != peer->self);
-    return peer_link_send(peer->links[to], message);
+    return peer_is_present(peer, to) ? peer_link_send(peer->links[to], message) : ERR_CLOSED;
 }
 
 static void transport_flush(struct transport *transport)
 {
     struct peer *peer = peer_of(transport);
-    for (int i = 0; i < peer->member_count; i++) {
+    for (int i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
         if (peer->links[i] != NULL) {
             peer_link_flush(peer->links[i]);
         }
@@ -65,7 +66,7 @@ static void transport_set_not_fresh(struct transport *transport)
 static void transport_set_incarnation(struct transport *transport, uint64_t incarnation)
 {
     struct peer *peer = peer_of(transport);
-    for (int i = 0; i < peer->member_count; i++) {
+    for (int i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
         if (peer->links[i] != NULL) {
             peer_link_redial(peer->links[i]);
         }
@@ -78,7 +79,9 @@ static void transport_set_incarnation(struct transport *transport, uint64_t inca
 static int transport_snapshot_open(struct transport *transport, raft_member to, uint64_t epoch,
                                    raft_term term, struct bytes manifest)
 {
-    return peer_sending_open(peer_of(transport)->sendings[to], epoch, term, manifest);
+    struct peer *peer = peer_of(transport);
+    return peer_is_present(peer, to) ? peer_sending_open(peer->sendings[to], epoch, term, manifest)
+                                     : ERR_CLOSED;
 }
 
 static void transport_snapshot_chunk(struct transport *transport, raft_member to, uint64_t epoch,
@@ -98,12 +101,70 @@ static void transport_snapshot_answer(struct transport *transport, raft_member f
     peer_receiving_answer(peer_of(transport), from, epoch, answer);
 }
 
+/* Errors: ERR_NOMEM. */
+static int create_link(struct peer *peer, raft_member member)
+{
+    if (member == peer->self || peer->links[member] != NULL) {
+        return 0;
+    }
+    struct peer_link *link;
+    int rc = peer_link_create(peer, member, &link);
+    if (rc == 0) {
+        rc = peer_sending_create(peer, member, &peer->sendings[member]);
+        /* Other threads send notes. peer_destroy() frees it in any case. */
+        __atomic_store_n(&peer->links[member], link, __ATOMIC_RELEASE);
+    }
+    return rc;
+}
+
+static void transport_set_member(struct transport *transport, raft_member member,
+                                 const struct cluster_member *who, uint64_t joined)
+{
+    struct peer *peer = peer_of(transport);
+    bool was_present = peer_is_present(peer, member);
+    peer->joined[member] = joined;
+    if (who == NULL) {
+        peer->present &= ~(1u << member);
+        peer_stream_end_former(peer, member);
+        if (was_present) {
+            peer_link_retarget(peer->links[member], true);
+        }
+        return;
+    }
+    bool is_same = was_present && strcmp(peer->members[member].raft_addr, who->raft_addr) == 0;
+    peer->members[member] = *who;
+    if (create_link(peer, member) != 0) {
+        log_error("peer", "out of memory: a member is not connected",
+                  LOG_STR("member", who->node_id));
+        return;
+    }
+    peer->present |= 1u << member;
+    if (member != peer->self && !is_same && peer->is_started) {
+        peer_link_retarget(peer->links[member], false);
+    }
+}
+
+static void transport_set_directory(struct transport *transport,
+                                    const struct peer_directory *directory)
+{
+    peer_directory_set(peer_of(transport), directory);
+}
+
+static bool transport_ask_members(struct transport *transport, const char *address,
+                                  const char *own_address)
+{
+    return peer_directory_ask(peer_of(transport), address, own_address);
+}
+
 static const struct transport_ops transport_ops = {
     .send = transport_send,
     .flush = transport_flush,
     .set_cluster_id = transport_set_cluster_id,
     .set_not_fresh = transport_set_not_fresh,
     .set_incarnation = transport_set_incarnation,
+    .set_member = transport_set_member,
+    .set_directory = transport_set_directory,
+    .ask_members = transport_ask_members,
     .snapshot_open = transport_snapshot_open,
     .snapshot_chunk = transport_snapshot_chunk,
     .snapshot_close = transport_snapshot_close,
@@ -124,6 +185,8 @@ static void on_call(void *context, struct rpc_call *call)
         peer_stream_accept(peer, call);
     } else if (strcmp(path, SNAPSHOT_PATH) == 0) {
         peer_receiving_accept(peer, call);
+    } else if (strcmp(path, MEMBERS_PATH) == 0) {
+        peer_directory_accept(peer, call);
     } else if (strcmp(path, APPEND_ENTRIES_PATH) == 0) {
         peer_query_accept(peer, call, RAFT_APPEND_REQUEST);
     } else if (strcmp(path, REQUEST_VOTE_PATH) == 0) {
@@ -137,7 +200,7 @@ static void check_streams(struct peer *peer, uint64_t now_ns)
 {
     bool is_late = now_ns - peer->swept_ns > 2 * SWEEP_INTERVAL_NS;
     peer->swept_ns = now_ns;
-    for (int i = 0; i < peer->member_count; i++) {
+    for (int i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
         if (peer->links[i] != NULL) {
             peer_link_give_sign(peer->links[i], now_ns);
         }
@@ -185,20 +248,23 @@ static void end_incoming(struct peer *peer)
 
 static void set_members(struct peer *peer, const struct peer_options *options)
 {
-    CHECK(options->member_count >= 1);
     CHECK(options->member_count <= CLUSTER_MEMBERS_MAX);
     CHECK(options->self >= 0);
     CHECK(options->self < options->member_count);
-    peer->member_count = options->member_count;
     peer->self = options->self;
+    for (int i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
+        peer->incoming_sides[i].peer = peer;
+    }
     for (int i = 0; i < options->member_count; i++) {
         const struct cluster_member *from = &options->members[i];
         CHECK(strlen(from->node_id) <= CLUSTER_NODE_ID_BYTES_MAX);
         CHECK(i == 0 || strcmp(options->members[i - 1].node_id, from->node_id) < 0);
-        peer->incoming_sides[i].peer = peer;
+        peer->members[i] = *from;
+        peer->present |= 1u << i;
     }
-    peer->members = options->members;
-    peer->membership_hash = peer_membership_hash(options->members, options->member_count);
+    peer->membership_hash = options->is_joining
+                                ? PEER_MEMBERS_BY_LOG
+                                : peer_membership_hash(options->members, options->member_count);
 }
 
 static uint32_t keepalive_ms(const struct peer *peer)
@@ -226,27 +292,20 @@ static int listen_on(struct peer *peer, const char *address, struct listen_fault
 
 static int create_links(struct peer *peer)
 {
-    for (int i = 0; i < peer->member_count; i++) {
-        if (i == peer->self) {
-            continue;
-        }
-        int rc = peer_link_create(peer, i, &peer->links[i]);
-        if (rc == 0) {
-            rc = peer_sending_create(peer, i, &peer->sendings[i]);
-        }
-        if (rc != 0) {
-            return rc;
-        }
+    int rc = 0;
+    for (int i = 0; i < CLUSTER_MEMBERS_MAX && rc == 0; i++) {
+        rc = peer_is_present(peer, i) ? create_link(peer, i) : 0;
     }
-    return 0;
+    return rc;
 }
 
 static void free_peer(struct peer *peer)
 {
-    for (int i = 0; i < peer->member_count; i++) {
+    for (int i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
         peer_link_destroy(peer->links[i]);
         peer_sending_destroy(peer->sendings[i]);
     }
+    peer_directory_finish(peer);
     pthread_mutex_destroy(&peer->lock);
     free(peer->listen_addr);
     free(peer);
@@ -276,6 +335,7 @@ int peer_create(const struct peer_options *options, struct peer **out)
     memcpy(peer->cluster_id, options->cluster_id, sizeof(peer->cluster_id));
     atomic_init(&peer->is_stopping, false);
     pthread_mutex_init(&peer->lock, NULL);
+    peer_directory_init(peer);
     list_init(&peer->incoming);
     while (peer->process == 0) {
         random_bytes(&peer->process, sizeof(peer->process));
@@ -307,7 +367,8 @@ free_peer:
 void peer_start(struct peer *peer)
 {
     sweep(peer);
-    for (int i = 0; i < peer->member_count; i++) {
+    peer->is_started = true;
+    for (int i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
         if (peer->links[i] != NULL) {
             peer_link_start(peer->links[i]);
         }
@@ -322,9 +383,10 @@ struct transport *peer_transport(struct peer *peer)
 int peer_send_note(struct peer *peer, raft_member to, struct bytes note)
 {
     CHECK(to >= 0);
-    CHECK(to < peer->member_count);
+    CHECK(to < CLUSTER_MEMBERS_MAX);
     CHECK(to != peer->self);
-    return peer_link_send_note(peer->links[to], note);
+    struct peer_link *link = __atomic_load_n(&peer->links[to], __ATOMIC_ACQUIRE);
+    return link != NULL ? peer_link_send_note(link, note) : ERR_CLOSED;
 }
 
 int peer_port(const struct peer *peer)
@@ -340,12 +402,13 @@ void peer_stop(struct peer *peer)
     peer->is_stopped = true;
     atomic_store(&peer->is_stopping, true);
     rpc_server_close(peer->server);
-    for (int i = 0; i < peer->member_count; i++) {
+    for (int i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
         if (peer->links[i] != NULL) {
             peer_link_stop(peer->links[i]);
             peer_sending_stop(peer->sendings[i]);
         }
     }
+    peer_directory_stop(peer);
     end_incoming(peer);
     rpc_server_stop(peer->server, STOP_GRACE_MS);
 }

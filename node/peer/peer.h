@@ -39,6 +39,7 @@ struct peer_options {
     const char *bind_addr;
     const struct cluster_member *members; /* must outlive the peer */
     int member_count;
+    bool is_joining; /* `members` has only this node, and founds nothing */
     raft_member self;
     uint64_t incarnation;
     bool is_fresh;

@@ -20,6 +20,10 @@
 #define APPEND_ENTRIES_PATH "/phalanx.Consensus/AppendEntries"
 #define SNAPSHOT_PATH "/phalanx.Consensus/Snapshot"
 #define REQUEST_VOTE_PATH "/phalanx.Consensus/RequestVote"
+#define MEMBERS_PATH "/phalanx.Consensus/Members"
+
+/* In place of the hash of the founders: the sender joined, or the members have changed. */
+#define PEER_MEMBERS_BY_LOG UINT64_MAX
 
 #define REASON_BYTES_MAX 512
 /* A sender that has nothing to send sends a batch without messages after STREAM_SIGN_NS. A receiver
@@ -64,6 +68,15 @@ struct peer_incoming_side {
     uint64_t snapshot_epoch;
 };
 
+/* The question who the members are. */
+struct peer_asking {
+    struct peer *peer;
+    struct rpc_channel *channel; /* loop's thread */
+    pthread_mutex_t lock;        /* guards `call` */
+    pthread_cond_t ended;
+    struct rpc_client_call *call; /* NULL: none */
+};
+
 struct peer {
     struct transport transport;
     struct rpc_loop *loop;
@@ -71,13 +84,16 @@ struct peer {
     struct peer_receiver receiver;
     void (*take_note)(void *context, raft_member from, struct bytes note);
     void *note_context;
-    const struct cluster_member *members;
-    int member_count;
+    /* Of former members too, for the logs. Changed on the loop's thread only. */
+    struct cluster_member members[CLUSTER_MEMBERS_MAX];
+    uint32_t present;                     /* a bit per member that there is now */
+    uint64_t joined[CLUSTER_MEMBERS_MAX]; /* the log entry that added it; 0: not known */
     raft_member self;
     uint64_t incarnation;
     uint64_t process; /* random, identifies this process */
     char *listen_addr;
-    uint64_t membership_hash;
+    uint64_t membership_hash; /* of the founders, or PEER_MEMBERS_BY_LOG */
+    bool is_started;
     uint32_t command_format;
     uint32_t election_timeout_ms;
     void (*note_refusal)(void *context, const char *node_id, const char *address);
@@ -93,6 +109,7 @@ struct peer {
     struct log_limit rivals;
     uint64_t swept_ns; /* when streams were last checked; loop's thread */
     struct peer_counters counters;
+    struct peer_asking asking;
     atomic_bool is_stopping;
     bool is_stopped;
     pthread_mutex_t lock; /* guards all below */
@@ -100,6 +117,9 @@ struct peer {
     bool is_fresh;
     uint64_t restored;    /* constant; without meaning once cluster_id is set */
     struct list incoming; /* of struct peer_incoming: calls that are not closed */
+    struct buf directory; /* what is answered to who asks for the members */
+    uint64_t directory_index;
+    uint64_t directory_term;
 };
 
 /* ---- identity.c ---- */
@@ -110,7 +130,11 @@ struct peer_header peer_header_to(struct peer *peer, raft_member to, uint64_t st
 /* Copies the cluster id; all zero before there is one. */
 void peer_get_cluster_id(struct peer *peer, uint8_t *out);
 struct bytes peer_node_id(const struct peer *peer, raft_member member);
-/* Returns RAFT_NO_MEMBER for an unknown node id. */
+static inline bool peer_is_present(const struct peer *peer, raft_member member)
+{
+    return (peer->present >> member & 1u) != 0;
+}
+/* Returns RAFT_NO_MEMBER for a node id that is no member's. */
 raft_member peer_find_member(const struct peer *peer, struct bytes node_id);
 
 /* Checks whether a header from another node is acceptable. `from` is the sender, or
@@ -129,6 +153,8 @@ void peer_check_name(const struct peer *peer, const struct rpc_call *call, raft_
                      struct peer_refusal *refusal);
 /* Returns the DNS name of the member's certificate. */
 const char *peer_tls_name(const struct peer *peer, raft_member member);
+/* False if the call has a certificate, and that is not this node's. */
+bool peer_is_call_of(const struct peer *peer, const struct rpc_call *call, const char *node_id);
 
 /* Text from the wire, cut to size and made printable. */
 struct peer_shown {
@@ -179,6 +205,9 @@ void peer_call_refuse(struct rpc_call *call, int code, const char *reason);
 /* Errors: ERR_NOMEM. */
 int peer_link_create(struct peer *peer, raft_member member, struct peer_link **out);
 void peer_link_start(struct peer_link *link);
+/* The peer has another address, or is another one: the next dial goes there. Ends the stream with
+ * `is_gone`; then nothing is dialled until the next call. Loop's thread. */
+void peer_link_retarget(struct peer_link *link, bool is_gone);
 /* Dials at once instead of at the next try, since the peer was heard. Loop's thread. */
 void peer_link_hurry(struct peer_link *link);
 /* Tells the peer the cluster id: by a batch without messages if the stream is up, else by dialling.
@@ -212,11 +241,24 @@ void peer_link_destroy(struct peer_link *link);
 bool peer_stream_is_of_sender(struct peer *peer, raft_member from,
                               const struct peer_header *header);
 void peer_stream_accept(struct peer *peer, struct rpc_call *call);
+/* Ends the streams of a former member. */
+void peer_stream_end_former(struct peer *peer, raft_member from);
 /* Ends a stream on which no whole batch came for STREAM_SILENCE_NS. If a length is corrupted in
  * transit, gRPC takes all later bytes for a part of that message and still answers pings.
  * `is_late`: this node did not run for a while. */
 void peer_stream_check(struct peer_stream *stream, uint64_t now_ns, bool is_late);
 void peer_query_accept(struct peer *peer, struct rpc_call *call, enum raft_message_kind kind);
+
+/* ---- who the members are: directory.c ---- */
+
+void peer_directory_init(struct peer *peer);
+void peer_directory_accept(struct peer *peer, struct rpc_call *call);
+/* As transport_ops says. Loop's thread. */
+void peer_directory_set(struct peer *peer, const struct peer_directory *directory);
+bool peer_directory_ask(struct peer *peer, const char *address, const char *own_address);
+/* As the functions of links. */
+void peer_directory_stop(struct peer *peer);
+void peer_directory_finish(struct peer *peer);
 
 /* ---- snapshots: sending.c, receiving.c ---- */
 

@@ -148,6 +148,20 @@ static void end_replaced(struct peer_stream *stream)
     peer_call_refuse(stream->incoming.call, GRPC_STATUS_ABORTED, "replaced by a newer stream");
 }
 
+void peer_stream_end_former(struct peer *peer, raft_member from)
+{
+    struct peer_incoming_side *side = &peer->incoming_sides[from];
+    struct peer_stream *streams[] = {side->challenger, side->stream};
+    side->challenger = NULL;
+    for (size_t i = 0; i < 2; i++) {
+        if (streams[i] != NULL) {
+            streams[i]->is_over = true;
+            peer_call_refuse(streams[i]->incoming.call, GRPC_STATUS_FAILED_PRECONDITION,
+                             "the node is not a member any more");
+        }
+    }
+}
+
 static void greet(struct peer_stream *stream, raft_member from, const struct peer_header *header)
 {
     struct peer *peer = stream->incoming.peer;
@@ -523,7 +537,7 @@ static void on_half_close(struct rpc_call *call, void *context)
 
 static void forget_challenger(struct peer *peer, const struct peer_stream *stream)
 {
-    for (int i = 0; i < peer->member_count; i++) {
+    for (int i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
         if (peer->incoming_sides[i].challenger == stream) {
             peer->incoming_sides[i].challenger = NULL;
         }

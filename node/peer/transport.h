@@ -55,6 +55,13 @@ struct peer_message {
     };
 };
 
+/* What a node answers when it is asked who the members are. */
+struct peer_directory {
+    uint64_t index;       /* as of this entry; 0: the members have never changed */
+    uint64_t leader_term; /* 0, or it leads in this term and its log has no other members */
+    struct bytes members; /* encoded by the driver */
+};
+
 enum peer_event_kind {
     PEER_EVENT_MESSAGES,    /* arrived on the stream `epoch` */
     PEER_EVENT_HELLO,       /* a stream from the peer began */
@@ -63,6 +70,8 @@ enum peer_event_kind {
     PEER_EVENT_DIAL_LOST, /* the stream to the peer was up and ended; `unsent` never left this node
                            */
     PEER_EVENT_DIAL_REFUSED, /* no process listens there */
+    PEER_EVENT_MEMBERS,      /* the answer to ask_members(); from nobody's number */
+    PEER_EVENT_INTRODUCTION, /* a node that names this cluster has asked; from nobody's number */
     PEER_EVENT_QUERY, /* a unary call of the reference document: answer it and change no state */
     /* A snapshot from the peer, on its own stream. `epoch` numbers these streams. */
     PEER_EVENT_SNAPSHOT_OFFER, /* requires a snapshot_answer() */
@@ -126,6 +135,15 @@ struct peer_event {
             struct peer_unsent unsent;
         } dial_lost;
         struct {
+            struct peer_directory directory;
+            bool is_cluster; /* it is the cluster that this node named */
+        } members;
+        struct {
+            const char *node_id;
+            const char *raft_addr; /* a valid address */
+            uint64_t joined;       /* the entry that added it; 0: not known */
+        } introduction;
+        struct {
             struct peer_message *request; /* an append or vote request */
             /* Exactly once, before release. */
             void (*answer)(struct peer_event *event, const struct peer_answer *answer);
@@ -162,6 +180,19 @@ struct transport_ops {
     /* Sets the data_dir's incarnation. The streams that this node dialled end and are dialled
      * again. */
     void (*set_incarnation)(struct transport *transport, uint64_t incarnation);
+
+    /* The number stands for this member from now on, which joined by the entry `joined` (0: not
+     * known). A stream that is up stays; the next dial goes to the new address. NULL: it is no
+     * member any more, and its streams end. Node thread. May be NULL: the members never change. */
+    void (*set_member)(struct transport *transport, raft_member member,
+                       const struct cluster_member *who, uint64_t joined);
+
+    /* Copies the directory. May be NULL, as the next. Node thread. */
+    void (*set_directory)(struct transport *transport, const struct peer_directory *directory);
+    /* Asks the node at that raft_addr for its directory. A MEMBERS event follows if it answers.
+     * Unless `own_address` is "", the other node gets an INTRODUCTION. Returns false, and does
+     * nothing, while the question before is open. */
+    bool (*ask_members)(struct transport *transport, const char *address, const char *own_address);
 
     /* Snapshots have their own streams: one snapshot at a time to each peer, one chunk at a time.
      * These functions are called on the node's thread and never block. They copy their data. */

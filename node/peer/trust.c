@@ -3,15 +3,26 @@
 
 #include <string.h>
 
-const char *peer_tls_name(const struct peer *peer, raft_member member)
+static const char *tls_name_of(const struct peer *peer, const char *node_id)
 {
-    const char *node_id = peer->members[member].node_id;
     for (size_t i = 0; i < peer->tls_name_count; i++) {
         if (strcmp(peer->tls_names[i].node_id, node_id) == 0) {
             return peer->tls_names[i].tls_name;
         }
     }
     return node_id;
+}
+
+const char *peer_tls_name(const struct peer *peer, raft_member member)
+{
+    return tls_name_of(peer, peer->members[member].node_id);
+}
+
+bool peer_is_call_of(const struct peer *peer, const struct rpc_call *call, const char *node_id)
+{
+    const struct tls_names *names = rpc_call_names(call);
+    char reason[TLS_REASON_BYTES_MAX];
+    return names == NULL || tls_names_have(names, tls_name_of(peer, node_id), reason);
 }
 
 bool peer_admit(struct peer *peer, struct rpc_call *call)

@@ -66,7 +66,7 @@ size_t peer_header_size(const struct peer_header *header)
     return 2 + 1 + varint_size(header->from_node_id.size) + header->from_node_id.size + 1 +
            varint_size(header->to_node_id.size) + header->to_node_id.size + 2 + CLUSTER_ID_BYTES +
            9 + 9 + 2 + 9 + 9 + 9 + 1 + varint_size(header->listen_addr.size) +
-           header->listen_addr.size + 2 + (header->restored != 0 ? 9 : 0);
+           header->listen_addr.size + 2 + 9 + 10;
 }
 
 void peer_header_write(const struct peer_header *header, uint8_t *out)
@@ -90,9 +90,10 @@ void peer_header_write(const struct peer_header *header, uint8_t *out)
     out = put_fixed64(out, FIXED64(10), header->process);
     *out++ = BYTES(11);
     out = put_bytes(out, header->listen_addr);
-    if (header->restored != 0) {
-        out = put_fixed64(out, FIXED64(15), header->restored);
-    }
+    /* Also 0: a stream's headers all have one size. */
+    out = put_fixed64(out, FIXED64(15), header->restored);
+    *out++ = (uint8_t)(FIXED64(16) | 0x80); /* a tag of two bytes */
+    out = put_fixed64(out, FIXED64(16) >> 7, header->joined);
     *out++ = VARINT(13);
     *out++ = (uint8_t)header->command_format;
     out = put_fixed64(out, CHECKSUM_TAG, 0); /* last; peer_batch_seal() fills it in */
@@ -477,6 +478,9 @@ static int scan_field(const struct protobuf_field *field, struct peer_batch *bat
         return 0;
     case FIXED64(10):
         header->process = field->value;
+        return 0;
+    case FIXED64(16):
+        header->joined = field->value;
         return 0;
     case BYTES(11):
         header->listen_addr = field->bytes;

@@ -33,6 +33,7 @@ struct peer_header {
     uint64_t
         restored; /* digest of the sender's backup, while no cluster is founded on it; 0: none */
     uint32_t command_format; /* newest one that the sender understands; older versions: 1 */
+    uint64_t joined; /* entry of the log that made the sender's data a member's; 0: not known */
 };
 
 /* Returns the header's size, which depends only on the lengths of node ids and address. */

@@ -19,7 +19,7 @@ static const uint64_t resort_timeouts = 3;
 static uint64_t quorum_contact(const struct raft *raft)
 {
     uint64_t contacts[CLUSTER_MEMBERS_MAX];
-    for (raft_member i = 0; i < raft->member_count; i++) {
+    RAFT_FOR_EACH (i, raft->newest.voters) {
         uint64_t contact = i == raft->self ? RAFT_NEVER : raft->members[i].contact_ns;
         contacts[i] = raft_member_counts(raft, i) ? contact : 0;
     }
@@ -106,6 +106,7 @@ void raft_election_become_follower(struct raft *raft, raft_term term, raft_membe
     raft->term_start = RAFT_NEVER;
     raft->is_quorum_stale = false;
     raft->is_transfer_campaign = false;
+    raft->leaving = 0;
     if (was_active) {
         arm_retry(raft);
     }
@@ -132,6 +133,7 @@ static void become_leader(struct raft *raft)
     raft->is_contact_lost = false;
     raft->fast_campaigns = 0;
     raft->is_quorum_stale = false;
+    raft->has_resigned = false;
     raft->is_transfer_campaign = false;
     raft_replication_start(raft);
 }
@@ -145,29 +147,25 @@ static bool may_campaign(const struct raft *raft)
         return false;
     }
     return raft->last_index == raft->origin ? raft_membership_can_found(raft)
-                                            : raft_member_counts(raft, raft->self);
+                                            : raft_membership_may_campaign(raft);
 }
 
 static bool has_won(const struct raft *raft)
 {
-    uint32_t everyone = (1u << raft->member_count) - 1;
     if (raft->last_index == raft->origin) {
-        return raft->granted == everyone && raft_membership_can_found(raft);
+        return raft->granted == raft->founders && raft_membership_can_found(raft);
     }
     int votes = 0;
-    for (raft_member i = 0; i < raft->member_count; i++) {
-        votes += (raft->granted >> i & 1u) != 0 && raft_member_counts(raft, i);
+    RAFT_FOR_EACH (i, raft->newest.voters) {
+        votes += raft_has(raft->granted, i) && raft_member_counts(raft, i);
     }
-    return votes > raft->member_count / 2;
+    return votes > raft_count(raft->newest.voters) / 2;
 }
 
 /* Votes compare logs as they are durable: the request is held until all that is staged is. */
 static void request_votes(struct raft *raft, bool is_pre_vote)
 {
-    for (raft_member i = 0; i < raft->member_count; i++) {
-        if (i == raft->self) {
-            continue;
-        }
+    RAFT_FOR_EACH (i, raft->newest.voters & ~(1u << raft->self)) {
         struct raft_message *message = raft_emit(raft, RAFT_VOTE_REQUEST, i, true);
         message->vote_request.last_index = raft->last_index;
         message->vote_request.last_term = raft->last_term;
@@ -182,6 +180,7 @@ static void start_election(struct raft *raft)
     raft->term++;
     raft->voted_for = raft->self;
     raft_save_hard_state(raft);
+    raft->vote_seq = raft->save_seq;
     raft->role = RAFT_CANDIDATE;
     raft->leader = RAFT_NO_MEMBER;
     raft->granted = 1u << raft->self;
@@ -301,7 +300,7 @@ static bool may_vote(const struct raft *raft, raft_index candidates_last_index)
         return raft_membership_can_found(raft);
     }
     bool is_founder = candidates_last_index == raft->origin + 1;
-    return raft_membership_is_whole(raft) ||
+    return raft_membership_is_whole(raft) || raft_membership_is_learner(raft) ||
            (is_founder && raft->is_fresh && raft->last_index == raft->origin);
 }
 
@@ -376,15 +375,15 @@ static bool is_campaign_lost(const struct raft *raft)
 {
     int refusals = 0;
     bool is_settled = true;
-    for (raft_member i = 0; i < raft->member_count; i++) {
-        bool has_refused = (raft->refused >> i & 1u) != 0;
-        bool has_granted = (raft->granted >> i & 1u) != 0;
+    RAFT_FOR_EACH (i, raft->newest.voters) {
+        bool has_refused = raft_has(raft->refused, i);
+        bool has_granted = raft_has(raft->granted, i);
         refusals += has_refused;
         if (!has_refused && !has_granted && !raft->members[i].is_dial_down) {
             is_settled = false;
         }
     }
-    return is_settled || refusals > raft->member_count / 2;
+    return is_settled || refusals > raft_count(raft->newest.voters) / 2;
 }
 
 static void on_refusal(struct raft *raft)

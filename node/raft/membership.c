@@ -1,4 +1,4 @@
-/* Founding a cluster and admitting incarnations.
+/* Founding a cluster, admitting incarnations, and changing who the members are.
  *
  * Why at most one cluster is ever founded:
  *  - A founding election is unanimous, among members that have all said that they are fresh, each
@@ -22,7 +22,22 @@
  * Why each ADMIT is appended twice: a restart forgets the commit index. Changes are made one at a
  * time, so whoever appended a change knew that those before it were committed: all changes in a log
  * but the last are. The second ADMIT is the durable proof that the first was committed; without it
- * a cluster that loses power, and then another node, could not tell that this one counts. */
+ * a cluster that loses power, and then another node, could not tell that this one counts.
+ *
+ * Why a change of members is in force at once: a change adds or removes one voter, so a majority
+ * before it and a majority after it share a voter of both (thesis 4.1). For that each change waits
+ * until the one before is committed, and an entry of the leader's own term is, too (the correction
+ * of 2015 on the raft-dev list): otherwise two leaders could each go one step from the same config,
+ * to two whose majorities share nobody.
+ *  - No change replaces a voter's incarnation in passing: MEMBERS keeps those of the voters, and
+ *    records that of a learner when it makes it one. A node that was removed and comes back with
+ *    nothing left is another voter: the removal was committed in between, by a majority without it.
+ *  - Whoever is no voter by its own log votes all the same: it may lack the entry that made it one,
+ *    and the vote may be needed to commit just that. The candidate counts it only if its own log
+ *    says that this incarnation is a voter.
+ *  - Who is removed by an entry that is not committed still campaigns, without counting itself: it
+ *    may be the only one that has the entry. Once the entry is committed it hands over and stops.
+ */
 #include "raft_internal.h"
 
 #include <string.h>
@@ -31,44 +46,77 @@ void raft_config_apply(struct raft_config *config, const struct raft_change *cha
 {
     switch (change->kind) {
     case RAFT_CHANGE_GENESIS:
+        *config = change->config;
         config->is_founded = true;
-        memcpy(config->cluster_id, change->cluster_id, sizeof(config->cluster_id));
-        memcpy(config->incarnations, change->incarnations, sizeof(config->incarnations));
+        config->voters = 0;
+        config->learners = 0;
+        for (raft_member i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
+            bool is_voter = config->incarnations[i] != 0;
+            config->voters |= (uint32_t)is_voter << i;
+            config->joined[i] = is_voter;
+        }
         return;
     case RAFT_CHANGE_ADMIT:
         CHECK(change->member >= 0);
         CHECK(change->member < CLUSTER_MEMBERS_MAX);
         config->incarnations[change->member] = change->incarnation;
         return;
+    case RAFT_CHANGE_MEMBERS:
+        *config = change->config;
+        config->is_founded = true;
+        config->has_addresses = true;
+        return;
     }
     CHECK(!"a known kind of change");
 }
 
-/* The incarnation that counts; 0: none. */
-static uint64_t admitted(const struct raft *raft, raft_member member)
+const struct raft_config *raft_newest_config(const struct raft *raft)
 {
-    uint64_t incarnation = raft->config.incarnations[member];
-    for (size_t i = 0; i < raft->change_count; i++) {
-        const struct raft_change *change = &raft->changes[i].change;
-        if (change->kind == RAFT_CHANGE_GENESIS) {
-            incarnation = change->incarnations[member];
-        } else if (change->member == member && i + 1 < raft->change_count) {
-            incarnation = change->incarnation;
-        }
-    }
-    return incarnation;
+    return &raft->newest;
 }
 
-/* The incarnation that the newest change admits; equal to admitted() if it is about another. */
-static uint64_t newest_admitted(const struct raft *raft, raft_member member)
+void raft_get_previous_config(const struct raft *raft, struct raft_config *out)
 {
-    if (raft->change_count > 0) {
-        const struct raft_change *change = &raft->changes[raft->change_count - 1].change;
-        if (change->kind == RAFT_CHANGE_ADMIT && change->member == member) {
-            return change->incarnation;
-        }
+    *out = raft->config;
+    for (size_t i = 0; i + 1 < raft->change_count; i++) {
+        raft_config_apply(out, &raft->changes[i].change);
     }
-    return admitted(raft, member);
+}
+
+uint32_t raft_known_members(const struct raft *raft)
+{
+    uint32_t known = raft_config_members(&raft->config) | raft->leaving |
+                     raft_config_members(&raft->newest) | 1u << raft->self;
+    for (size_t i = 0; i < raft->change_count; i++) {
+        known |= raft_config_members(&raft->changes[i].change.config);
+    }
+    return raft->leader >= 0 ? known | 1u << raft->leader : known;
+}
+
+void raft_membership_refresh(struct raft *raft)
+{
+    struct raft_config *newest = &raft->newest;
+    const struct cluster_member *who[CLUSTER_MEMBERS_MAX];
+    memcpy(who, newest->who, sizeof(who));
+    *newest = raft->config;
+    raft->admitting = RAFT_NO_MEMBER;
+    raft->own_before = 0;
+    for (size_t i = 0; i < raft->change_count; i++) {
+        const struct raft_change *change = &raft->changes[i].change;
+        if (i + 1 == raft->change_count) {
+            raft->own_before = newest->incarnations[raft->self];
+        }
+        if (i + 1 == raft->change_count && change->kind == RAFT_CHANGE_ADMIT) {
+            raft->admitting = change->member;
+            raft->admitted_before = newest->incarnations[change->member];
+        }
+        raft_config_apply(newest, change);
+    }
+    if (!newest->is_founded) {
+        newest->voters = raft->founders;
+        memcpy(newest->who, who, sizeof(who));
+    }
+    raft->effects.is_config_changed = true;
 }
 
 static uint64_t said_incarnation(const struct raft *raft, raft_member member)
@@ -79,7 +127,9 @@ static uint64_t said_incarnation(const struct raft *raft, raft_member member)
 bool raft_member_counts(const struct raft *raft, raft_member member)
 {
     uint64_t said = said_incarnation(raft, member);
-    return said != 0 && said == admitted(raft, member) && said == newest_admitted(raft, member) &&
+    return raft_has(raft->newest.voters, member) && said != 0 &&
+           said == raft->newest.incarnations[member] &&
+           (raft->admitting != member || said == raft->admitted_before) &&
            !raft->members[member].has_forgotten;
 }
 
@@ -87,15 +137,36 @@ bool raft_member_counts(const struct raft *raft, raft_member member)
  * may not. */
 bool raft_membership_is_whole(const struct raft *raft)
 {
-    return newest_admitted(raft, raft->self) == raft->incarnation;
+    return raft_has(raft->newest.voters, raft->self) &&
+           raft->newest.incarnations[raft->self] == raft->incarnation;
+}
+
+bool raft_membership_is_learner(const struct raft *raft)
+{
+    return raft->newest.is_founded && !raft_has(raft->newest.voters, raft->self);
+}
+
+bool raft_membership_may_campaign(const struct raft *raft)
+{
+    /* All changes but the last are committed: only that one may be in need of a leader. */
+    bool is_being_removed =
+        raft_membership_is_learner(raft) && raft->own_before == raft->incarnation;
+    return is_being_removed || raft_member_counts(raft, raft->self);
+}
+
+bool raft_membership_is_removed(const struct raft *raft)
+{
+    /* After a restart `config` may be an old one. */
+    return raft->change_count == 0 && raft->newest.is_founded &&
+           !raft_has(raft_config_members(&raft->newest), raft->self);
 }
 
 bool raft_membership_can_found(const struct raft *raft)
 {
-    if (!raft->is_fresh || raft->last_index != raft->origin) {
+    if (!raft->is_fresh || raft->last_index != raft->origin || raft->founders == 0) {
         return false;
     }
-    for (raft_member i = 0; i < raft->member_count; i++) {
+    RAFT_FOR_EACH (i, raft->founders) {
         const struct member *member = &raft->members[i];
         if (i != raft->self && (member->incarnation == 0 || !member->is_fresh)) {
             return false;
@@ -136,20 +207,51 @@ void raft_membership_on_hello(struct raft *raft, raft_member peer, uint64_t epoc
     }
 }
 
+static bool has_founder(const struct raft_config *config)
+{
+    for (raft_member i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
+        if (config->incarnations[i] != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_replacement_valid(const struct raft_config *config)
+{
+    for (raft_member i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
+        if (config->replaces[i] > CLUSTER_MEMBERS_MAX) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool raft_membership_is_change_valid(const struct raft *raft, const struct raft_change *change,
                                      raft_index index)
 {
-    if (change->kind == RAFT_CHANGE_GENESIS) {
-        for (raft_member i = 0; i < raft->member_count; i++) {
-            if (change->incarnations[i] == 0) {
-                return false;
-            }
+    const struct raft_config *config = &change->config;
+    switch (change->kind) {
+    case RAFT_CHANGE_GENESIS:
+        /* Not compared with `founders`: a wiped node may be configured with later members. */
+        if (!has_founder(config)) {
+            return false;
         }
         /* One that is committed here comes again when the leader looks for our end. */
         return index == raft->origin + 1 || (index > 1 && index <= raft->commit_index);
+    case RAFT_CHANGE_ADMIT:
+        return change->member >= 0 && change->member < CLUSTER_MEMBERS_MAX &&
+               change->incarnation != 0 && index > 1;
+    case RAFT_CHANGE_MEMBERS:
+        RAFT_FOR_EACH (i, config->voters) {
+            if (config->incarnations[i] == 0) {
+                return false;
+            }
+        }
+        return index > 1 && config->voters != 0 && (config->voters & config->learners) == 0 &&
+               is_replacement_valid(config);
     }
-    return change->kind == RAFT_CHANGE_ADMIT && change->member >= 0 &&
-           change->member < raft->member_count && change->incarnation != 0 && index > 1;
+    return false;
 }
 
 void raft_membership_append(struct raft *raft, raft_index index, const struct raft_change *change)
@@ -181,22 +283,35 @@ void raft_membership_install(struct raft *raft, raft_index index, const struct r
     }
     forget_first(raft, done);
     raft->config = *config;
+    raft_membership_refresh(raft);
 }
 
 void raft_membership_commit(struct raft *raft)
 {
     size_t done = 0;
+    uint32_t before = raft_config_members(&raft->config);
     while (done < raft->change_count && raft->changes[done].index <= raft->commit_index) {
         const struct raft_change *change = &raft->changes[done].change;
         if (change->kind == RAFT_CHANGE_ADMIT) {
             uint32_t bit = 1u << change->member;
             bool is_first = raft->config.incarnations[change->member] != change->incarnation;
             raft->unsealed = is_first ? raft->unsealed | bit : raft->unsealed & ~bit;
+        } else {
+            raft->unsealed = 0; /* a later change proves as much as a second ADMIT */
         }
         raft_config_apply(&raft->config, change);
         done++;
     }
+    if (done == 0) {
+        return;
+    }
     forget_first(raft, done);
+    raft_membership_refresh(raft);
+    uint32_t removed = before & ~raft_config_members(&raft->config) & ~(1u << raft->self);
+    if (is_leader(raft) && removed != 0) {
+        raft->leaving |= removed;
+        raft->leaving_ns = raft->now_ns + raft->election_timeout_ns;
+    }
 }
 
 void raft_membership_reborn(struct raft *raft, uint64_t incarnation)
@@ -210,39 +325,245 @@ void raft_membership_reborn(struct raft *raft, uint64_t incarnation)
     }
 }
 
+void raft_membership_rename(struct raft *raft, raft_member peer)
+{
+    CHECK(!raft_has(raft_config_members(&raft->newest) | raft_config_members(&raft->config), peer));
+    raft->granted &= ~(1u << peer);
+    raft->refused &= ~(1u << peer);
+    raft->leaving &= ~(1u << peer);
+    raft_reads_forget_peer(raft, peer);
+    if (raft->leader == peer) {
+        raft_election_become_follower(raft, raft->term, RAFT_NO_MEMBER);
+    }
+    if (raft->voted_for == peer) {
+        raft->voted_for = RAFT_GONE_MEMBER;
+    }
+    memset(&raft->members[peer], 0, sizeof(raft->members[peer]));
+    raft_replication_forget(raft, peer);
+}
+
 void raft_membership_found(struct raft *raft)
 {
     CHECK(raft_membership_can_found(raft));
     struct raft_change genesis = {.kind = RAFT_CHANGE_GENESIS, .member = RAFT_NO_MEMBER};
-    memcpy(genesis.cluster_id, raft->new_cluster_id, sizeof(genesis.cluster_id));
-    for (raft_member i = 0; i < raft->member_count; i++) {
-        genesis.incarnations[i] = said_incarnation(raft, i);
+    memcpy(genesis.config.cluster_id, raft->new_cluster_id, sizeof(genesis.config.cluster_id));
+    memcpy(genesis.config.who, raft->newest.who, sizeof(genesis.config.who));
+    RAFT_FOR_EACH (i, raft->founders) {
+        genesis.config.incarnations[i] = said_incarnation(raft, i);
     }
     raft_stage_own(raft, &genesis);
 }
 
-void raft_membership_admit(struct raft *raft)
+/* ---- changes ---- */
+
+/* One change at a time, and only in a term that is open: see above. */
+static bool may_change(const struct raft *raft)
 {
-    /* One change at a time, and only in a term that is open: the rule for changing one member
-     * (thesis 4.1, with the correction of 2015 on the raft-dev list). */
-    if (!is_leader(raft) || raft->commit_index < raft->term_start || raft->change_count > 0 ||
-        raft->is_transferring) {
-        return;
+    return is_leader(raft) && raft->commit_index >= raft->term_start && raft->change_count == 0 &&
+           !raft->is_transferring && !raft_membership_is_removed(raft);
+}
+
+static bool is_heard(const struct raft *raft, raft_member i)
+{
+    const struct member *member = &raft->members[i];
+    return i == raft->self ||
+           (member->is_connected && member->incarnation != 0 && !member->has_forgotten &&
+            raft->now_ns - member->contact_ns < raft->election_timeout_ns);
+}
+
+/* Whether those of `voters` that count already, and are heard now, are a majority of them. */
+static bool is_quorum_heard(const struct raft *raft, uint32_t voters)
+{
+    int heard = 0;
+    RAFT_FOR_EACH (i, voters) {
+        heard += is_heard(raft, i) && raft_member_counts(raft, i);
     }
-    for (raft_member i = 0; i < raft->member_count; i++) {
+    return heard > raft_count(voters) / 2;
+}
+
+static void append_members(struct raft *raft, const struct raft_config *next)
+{
+    /* Thesis 4.1: majorities of both share a voter. */
+    CHECK(raft_count(next->voters ^ raft->newest.voters) <= 1);
+    struct raft_change change = {
+        .kind = RAFT_CHANGE_MEMBERS, .member = RAFT_NO_MEMBER, .config = *next};
+    change.config.has_addresses = true;
+    raft_stage_own(raft, &change);
+}
+
+static void take_out(struct raft_config *config, raft_member member)
+{
+    config->voters &= ~(1u << member);
+    config->learners &= ~(1u << member);
+    config->incarnations[member] = 0;
+    config->joined[member] = 0;
+    config->replaces[member] = 0;
+    config->who[member] = NULL;
+    for (raft_member i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
+        if (config->replaces[i] == member + 1) {
+            config->replaces[i] = 0;
+        }
+    }
+}
+
+/* Appends an ADMIT if one is due. */
+static bool admit(struct raft *raft)
+{
+    RAFT_FOR_EACH (i, raft->config.voters & ~(1u << raft->self)) {
         const struct member *member = &raft->members[i];
         bool is_due =
-            member->incarnation != raft->config.incarnations[i] || (raft->unsealed >> i & 1u) != 0;
-        if (i == raft->self || !member->is_connected || member->incarnation == 0 || !is_due) {
+            member->incarnation != raft->config.incarnations[i] || raft_has(raft->unsealed, i);
+        if (!member->is_connected || member->incarnation == 0 || !is_due) {
             continue;
         }
         /* It holds, durably, all that may ever have counted on the old incarnation; the second
          * time also the first ADMIT, so that it knows that it may vote. */
         if (member->progress == PROGRESS_REPLICATE && member->match_index >= raft->commit_index) {
-            struct raft_change admit = {
+            struct raft_change change = {
                 .kind = RAFT_CHANGE_ADMIT, .member = i, .incarnation = member->incarnation};
-            raft_stage_own(raft, &admit);
-            return;
+            raft_stage_own(raft, &change);
+            return true;
         }
     }
+    return false;
+}
+
+/* It has caught up, so that the entries which need it can be committed (thesis 4.2.1). What it
+ * acknowledged before it was added may be from a life that has ended with a removal. */
+static bool is_ready_to_vote(const struct raft *raft, raft_member i)
+{
+    const struct member *member = &raft->members[i];
+    return is_heard(raft, i) && member->progress == PROGRESS_REPLICATE &&
+           member->match_index >= raft->newest.joined[i] &&
+           member->match_index + RAFT_PROMOTE_LAG >= raft->commit_index && !member->is_full &&
+           !member->cannot_lead;
+}
+
+/* Removes a voter once its successor is one. A voter that is gone already only raises the majority
+ * that is needed: it is removed first, when its successor is ready. */
+static bool retire(struct raft *raft)
+{
+    RAFT_FOR_EACH (i, raft_config_members(&raft->newest)) {
+        raft_member old = (raft_member)raft->newest.replaces[i] - 1;
+        if (old == RAFT_NO_MEMBER) {
+            continue;
+        }
+        bool is_gone = !is_heard(raft, old) || !raft_member_counts(raft, old);
+        bool is_due = raft_has(raft->newest.voters, i) || (is_gone && is_ready_to_vote(raft, i));
+        if (is_due && is_quorum_heard(raft, raft->newest.voters & ~(1u << old))) {
+            struct raft_config next = raft->newest;
+            take_out(&next, old);
+            append_members(raft, &next);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Makes a learner a voter. Even numbers of voters bear no more failures than the odd ones below, so
+ * a learner waits for a second one while the number is odd, unless it replaces somebody. */
+static void promote(struct raft *raft)
+{
+    raft_member chosen = RAFT_NO_MEMBER;
+    int ready = 0;
+    RAFT_FOR_EACH (i, raft->newest.learners) {
+        if (!is_ready_to_vote(raft, i)) {
+            continue;
+        }
+        bool is_successor = raft->newest.replaces[i] != 0;
+        ready += is_successor ? 2 : 1;
+        if (chosen == RAFT_NO_MEMBER || is_successor) {
+            chosen = i;
+        }
+    }
+    bool is_odd = raft_count(raft->newest.voters) % 2 == 1;
+    if (ready < (is_odd ? 2 : 1) || !is_quorum_heard(raft, raft->newest.voters)) {
+        return;
+    }
+    struct raft_config next = raft->newest;
+    next.learners &= ~(1u << chosen);
+    next.voters |= 1u << chosen;
+    next.incarnations[chosen] = raft->members[chosen].incarnation;
+    append_members(raft, &next);
+}
+
+void raft_membership_advance(struct raft *raft)
+{
+    if (may_change(raft) && !admit(raft) && !retire(raft) && raft->newest.learners != 0) {
+        promote(raft);
+    }
+}
+
+static enum raft_change_answer check_addition(const struct raft *raft,
+                                              const struct raft_request *request)
+{
+    const struct raft_config *config = &raft->newest;
+    raft_member old = request->replaces;
+    if (raft_has(raft_config_members(config), request->member)) {
+        return RAFT_CHANGE_EXISTS;
+    }
+    if (old != RAFT_NO_MEMBER && !raft_has(raft_config_members(config), old)) {
+        return RAFT_CHANGE_UNKNOWN;
+    }
+    int staying = raft_count(raft_config_members(config));
+    for (raft_member i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
+        staying -= config->replaces[i] != 0;
+        if (old != RAFT_NO_MEMBER && config->replaces[i] == old + 1) {
+            return RAFT_CHANGE_RUNNING;
+        }
+    }
+    bool has_room = staying + (old == RAFT_NO_MEMBER) <= CLUSTER_VOTERS_MAX;
+    return has_room ? RAFT_CHANGE_NOW : RAFT_CHANGE_TOO_MANY;
+}
+
+enum raft_change_answer raft_check_change(const struct raft *raft,
+                                          const struct raft_request *request)
+{
+    if (!is_leader(raft)) {
+        return RAFT_CHANGE_NOT_LEADER;
+    }
+    if (!may_change(raft)) {
+        return RAFT_CHANGE_WAIT;
+    }
+    if (request->kind == RAFT_ADD_MEMBER) {
+        return check_addition(raft, request);
+    }
+    if (!raft_has(raft_config_members(&raft->newest), request->member)) {
+        return RAFT_CHANGE_UNKNOWN;
+    }
+    uint32_t left = raft->newest.voters & ~(1u << request->member);
+    if (request->kind == RAFT_REMOVE_MEMBER && left != raft->newest.voters &&
+        !is_quorum_heard(raft, left)) {
+        return RAFT_CHANGE_LOSES_QUORUM;
+    }
+    return RAFT_CHANGE_NOW;
+}
+
+int raft_membership_change(struct raft *raft, const struct raft_request *request)
+{
+    if (raft_check_change(raft, request) != RAFT_CHANGE_NOW) {
+        return ERR_BUSY;
+    }
+    struct raft_config next = raft->newest;
+    raft_member member = request->member;
+    switch (request->kind) {
+    case RAFT_ADD_MEMBER:
+        if (raft_has(next.learners, request->replaces)) {
+            take_out(&next, request->replaces);
+        } else if (request->replaces != RAFT_NO_MEMBER) {
+            next.replaces[member] = (uint8_t)(request->replaces + 1);
+        }
+        next.learners |= 1u << member;
+        next.joined[member] = raft->last_index + 1;
+        next.who[member] = request->who;
+        break;
+    case RAFT_REMOVE_MEMBER:
+        take_out(&next, member);
+        break;
+    case RAFT_UPDATE_MEMBER:
+        next.who[member] = request->who;
+        break;
+    }
+    append_members(raft, &next);
+    return 0;
 }

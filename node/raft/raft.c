@@ -8,8 +8,9 @@
 
 static bool are_options_valid(const struct raft_options *o)
 {
-    if (o->member_count < 1 || o->member_count > CLUSTER_MEMBERS_MAX || o->member_count % 2 == 0 ||
-        o->self < 0 || o->self >= o->member_count) {
+    if (o->member_count < 0 || o->member_count > CLUSTER_VOTERS_MAX || o->self < 0 ||
+        o->self >= CLUSTER_MEMBERS_MAX ||
+        (o->member_count > 0 && (o->member_count % 2 == 0 || o->self >= o->member_count))) {
         return false;
     }
     if (o->election_timeout_ns == 0 || o->heartbeat_interval_ns == 0 ||
@@ -19,7 +20,7 @@ static bool are_options_valid(const struct raft_options *o)
     if (o->log.first == NULL || o->log.term == NULL || o->log.fit == NULL) {
         return false;
     }
-    if (o->voted_for != RAFT_NO_MEMBER && (o->voted_for < 0 || o->voted_for >= o->member_count)) {
+    if (o->voted_for < RAFT_GONE_MEMBER || o->voted_for >= CLUSTER_MEMBERS_MAX) {
         return false;
     }
     if (o->term > RAFT_TERM_MAX || o->last_index >= UINT64_MAX / 2 ||
@@ -57,6 +58,7 @@ static void init_durable(struct raft *raft, const struct raft_options *o)
     for (size_t i = 0; i < o->change_count; i++) {
         raft_membership_append(raft, o->change_indexes[i], &o->changes[i]);
     }
+    raft_membership_refresh(raft);
 }
 
 int raft_create(const struct raft_options *options, struct raft **out)
@@ -69,7 +71,8 @@ int raft_create(const struct raft_options *options, struct raft **out)
         return ERR_NOMEM;
     }
     raft->self = options->self;
-    raft->member_count = options->member_count;
+    raft->founders = (1u << options->member_count) - 1;
+    memcpy(raft->newest.who, options->who, sizeof(raft->newest.who));
     raft->election_timeout_ns = options->election_timeout_ns;
     raft->heartbeat_interval_ns = options->heartbeat_interval_ns;
     raft->log = options->log;
@@ -88,9 +91,10 @@ int raft_create(const struct raft_options *options, struct raft **out)
         raft->members[i].next_index = 1;
     }
     /* One node alone has nobody to wait for. */
-    raft->campaign_ns = raft->member_count == 1 ? raft->now_ns
-                                                : raft_random_time(raft, raft->election_timeout_ns,
-                                                                   2 * raft->election_timeout_ns);
+    bool is_alone = raft->newest.voters == 1u << raft->self;
+    raft->campaign_ns =
+        is_alone ? raft->now_ns
+                 : raft_random_time(raft, raft->election_timeout_ns, 2 * raft->election_timeout_ns);
     *out = raft;
     return 0;
 }
@@ -110,7 +114,7 @@ struct raft_message *raft_emit(struct raft *raft, enum raft_message_kind kind, r
 {
     CHECK(raft->effects.message_count < RAFT_MESSAGES_MAX);
     CHECK(peer >= 0);
-    CHECK(peer < raft->member_count);
+    CHECK(peer < CLUSTER_MEMBERS_MAX);
     CHECK(peer != raft->self);
     struct raft_outgoing *outgoing = &raft->messages[raft->effects.message_count++];
     memset(outgoing, 0, sizeof(*outgoing));
@@ -153,14 +157,20 @@ void raft_stage_entries(struct raft *raft, raft_index first, const struct raft_e
     raft->effects.append = entries;
     raft->effects.append_count = count;
     raft->effects.append_term = term;
+    size_t changes_before = raft->change_count;
     raft_membership_truncate(raft, first);
+    bool is_config_changed = raft->change_count != changes_before;
     if (raft->persisted_index >= first) {
         raft->persisted_index = first - 1;
     }
     for (uint32_t i = 0; i < count; i++) {
         if (entries[i].type == RAFT_ENTRY_CONFIG_CHANGE) {
             raft_membership_append(raft, first + i, entries[i].change);
+            is_config_changed = true;
         }
+    }
+    if (is_config_changed) {
+        raft_membership_refresh(raft);
     }
     raft->last_index = first + count - 1;
     raft->last_term = term != 0 ? term : entries[count - 1].term;
@@ -202,7 +212,11 @@ uint64_t raft_random_time(struct raft *raft, uint64_t low_ns, uint64_t high_ns)
 
 uint64_t raft_majority_value(const struct raft *raft, uint64_t *values)
 {
-    for (int i = 1; i < raft->member_count; i++) {
+    int count = 0;
+    RAFT_FOR_EACH (i, raft->newest.voters) {
+        values[count++] = values[i];
+    }
+    for (int i = 1; i < count; i++) {
         uint64_t value = values[i];
         int hole = i;
         for (; hole > 0 && values[hole - 1] < value; hole--) {
@@ -210,7 +224,7 @@ uint64_t raft_majority_value(const struct raft *raft, uint64_t *values)
         }
         values[hole] = value;
     }
-    return values[raft->member_count / 2];
+    return count == 0 ? 0 : values[count / 2];
 }
 
 /* ---- the credit of terms ---- */
@@ -268,7 +282,10 @@ static uint64_t next_deadline(const struct raft *raft)
     if (raft_replication_has_work(raft)) {
         return raft->now_ns;
     }
-    if (raft->member_count == 1) {
+    if (raft_membership_is_removed(raft) && !raft->is_transferring) {
+        return raft->now_ns;
+    }
+    if (raft_recipients(raft) == 0) {
         return deadline;
     }
     deadline = earliest(deadline, earliest(raft->heartbeat_ns, raft->notice_ns));
@@ -292,8 +309,8 @@ static void finish_effects(struct raft *raft)
         }
     }
     if (is_leader(raft)) {
-        for (raft_member i = 0; i < raft->member_count; i++) {
-            if (i != raft->self && raft->members[i].progress == PROGRESS_SNAPSHOT) {
+        RAFT_FOR_EACH (i, raft_recipients(raft)) {
+            if (raft->members[i].progress == PROGRESS_SNAPSHOT) {
                 effects->snapshot_wanted |= 1u << i;
             }
         }
@@ -307,7 +324,8 @@ static void finish_effects(struct raft *raft)
 
 static bool is_peer(const struct raft *raft, raft_member peer)
 {
-    return peer >= 0 && peer < raft->member_count && peer != raft->self;
+    /* Members or not: who is one in the sender's log may not be in ours yet (thesis 4.1). */
+    return peer >= 0 && peer < CLUSTER_MEMBERS_MAX && peer != raft->self;
 }
 
 static int on_message(struct raft *raft, const struct raft_message *message)
@@ -379,9 +397,14 @@ static void on_persisted(struct raft *raft, uint64_t save_seq, raft_index last_i
 static void on_tick(struct raft *raft)
 {
     if (is_leader(raft)) {
-        if (raft->is_quorum_stale) {
+        bool is_removed = raft_membership_is_removed(raft);
+        if (raft->is_quorum_stale || (is_removed && raft->has_resigned && !raft->is_transferring)) {
             raft_election_become_follower(raft, raft->term, RAFT_NO_MEMBER);
         } else {
+            if (is_removed && !raft->has_resigned) {
+                raft->has_resigned = true;
+                raft_transfer_start(raft, RAFT_NO_MEMBER);
+            }
             raft_replication_tick(raft);
         }
     } else {
@@ -475,6 +498,12 @@ static int step_event(struct raft *raft, const struct raft_event *event)
     case RAFT_EVENT_REBORN:
         raft_membership_reborn(raft, event->reborn.incarnation);
         return 0;
+    case RAFT_EVENT_CHANGE:
+        return raft_membership_change(raft, &event->change);
+    case RAFT_EVENT_PEER_RENAMED:
+        CHECK(is_peer(raft, event->stream.peer));
+        raft_membership_rename(raft, event->stream.peer);
+        return 0;
     case RAFT_EVENT_SNAPSHOT_SENT:
         CHECK(is_peer(raft, event->snapshot.peer));
         raft_snapshot_on_sent(raft, event->snapshot.peer, event->snapshot.success);
@@ -484,7 +513,7 @@ static int step_event(struct raft *raft, const struct raft_event *event)
         return 0;
     case RAFT_EVENT_SNAPSHOT_INSTALLED:
         return raft_snapshot_on_installed(raft, event->snapshot.index, event->snapshot.term,
-                                          &event->snapshot.config);
+                                          event->snapshot.config);
     }
     CHECK(!"a known kind of event");
     return ERR_INVALID;
@@ -563,10 +592,13 @@ void raft_get_status(const struct raft *raft, uint64_t now_ns, struct raft_statu
                           now_ns < raft->contact_ns + raft->election_timeout_ns;
     }
     out->is_whole = raft_member_counts(raft, raft->self);
+    out->is_learner = !raft_has(raft->newest.voters, raft->self);
     out->is_fresh = raft->is_fresh;
     out->elections = raft->elections;
     out->config = raft->config;
-    for (raft_member i = 0; i < raft->member_count; i++) {
+    out->voters = raft->newest.voters;
+    out->learners = raft->newest.learners;
+    for (raft_member i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
         get_member_status(raft, i, &out->members[i]);
     }
 }

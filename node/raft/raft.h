@@ -11,8 +11,9 @@
  *   3. sends the messages whose `save_seq` is durable already, commits the log (write + fdatasync),
  *      raft_step(PERSISTED), sends the held messages, applies up to the commit index.
  *
- * Members are known by their position in the list of node ids sorted bytewise, the same on every
- * node. Payload bytes belong to the log: the core handles indexes, terms and config changes. */
+ * Members are known by small numbers, which the driver gives to node ids. They are this node's own:
+ * nothing that leaves the node holds one. Payload bytes belong to the log: the core handles
+ * indexes, terms and config changes. */
 #ifndef RAFTOGRAM_RAFT_RAFT_H
 #define RAFTOGRAM_RAFT_RAFT_H
 
@@ -24,9 +25,10 @@
 
 typedef uint64_t raft_index; /* the first entry has 1; 0 is "before the log" */
 typedef uint64_t raft_term;  /* 0 is "before any election" */
-typedef int raft_member;     /* 0 .. member_count - 1 */
+typedef int raft_member;     /* 0 .. CLUSTER_MEMBERS_MAX - 1 */
 
 #define RAFT_NO_MEMBER (-1)
+#define RAFT_GONE_MEMBER (-2) /* voted_for: somebody who has no number any more */
 #ifndef RAFT_APPEND_ENTRIES_MAX
 #define RAFT_APPEND_ENTRIES_MAX 4096 /* entries in one AppendEntries */
 #endif
@@ -37,9 +39,10 @@ typedef int raft_member;     /* 0 .. member_count - 1 */
 #define RAFT_ENTRY_BYTES_MAX (4u << 20)                      /* payload of one entry */
 #define RAFT_INFLIGHT_MAX 64                                 /* unanswered AppendEntries per peer */
 #define RAFT_INFLIGHT_BYTES_MAX (8u * RAFT_APPEND_BYTES_MAX) /* of payload in them */
-#define RAFT_READS_MAX 256  /* reads that wait, from this node and from peers */
-#define RAFT_ROUNDS_MAX 64  /* ReadIndex rounds that are open */
-#define RAFT_CONFIGS_MAX 32 /* config changes in the log that are not committed */
+#define RAFT_READS_MAX 256    /* reads that wait, from this node and from peers */
+#define RAFT_ROUNDS_MAX 64    /* ReadIndex rounds that are open */
+#define RAFT_PROMOTE_LAG 1024 /* entries that a learner may lack when it becomes a voter */
+#define RAFT_CONFIGS_MAX 32   /* config changes in the log that are not committed */
 #define RAFT_MESSAGES_MAX (4 * CLUSTER_MEMBERS_MAX + RAFT_READS_MAX)
 
 /* The bounds of what a peer may say. Terms and indexes of real clusters stay far below: at ten
@@ -54,6 +57,12 @@ typedef int raft_member;     /* 0 .. member_count - 1 */
 #define RAFT_TERM_CREDIT (UINT64_C(1) << 32)
 #define RAFT_TERM_CREDIT_NS 1000
 
+/* The members of a set, in ascending order. */
+#define RAFT_FOR_EACH(member, members)                              \
+    for (uint64_t set_ = (members); set_ != 0; set_ = 0)            \
+        for (raft_member member = 0; set_ >> member != 0; member++) \
+            if ((set_ >> member & 1u) != 0)
+
 enum raft_role { RAFT_FOLLOWER, RAFT_PRE_CANDIDATE, RAFT_CANDIDATE, RAFT_LEADER };
 
 /* ---- log entries and membership ---- */
@@ -63,32 +72,57 @@ enum raft_entry_type { RAFT_ENTRY_COMMAND = 0, RAFT_ENTRY_CONFIG_CHANGE = 1 };
 
 enum raft_change_kind {
     RAFT_CHANGE_GENESIS, /* always the first entry: founds the cluster */
-    RAFT_CHANGE_ADMIT,   /* replaces the incarnation of one member; comes twice (membership.c) */
+    RAFT_CHANGE_ADMIT,   /* replaces the incarnation of one voter; comes twice (membership.c) */
+    RAFT_CHANGE_MEMBERS, /* the whole membership from now on */
+};
+
+/* Who belongs to the cluster, and who is admitted. A quorum is a majority of the voters.
+ *
+ * A voter is whole if its data_dir's incarnation is the admitted one: then its votes and
+ * acknowledgements count. Otherwise it is recovering: it stores what it is sent, but it neither
+ * votes nor campaigns, and its acknowledgements count for nothing. A wiped or damaged node thus
+ * cannot un-acknowledge what it had. Nor can one that was given an old copy of its data, once its
+ * leader sees that entries are missing which it had acknowledged: it does not count any more, and
+ * takes a new incarnation.
+ *
+ * A learner is sent everything and counts for nothing. The leader makes it a voter by itself.
+ *
+ * MEMBERS and GENESIS are in force as soon as they are in the log, and undone when they are cut off
+ * it. An ADMIT counts once it is known to be committed (membership.c says why). */
+struct raft_config {
+    bool is_founded;
+    bool has_addresses; /* a MEMBERS said where all are: no node's own configuration counts now */
+    uint8_t cluster_id[CLUSTER_ID_BYTES];
+    uint32_t voters; /* a bit per member */
+    uint32_t learners;
+    uint64_t incarnations[CLUSTER_MEMBERS_MAX]; /* admitted ones of the voters; else 0 */
+    raft_index joined[CLUSTER_MEMBERS_MAX];     /* the entry that added it */
+    /* A learner, or a voter that was one, in whose favour another voter is to be removed: that
+     * voter + 1; 0: none. */
+    uint8_t replaces[CLUSTER_MEMBERS_MAX];
+    /* Names and addresses: the driver's, interned; the core hands them on. */
+    const struct cluster_member *who[CLUSTER_MEMBERS_MAX];
 };
 
 /* What a CONFIG_CHANGE entry says. The driver encodes and decodes it. */
 struct raft_change {
     enum raft_change_kind kind;
-    uint8_t cluster_id[CLUSTER_ID_BYTES];       /* GENESIS */
-    uint64_t incarnations[CLUSTER_MEMBERS_MAX]; /* GENESIS: of each member */
-    raft_member member;                         /* ADMIT */
-    uint64_t incarnation;                       /* ADMIT */
-};
-
-/* Who is admitted. A member is whole if its data_dir's incarnation is the admitted one: then its
- * votes and acknowledgements count. Otherwise it is recovering: it stores what it is sent, but it
- * neither votes nor campaigns, and its acknowledgements count for nothing; a quorum is still a
- * majority of all members. A wiped or damaged node thus cannot un-acknowledge what it had. Nor can
- * one that was given an old copy of its data, once its leader sees that entries are missing which
- * it had acknowledged: it does not count any more, and takes a new incarnation. An ADMIT counts
- * once it is known to be committed, GENESIS at once (membership.c says why). */
-struct raft_config {
-    bool is_founded;
-    uint8_t cluster_id[CLUSTER_ID_BYTES];
-    uint64_t incarnations[CLUSTER_MEMBERS_MAX]; /* admitted ones; 0 when not founded */
+    raft_member member;        /* ADMIT */
+    uint64_t incarnation;      /* ADMIT */
+    struct raft_config config; /* GENESIS, MEMBERS */
 };
 
 void raft_config_apply(struct raft_config *config, const struct raft_change *change);
+/* Whether a set, a bit per member, has this one. False for RAFT_NO_MEMBER. */
+static inline bool raft_has(uint32_t members, raft_member member)
+{
+    return member >= 0 && (members >> member & 1u) != 0;
+}
+
+static inline uint32_t raft_config_members(const struct raft_config *config)
+{
+    return config->voters | config->learners;
+}
 
 struct raft_entry {
     raft_term term;
@@ -193,11 +227,29 @@ enum raft_event_kind {
                               * whether it has room for more entries */
     /* This node has a new incarnation, durably: after raft_effects.has_forgotten. */
     RAFT_EVENT_REBORN,
+    RAFT_EVENT_CHANGE, /* leader: adds, removes or updates a member, if raft_check_change() allows
+                        */
+    /* The number stands for another node from now on. It belongs to no config. */
+    RAFT_EVENT_PEER_RENAMED,
     RAFT_EVENT_SNAPSHOT_SENT, /* leader: the peer installed a snapshot, or the transfer failed */
     RAFT_EVENT_SNAPSHOT_INSTALLING, /* follower: began (no campaign until it ends) or was given up
                                      */
     RAFT_EVENT_SNAPSHOT_INSTALLED,  /* follower: log and state machine now begin at (index, term);
                                      * what followed in the log: see raft_can_install() */
+};
+
+enum raft_request_kind {
+    RAFT_ADD_MEMBER, /* as a learner */
+    RAFT_REMOVE_MEMBER,
+    RAFT_UPDATE_MEMBER, /* new addresses */
+};
+
+/* What an operator asks for. */
+struct raft_request {
+    enum raft_request_kind kind;
+    raft_member member;
+    const struct cluster_member *who; /* ADD, UPDATE */
+    raft_member replaces; /* ADD: the voter that goes in its favour, or RAFT_NO_MEMBER */
 };
 
 struct raft_event {
@@ -229,6 +281,7 @@ struct raft_event {
         struct {
             uint64_t incarnation;
         } reborn;
+        struct raft_request change;
         struct {
             bool is_eligible;
             /* It may campaign all the same when nobody has led for three election timeouts: better
@@ -244,7 +297,7 @@ struct raft_event {
             bool is_active;   /* INSTALLING: began or was given up */
             raft_index index;
             raft_term term;
-            struct raft_config config; /* INSTALLED: as of index */
+            const struct raft_config *config; /* INSTALLED: as of index */
         } snapshot;
     };
 };
@@ -294,8 +347,9 @@ struct raft_effects {
     /* This node is one, says its leader: it must take a new incarnation (RAFT_EVENT_REBORN). */
     bool has_forgotten;
 
-    bool is_role_changed;  /* role, leader or term changed: publish raft_get_status() */
-    bool is_transfer_over; /* a TRANSFER ended: it succeeded if another leads now */
+    bool is_config_changed; /* raft_newest_config() is another */
+    bool is_role_changed;   /* role, leader or term changed: publish raft_get_status() */
+    bool is_transfer_over;  /* a TRANSFER ended: it succeeded if another leads now */
 
     uint64_t next_deadline_ns; /* call with TICK at the latest then; UINT64_MAX: never */
 };
@@ -304,7 +358,10 @@ struct raft_effects {
 
 struct raft_options {
     raft_member self;
-    int member_count; /* odd, at most CLUSTER_MEMBERS_MAX */
+    /* The members 0 .. member_count - 1 found the cluster: an odd number. 0: this node joins one.
+     * Without meaning once there is a config. */
+    int member_count;
+    const struct cluster_member *who[CLUSTER_MEMBERS_MAX]; /* of the founders */
     uint64_t election_timeout_ns;
     uint64_t heartbeat_interval_ns;
     uint64_t seed; /* for election jitter */
@@ -341,7 +398,8 @@ void raft_destroy(struct raft *raft);
 
 /* Advances by one event. `*effects` stays valid until the next step.
  * Errors: ERR_INVALID for a message that no correct peer sends (nothing has changed); ERR_FULL:
- * RAFT_EVENT_READ over RAFT_READS_MAX. */
+ * RAFT_EVENT_READ over RAFT_READS_MAX; ERR_BUSY: RAFT_EVENT_CHANGE that raft_check_change() does
+ * not allow, or not any more: it looks at the time. */
 int raft_step(struct raft *raft, const struct raft_event *event,
               const struct raft_effects **effects);
 
@@ -360,15 +418,37 @@ enum raft_propose_answer raft_can_propose(const struct raft *raft);
  * not be committed for lack of room. What this node's own disk has is the driver's to know. */
 bool raft_is_majority_full(const struct raft *raft);
 
+enum raft_change_answer {
+    RAFT_CHANGE_NOW,
+    RAFT_CHANGE_WAIT, /* another change is not committed, or the term is not open yet */
+    RAFT_CHANGE_NOT_LEADER,
+    RAFT_CHANGE_EXISTS,       /* ADD: it is a member */
+    RAFT_CHANGE_UNKNOWN,      /* REMOVE, UPDATE, ADD's `replaces`: it is none */
+    RAFT_CHANGE_LOSES_QUORUM, /* REMOVE: those that are left could commit nothing */
+    RAFT_CHANGE_RUNNING,      /* one member is being replaced by another */
+    RAFT_CHANGE_TOO_MANY,     /* ADD */
+};
+enum raft_change_answer raft_check_change(const struct raft *raft,
+                                          const struct raft_request *request);
+
+/* Members that the log behind applied entries, or what is sent to others, may still name. */
+uint32_t raft_known_members(const struct raft *raft);
+
+/* As of the last entry of the log; before the founding, the founders as voters. Valid until the
+ * next step. */
+const struct raft_config *raft_newest_config(const struct raft *raft);
+/* The newest membership that is certainly committed: all changes in a log but the last are. */
+void raft_get_previous_config(const struct raft *raft, struct raft_config *out);
+
 struct raft_member_status {
     raft_index match_index;   /* leader only */
     raft_index next_index;    /* leader only; for tests */
     uint64_t last_contact_ns; /* when it was heard last; 0: never. */
     bool is_connected;        /* its stream to us stands */
     bool is_fresh;            /* as it said when it connected: it has never held an entry */
-    bool is_whole;
-    bool needs_snapshot; /* leader only */
-    bool cannot_lead;    /* as it said; leader only */
+    bool is_whole;            /* its votes and acknowledgements count */
+    bool needs_snapshot;      /* leader only */
+    bool cannot_lead;         /* as it said; leader only */
 };
 
 struct raft_status {
@@ -379,11 +459,14 @@ struct raft_status {
     raft_index commit_index;
     raft_index last_index;
     bool has_quorum; /* leader: a majority heard within an election timeout; else: the leader was */
-    bool is_whole;   /* this node */
+    bool is_whole;   /* this node's votes and acknowledgements count */
+    bool is_learner; /* this node: or it is no member yet */
     bool is_fresh;   /* for tests: this node has never held an entry */
     bool is_ready;   /* leader: an entry of its own term is committed */
     uint64_t elections;        /* campaigns started, pre-votes included */
     struct raft_config config; /* committed */
+    uint32_t voters; /* as of the last entry of the log; before the founding, the founders */
+    uint32_t learners;
     struct raft_member_status members[CLUSTER_MEMBERS_MAX];
 };
 void raft_get_status(const struct raft *raft, uint64_t now_ns, struct raft_status *out);

@@ -69,7 +69,7 @@ struct read {
 
 struct raft {
     raft_member self;
-    int member_count;
+    uint32_t founders; /* a bit per member; 0: this node joins a cluster */
     uint64_t election_timeout_ns;
     uint64_t heartbeat_interval_ns;
     struct raft_log_view log;
@@ -98,6 +98,11 @@ struct raft {
     struct raft_config config; /* as of commit_index */
     struct pending_change changes[RAFT_CONFIGS_MAX];
     size_t change_count;
+    struct raft_config newest; /* as of last_index; before the founding, the founders as voters */
+    raft_member admitting;     /* whom the last change admits, while it is not committed */
+    uint64_t admitted_before;  /* the incarnation that it replaces */
+    /* This node's admitted incarnation by all changes but the last; 0: it was no voter. */
+    uint64_t own_before;
     uint32_t unsealed; /* a bit per member whose ADMIT was committed once, not yet twice */
     bool is_fresh;
     raft_index origin; /* GENESIS is the entry behind it; 0 once the cluster was founded before */
@@ -120,7 +125,11 @@ struct raft {
 
     /* Leader. */
     raft_index term_start; /* our term's first entry; RAFT_NEVER while there is none */
+    uint64_t vote_seq;     /* the save of this node's vote for itself */
     bool is_quorum_stale;  /* contact was lost: steps down at the next TICK */
+    bool has_resigned;     /* it was removed, and has offered its leadership to another */
+    uint32_t leaving;      /* removed members that are still sent what they need to know it, */
+    uint64_t leaving_ns;   /* until then */
     uint64_t heartbeat_ns;
 
     /* Leadership transfer. */
@@ -158,6 +167,23 @@ static inline bool is_leader(const struct raft *raft)
     return raft->role == RAFT_LEADER;
 }
 
+static inline int raft_count(uint32_t members)
+{
+    int count = 0; /* the builtin may call a function of the compiler's library */
+    for (int i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
+        count += (int)(members >> i & 1u);
+    }
+    return count;
+}
+
+/* The others that the leader sends entries to: also those whose removal they may not know of. */
+static inline uint32_t raft_recipients(const struct raft *raft)
+{
+    uint32_t all =
+        raft_config_members(&raft->newest) | raft_config_members(&raft->config) | raft->leaving;
+    return all & ~(1u << raft->self);
+}
+
 /* ---- raft.c: what a step collects ---- */
 
 /* A message to `peer` in the current term. It may go at once, or, `hold`, once everything that is
@@ -177,7 +203,7 @@ void raft_stage_own(struct raft *raft, const struct raft_change *change);
 raft_term raft_term_at(const struct raft *raft, raft_index index);
 /* Uniform in [low, high) from now on. */
 uint64_t raft_random_time(struct raft *raft, uint64_t low_ns, uint64_t high_ns);
-/* The largest value that a majority of the members reaches. Reorders `values`. */
+/* The largest value that a majority of the voters reaches. `values`, by member, is reordered. */
 uint64_t raft_majority_value(const struct raft *raft, uint64_t *values);
 
 /* ---- election.c ---- */
@@ -250,6 +276,10 @@ int raft_snapshot_on_installed(struct raft *raft, raft_index index, raft_term te
 
 bool raft_member_counts(const struct raft *raft, raft_member member);
 bool raft_membership_is_whole(const struct raft *raft); /* may this node vote */
+/* This node is a learner, or was removed, by its own log. It may vote all the same: the candidate's
+ * log may say that it is a voter (thesis 4.2.2). */
+bool raft_membership_is_learner(const struct raft *raft);
+bool raft_membership_may_campaign(const struct raft *raft);
 bool raft_membership_can_found(const struct raft *raft);
 void raft_membership_on_hello(struct raft *raft, raft_member peer, uint64_t epoch,
                               uint64_t incarnation, bool is_fresh);
@@ -263,6 +293,15 @@ void raft_membership_commit(struct raft *raft);  /* folds those up to commit_ind
 void raft_membership_install(struct raft *raft, raft_index index, const struct raft_config *config);
 void raft_membership_reborn(struct raft *raft, uint64_t incarnation);
 void raft_membership_found(struct raft *raft); /* appends GENESIS */
-void raft_membership_admit(struct raft *raft); /* appends an ADMIT if one is due */
+/* Leader: appends the change that is due, if any: an ADMIT, the promotion of a learner, or the
+ * removal of a voter that was replaced. */
+void raft_membership_advance(struct raft *raft);
+/* Errors: ERR_BUSY (raft_check_change() does not allow it). */
+int raft_membership_change(struct raft *raft, const struct raft_request *request);
+/* The number stands for another node. */
+void raft_membership_rename(struct raft *raft, raft_member peer);
+/* Whether this leader is no member any more. */
+bool raft_membership_is_removed(const struct raft *raft);
+void raft_membership_refresh(struct raft *raft); /* after `config` or `changes` changed */
 
 #endif

@@ -110,7 +110,7 @@ void raft_reads_open_round(struct raft *raft)
         return;
     }
     raft->round_newest++;
-    for (raft_member i = 0; i < raft->member_count; i++) {
+    RAFT_FOR_EACH (i, raft->newest.voters & ~(1u << raft->self)) {
         raft->members[i].must_send = true;
     }
     raft_reads_confirm(raft); /* one member alone is its own majority */
@@ -122,7 +122,7 @@ void raft_reads_confirm(struct raft *raft)
         return;
     }
     uint64_t acked[CLUSTER_MEMBERS_MAX];
-    for (raft_member i = 0; i < raft->member_count; i++) {
+    RAFT_FOR_EACH (i, raft->newest.voters) {
         uint64_t round = i == raft->self ? raft->round_newest : raft->members[i].acked_round;
         acked[i] = raft_member_counts(raft, i) ? round : 0;
     }

@@ -37,7 +37,7 @@ void raft_replication_forget(struct raft *raft, raft_member peer)
 
 static bool has_everyone_genesis(const struct raft *raft)
 {
-    for (raft_member i = 0; i < raft->member_count; i++) {
+    RAFT_FOR_EACH (i, raft->newest.voters) {
         if ((i == raft->self ? raft->persisted_index : raft->members[i].match_index) <=
             raft->origin) {
             return false;
@@ -71,7 +71,7 @@ void raft_replication_start(struct raft *raft)
     raft->round_confirmed = raft->round_newest;
     raft->term_start = RAFT_NEVER;
     raft->notice_ns = RAFT_NEVER;
-    for (raft_member i = 0; i < raft->member_count; i++) {
+    for (raft_member i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
         raft_replication_forget(raft, i);
         raft->members[i].contact_ns = raft->now_ns; /* grace: an election timeout to answer */
     }
@@ -84,7 +84,10 @@ void raft_replication_tick(struct raft *raft)
         return;
     }
     raft->heartbeat_ns = raft->now_ns + raft->heartbeat_interval_ns;
-    for (raft_member i = 0; i < raft->member_count; i++) {
+    if (raft->now_ns >= raft->leaving_ns) {
+        raft->leaving = 0;
+    }
+    RAFT_FOR_EACH (i, raft_recipients(raft)) {
         raft->members[i].must_send = true;
         if (raft->members[i].is_full) {
             raft->members[i].is_probe_sent = false; /* it may have room by now */
@@ -197,12 +200,20 @@ static void send_to(struct raft *raft, raft_member peer)
     }
 }
 
+/* The only voter leads before its vote is durable. Until then no learner may hear of the term:
+ * after a crash this node would lead in it once more, with other entries. */
+static bool is_vote_durable(const struct raft *raft)
+{
+    return raft->persisted_seq >= raft->vote_seq;
+}
+
 void raft_replication_send(struct raft *raft)
 {
-    for (raft_member i = 0; i < raft->member_count; i++) {
-        if (i != raft->self) {
-            send_to(raft, i);
-        }
+    if (!is_vote_durable(raft)) {
+        return;
+    }
+    RAFT_FOR_EACH (i, raft_recipients(raft)) {
+        send_to(raft, i);
     }
     if (raft->now_ns >= raft->notice_ns) {
         raft->notice_ns = RAFT_NEVER;
@@ -211,8 +222,11 @@ void raft_replication_send(struct raft *raft)
 
 bool raft_replication_has_work(const struct raft *raft)
 {
-    for (raft_member i = 0; i < raft->member_count; i++) {
-        if (i != raft->self && wants_message(raft, &raft->members[i])) {
+    if (!is_vote_durable(raft)) {
+        return false;
+    }
+    RAFT_FOR_EACH (i, raft_recipients(raft)) {
+        if (wants_message(raft, &raft->members[i])) {
             return true;
         }
     }
@@ -397,7 +411,7 @@ void raft_replication_commit(struct raft *raft)
     }
     for (;;) {
         raft_index reached[CLUSTER_MEMBERS_MAX];
-        for (raft_member i = 0; i < raft->member_count; i++) {
+        RAFT_FOR_EACH (i, raft->newest.voters) {
             /* The leader too counts only with what is durable. */
             raft_index match =
                 i == raft->self ? raft->persisted_index : raft->members[i].match_index;
@@ -524,7 +538,7 @@ bool raft_is_majority_full(const struct raft *raft)
     }
     int full = 0;
     int with_room = 0;
-    for (raft_member i = 0; i < raft->member_count; i++) {
+    RAFT_FOR_EACH (i, raft->newest.voters) {
         const struct member *member = &raft->members[i];
         bool is_heard =
             member->is_connected && raft->now_ns - member->contact_ns < raft->election_timeout_ns;
@@ -538,7 +552,7 @@ bool raft_is_majority_full(const struct raft *raft)
             with_room += !member->is_full;
         }
     }
-    return full > 0 && with_room <= raft->member_count / 2;
+    return full > 0 && with_room <= raft_count(raft->newest.voters) / 2;
 }
 
 int raft_replication_on_append_response(struct raft *raft, const struct raft_message *message)
@@ -567,7 +581,7 @@ int raft_replication_on_append_response(struct raft *raft, const struct raft_mes
         raft_replication_commit(raft);
         raft_replication_open_term(raft);
         raft_transfer_on_answer(raft, message->peer);
-        raft_membership_admit(raft);
+        raft_membership_advance(raft);
     } else {
         on_rejection(raft, message->peer, message);
     }

@@ -53,6 +53,7 @@ int raft_snapshot_on_installed(struct raft *raft, raft_index index, raft_term te
         /* Dropping committed entries, or such that the leader counts on, would lose them. */
         CHECK(index >= raft->commit_index);
         raft_membership_truncate(raft, index + 1);
+        raft_membership_refresh(raft);
         raft->last_index = index;
         raft->last_term = term;
         raft->persisted_index = index;

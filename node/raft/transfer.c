@@ -4,7 +4,7 @@
 
 static bool is_target_fit(const struct raft *raft, raft_member target)
 {
-    return target >= 0 && target < raft->member_count && target != raft->self &&
+    return target >= 0 && target < CLUSTER_MEMBERS_MAX && target != raft->self &&
            raft->members[target].is_connected && !raft->members[target].cannot_lead &&
            raft_member_counts(raft, target);
 }
@@ -12,7 +12,7 @@ static bool is_target_fit(const struct raft *raft, raft_member target)
 static raft_member best_target(const struct raft *raft)
 {
     raft_member best = RAFT_NO_MEMBER;
-    for (raft_member i = 0; i < raft->member_count; i++) {
+    RAFT_FOR_EACH (i, raft->newest.voters) {
         if (is_target_fit(raft, i) &&
             (best == RAFT_NO_MEMBER ||
              raft->members[i].match_index > raft->members[best].match_index)) {

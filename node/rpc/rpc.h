@@ -185,7 +185,8 @@ struct rpc_channel_options {
     const char *target;
     /* NULL: plain. The certificate must be for the host of `address`. */
     const struct rpc_client_tls *tls;
-    /* Or TLS between nodes: the certificate must be for `node_name`. NULL: plain. */
+    /* Or TLS between nodes: the certificate must be for `node_name`, or for any node if that is
+     * NULL. NULL: plain. */
     struct tls_nodes *nodes;
     const char *node_name;
     const char *authorization; /* sent with every call; copied; NULL: none */

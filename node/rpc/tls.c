@@ -117,14 +117,15 @@ static int verify_server(void *context, grpc_tls_custom_verification_check_reque
                          grpc_status_code *status, char **details)
 {
     const struct verifier *verifier = context;
+    const char *expected = verifier->name[0] == '\0' ? NULL : verifier->name;
     const char *cert = request->peer_info.peer_cert;
     const char *chain = request->peer_info.peer_cert_full_chain;
     struct tls_names names;
     char reason[TLS_REASON_BYTES_MAX];
     bool is_good = tls_nodes_verify(verifier->nodes, bytes_of_text(cert != NULL ? cert : ""),
                                     bytes_of_text(chain != NULL ? chain : ""), TLS_AS_SERVER,
-                                    verifier->name, &names, reason) &&
-                   tls_names_have(&names, verifier->name, reason);
+                                    expected, &names, reason) &&
+                   (expected == NULL || tls_names_have(&names, expected, reason));
     *status = is_good ? GRPC_STATUS_OK : GRPC_STATUS_UNAUTHENTICATED;
     if (!is_good) {
         *details = gpr_strdup(reason);
@@ -154,7 +155,7 @@ grpc_channel_credentials *rpc_node_credentials(struct tls_nodes *nodes, const ch
         .destruct = destroy_verifier,
     };
     verifier->nodes = nodes;
-    snprintf(verifier->name, sizeof(verifier->name), "%s", name);
+    snprintf(verifier->name, sizeof(verifier->name), "%s", name == NULL ? "" : name);
     const struct tls_node_files *files = tls_nodes_acquire(nodes);
     grpc_tls_identity_pairs *pairs = grpc_tls_identity_pairs_create();
     grpc_tls_identity_pairs_add_pair(pairs, files->key, files->cert);

@@ -319,19 +319,14 @@ int data_dir_set_aside(struct data_dir *dir, int64_t wall_ms, bool is_log_kept, 
     return rc == 0 ? fs->ops->sync_dir(fs, dir->path) : rc;
 }
 
-/* ---- installing a snapshot ---- */
+/* ---- marks, and installing a snapshot ---- */
 
-static void mark_path(const struct data_dir *dir, char path[PATH_MAX])
-{
-    snprintf(path, PATH_MAX, "%s/install", dir->path);
-}
-
-int data_dir_begin_install(struct data_dir *dir)
+/* A mark is an empty file, so it needs no space. */
+static int set_mark(struct data_dir *dir, const char *name)
 {
     struct fs *fs = dir->fs;
     char path[PATH_MAX];
-    mark_path(dir, path);
-    /* The mark is an empty file, so it needs no space. */
+    snprintf(path, sizeof(path), "%s/%s", dir->path, name);
     struct fs_file *file;
     int rc = fs->ops->open(fs, path, FS_OPEN_CREATE, &file);
     if (rc == ERR_EXISTS) {
@@ -370,16 +365,36 @@ int data_dir_take_restored(struct data_dir *dir)
     return rc == 0 ? fs->ops->sync_dir(fs, dir->path) : rc;
 }
 
-bool data_dir_is_installing(struct data_dir *dir)
+static bool has_mark(struct data_dir *dir, const char *name)
 {
     char path[PATH_MAX];
-    mark_path(dir, path);
+    snprintf(path, sizeof(path), "%s/%s", dir->path, name);
     struct fs_file *file;
     if (dir->fs->ops->open(dir->fs, path, FS_OPEN_READ, &file) != 0) {
         return false;
     }
     dir->fs->ops->close(dir->fs, file);
     return true;
+}
+
+int data_dir_mark_removed(struct data_dir *dir)
+{
+    return set_mark(dir, "removed");
+}
+
+bool data_dir_is_removed(struct data_dir *dir)
+{
+    return has_mark(dir, "removed");
+}
+
+int data_dir_begin_install(struct data_dir *dir)
+{
+    return set_mark(dir, "install");
+}
+
+bool data_dir_is_installing(struct data_dir *dir)
+{
+    return has_mark(dir, "install");
 }
 
 int data_dir_swap_store(struct data_dir *dir)
@@ -426,7 +441,7 @@ int data_dir_end_install(struct data_dir *dir)
 {
     struct fs *fs = dir->fs;
     char path[PATH_MAX];
-    mark_path(dir, path);
+    snprintf(path, sizeof(path), "%s/install", dir->path);
     int rc = fs->ops->remove(fs, path);
     if (rc != 0) {
         return rc == ERR_NOT_FOUND ? 0 : rc;

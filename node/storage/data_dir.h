@@ -8,6 +8,7 @@
  *   incoming/   a snapshot that this node is receiving
  *   backup/     the copy that a backup is read from
  *   compacted/  a compact copy of the store, until it takes the store's place
+ *   removed     this node was removed from its cluster: it does not start any more
  *   install     while the snapshot in incoming/ replaces log and store
  *   restored    the store of a backup, until the next start puts it in its place
  *   damaged-<time>/  what was set aside
@@ -54,6 +55,10 @@ void data_dir_close(struct data_dir *dir);
 /* Moves log and store into damaged-<wall_ms>/, durably; both are absent afterwards. Only the log
  * when `is_store_kept`, only the store when `is_log_kept`. */
 int data_dir_set_aside(struct data_dir *dir, int64_t wall_ms, bool is_log_kept, bool is_store_kept);
+
+/* Marks the data as that of a node that was removed from its cluster. Errors: those of fs. */
+int data_dir_mark_removed(struct data_dir *dir);
+bool data_dir_is_removed(struct data_dir *dir);
 
 /* A snapshot takes the place of log and store in steps that each survive a crash:
  *   1. incoming/data.mdb is whole and durable (snapshot_incoming_complete());

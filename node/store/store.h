@@ -21,7 +21,7 @@
 #define STORE_ID_BYTES_MAX 256             /* of a channel, an author, a message; of a key */
 #define STORE_NAME_BYTES_MAX 1024          /* of a channel */
 #define STORE_PAYLOAD_BYTES_MAX (3u << 20) /* of a message; of a key's value */
-#define STORE_CONFIG_BYTES_MAX 2560
+#define STORE_CONFIG_BYTES_MAX 6144
 /* The state as of one log index. All zero in a new store. */
 struct store_meta {
     uint64_t applied_index;

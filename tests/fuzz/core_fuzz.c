@@ -99,7 +99,7 @@ static void take_entries(struct fuzz *fuzz, struct raft_message *message)
                 .kind = is_genesis ? RAFT_CHANGE_GENESIS : RAFT_CHANGE_ADMIT,
                 .member = is_genesis ? RAFT_NO_MEMBER : what % fuzz->solo->options.member_count,
                 .incarnation = what,
-                .incarnations = {101, 102, 103, 104, 105},
+                .config.incarnations = {101, 102, 103, 104, 105},
             };
             fuzz->entries[i].type = RAFT_ENTRY_CONFIG_CHANGE;
             fuzz->entries[i].change = &fuzz->changes[i];

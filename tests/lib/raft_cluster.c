@@ -446,6 +446,7 @@ static int step(struct cluster *cluster, raft_member n, struct raft_event *event
 {
     event->now_ns = cluster->now_ns;
     cluster->events++;
+    cluster->nodes[n].newest = *raft_newest_config(cluster->nodes[n].raft);
     int rc = raft_step(cluster->nodes[n].raft, event, effects);
     take_effects(cluster, n, *effects);
     return rc;
@@ -464,6 +465,21 @@ static void fill_entries(struct raft_entry *out, const struct cluster_entry *ent
     }
 }
 
+/* Whether the core takes it now. */
+static bool prepare_change(const struct cluster *cluster, raft_member n,
+                           const struct raft_request *request)
+{
+    static const char *const names[] = {"add", "remove", "update"};
+    static const char *const answers[] = {
+        "",         ": must wait",        ": does not lead",
+        ": exists", ": is none",          ": would lose the quorum",
+        ": runs",   ": would be too many"};
+    enum raft_change_answer answer = raft_check_change(cluster->nodes[n].raft, request);
+    trace((struct cluster *)(uintptr_t)cluster, "%d: %s %d%s", n + 1, names[request->kind],
+          request->member + 1, answers[answer]);
+    return answer == RAFT_CHANGE_NOW;
+}
+
 static void handle_input(struct cluster *cluster, raft_member n, struct cluster_packet *packet)
 {
     static struct raft_entry entries[RAFT_APPEND_ENTRIES_MAX];
@@ -478,6 +494,8 @@ static void handle_input(struct cluster *cluster, raft_member n, struct cluster_
         event->propose.count = (uint32_t)packet->count;
     } else if (event->kind == RAFT_EVENT_MESSAGE && event->message.kind == RAFT_APPEND_REQUEST) {
         event->message.append_request.entries = entries;
+    } else if (event->kind == RAFT_EVENT_CHANGE && !prepare_change(cluster, n, &event->change)) {
+        return;
     }
     int rc = step(cluster, n, event, &effects);
     if (rc != 0 && event->kind == RAFT_EVENT_MESSAGE) {
@@ -637,7 +655,7 @@ static void install(struct cluster *cluster, raft_member n, const struct cluster
     struct raft_event event = {.kind = RAFT_EVENT_SNAPSHOT_INSTALLED};
     event.snapshot.index = machine->applied;
     event.snapshot.term = machine->applied_term;
-    event.snapshot.config = machine->config;
+    event.snapshot.config = &machine->config;
     if (node->commit_index < machine->applied) {
         node->commit_index = machine->applied;
     }
@@ -883,6 +901,23 @@ void cluster_transfer(struct cluster *cluster, raft_member n, raft_member target
     queue_event(cluster, n, &event);
 }
 
+/* Addresses: each update gives a member another record. */
+static const struct cluster_member records[2 * CLUSTER_MEMBERS_MAX];
+
+void cluster_change(struct cluster *cluster, raft_member n, enum raft_request_kind kind,
+                    raft_member member, raft_member replaces)
+{
+    struct raft_event event = {.kind = RAFT_EVENT_CHANGE};
+    bool is_second = random_below(&cluster->random, 2) == 1;
+    event.change = (struct raft_request){
+        .kind = kind,
+        .member = member,
+        .who = &records[member + (is_second ? CLUSTER_MEMBERS_MAX : 0)],
+        .replaces = replaces,
+    };
+    queue_event(cluster, n, &event);
+}
+
 /* ---- faults ---- */
 
 static void start_node(struct cluster *cluster, raft_member n)
@@ -896,7 +931,7 @@ static void start_node(struct cluster *cluster, raft_member n)
     log_copy(&node->log, &node->disk);
     struct raft_options options = {
         .self = n,
-        .member_count = cluster->options.count,
+        .member_count = n < cluster->options.founders ? cluster->options.founders : 0,
         .election_timeout_ns = cluster->options.election_timeout_ns,
         .heartbeat_interval_ns = cluster->options.heartbeat_ns,
         .seed = random_next(&cluster->random),
@@ -916,7 +951,14 @@ static void start_node(struct cluster *cluster, raft_member n)
     for (raft_index i = options.applied_index + 1; i <= options.last_index; i++) {
         const struct cluster_entry *entry = log_entry(&node->log, i);
         if (entry->type == RAFT_ENTRY_CONFIG_CHANGE) {
-            CHECK(options.change_count < RAFT_CONFIGS_MAX);
+            if (options.change_count == RAFT_CONFIGS_MAX) {
+                /* As the driver does: all but the last are committed. */
+                raft_config_apply(&options.config, &changes[0]);
+                options.change_count--;
+                memmove(changes, changes + 1, options.change_count * sizeof(changes[0]));
+                memmove(change_indexes, change_indexes + 1,
+                        options.change_count * sizeof(change_indexes[0]));
+            }
             changes[options.change_count] = entry->change;
             change_indexes[options.change_count++] = i;
         }
@@ -955,6 +997,7 @@ struct cluster *cluster_create(const struct cluster_options *options)
     o->keepalive_ns = o->keepalive_ns ? o->keepalive_ns : 1000 * CLUSTER_MS;
     o->fit_entries = o->fit_entries ? o->fit_entries : 16;
     o->snapshot_ns = o->snapshot_ns ? o->snapshot_ns : 20 * CLUSTER_MS;
+    o->founders = o->founders ? o->founders : o->count;
     random_seed(&cluster->random, o->seed);
     cluster->now_ns = CLUSTER_MS;
     cluster->check = cluster_check_create(o->origin);
@@ -1177,10 +1220,18 @@ bool cluster_is_converged(struct cluster *cluster)
         return false;
     }
     raft_index last = log_last(&cluster->nodes[leader].log);
+    struct raft_status led = cluster_status(cluster, leader);
+    if ((led.voters >> leader & 1u) == 0) {
+        return false; /* it hands over */
+    }
     for (raft_member i = 0; i < cluster->options.count; i++) {
         const struct cluster_node *node = &cluster->nodes[i];
+        bool is_voter = (led.voters >> i & 1u) != 0;
+        if (!is_voter && (led.learners >> i & 1u) == 0) {
+            continue;
+        }
         if (node->raft == NULL || node->machine.applied != last ||
-            !cluster_status(cluster, i).is_whole) {
+            (is_voter && !cluster_status(cluster, i).is_whole)) {
             return false;
         }
     }

@@ -107,6 +107,7 @@ struct cluster_node {
     uint64_t deadline_ns;
     raft_index commit_index;
     uint64_t read_id;
+    struct raft_config newest; /* raft_newest_config() before this step */
     unsigned transfers_over;
     unsigned turns;
 
@@ -139,6 +140,7 @@ struct cluster_read {
 struct cluster_options {
     int count;
     raft_index origin; /* all nodes begin with the state as of this entry, as after a restore */
+    int founders;      /* the first ones; the others can be added. 0: all */
     uint64_t seed;
     uint64_t election_timeout_ns; /* 0: 500 ms */
     uint64_t heartbeat_ns;        /* 0: 50 ms */
@@ -210,6 +212,10 @@ bool cluster_propose(struct cluster *cluster, raft_member node, uint64_t payload
 /* The position in cluster->reads; SIZE_MAX if it was refused at the door. */
 size_t cluster_read(struct cluster *cluster, raft_member node);
 void cluster_transfer(struct cluster *cluster, raft_member node, raft_member target);
+/* Asks a node for a change of members. It is dropped if the core does not allow it when it is
+ * handled. */
+void cluster_change(struct cluster *cluster, raft_member node, enum raft_request_kind kind,
+                    raft_member member, raft_member replaces);
 
 /* ---- faults ---- */
 
@@ -239,7 +245,7 @@ raft_index log_last(const struct cluster_log *log);
 raft_term log_term(const struct cluster_log *log, raft_index index);
 /* The message as one line, without its ends. */
 void cluster_format_message(const struct raft_message *message, char *out, size_t size);
-/* Everybody is up, whole, and has applied the same; and somebody leads. */
+/* All members are up, whole or learners, and have applied the same; and one of them leads. */
 bool cluster_is_converged(struct cluster *cluster);
 
 /* ---- raft_cluster_check.c ---- */
@@ -254,7 +260,8 @@ void cluster_check_role(struct cluster *cluster, raft_member node);
 void cluster_check_read(struct cluster *cluster, raft_member node,
                         const struct raft_ready_read *ready);
 void cluster_check_wiped(struct cluster *cluster);
-/* The incarnations whose admission is complete (membership.c); all 0 while nothing is founded. */
+/* The members; incarnations only if their admission is complete (membership.c). All 0 while nothing
+ * is founded. */
 struct raft_config cluster_check_config(const struct cluster *cluster);
 raft_index cluster_check_committed(const struct cluster *cluster);
 void cluster_violation(struct cluster *cluster, const char *format, ...)

@@ -39,6 +39,7 @@ struct cluster_check {
     size_t committed_capacity;
     struct raft_config config; /* of all that is committed */
     struct raft_config sealed; /* without an ADMIT that was committed only once */
+    uint64_t admitted_once[CLUSTER_MEMBERS_MAX];
     struct term_leader *leaders;
     size_t leader_capacity;
 };
@@ -124,13 +125,17 @@ static uint64_t change_hash(const struct cluster_entry *entry)
         return (hash ^ (uint64_t)entry->change.member) * UINT64_C(0x100000001b3) ^
                entry->change.incarnation;
     }
+    const struct raft_config *config = &entry->change.config;
     for (size_t i = 0; i < CLUSTER_ID_BYTES; i++) {
-        hash = (hash ^ entry->change.cluster_id[i]) * UINT64_C(0x100000001b3);
+        hash = (hash ^ config->cluster_id[i]) * UINT64_C(0x100000001b3);
     }
     for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
-        hash = (hash ^ entry->change.incarnations[i]) * UINT64_C(0x100000001b3);
+        hash = (hash ^ config->incarnations[i]) * UINT64_C(0x100000001b3);
+        hash = (hash ^ config->joined[i]) * UINT64_C(0x100000001b3);
+        hash = (hash ^ config->replaces[i]) * UINT64_C(0x100000001b3);
+        hash = (hash ^ (uintptr_t)config->who[i]) * UINT64_C(0x100000001b3);
     }
-    return hash;
+    return (hash ^ config->voters) * UINT64_C(0x100000001b3) ^ config->learners;
 }
 
 static struct seen_entry *find_seen(struct seen_entry *table, size_t capacity, raft_index index,
@@ -159,14 +164,38 @@ static void grow_seen(struct cluster_check *check)
     check->seen_capacity = capacity;
 }
 
+/* One alone leads before its vote is durable: nobody else can have seen it. */
+static bool leads_unseen(const struct cluster *cluster, raft_member n)
+{
+    const struct cluster_node *node = &cluster->nodes[n];
+    return cluster->options.count == 1 || (raft_newest_config(node->raft)->voters == 1u << n &&
+                                           node->disk_term < cluster_status(cluster, n).term);
+}
+
+/* The correction of 2015 to thesis 4.1. What it prevents takes three leaders in a row, each cut off
+ * at the right moment, which random runs do not reach: so the rule itself is checked. */
+static void check_term_is_open(struct cluster *cluster, raft_member n,
+                               const struct cluster_entry *entry)
+{
+    if (entry->type != RAFT_ENTRY_CONFIG_CHANGE || entry->change.kind != RAFT_CHANGE_MEMBERS) {
+        return;
+    }
+    const struct raft_status status = cluster_status(cluster, n);
+    if (status.role == RAFT_LEADER &&
+        log_term(&cluster->nodes[n].log, status.commit_index) != status.term) {
+        cluster_violation(cluster, "node %d changes members before it has committed in its term",
+                          n + 1);
+    }
+}
+
 /* Log matching, by induction over the predecessors. */
 void cluster_check_append(struct cluster *cluster, raft_member n, raft_index index)
 {
     struct cluster_check *check = cluster->check;
     const struct cluster_log *log = &cluster->nodes[n].log;
     const struct cluster_entry *entry = &log->entries[index - log->base - 1];
-    if (cluster->options.count == 1) {
-        return; /* one alone leads before its vote is durable: nobody else can have seen it */
+    if (leads_unseen(cluster, n)) {
+        return;
     }
     struct seen_entry now = {.index = index,
                              .term = entry->term,
@@ -180,6 +209,7 @@ void cluster_check_append(struct cluster *cluster, raft_member n, raft_index ind
     if (seen->index == 0) {
         *seen = now;
         check->seen_count++;
+        check_term_is_open(cluster, n, entry);
         return;
     }
     if (seen->previous_term != now.previous_term || seen->payload != now.payload ||
@@ -211,7 +241,8 @@ static bool has_held_durably(const struct cluster_node *node, uint64_t incarnati
     return false;
 }
 
-/* What is committed is on the disks of a majority, only admitted incarnations counted. */
+/* What is committed is on the disks of a majority of the voters that the leader's log names, only
+ * admitted incarnations counted. */
 static void check_majority(struct cluster *cluster, raft_member n, raft_index index,
                            const struct cluster_entry *entry)
 {
@@ -219,12 +250,19 @@ static void check_majority(struct cluster *cluster, raft_member n, raft_index in
     if (!config.is_founded && entry->type == RAFT_ENTRY_CONFIG_CHANGE) {
         raft_config_apply(&config, &entry->change);
     }
+    const struct raft_config *newest = &cluster->nodes[n].newest;
     int holders = 0;
+    int voters = 0;
     for (raft_member i = 0; i < cluster->options.count; i++) {
-        const struct cluster_node *node = &cluster->nodes[i];
-        holders += has_held_durably(node, config.incarnations[i], index, entry->term);
+        if ((newest->voters >> i & 1u) == 0) {
+            continue;
+        }
+        bool was_voter = (config.voters >> i & 1u) != 0;
+        uint64_t incarnation = was_voter ? config.incarnations[i] : newest->incarnations[i];
+        voters++;
+        holders += has_held_durably(&cluster->nodes[i], incarnation, index, entry->term);
     }
-    if (holders <= cluster->options.count / 2) {
+    if (holders <= voters / 2) {
         cluster_violation(cluster,
                           "node %d commits entry %" PRIu64 " of term %" PRIu64
                           " that only %d whole nodes have on disk",
@@ -246,11 +284,18 @@ static void record_committed(struct cluster *cluster, raft_term commit_term,
         (struct committed_entry){.term = entry->term, .commit_term = commit_term, .entry = *entry};
     if (entry->type == RAFT_ENTRY_CONFIG_CHANGE) {
         const struct raft_change *change = &entry->change;
-        if (change->kind == RAFT_CHANGE_GENESIS ||
-            check->config.incarnations[change->member] == change->incarnation) {
-            raft_config_apply(&check->sealed, change);
-        }
+        uint32_t before = check->config.voters;
         raft_config_apply(&check->config, change);
+        if (change->kind != RAFT_CHANGE_ADMIT ||
+            check->admitted_once[change->member] == change->incarnation) {
+            check->sealed = check->config;
+        } else {
+            check->admitted_once[change->member] = change->incarnation;
+        }
+        if (before != 0 && __builtin_popcount(before ^ check->config.voters) > 1) {
+            cluster_violation(cluster, "entry %zu changes more than one voter",
+                              check->committed_count);
+        }
     }
 }
 
@@ -342,7 +387,7 @@ void cluster_check_role(struct cluster *cluster, raft_member n)
 {
     struct cluster_check *check = cluster->check;
     struct raft_status status = cluster_status(cluster, n);
-    if (status.role != RAFT_LEADER || cluster->options.count == 1) {
+    if (status.role != RAFT_LEADER || leads_unseen(cluster, n)) {
         return;
     }
     if (status.term >= check->leader_capacity) {

@@ -13,9 +13,12 @@ foreach(seed 615 3455 4483 127311 3003962)
   set_tests_properties(core_sim_seed_${seed} PROPERTIES TIMEOUT 60 LABELS sim)
 endforeach()
 
-add_test(NAME core_sim_mutants COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants.sh ${CMAKE_SOURCE_DIR}
-                                       20000)
-set_tests_properties(core_sim_mutants PROPERTIES TIMEOUT 1200 LABELS mutants)
+# The script compiles by itself, without sanitizers.
+if(NOT RAFTOGRAM_SANITIZE)
+  add_test(NAME core_sim_mutants COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants.sh ${CMAKE_SOURCE_DIR}
+                                         20000)
+  set_tests_properties(core_sim_mutants PROPERTIES TIMEOUT 1200 LABELS mutants)
+endif()
 
 # The simulator of whole nodes: the node's own sources, with small bounds, so that a short run fills
 # segments, batches and chunks many times over.
@@ -54,6 +57,7 @@ if(NOT RAFTOGRAM_SANITIZE)
                    node_log_without_fsync node_prevote_without_contact_rule node_read_at_commit
                    node_segment_name_not_durable node_snapshot_without_its_config
                    node_snapshot_without_its_term node_subscription_skips
-                   node_unknown_called_refused node_vote_not_written node_ack_while_writing node_chain_goes_on)
+                   node_unknown_called_refused node_vote_not_written node_ack_while_writing node_chain_goes_on
+                   node_members_former_life_taken_for_own node_members_learner_never_told)
   set_tests_properties(node_sim_mutants PROPERTIES TIMEOUT 600 LABELS mutants)
 endif()

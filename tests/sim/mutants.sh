@@ -3,17 +3,25 @@
 # expects the simulator to notice each. What it would not notice it does not test.
 #   mutants.sh [SOURCE_DIR [RUNS [NAME…]]]
 set -eu
-source_dir=${1:-$(cd "$(dirname "$0")/../.." && pwd)}
+source_dir=$(cd "${1:-$(dirname "$0")/../..}" && pwd)
 runs=${2:-20000}
 [ $# -gt 2 ] && shift 2 || shift $#
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 missed=0
 
+flags="-std=c11 -O2 -D_GNU_SOURCE"
+
+# What no mutant changes is compiled once.
+mkdir "$work/base"
+# shellcheck disable=SC2086
+(cd "$work/base" && ${CC:-cc} $flags -I "$source_dir/node" -c "$source_dir"/node/base/*.c)
+
 build() {
-    ${CC:-cc} -std=c11 -O2 -D_GNU_SOURCE -I "$1/node" -I "$1/tests" "$1"/tests/sim/raft_sim.c \
+    # shellcheck disable=SC2086
+    ${CC:-cc} $flags -I "$1/node" -I "$1/tests" "$1"/tests/sim/raft_sim.c \
         "$1"/tests/lib/raft_cluster.c "$1"/tests/lib/raft_cluster_check.c "$1"/node/raft/*.c \
-        "$1"/node/base/*.c -lxxhash -lz -lpthread -o "$2"
+        "$work"/base/*.o -lxxhash -lz -lpthread -o "$2"
 }
 
 for patch in "$source_dir"/tests/sim/mutants/*.patch; do

@@ -21,7 +21,8 @@ core_mutants="admit_counted_with_the_node_itself commit_beyond_match
 founding_by_majority no_noop old_incarnations_match_kept
 old_term_counted prev_term_not_compared read_before_own_term_commit
 read_without_round recovering_ack_counted recovering_node_votes_and_campaigns
-recovering_vote_counted vote_twice_in_a_term vote_without_log_check"
+recovering_vote_counted vote_twice_in_a_term vote_without_log_check
+members_removed_leader_counts_itself members_count_when_committed"
 
 # As in CMakeLists.txt.
 libraries="-llmdb -lxxhash -lz -lcrypto -lpthread"

@@ -1,12 +1,13 @@
 /* raftogram-sim: random faults against a cluster of whole nodes, a run per seed.
  *
  *   raftogram-sim [--kept FILE] [--seed N|new] [--runs N] [--trace | --no-trace] [--hash]
- *                 [--twice] [--log]
+ *                 [--twice] [--log] [--members]
  *
  * --seed is the first seed (default 1; new: one that depends on the time), --runs how many follow
  * (default 1). --kept runs the seeds in FILE before, one a line. --trace prints one line per event.
  * --log lets the nodes log to stderr. The same seed gives the same run, and the same hash of it,
- * which --hash prints; --twice holds that against a second run.
+ * which --hash prints; --twice holds that against a second run. --members skips the seeds in which
+ * no members change.
  *
  * Exit code 1: a promise was broken, or the cluster did not recover after all was healed. The seed
  * and the end of its trace are printed. */
@@ -34,6 +35,7 @@ static bool is_log_wanted;
 static bool is_hash_wanted;
 static bool is_trace_refused;
 static bool is_repetition_wanted;
+static bool is_for_members;
 
 struct totals {
     uint64_t runs;
@@ -103,6 +105,7 @@ static void run_until(struct sim *sim, uint64_t until_ns)
 static const char *unsettled(struct sim *sim)
 {
     const char *reason = sim_check_unsettled(sim);
+    reason = reason != NULL ? reason : sim_members_open(sim);
     reason = reason != NULL ? reason : sim_clients_open(sim);
     return reason != NULL ? reason : sim_stream_open(sim);
 }
@@ -144,7 +147,7 @@ static bool is_any_unfit(const struct sim *sim)
  * grants no pre-vote. */
 static void check_stickiness(struct sim *sim)
 {
-    if (sim->levels.node_count < 3 || !sim_one_in(sim, 4)) {
+    if (sim->levels.node_count < 3 || sim->levels.has_changes || !sim_one_in(sim, 4)) {
         return;
     }
     /* What is left of the faults before may cost the leader his quorum. */
@@ -187,6 +190,7 @@ static void create(struct sim *sim, uint64_t seed)
     for (int i = 0; i < sim->levels.node_count; i++) {
         sim_node_init(sim, i);
     }
+    sim_members_init(sim);
 }
 
 static void destroy(struct sim *sim)
@@ -212,6 +216,7 @@ static uint64_t run_seed(uint64_t seed, struct totals *totals)
     sim_clients_start(&sim);
     sim_stream_start(&sim);
     sim_faults_start(&sim);
+    sim_members_start(&sim);
     run_until(&sim, sim.levels.faults_ns);
     sim_faults_heal(&sim);
     run_until(&sim, sim.now_ns + 300 * MS); /* clients go on for a while */
@@ -235,6 +240,9 @@ static uint64_t run_seed(uint64_t seed, struct totals *totals)
 
 static void run_and_compare(uint64_t seed, struct totals *totals)
 {
+    if (is_for_members && !sim_levels_has_changes(seed)) {
+        return;
+    }
     uint64_t hash = run_seed(seed, totals);
     if (is_repetition_wanted && run_seed(seed, totals) != hash) {
         printf("seed %" PRIu64 " does not repeat: its second run had another hash\n", seed);
@@ -280,7 +288,8 @@ static void print_totals(const struct totals *totals, double seconds)
 static noreturn void usage(void)
 {
     fprintf(stderr, "usage: raftogram-sim [--kept FILE] [--seed N|new] [--runs N]\n"
-                    "                     [--trace | --no-trace] [--hash] [--twice] [--log]\n");
+                    "                     [--trace | --no-trace] [--hash] [--twice] [--log]\n"
+                    "                     [--members]\n");
     exit(2);
 }
 
@@ -316,11 +325,9 @@ static void parse(int argc, char **argv, struct plan *plan)
     const struct {
         const char *name;
         bool *flag;
-    } flags[] = {{"--trace", &is_trace_wanted},
-                 {"--no-trace", &is_trace_refused},
-                 {"--hash", &is_hash_wanted},
-                 {"--twice", &is_repetition_wanted},
-                 {"--log", &is_log_wanted}};
+    } flags[] = {{"--trace", &is_trace_wanted},  {"--no-trace", &is_trace_refused},
+                 {"--hash", &is_hash_wanted},    {"--twice", &is_repetition_wanted},
+                 {"--members", &is_for_members}, {"--log", &is_log_wanted}};
     for (int i = 1; i < argc; i++) {
         bool is_flag = false;
         for (size_t f = 0; f < sizeof(flags) / sizeof(flags[0]); f++) {

@@ -6,6 +6,7 @@
  *   node_sim_world.c    time: the queue of events; trace
  *   node_sim_levels.c   what a seed makes of the knobs below
  *   node_sim_faults.c   what goes wrong, and the healing
+ *   node_sim_members.c  the operator: adds, removes, replaces and moves members
  *   node_sim_node.c     one node's life: start, turns, its store and snapshot threads, death
  *   node_sim_log.c      its log's thread
  *   node_sim_disk.c     a file system that takes time and dies in the middle; damage
@@ -33,7 +34,7 @@
 #include <stdint.h>
 #include <stdnoreturn.h>
 
-#define SIM_NODES_MAX 5
+#define SIM_NODES_MAX 7
 #define SIM_NEVER UINT64_MAX
 #define MS NS_PER_MS
 #define US UINT64_C(1000)
@@ -112,7 +113,8 @@ enum sim_fault {
 };
 
 struct sim_levels {
-    int node_count;
+    int node_count; /* with the spare ones */
+    int founder_count;
     uint64_t election_timeout_ns;
     uint64_t heartbeat_ns;
     uint64_t latency_min_ns; /* of a packet */
@@ -145,11 +147,13 @@ struct sim_levels {
     bool has_batches; /* clients send SEND_MESSAGES, too */
     bool has_trims;   /* clients purge channels and limit what they keep */
     bool has_lives;   /* and delete them, and create them again; ids are forgotten */
+    bool has_changes; /* of members */
     bool has_compactions;
     bool has_log_threads;
     unsigned published; /* messages of the client that publishes; 0: there is none */
 };
 
+bool sim_levels_has_changes(uint64_t seed);
 void sim_levels_choose(struct sim *sim, struct sim_levels *levels);
 
 /* ---- node_sim_disk.c ---- */
@@ -203,6 +207,10 @@ struct sim_pipe {
 
 /* What a node has towards another. */
 struct sim_link {
+    raft_member number;          /* that the driver has for the other */
+    const char *address;         /* NULL: it is not dialled, and refused */
+    const char *dialled_address; /* snapshots go there, too */
+    uint64_t joined;
     struct sim_pipe *dialled; /* NULL: redials */
     bool is_up;
     uint64_t backoff_ns;
@@ -243,6 +251,41 @@ struct sim_log {
 
 void sim_log_start(struct sim_node *node); /* a life begins */
 
+/* ---- node_sim_members.c ---- */
+
+/* A node's configuration. */
+struct sim_file {
+    struct cluster_member members[SIM_NODES_MAX];
+    int member_count;
+    raft_member self;
+    bool is_joining;
+    const char *contacts[SIM_NODES_MAX];
+    size_t contact_count;
+    uint64_t written_ns;
+};
+
+struct sim_members {
+    int open_removals;
+    raft_index last_entries[SIM_NODES_MAX + 1]; /* in any log, by how many voters they leave */
+};
+
+/* Each driver numbers the members in its own way. Here "n3" and "n3:1" are 3, and "" is -1. */
+int sim_id_of(const char *name);
+/* By what is committed. */
+bool sim_is_member(const struct sim_node *node);
+void sim_members_init(struct sim *sim);
+void sim_members_start(struct sim *sim);
+/* The node is down, and has lost data. */
+void sim_members_note_loss(struct sim_node *node);
+/* The node says that it was removed. */
+void sim_members_note_removed(struct sim_node *node);
+/* Some log has this MEMBERS entry. */
+void sim_members_note_entry(struct sim *sim, raft_index index, const struct raft_config *config);
+/* How few voters there may be when all changes that are under way are done. */
+int sim_members_fewest_voters(const struct sim *sim);
+/* What is not done yet; NULL: all is. */
+const char *sim_members_open(const struct sim *sim);
+
 /* ---- node_sim_node.c ---- */
 
 struct sim_node {
@@ -256,6 +299,12 @@ struct sim_node {
     int64_t wall_offset_ms;
     uint64_t spent_ns; /* by what is running, since the event began */
     struct sim_disk disk;
+
+    const struct cluster_member *home; /* where it listens */
+    struct sim_file file;
+    bool is_spare;    /* empty and switched off */
+    bool is_removed;  /* it has said so, and starts no more */
+    bool was_removed; /* its id, by some committed entry */
 
     struct store_kind store_kind;
     bool is_up;
@@ -288,7 +337,11 @@ struct sim_node {
     uint64_t incarnation;
     bool is_fresh;
     uint8_t cluster_id[CLUSTER_ID_BYTES];
-    struct sim_link links[SIM_NODES_MAX];
+    struct sim_link links[SIM_NODES_MAX]; /* by id */
+    int ids[CLUSTER_MEMBERS_MAX];         /* by the driver's number; its own: never linked */
+    struct peer_directory directory;      /* views the next */
+    struct buf directory_members;
+    bool is_asking;
 
     struct hub_listener listener;
     struct list subscribers; /* open ones */
@@ -363,6 +416,10 @@ void sim_check_turn(struct sim_node *node);
 void sim_check_down(struct sim_node *node);
 /* All that is committed, as far as any node has said. */
 raft_index sim_check_committed(const struct sim *sim);
+/* Its disk was emptied on purpose. */
+void sim_check_forget(struct sim_node *node);
+/* The members as committed, by id. */
+const struct raft_config *sim_check_members(const struct sim *sim);
 /* The members whose admission is complete; false: not founded. */
 bool sim_check_config(const struct sim *sim, struct raft_config *out);
 
@@ -410,6 +467,8 @@ void sim_check_equal(struct sim *sim);
 
 void sim_faults_start(struct sim *sim);
 void sim_faults_heal(struct sim *sim);
+/* How many nodes besides `spared` have lost data, and do not count again yet. */
+int sim_faults_lost(struct sim *sim, const struct sim_node *spared);
 /* It died within a call: when does it come back? */
 void sim_faults_died(struct sim_node *node);
 /* Its next turn replaces log and store: a good time to die. */
@@ -430,6 +489,7 @@ struct sim {
     bool is_healing;
     struct list pipes;
     unsigned breaks_due; /* ends of streams that will find out that they are over */
+    struct sim_members members;
     struct sim_clients *clients;
     struct sim_stream *stream;
     struct sim_check *check;

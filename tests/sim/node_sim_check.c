@@ -505,9 +505,44 @@ static uint64_t checksum_entry(const struct wal_entry *entry)
 
 static void note_admitted(struct sim_check *check, uint64_t incarnation)
 {
+    for (size_t i = 0; i < check->admitted_count; i++) {
+        if (check->admitted[i] == incarnation) {
+            return;
+        }
+    }
     if (check->admitted_count < ADMITTED_MAX) {
         check->admitted[check->admitted_count++] = incarnation;
     }
+}
+
+static int id_of(const struct sim_node *node, raft_member member)
+{
+    return sim_id_of(node_name(node->node, member));
+}
+
+/* The same with ids in place of the node's own numbers. */
+static struct raft_config config_by_id(const struct sim_node *node, const struct raft_config *own)
+{
+    struct raft_config config = {.is_founded = own->is_founded};
+    RAFT_FOR_EACH (i, raft_config_members(own)) {
+        int id = id_of(node, i);
+        config.voters |= (uint32_t)raft_has(own->voters, i) << id;
+        config.learners |= (uint32_t)raft_has(own->learners, i) << id;
+        config.incarnations[id] = own->incarnations[i];
+        config.replaces[id] = (uint8_t)(id_of(node, own->replaces[i] - 1) + 1);
+        config.joined[id] = own->joined[i];
+        config.who[id] = own->who[i];
+    }
+    return config;
+}
+
+static struct raft_change change_by_id(struct sim_node *node, const struct wal_entry *entry)
+{
+    struct raft_change change;
+    CHECK(node_change_decode(node->node, entry->data, &change) == 0);
+    change.member = id_of(node, change.member);
+    change.config = config_by_id(node, &change.config);
+    return change;
 }
 
 /* The second ADMIT in a log says that the first was committed, though whoever knew may have died
@@ -515,8 +550,13 @@ static void note_admitted(struct sim_check *check, uint64_t incarnation)
 static void note_proposed(struct sim_node *node, raft_index index, const struct wal_entry *entry)
 {
     struct sim_check *check = node->sim->check;
-    struct raft_change change;
-    CHECK(node_change_decode(node->node, entry->data, &change) == 0);
+    const struct raft_change change = change_by_id(node, entry);
+    if (change.kind == RAFT_CHANGE_MEMBERS) {
+        sim_members_note_entry(node->sim, index, &change.config);
+        RAFT_FOR_EACH (i, change.config.voters) {
+            note_admitted(check, change.config.incarnations[i]);
+        }
+    }
     if (change.kind != RAFT_CHANGE_ADMIT) {
         return;
     }
@@ -681,31 +721,70 @@ static bool has_held(const struct sim_check *check, int id, uint64_t incarnation
     return false;
 }
 
-/* What is committed is on the disks of a majority of members that count. */
+static bool has_majority_held(const struct sim_check *check, const struct raft_config *config,
+                              raft_index index, raft_term term)
+{
+    int holders = 0;
+    RAFT_FOR_EACH (i, config->voters) {
+        holders += has_held(check, i, config->incarnations[i], index, term);
+    }
+    return holders > __builtin_popcount(config->voters) / 2;
+}
+
+/* What is committed is on the disks of a majority of voters that count: of those so far, or of
+ * those of a later entry, which is in force as soon as it is in the log. Reads other entries. */
 static void check_quorum(struct sim_node *node, raft_index index, raft_term term)
 {
-    struct sim *sim = node->sim;
-    const struct sim_check *check = sim->check;
-    int holders = 0;
-    for (int i = 0; i < sim->levels.node_count; i++) {
-        holders += has_held(check, i, check->config.incarnations[i], index, term);
+    const struct sim_check *check = node->sim->check;
+    bool is_held = has_majority_held(check, &check->config, index, term);
+    for (raft_index i = index + 1; !is_held && i <= wal_last_index(node->boot.wal); i++) {
+        struct wal_entry entry;
+        if (!read_entry(node, i, &entry)) {
+            return;
+        }
+        if (entry.type == RAFT_ENTRY_CONFIG_CHANGE) {
+            const struct raft_change change = change_by_id(node, &entry);
+            is_held = change.kind == RAFT_CHANGE_MEMBERS &&
+                      has_majority_held(check, &change.config, index, term);
+        }
     }
-    if (holders <= sim->levels.node_count / 2) {
-        sim_violation(sim, "%s commits %llu of term %llu, which only %d members hold", node->name,
-                      (unsigned long long)index, (unsigned long long)term, holders);
+    if (!is_held) {
+        sim_violation(node->sim, "%s commits %llu of term %llu, which no majority holds",
+                      node->name, (unsigned long long)index, (unsigned long long)term);
     }
 }
 
-/* GENESIS counts at once, an ADMIT when it is committed: without the one that it admits. */
+static void commit_members(struct sim *sim, raft_index index, const struct raft_change *change)
+{
+    struct sim_check *check = sim->check;
+    const struct raft_config *next = &change->config;
+    sim_trace(sim, "members by %llu: voters %x, learners %x", (unsigned long long)index,
+              next->voters, next->learners);
+    if (__builtin_popcount(check->config.voters ^ next->voters) > 1) {
+        sim_violation(sim, "entry %llu changes more than one voter", (unsigned long long)index);
+    }
+    RAFT_FOR_EACH (i, raft_config_members(&check->config) & ~raft_config_members(next)) {
+        sim->nodes[i].was_removed = true;
+    }
+    raft_config_apply(&check->config, change);
+    check->complete = check->config;
+}
+
+/* GENESIS and MEMBERS count at once, an ADMIT when it is committed: without the one that it
+ * admits. */
 static void commit_change(struct sim_node *node, raft_index index, const struct wal_entry *entry)
 {
     struct sim_check *check = node->sim->check;
-    struct raft_change change;
-    CHECK(node_change_decode(node->node, entry->data, &change) == 0);
+    const struct raft_change change = change_by_id(node, entry);
+    if (change.kind == RAFT_CHANGE_MEMBERS) {
+        commit_members(node->sim, index, &change);
+        check_quorum(node, index, entry->term);
+        return;
+    }
     if (change.kind == RAFT_CHANGE_GENESIS) {
         raft_config_apply(&check->config, &change);
-        for (int i = 0; i < node->sim->levels.node_count; i++) {
-            note_admitted(check, change.incarnations[i]);
+        for (int i = 0; i < node->sim->levels.founder_count; i++) {
+            note_admitted(check, change.config.incarnations[i]);
         }
         check->complete = check->config;
         check_quorum(node, index, entry->term);
@@ -754,10 +833,10 @@ static bool commit_entry(struct sim_node *node, raft_index index, raft_term comm
         commit_change(node, index, &entry);
         return true;
     }
-    check_quorum(node, index, entry.term);
     if (entry.data.size > 0) {
         apply_command(check, index, entry.data);
     }
+    check_quorum(node, index, entry.term);
     return true;
 }
 
@@ -852,7 +931,8 @@ static void check_votes(struct sim_node *node, raft_term term)
     struct sim *sim = node->sim;
     const struct sim_check *check = sim->check;
     uint32_t voters = 0;
-    if (sim->levels.node_count == 1) {
+    uint32_t all = config_by_id(node, raft_newest_config(node->node->raft)).voters;
+    if (all == 1u << node->id) {
         return; /* it leads at once, and its vote is in the log no later than its first entry */
     }
     for (size_t i = 0; i < check->vote_count; i++) {
@@ -860,10 +940,10 @@ static void check_votes(struct sim_node *node, raft_term term)
         bool is_for = vote->term == term ? vote->candidate == node->id
                                          : vote->from <= term && term < vote->term;
         if (is_for && was_admitted(check, vote->incarnation)) {
-            voters |= 1u << vote->voter;
+            voters |= all & 1u << vote->voter;
         }
     }
-    if (__builtin_popcount(voters) <= sim->levels.node_count / 2) {
+    if (__builtin_popcount(voters) <= __builtin_popcount(all) / 2) {
         sim_violation(sim, "%s leads in term %llu by %d votes that count", node->name,
                       (unsigned long long)term, __builtin_popcount(voters));
     }
@@ -926,7 +1006,7 @@ void sim_check_turn(struct sim_node *node)
     check_leader(node, own, &status.raft);
     check_commits(node, own, &status);
     check_applied(node, &status);
-    if (sim->check->complete.incarnations[node->id] == own->incarnation) {
+    if (sim->check->complete.incarnations[node->id] == own->incarnation && status.raft.is_whole) {
         node->is_damaged = false;
     }
     sim_note(sim, status.raft.term << 32 ^ status.applied_index);
@@ -934,7 +1014,7 @@ void sim_check_turn(struct sim_node *node)
         static const char *const roles[] = {"follower", "pre-candidate", "candidate", "leader"};
         sim_trace(sim, "%s %s term %llu leader %d last %llu commit %llu applied %llu durable %llu",
                   node->name, roles[status.raft.role], (unsigned long long)status.raft.term,
-                  status.raft.leader, (unsigned long long)status.raft.last_index,
+                  id_of(node, status.raft.leader), (unsigned long long)status.raft.last_index,
                   (unsigned long long)status.raft.commit_index,
                   (unsigned long long)status.applied_index,
                   (unsigned long long)status.durable_applied_index);
@@ -983,7 +1063,17 @@ void sim_check_down(struct sim_node *node)
     node->sim->check->nodes[node->id].was_leader = false;
 }
 
+void sim_check_forget(struct sim_node *node)
+{
+    node->sim->check->nodes[node->id].incarnation = 0;
+}
+
 /* ---- looking ---- */
+
+const struct raft_config *sim_check_members(const struct sim *sim)
+{
+    return &sim->check->config;
+}
 
 raft_index sim_check_committed(const struct sim *sim)
 {
@@ -1142,18 +1232,22 @@ const char *sim_check_unsettled(struct sim *sim)
     for (int i = 0; i < sim->levels.node_count; i++) {
         struct sim_node *node = &sim->nodes[i];
         struct node_status status;
-        if (!node->is_up) {
+        if (!sim_is_member(node)) {
+            continue;
+        }
+        if (!node->is_up || node->is_removed) {
             return "a node is down";
         }
         node_get_status(node->node, &status);
-        if (!status.raft.is_whole) {
+        if (!status.raft.is_whole && !raft_has(sim->check->config.learners, i)) {
             return "a node is not whole";
         }
-        bool is_same = i == 0 || (status.raft.leader == leader && status.raft.term == term);
+        bool is_same =
+            term == 0 || (id_of(node, status.raft.leader) == leader && status.raft.term == term);
         if (status.raft.leader == RAFT_NO_MEMBER || !is_same) {
             return "there is no leader that all know";
         }
-        leader = status.raft.leader;
+        leader = id_of(node, status.raft.leader);
         term = status.raft.term;
         if (status.applied_index != sim->check->committed ||
             status.raft.last_index != sim->check->committed) {
@@ -1169,7 +1263,7 @@ const char *sim_check_unsettled(struct sim *sim)
 void sim_check_equal(struct sim *sim)
 {
     uint64_t first = 0;
-    for (int i = 0; i < sim->levels.node_count; i++) {
+    RAFT_FOR_EACH (i, raft_config_members(&sim->check->config)) {
         struct sim_node *node = &sim->nodes[i];
         struct chat *chat = node->boot.chat;
         for (int n = 0; n < 3 && chat_durable_applied(chat) < chat_applied(chat); n++) {
@@ -1186,8 +1280,8 @@ void sim_check_equal(struct sim *sim)
                           error_text(rc), (unsigned long long)meta.message_count,
                           (unsigned long long)sim->check->message_count);
         }
-        if (i > 0 && digest != first) {
-            sim_violation(sim, "the stores of n0 and %s differ", node->name);
+        if (first != 0 && digest != first) {
+            sim_violation(sim, "the store of %s differs from the others", node->name);
         }
         first = digest;
         sim_note(sim, digest);

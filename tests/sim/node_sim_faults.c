@@ -174,20 +174,24 @@ static void jump(struct sim *sim, struct sim_node *node)
     sim_node_jump(node, forward_ns, wall_ms);
 }
 
+int sim_faults_lost(struct sim *sim, const struct sim_node *spared)
+{
+    struct raft_config config;
+    (void)sim_check_config(sim, &config);
+    int lost = 0;
+    for (int i = 0; i < sim->levels.node_count; i++) {
+        const struct sim_node *node = &sim->nodes[i];
+        bool is_other = raft_has(config.voters, i) && node->incarnation != config.incarnations[i];
+        lost += node != spared && (node->is_damaged || is_other);
+    }
+    return lost;
+}
+
 /* Whether it may lose what it has: no more than a minority may, at any time. */
 static bool may_lose(struct sim *sim, const struct sim_node *victim)
 {
-    struct raft_config config;
-    if (!sim_check_config(sim, &config) || sim->levels.node_count == 1) {
-        return false;
-    }
-    int lost = 1;
-    for (int i = 0; i < sim->levels.node_count; i++) {
-        const struct sim_node *node = &sim->nodes[i];
-        bool is_whole = !node->is_damaged && node->incarnation == config.incarnations[i];
-        lost += node != victim && !is_whole;
-    }
-    return lost <= (sim->levels.node_count - 1) / 2;
+    return sim_check_members(sim)->is_founded && !victim->is_spare && !victim->is_removed &&
+           1 + sim_faults_lost(sim, victim) <= (sim_members_fewest_voters(sim) - 1) / 2;
 }
 
 static void lose(struct sim *sim, struct sim_node *node, bool is_all)
@@ -197,6 +201,7 @@ static void lose(struct sim *sim, struct sim_node *node, bool is_all)
     }
     die(node, sim_one_in(sim, 2));
     node->is_damaged = true;
+    sim_members_note_loss(node);
     if (is_all) {
         sim_trace(sim, "%s is wiped", node->name);
         sim_disk_wipe(&node->disk);

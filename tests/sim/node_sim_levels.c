@@ -52,6 +52,11 @@ static void choose_faults(struct sim *sim, struct sim_levels *levels)
     levels->fault_interval_ns = sim_between(sim, 20 * MS, 500 * MS);
 }
 
+bool sim_levels_has_changes(uint64_t seed)
+{
+    return seed % 11 >= 8;
+}
+
 void sim_levels_choose(struct sim *sim, struct sim_levels *levels)
 {
     memset(levels, 0, sizeof(*levels));
@@ -65,4 +70,13 @@ void sim_levels_choose(struct sim *sim, struct sim_levels *levels)
     levels->has_compactions = sim->seed % 5 == 3;
     levels->has_log_threads = sim->seed % 2 == 0;
     levels->published = sim->seed % 7 < 2 ? 40 : 0;
+    levels->founder_count = levels->node_count;
+    levels->has_changes = sim_levels_has_changes(sim->seed);
+    if (levels->has_changes) {
+        levels->node_count += 2;
+        /* Links to former members last for seconds: some runs go beyond that. */
+        uint64_t stretch = sim_one_in(sim, 4) ? 5 : 1;
+        levels->faults_ns *= stretch;
+        levels->think_ns *= stretch;
+    }
 }

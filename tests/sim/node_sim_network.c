@@ -31,6 +31,7 @@ struct packet {
     int to; /* which end */
     enum packet_kind kind;
     uint64_t incarnation;
+    uint64_t joined;
     bool is_fresh;
     raft_term term;
     uint32_t chunk;
@@ -47,7 +48,7 @@ static void schedule_redial(struct sim_node *node, int to, uint64_t delay_ns);
 struct posted {
     struct peer_event event;
     struct sim_pipe *pipe; /* of a chunk */
-    struct packet *packet; /* whose data it shows */
+    void *owned;           /* the packet or answer whose data it shows */
 };
 
 static void deliver_chunk(struct sim_pipe *pipe);
@@ -56,7 +57,7 @@ static void release_posted(struct peer_event *event)
 {
     struct posted *posted = LIST_ENTRY(event, struct posted, event);
     struct sim_pipe *pipe = posted->pipe;
-    free(posted->packet);
+    free(posted->owned);
     free(posted);
     if (pipe != NULL) {
         pipe->is_unreleased = false;
@@ -64,11 +65,13 @@ static void release_posted(struct peer_event *event)
     }
 }
 
+/* `event->peer` is an id; the driver gets its own number for it. */
 static struct posted *post(struct sim_node *node, const struct peer_event *event)
 {
     struct posted *posted = calloc(1, sizeof(*posted));
     CHECK(posted != NULL);
     posted->event = *event;
+    posted->event.peer = event->peer < 0 ? RAFT_NO_MEMBER : node->links[event->peer].number;
     posted->event.release = release_posted;
     list_init(&posted->event.link);
     node_post_event(node->node, &posted->event);
@@ -81,7 +84,7 @@ static void post_with(struct sim_node *node, const struct peer_event *event, str
                       struct sim_pipe *pipe)
 {
     struct posted *posted = post(node, event);
-    posted->packet = packet;
+    posted->owned = packet;
     posted->pipe = pipe;
     packet->event.is_kept = true;
 }
@@ -331,15 +334,26 @@ static bool is_foreign(const struct packet *packet)
            memcmp(packet->data, ours, CLUSTER_ID_BYTES) != 0;
 }
 
+static void refuse(struct sim_pipe *pipe)
+{
+    close_end(pipe, 1, PEER_SNAPSHOT_BROKEN);
+    send_packet(pipe, 0, PACKET_END, (struct bytes){0});
+}
+
+/* As peer_check_header(): the sender is not linked, or has data from before its removal. */
+static bool is_unwelcome(const struct sim_pipe *pipe, uint64_t joined)
+{
+    const struct sim_link *link = link_at(pipe, 1);
+    return link->address == NULL || (joined != 0 && joined < link->joined);
+}
+
 static void take_hello(struct packet *packet)
 {
-    struct sim_pipe *pipe = packet->pipe;
-    if (is_foreign(packet)) {
-        pipe->is_closed[1] = true;
-        send_packet(pipe, 0, PACKET_END, (struct bytes){0});
-        return;
+    if (is_foreign(packet) || is_unwelcome(packet->pipe, packet->joined)) {
+        refuse(packet->pipe);
+    } else {
+        greet(packet->pipe, packet);
     }
-    greet(pipe, packet);
 }
 
 static void take_accepted(struct sim_pipe *pipe)
@@ -365,11 +379,16 @@ static void take_batch(struct packet *packet)
     struct bytes wire = {packet->data, packet->size};
     struct peer_batch batch;
     CHECK(peer_batch_scan(wire, &batch) == 0);
+    if (is_unwelcome(pipe, batch.header.joined)) {
+        refuse(pipe);
+        return;
+    }
     struct peer_message *messages = calloc(1, batch.message_count * sizeof(*messages) +
                                                   batch.entry_count * sizeof(struct raft_entry));
     CHECK(messages != NULL);
     struct raft_entry *entries = (struct raft_entry *)(void *)(messages + batch.message_count);
-    const struct peer_sender sender = {pipe->ends[0]->id, bytes_of_text(pipe->ends[0]->name)};
+    const struct peer_sender sender = {link_at(pipe, 1)->number,
+                                       bytes_of_text(pipe->ends[0]->name)};
     const char *why;
     if (peer_batch_read(wire, &sender, messages, entries, &why) != 0) {
         sim_violation(node->sim, "%s sends a malformed batch: %s", pipe->ends[0]->name, why);
@@ -380,7 +399,7 @@ static void take_batch(struct packet *packet)
                                      .messages = {messages, batch.message_count}};
     struct posted *posted = post(node, &event);
     posted->event.release = free_batch;
-    posted->packet = packet;
+    posted->owned = packet;
     packet->event.is_kept = true;
 }
 
@@ -389,6 +408,10 @@ static void take_offer(struct packet *packet)
     struct sim_pipe *pipe = packet->pipe;
     struct sim_link *link = link_at(pipe, 1);
     struct sim_pipe *older = link->receiving;
+    if (link->address == NULL) {
+        refuse(pipe);
+        return;
+    }
     link->receiving = pipe;
     pipe->is_greeted = true;
     pipe->epochs[1] = ++link->snapshot_epoch;
@@ -596,7 +619,7 @@ static void run_redial(struct sim *sim, struct sim_event *event)
 {
     struct redial *redial = (struct redial *)(void *)event;
     struct sim_link *link = &event->node->links[redial->to];
-    if (link->redial_token == event->order && link->dialled == NULL) {
+    if (link->redial_token == event->order && link->dialled == NULL && link->address != NULL) {
         if (event->node->paused_ns > sim->now_ns) {
             schedule_redial(event->node, redial->to, event->node->paused_ns - sim->now_ns);
         } else {
@@ -636,6 +659,11 @@ static void run_dial_end(struct sim *sim, struct sim_event *event)
     break_end(pipe, 1, 0, false);
 }
 
+static bool listens_at(const struct sim_node *node, const char *address)
+{
+    return node->is_up && address != NULL && strcmp(node->home->raft_addr, address) == 0;
+}
+
 static void dial(struct sim_node *node, int to)
 {
     struct sim *sim = node->sim;
@@ -643,17 +671,20 @@ static void dial(struct sim_node *node, int to)
     struct sim_link *link = &node->links[to];
     struct sim_pipe *pipe = create_pipe(node, peer, false);
     link->dialled = pipe;
-    bool is_refused = !peer->is_up && !sim->is_cut[node->id][to] && !sim->is_cut[to][node->id];
+    link->dialled_address = link->address;
+    bool is_there = listens_at(peer, link->address);
+    bool is_refused = !is_there && !sim->is_cut[node->id][to] && !sim->is_cut[to][node->id];
     uint64_t wait_ns = is_refused ? 2 * latency(sim) : sim->levels.election_timeout_ns;
     struct dial_end *end = sim_after(sim, wait_ns, node, sizeof(*end), run_dial_end);
     end->pipe = pipe;
     end->is_refused = is_refused;
-    if (!peer->is_up) {
+    if (!is_there) {
         return;
     }
     struct bytes cluster_id = {node->cluster_id, sizeof(node->cluster_id)};
     struct packet *hello = send_packet(pipe, 1, PACKET_HELLO, cluster_id);
     hello->incarnation = node->incarnation;
+    hello->joined = node->links[node->id].joined;
     hello->is_fresh = node->is_fresh;
 }
 
@@ -664,6 +695,12 @@ static struct sim_node *of(struct transport *transport)
     return LIST_ENTRY(transport, struct sim_node, transport);
 }
 
+static struct sim_link *link_of(struct transport *transport, raft_member member)
+{
+    struct sim_node *node = of(transport);
+    return &node->links[node->ids[member]];
+}
+
 static struct peer_header header_to(const struct sim_node *node, int to)
 {
     struct peer_header header = {
@@ -671,6 +708,7 @@ static struct peer_header header_to(const struct sim_node *node, int to)
         .from_node_id = bytes_of_text(node->name),
         .to_node_id = bytes_of_text(node->sim->nodes[to].name),
         .incarnation = node->incarnation,
+        .joined = node->links[node->id].joined,
         .is_fresh = node->is_fresh,
         .command_format = COMMAND_FORMAT_VERSION,
     };
@@ -682,13 +720,13 @@ static int transport_send(struct transport *transport, raft_member to,
                           const struct peer_message *message)
 {
     struct sim_node *node = of(transport);
-    struct sim_link *link = &node->links[to];
-    CHECK(to != node->id);
+    struct sim_link *link = link_of(transport, to);
+    CHECK(to != node->file.self);
     if (!link->is_up || !node->is_up || node->is_dying) {
         return ERR_CLOSED;
     }
     if (link->pending_count == 0) {
-        const struct peer_header header = header_to(node, to);
+        const struct peer_header header = header_to(node, node->ids[to]);
         buf_reset(&link->pending);
         uint8_t *room = buf_extend(&link->pending, peer_header_size(&header));
         CHECK(room != NULL);
@@ -802,15 +840,18 @@ static int snapshot_open(struct transport *transport, raft_member to, uint64_t e
                          raft_term term, struct bytes manifest)
 {
     struct sim_node *node = of(transport);
-    struct sim_link *link = &node->links[to];
+    struct sim_link *link = link_of(transport, to);
+    if (link->address == NULL) {
+        return ERR_CLOSED;
+    }
     if (link->sending != NULL) {
         return ERR_BUSY;
     }
-    sim_trace(node->sim, "%s offers n%d a snapshot", node->name, to);
-    struct sim_pipe *pipe = create_pipe(node, &node->sim->nodes[to], true);
+    sim_trace(node->sim, "%s offers n%d a snapshot", node->name, node->ids[to]);
+    struct sim_pipe *pipe = create_pipe(node, &node->sim->nodes[node->ids[to]], true);
     link->sending = pipe;
     pipe->epochs[0] = epoch;
-    if (!pipe->ends[1]->is_up) {
+    if (!listens_at(pipe->ends[1], link->dialled_address)) {
         break_end(pipe, 0, latency(node->sim), false);
         return 0;
     }
@@ -821,7 +862,7 @@ static int snapshot_open(struct transport *transport, raft_member to, uint64_t e
 static void snapshot_chunk(struct transport *transport, raft_member to, uint64_t epoch,
                            uint32_t chunk, struct bytes data)
 {
-    struct sim_pipe *pipe = of(transport)->links[to].sending;
+    struct sim_pipe *pipe = link_of(transport, to)->sending;
     if (pipe != NULL && pipe->epochs[0] == epoch) {
         send_packet(pipe, 1, PACKET_CHUNK, data)->chunk = chunk;
     }
@@ -829,7 +870,7 @@ static void snapshot_chunk(struct transport *transport, raft_member to, uint64_t
 
 static void snapshot_close(struct transport *transport, raft_member to, uint64_t epoch)
 {
-    struct sim_pipe *pipe = of(transport)->links[to].sending;
+    struct sim_pipe *pipe = link_of(transport, to)->sending;
     if (pipe != NULL && pipe->epochs[0] == epoch && !pipe->is_breaking) {
         pipe->is_breaking = true;
         break_end(pipe, 0, 10 * US, false);
@@ -840,7 +881,7 @@ static void snapshot_close(struct transport *transport, raft_member to, uint64_t
 static void snapshot_answer(struct transport *transport, raft_member from, uint64_t epoch,
                             const struct peer_snapshot_answer *answer)
 {
-    struct sim_pipe *pipe = of(transport)->links[from].receiving;
+    struct sim_pipe *pipe = link_of(transport, from)->receiving;
     if (pipe == NULL || pipe->epochs[1] != epoch || !is_alive(pipe, 1)) {
         return;
     }
@@ -852,7 +893,122 @@ static void snapshot_answer(struct transport *transport, raft_member from, uint6
     }
 }
 
+/* ---- members ---- */
+
+static void transport_set_member(struct transport *transport, raft_member member,
+                                 const struct cluster_member *who, uint64_t joined)
+{
+    struct sim_node *node = of(transport);
+    node->ids[member] = who != NULL ? sim_id_of(who->node_id) : node->ids[member];
+    struct sim_link *link = link_of(transport, member);
+    const char *before = link->address;
+    link->number = member;
+    link->joined = joined;
+    if (member == node->file.self) {
+        return;
+    }
+    link->address = who != NULL ? who->raft_addr : NULL;
+    if (who != NULL && (before == NULL || strcmp(before, link->address) != 0)) {
+        sim_trace(node->sim, "%s links %s", node->name, link->address);
+        link->backoff_ns = 0;
+        schedule_redial(node, node->ids[member], 0);
+    }
+    struct sim_pipe *pipes[] = {link->dialled, link->accepted};
+    for (int end = 0; end < 2 && who == NULL; end++) {
+        if (pipes[end] != NULL) {
+            break_end(pipes[end], end, 10 * US, false);
+            break_end(pipes[end], 1 - end, latency(node->sim), false);
+        }
+    }
+}
+
+static void transport_set_directory(struct transport *transport,
+                                    const struct peer_directory *directory)
+{
+    struct sim_node *node = of(transport);
+    buf_reset(&node->directory_members);
+    buf_append(&node->directory_members, directory->members.data, directory->members.size);
+    node->directory = *directory;
+    node->directory.members = buf_bytes(&node->directory_members);
+}
+
+#define QUESTION_NS_MAX (2 * NS_PER_S)
+
+/* Both are events of the asker. Their times take no chance: most runs ask to no effect. */
+struct question {
+    struct sim_event event;
+    const char *address;
+    uint8_t cluster_id[CLUSTER_ID_BYTES];
+    struct peer_event introduction;
+};
+
+struct answer {
+    struct sim_event event;
+    struct peer_event members; /* of size 0: none came */
+    uint8_t data[];
+};
+
+static void run_answer(struct sim *sim, struct sim_event *event)
+{
+    (void)sim;
+    struct answer *answer = (struct answer *)(void *)event;
+    event->node->is_asking = false;
+    if (answer->members.members.directory.members.size > 0) {
+        post(event->node, &answer->members)->owned = answer;
+        event->is_kept = true;
+    }
+}
+
+static void run_question(struct sim *sim, struct sim_event *event)
+{
+    const struct question *question = (struct question *)(void *)event;
+    struct sim_node *asker = event->node;
+    struct sim_node *node = &sim->nodes[sim_id_of(question->address)];
+    bool is_silent = sim->is_cut[asker->id][node->id] || sim->is_cut[node->id][asker->id] ||
+                     node->paused_ns > sim->now_ns;
+    bool is_heard = !is_silent && listens_at(node, question->address);
+    bool is_cluster = cluster_id_is_set(node->cluster_id) &&
+                      memcmp(node->cluster_id, question->cluster_id, CLUSTER_ID_BYTES) == 0;
+    if (is_heard && is_cluster && question->introduction.introduction.raft_addr[0] != '\0') {
+        post(node, &question->introduction);
+    }
+    size_t size = is_heard ? node->directory.members.size : 0;
+    struct answer *answer = sim_after(sim, is_silent ? QUESTION_NS_MAX : sim->levels.latency_max_ns,
+                                      asker, sizeof(*answer) + size, run_answer);
+    if (size > 0) {
+        answer->members = (struct peer_event){.kind = PEER_EVENT_MEMBERS,
+                                              .peer = RAFT_NO_MEMBER,
+                                              .members = {node->directory, is_cluster}};
+        answer->members.members.directory.members.data =
+            memcpy(answer->data, node->directory.members.data, size);
+    }
+}
+
+static bool transport_ask_members(struct transport *transport, const char *address,
+                                  const char *own_address)
+{
+    struct sim_node *node = of(transport);
+    if (node->is_asking) {
+        return false;
+    }
+    sim_trace(node->sim, "%s asks %s for the members", node->name, address);
+    node->is_asking = true;
+    struct question *question = sim_after(node->sim, node->sim->levels.latency_max_ns, node,
+                                          sizeof(*question), run_question);
+    question->address = address;
+    memcpy(question->cluster_id, node->cluster_id, CLUSTER_ID_BYTES);
+    question->introduction = (struct peer_event){
+        .kind = PEER_EVENT_INTRODUCTION,
+        .peer = RAFT_NO_MEMBER,
+        .introduction = {node->name, own_address, node->links[node->id].joined},
+    };
+    return true;
+}
+
 static const struct transport_ops transport_ops = {
+    .set_member = transport_set_member,
+    .set_directory = transport_set_directory,
+    .ask_members = transport_ask_members,
     .send = transport_send,
     .flush = transport_flush,
     .set_cluster_id = transport_set_cluster_id,
@@ -873,7 +1029,16 @@ void sim_network_start(struct sim_node *node)
         struct sim_link *link = &node->links[to];
         struct buf pending = link->pending;
         *link = (struct sim_link){.pending = pending};
-        if (to != node->id) {
+    }
+    node->directory = (struct peer_directory){0};
+    node->is_asking = false;
+    for (raft_member i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
+        bool is_peer = i < node->file.member_count && i != node->file.self;
+        int to = is_peer ? sim_id_of(node->file.members[i].node_id) : node->id;
+        node->ids[i] = to;
+        if (is_peer) {
+            node->links[to].number = i;
+            node->links[to].address = node->file.members[i].raft_addr;
             schedule_redial(node, to, sim_below(node->sim, 5 * MS));
         }
     }
@@ -913,5 +1078,6 @@ void sim_network_finish(struct sim *sim)
         for (int to = 0; to < sim->levels.node_count; to++) {
             buf_finish(&sim->nodes[i].links[to].pending);
         }
+        buf_finish(&sim->nodes[i].directory_members);
     }
 }

@@ -12,9 +12,6 @@
 /* As the daemon's: what nobody can take over or answer does not hold up a stop for ever. */
 #define DRAIN_MAX_NS (10 * NS_PER_S)
 
-static const struct cluster_member members[SIM_NODES_MAX] = {
-    {.node_id = "n0"}, {.node_id = "n1"}, {.node_id = "n2"}, {.node_id = "n3"}, {.node_id = "n4"}};
-
 static void schedule_turn(struct sim_node *node, uint64_t at_ns);
 static void schedule_store(struct sim_node *node, uint64_t at_ns);
 
@@ -136,6 +133,10 @@ static void run_turn(struct sim *sim, struct sim_event *event)
     uint64_t deadline_ns = turn(node);
     node->busy_ns = sim->now_ns + node->spent_ns + 5 * US + sim_below(sim, 20 * US);
     node->spent_ns = 0;
+    if (!node->is_dying && !node->is_removed && node_is_removed(node->node)) {
+        sim_members_note_removed(node);
+        sim_node_stop(node);
+    }
     if (!node->is_dying) {
         bool is_drained = node->is_stopping && node_is_drained(node->node);
         if (is_drained || (node->is_stopping && sim->now_ns >= node->stop_by_ns)) {
@@ -390,7 +391,7 @@ static int open_boot(struct sim_node *node, char *error, size_t error_size)
     const struct boot_options options = {
         .data_dir = node->name,
         .node_id = node->name,
-        .is_alone = node->sim->levels.node_count == 1,
+        .is_alone = node->file.member_count == 1 && !node->file.is_joining,
         .fs = &node->disk.fs,
         .clock = &node->clock,
         .log_segment_bytes = node->sim->levels.segment_bytes,
@@ -405,9 +406,12 @@ static int create_node(struct sim_node *node, char *error, size_t error_size)
 {
     const struct sim_levels *levels = &node->sim->levels;
     struct node_options options = {
-        .members = members,
-        .member_count = levels->node_count,
-        .self = node->id,
+        .members = node->file.members,
+        .member_count = node->file.member_count,
+        .self = node->file.self,
+        .is_joining = node->file.is_joining,
+        .contacts = node->file.contacts,
+        .contact_count = node->file.contact_count,
         .election_timeout_ns = levels->election_timeout_ns,
         .heartbeat_interval_ns = levels->heartbeat_ns,
         .requests_max = levels->requests_max,
@@ -465,6 +469,9 @@ void sim_node_start(struct sim_node *node)
     struct sim *sim = node->sim;
     char error[512] = "";
     CHECK(!node->is_up);
+    if (node->is_spare || node->is_removed) {
+        return;
+    }
     node->life++;
     node->start_ns = SIM_NEVER;
     node->disk.is_dead = false;

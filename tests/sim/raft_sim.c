@@ -1,9 +1,10 @@
 /* raftogram-core-sim: random faults against a cluster of Raft cores, a run per seed.
  *
- *   raftogram-core-sim [--seed N] [--runs N] [--trace]
+ *   raftogram-core-sim [--seed N] [--runs N] [--trace] [--members]
  *
  * --seed is the first seed (default 1), --runs how many follow (default 1), --trace prints one line
- * per event. The same seed gives the same run. Exit code 1: an invariant was violated, or the
+ * per event. Members are added, removed and replaced in a third of the runs, with --members in all.
+ * The same seed gives the same run. Exit code 1: an invariant was violated, or the
  * cluster did not recover after everything was healed; the seed and the end of its trace are
  * printed. */
 #include "base/random.h"
@@ -25,13 +26,16 @@
 struct sim {
     struct cluster *cluster;
     struct random random;
-    bool is_tracing; /* every line at once */
-    bool is_keeping; /* the last lines in a ring */
+    bool is_tracing;  /* every line at once */
+    bool is_changing; /* members change in every run */
+    bool is_keeping;  /* the last lines in a ring */
     char lines[TRACE_LINES][TRACE_LINE_BYTES];
     size_t line_count;
     char violation[512];
     jmp_buf failed;
     unsigned fault_weight;
+    bool has_changes; /* of members */
+    uint64_t wiped_ns;
     uint64_t next_payload;
 };
 
@@ -103,7 +107,41 @@ static struct raft_config known_config(bool *is_durable) /* on some disk */
     return config;
 }
 
-/* Wiping more than a minority loses data: no protocol helps. */
+static bool is_voter(const struct raft_config *config, raft_member n)
+{
+    return (config->voters >> n & 1u) != 0;
+}
+
+/* Whether a majority of the voters is still there without n. */
+static bool bears_loss(const struct raft_config *config, raft_member n)
+{
+    int lost = 0;
+    bool is_replacing = false;
+    for (raft_member i = 0; i < sim.cluster->options.count; i++) {
+        bool is_lost = i == n || sim.cluster->nodes[i].incarnation != config->incarnations[i];
+        lost += is_lost && (is_voter(config, i) || (i == n && raft_has(config->learners, i)));
+        is_replacing |= config->replaces[i] != 0;
+    }
+    /* One voter less, soon. */
+    return lost <= (__builtin_popcount(config->voters) - 1 - is_replacing) / 2;
+}
+
+/* The membership by the last entry on the node's disk. */
+static struct raft_config config_on_disk(const struct cluster_node *node)
+{
+    struct raft_config config = node->disk_machine.config;
+    for (size_t i = 0; i < node->disk.count; i++) {
+        const struct cluster_entry *entry = &node->disk.entries[i];
+        if (entry->type == RAFT_ENTRY_CONFIG_CHANGE &&
+            node->disk.base + 1 + i > node->disk_machine.applied) {
+            raft_config_apply(&config, &entry->change);
+        }
+    }
+    return config;
+}
+
+/* Wiping more than a minority loses data: no protocol helps. Nor may a voter and a learner that is
+ * just being made one be lost at the same time. */
 static bool may_wipe(raft_member n)
 {
     bool is_durable = false;
@@ -111,11 +149,27 @@ static bool may_wipe(raft_member n)
     if (!config.is_founded) {
         return true;
     }
-    int lost = 1;
-    for (raft_member i = 0; i < sim.cluster->options.count; i++) {
-        lost += i != n && sim.cluster->nodes[i].incarnation != config.incarnations[i];
+    if (!is_durable || !bears_loss(&config, n)) {
+        return false;
     }
-    return is_durable && lost <= (sim.cluster->options.count - 1) / 2;
+    if (!sim.has_changes) {
+        return true;
+    }
+    if (sim.cluster->options.founders == 1 && n == 0) {
+        return false; /* it would found another cluster: to come back it must join this one */
+    }
+    for (raft_member i = 0; i < sim.cluster->options.count; i++) {
+        const struct cluster_node *node = &sim.cluster->nodes[i];
+        struct raft_config on_disk = config_on_disk(node);
+        const struct raft_config *newest =
+            node->raft == NULL ? &on_disk : raft_newest_config(node->raft);
+        if ((on_disk.is_founded && !bears_loss(&on_disk, n)) ||
+            (newest->is_founded && !bears_loss(newest, n)) ||
+            __builtin_popcount(newest->voters) == 1) {
+            return false;
+        }
+    }
+    return sim.cluster->now_ns - sim.wiped_ns > 3000 * MS;
 }
 
 static void crash_something(void)
@@ -127,6 +181,7 @@ static void crash_something(void)
         /* Damage before the founding would leave a node that is not fresh, and no cluster. */
         bool is_founded = cluster_check_config(sim.cluster).is_founded;
         cluster_wipe(sim.cluster, n, is_founded && one_in(4));
+        sim.wiped_ns = sim.cluster->now_ns;
     }
     if (one_in(2)) {
         cluster_run(sim.cluster, below(50 * MS));
@@ -187,6 +242,23 @@ static void set_eligible(raft_member n, bool is_eligible)
     cluster_inject(sim.cluster, n, &event, NULL, 0);
 }
 
+/* Asks a node to change the members. */
+static void ask_for_change(raft_member asked)
+{
+    static const enum raft_request_kind kinds[] = {RAFT_ADD_MEMBER, RAFT_ADD_MEMBER,
+                                                   RAFT_REMOVE_MEMBER, RAFT_UPDATE_MEMBER};
+    raft_member n = any_node();
+    raft_member old = one_in(2) ? any_node() : RAFT_NO_MEMBER;
+    cluster_change(sim.cluster, asked, kinds[below(4)], one_in(8) ? asked : n,
+                   old == n ? RAFT_NO_MEMBER : old);
+}
+
+/* Whoever was lost a moment ago still seems to be there: no removal may count on it. */
+static bool may_change_members(void)
+{
+    return sim.has_changes && sim.cluster->now_ns - sim.wiped_ns > 2000 * MS;
+}
+
 static raft_member await_leader(void)
 {
     for (int i = 0; i < 1000 && cluster_leader(sim.cluster) == RAFT_NO_MEMBER; i++) {
@@ -211,6 +283,9 @@ static void lose_leaders(void)
                 cluster_break(sim.cluster, leader, j);
                 cluster_cut(sim.cluster, leader, j);
             }
+        }
+        if (may_change_members() && !one_in(3)) {
+            ask_for_change(leader);
         }
         for (uint64_t j = below(3); j > 0; j--) {
             cluster_propose(sim.cluster, leader, ++sim.next_payload);
@@ -347,6 +422,15 @@ static void fault(void)
 static void work(void)
 {
     raft_member n = any_node();
+    if (may_change_members() && one_in(6)) {
+        /* Whoever believes to lead. */
+        for (raft_member i = 0; i < sim.cluster->options.count; i++) {
+            if (cluster_status(sim.cluster, i).role == RAFT_LEADER) {
+                ask_for_change(i);
+            }
+        }
+        return;
+    }
     switch (below(10)) {
     case 0:
     case 1:
@@ -389,6 +473,10 @@ static struct cluster_options random_options(uint64_t seed)
     static const int counts[] = {1, 3, 3, 3, 3, 3, 5, 5};
     struct cluster_options options = {.seed = seed ^ UINT64_C(0x5eed)};
     options.count = counts[below(sizeof(counts) / sizeof(counts[0]))];
+    if (sim.has_changes) {
+        options.founders = options.count;
+        options.count += 1 + (int)below(4);
+    }
     options.latency_min_ns = MS / 10 + below(5 * MS);
     options.latency_max_ns = options.latency_min_ns + (one_in(3) ? below(80 * MS) : below(2 * MS));
     options.disk_min_ns = one_in(3) ? 0 : below(5 * MS);
@@ -434,7 +522,9 @@ static void expect_recovery(void)
     if (!is_done) {
         cluster_violation(cluster, "the cluster recovers, but commits nothing new");
     }
-    if (cluster_check_committed(cluster) > cluster->nodes[0].machine.applied) {
+    raft_member leader = cluster_leader(cluster);
+    if (leader == RAFT_NO_MEMBER ||
+        cluster_check_committed(cluster) > cluster->nodes[leader].machine.applied) {
         cluster_violation(cluster, "committed entries are missing in the end");
     }
     for (size_t i = 0; i < cluster->read_count; i++) {
@@ -449,6 +539,8 @@ static void expect_recovery(void)
 static void run(uint64_t seed)
 {
     random_seed(&sim.random, seed);
+    sim.has_changes = sim.is_changing || one_in(3);
+    sim.wiped_ns = 0;
     struct cluster_options options = random_options(seed);
     sim.line_count = 0;
     sim.next_payload = 0;
@@ -512,12 +604,15 @@ int main(int argc, char **argv)
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--trace") == 0) {
             sim.is_tracing = true;
+        } else if (strcmp(argv[i], "--members") == 0) {
+            sim.is_changing = true;
         } else if (strcmp(argv[i], "--seed") == 0 && i + 1 < argc) {
             seed = strtoull(argv[++i], NULL, 10);
         } else if (strcmp(argv[i], "--runs") == 0 && i + 1 < argc) {
             runs = strtoull(argv[++i], NULL, 10);
         } else {
-            fprintf(stderr, "usage: raftogram-core-sim [--seed N] [--runs N] [--trace]\n");
+            fprintf(stderr,
+                    "usage: raftogram-core-sim [--seed N] [--runs N] [--trace] [--members]\n");
             return 2;
         }
     }

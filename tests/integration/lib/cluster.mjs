@@ -206,7 +206,7 @@ export class Cluster {
   }
 
   config(node) {
-    const peers = this.nodes.map((p) =>
+    const peers = this.nodes.filter((p) => !p.join).map((p) =>
       `    - {node_id: ${p.id}, raft_addr: "${p.raft}", grpc_addr: "${p.grpc}", http_addr: "${p.http}"${p.tlsName ? `, tls_name: ${p.tlsName}` : ''}}`).join('\n');
     return `cluster:
   node_id: ${node.id}
@@ -214,10 +214,30 @@ export class Cluster {
   grpc_bind_addr: ${node.grpc}
   health_bind_addr: ${node.http}
   data_dir: ${node.dataDir}
-  peers:
-${peers}
+${node.join ? `  join: [${node.join.join(', ')}]` : `  peers:\n${peers}`}
 ${typeof this.extra === 'function' ? this.extra(node) : this.extra}
 `;
+  }
+
+  // One node more, which can be started and then added to the members. It asks those that run.
+  async enlist() {
+    const ports = await freePorts(3);
+    const id = `node${this.nodes.length + 1}`;
+    const node = {
+      index: this.nodes.length,
+      id,
+      raft: `127.0.0.1:${ports[0]}`,
+      grpc: `127.0.0.1:${ports[1]}`,
+      http: `127.0.0.1:${ports[2]}`,
+      dataDir: join(this.dir, id),
+      configPath: join(this.dir, `${id}.yaml`),
+      logPath: join(this.dir, `${id}.log`),
+      process: null,
+      join: this.running.map((member) => member.raft),
+    };
+    this.nodes.push(node);
+    writeFileSync(node.configPath, this.config(node));
+    return node;
   }
 
   startNode(index, ...flags) {
@@ -299,6 +319,7 @@ ${typeof this.extra === 'function' ? this.extra(node) : this.extra}
 
   // Every process must end cleanly unless it was killed on purpose.
   async destroy({ keep = false } = {}) {
+    this.isDestroyed = true;
     this.closeClients();
     const left = this.nodes.filter((node) => node.process?.isRunning);
     const results = await Promise.all(left.map(async (node) => ({ node, result: await node.process.stop() })));

@@ -49,6 +49,7 @@ export class Senders {
           this.note(`${grpc.status[error.code]}${errorDetails(error).info ? `/${errorDetails(error).info.reason}` : ''}`);
           this.lastError = error;
           this.follow(error);
+          this.isStopping ||= this.cluster.isDestroyed; // a test has failed before its stop()
           if (this.isStopping) break;
           await delay(5);
         }

@@ -418,14 +418,14 @@ static void test_more_than_nine_peers_are_refused(void **state)
     char text[TEXT_SIZE] = "cluster:\n  node_id: n0\n  raft_bind_addr: h:1\n"
                            "  grpc_bind_addr: h:2\n  health_bind_addr: h:3\n"
                            "  data_dir: d\n  peers:\n";
-    for (int i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
+    for (int i = 0; i < CLUSTER_VOTERS_MAX; i++) {
         size_t used = strlen(text);
         snprintf(text + used, sizeof(text) - used,
                  "    - {node_id: n%d, raft_addr: r%d:1, grpc_addr: g%d:1, http_addr: h%d:1}\n", i,
                  i, i, i);
     }
     struct config *config = expect_good(text);
-    assert_int_equal(config->cluster.peer_count, CLUSTER_MEMBERS_MAX);
+    assert_int_equal(config->cluster.peer_count, CLUSTER_VOTERS_MAX);
     config_destroy(config);
     strcat(text, "    - {}\n    - {}\n");
     expect_error(text, "c.yaml:7: cluster.peers: has 11 items; at most 9 are allowed");

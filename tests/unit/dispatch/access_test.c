@@ -49,6 +49,14 @@ static const struct method_case {
     {DISPATCH_MARK_READ, "{\"channelId\":\"a\"}", AUTH_READ},
     {DISPATCH_LIST_UNREAD, "{}", 0},
     {DISPATCH_READ_RELATED, "{\"channelId\":\"a\",\"targetSequences\":[1]}", AUTH_READ},
+    {DISPATCH_ADD_MEMBER, "{\"nodeId\":\"n\",\"raftAddr\":\"h:1\",\"grpcAddr\":\"h:2\"}",
+     AUTH_OPERATE},
+    {DISPATCH_REMOVE_MEMBER, "{\"nodeId\":\"n\"}", AUTH_OPERATE},
+    {DISPATCH_REPLACE_MEMBER,
+     "{\"oldNodeId\":\"o\",\"new\":{\"nodeId\":\"n\",\"raftAddr\":\"h:1\",\"grpcAddr\":\"h:2\"}}",
+     AUTH_OPERATE},
+    {DISPATCH_UPDATE_MEMBER, "{\"nodeId\":\"n\",\"raftAddr\":\"h:1\",\"grpcAddr\":\"h:2\"}",
+     AUTH_OPERATE},
 };
 
 /* ---- the fixture: roles by name, and callers who have one ---- */

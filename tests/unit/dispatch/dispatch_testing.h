@@ -110,13 +110,15 @@ static inline void testing_open_with(struct testing *testing, uint64_t election_
     fixture_open(&testing->chat);
     list_init(&testing->node.requests);
     testing->node.status.raft.leader = 0;
+    testing->node.status.raft.voters = 7;
+    for (size_t i = 0; i < 3; i++) {
+        testing->node.status.who[i] = &member_addresses[i];
+    }
     testing->node.status.taken_ns = clock_monotonic_ns(clock_system());
     const struct dispatch_options options = {
         .chat = testing->chat.chat,
         .auth = testing->auth,
         .per_client = testing->per_client,
-        .members = member_addresses,
-        .member_count = 3,
         .self = 0,
         .max_payload_bytes = MAX_PAYLOAD_BYTES,
         .reader_count = 2,

@@ -9,7 +9,7 @@ static int start_with(const struct wal_hard_state *state, char *error, size_t er
     struct node_options options = first->node->options;
     struct cluster_member members[NET_MEMBERS];
     for (int i = 0; i < NET_MEMBERS; i++) {
-        members[i].node_id = net_names[i];
+        members[i] = (struct cluster_member){.node_id = net_names[i]};
     }
     options.members = members;
     assert_int_equal(wal_stage_hard_state(first->wal, state), 0);
@@ -39,12 +39,13 @@ static void test_the_last_term_that_can_be_is_no_fault(void **state)
     assert_string_equal(error, "");
 }
 
-static void test_a_vote_for_a_stranger_is_told_as_such(void **state)
+/* The vote counts as long as its term lasts: nobody else gets one. */
+static void test_a_vote_for_a_former_member_is_no_fault(void **state)
 {
     char error[256] = "";
     struct wal_hard_state foreign = {.term = 3, .voted_for = "node9", .incarnation = 1000};
-    assert_int_not_equal(start_with(&foreign, error, sizeof(error)), 0);
-    assert_non_null(strstr(error, "a vote for \"node9\", which is not among the peers"));
+    assert_int_equal(start_with(&foreign, error, sizeof(error)), 0);
+    assert_string_equal(error, "");
 }
 
 int main(void)
@@ -53,7 +54,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_term_that_cannot_be_is_told_as_such_and_not_as_a_lack_of_memory),
         cmocka_unit_test(test_the_last_term_that_can_be_is_no_fault),
-        cmocka_unit_test(test_a_vote_for_a_stranger_is_told_as_such),
+        cmocka_unit_test(test_a_vote_for_a_former_member_is_no_fault),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -353,7 +353,7 @@ static void net_start_node(struct net *net, int self)
     assert_int_equal(chat_create(node->store, &node->chat), 0);
     struct cluster_member members[NET_MEMBERS];
     for (int i = 0; i < NET_MEMBERS; i++) {
-        members[i].node_id = net_names[i];
+        members[i] = (struct cluster_member){.node_id = net_names[i]};
     }
     struct node_options node_options = {
         .members = members,

@@ -165,7 +165,8 @@ static void test_cluster_messages_look_as_the_contract_says(void **state)
         "\"commitIndex\":\"0\",\"appliedIndex\":\"0\",\"firstIndex\":\"0\",\"lastIndex\":\"0\","
         "\"snapshotIndex\":\"0\",\"clusterId\":\"\",\"version\":\"\",\"uptimeSeconds\":\"0\","
         "\"hasQuorum\":true,\"members\":[{\"nodeId\":\"n2\",\"raftAddr\":\"\",\"grpcAddr\":\"\","
-        "\"httpAddr\":\"\",\"state\":\"\",\"matchIndex\":\"3\",\"lastContactMs\":\"0\"}]}");
+        "\"httpAddr\":\"\",\"state\":\"\",\"matchIndex\":\"3\",\"lastContactMs\":\"0\",\"role\":"
+        "\"\",\"progress\":0}]}");
 
     Raftogram__V1__TransferLeadershipRequest transfer =
         RAFTOGRAM__V1__TRANSFER_LEADERSHIP_REQUEST__INIT;

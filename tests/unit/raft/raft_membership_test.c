@@ -475,8 +475,10 @@ static void install_on(struct solo *solo, raft_index index, raft_term term, bool
     struct raft_event event = {.kind = RAFT_EVENT_SNAPSHOT_INSTALLED};
     event.snapshot.index = index;
     event.snapshot.term = term;
-    raft_config_apply(&event.snapshot.config, &solo_genesis);
-    event.snapshot.config.incarnations[2] = incarnation_of_2;
+    struct raft_config config = {0};
+    raft_config_apply(&config, &solo_genesis);
+    config.incarnations[2] = incarnation_of_2;
+    event.snapshot.config = &config;
     solo->base = index;
     solo->terms[index] = term;
     if (!keeps_log) {

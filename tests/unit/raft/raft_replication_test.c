@@ -465,7 +465,8 @@ static void test_append_that_no_correct_peer_sends_changes_nothing(void **state)
     solo_hellos(solo);
     solo_message(solo, append_of(1, 3, 4, 2, 3)); /* 3 is committed, 1 leads */
     struct raft_change admit = {.kind = RAFT_CHANGE_ADMIT, .member = 1, .incarnation = 9};
-    struct raft_change bad_member = {.kind = RAFT_CHANGE_ADMIT, .member = 3, .incarnation = 9};
+    struct raft_change bad_member = {
+        .kind = RAFT_CHANGE_ADMIT, .member = CLUSTER_MEMBERS_MAX, .incarnation = 9};
     struct raft_change no_incarnation = {.kind = RAFT_CHANGE_ADMIT, .member = 1};
     const struct raft_entry good = {.term = 3};
     const struct raft_entry falling[] = {{.term = 3}, {.term = 2}};
@@ -503,7 +504,7 @@ static void test_append_that_no_correct_peer_sends_changes_nothing(void **state)
     expect_invalid_append(solo, append_of(1, 3, 2, 2, 3), &good, 1); /* 2 is committed, of term 1 */
     expect_invalid_append(solo, append_of(1, 3, 2, 1, 3), &good, 1); /* 3 is committed, of term 2 */
     expect_invalid_append(solo, append_of(0, 3, 4, 2, 3), &good, 1); /* from ourselves */
-    expect_invalid_append(solo, append_of(5, 3, 4, 2, 3), &good, 1); /* from nobody */
+    expect_invalid_append(solo, append_of(CLUSTER_MEMBERS_MAX, 3, 4, 2, 3), &good, 1);
     expect_invalid_append(solo, append_of(-1, 3, 4, 2, 3), &good, 1);
     expect_invalid_append(solo, append_of(1, 3, 0, 0, 3), &good, 1); /* entry 1 is GENESIS */
     free_solo(solo);

@@ -11,14 +11,15 @@
  *
  *     cluster N [founded]        new, fresh; founded: a leader is there, and what led to it is not
  *                                traced; it is always node 1
- *     run DURATION               time passes: messages take 1 ms
- *     tick N DURATION            time passes for node N alone; messages wait in their streams
- *     deliver [A->B]             hands over what waits in the streams (all, or one of them)
- *     drop A->B                  loses what waits in it
- *     propose N COUNT            | read N | transfer A B | status
- *     crash N [synced] [silent]  | restart N | wipe N | damage N | pause N | resume N
- *     cut A->B | heal A->B | break A->B | flush N | compact N TRAILING
- *     hide WORD | show           lines with that word are left out of the traces from now on
+ *     cluster N founded F        the same; only the first F found it, the others can be added
+ *     add N M [OLD]              | remove N M | update N M: node N is asked to add (in place of
+ * OLD), remove or move member M run DURATION               time passes: messages take 1 ms tick N
+ * DURATION            time passes for node N alone; messages wait in their streams deliver [A->B]
+ * hands over what waits in the streams (all, or one of them) drop A->B                  loses what
+ * waits in it propose N COUNT            | read N | transfer A B | status crash N [synced] [silent]
+ * | restart N | wipe N | damage N | pause N | resume N cut A->B | heal A->B | break A->B | flush N
+ * | compact N TRAILING hide WORD | show           lines with that word are left out of the traces
+ * from now on
  */
 #include "raft_testing.h"
 
@@ -89,10 +90,10 @@ static void parse_nodes(const char *text, raft_member *a, raft_member *b)
 }
 
 /* Seeds are tried until node 1 is the one that leads. */
-static struct cluster *found_cluster(int count)
+static struct cluster *found_cluster(int count, int founders)
 {
     for (uint64_t seed = 1;; seed++) {
-        struct cluster *cluster = make_cluster(count, seed);
+        struct cluster *cluster = make_growing(count, founders, seed);
         if (cluster_leader(cluster) == 0) {
             return cluster;
         }
@@ -100,11 +101,11 @@ static struct cluster *found_cluster(int count)
     }
 }
 
-static void make_script_cluster(struct script *script, int count, bool is_founded)
+static void make_script_cluster(struct script *script, int count, bool is_founded, int founders)
 {
     cluster_destroy(script->cluster);
     script->cluster = is_founded
-                          ? found_cluster(count)
+                          ? found_cluster(count, founders == 0 ? count : founders)
                           : cluster_create(&(struct cluster_options){.count = count, .seed = 1});
     script->cluster->on_trace = on_trace;
     script->cluster->context = script;
@@ -152,7 +153,10 @@ static void show_status(struct script *script)
             snprintf(line, sizeof(line),
                      "%d: %s term %" PRIu64 " leader %d last %" PRIu64 " commit %" PRIu64 "%s%s\n",
                      i + 1, roles[status.role], status.term, status.leader + 1, status.last_index,
-                     status.commit_index, status.is_whole ? " whole" : " recovering",
+                     status.commit_index,
+                     status.is_whole     ? " whole"
+                     : status.is_learner ? " learner"
+                                         : " recovering",
                      status.has_quorum ? " quorum" : "");
         }
         add_text(&script->trace, line);
@@ -214,6 +218,18 @@ static bool work(struct script *script, const char *verb, raft_member a, const c
         if (cluster->is_manual) {
             cluster_turn(cluster, a);
         }
+    } else if (strcmp(verb, "add") == 0 || strcmp(verb, "remove") == 0 ||
+               strcmp(verb, "update") == 0) {
+        enum raft_request_kind kind = verb[0] == 'a'   ? RAFT_ADD_MEMBER
+                                      : verb[0] == 'r' ? RAFT_REMOVE_MEMBER
+                                                       : RAFT_UPDATE_MEMBER;
+        int member = 0;
+        int old = 0;
+        (void)sscanf(rest, "%d %d", &member, &old);
+        cluster_change(cluster, a, kind, member - 1, old == 0 ? RAFT_NO_MEMBER : old - 1);
+        if (cluster->is_manual) {
+            cluster_turn(cluster, a);
+        }
     } else if (strcmp(verb, "status") == 0) {
         show_status(script);
     } else {
@@ -232,7 +248,9 @@ static void execute(struct script *script, const char *line)
     raft_member b;
     parse_nodes(first, &a, &b);
     if (strcmp(verb, "cluster") == 0) {
-        make_script_cluster(script, a + 1, strcmp(rest, "founded") == 0);
+        int founders = 0;
+        (void)sscanf(rest, "founded %d", &founders);
+        make_script_cluster(script, a + 1, strncmp(rest, "founded", 7) == 0, founders);
         return;
     }
     if (strcmp(verb, "hide") == 0) {

@@ -22,13 +22,19 @@
 
 /* ---- a cluster ---- */
 
-static inline struct cluster *make_cluster(int count, uint64_t seed)
+/* The first `founders` of `count` nodes are the members; the others are up and wait. */
+static inline struct cluster *make_growing(int count, int founders, uint64_t seed)
 {
-    struct cluster *cluster =
-        cluster_create(&(struct cluster_options){.count = count, .seed = seed});
+    struct cluster *cluster = cluster_create(
+        &(struct cluster_options){.count = count, .founders = founders, .seed = seed});
     assert_true(cluster_run_until(cluster, cluster_is_converged, 5000 * MS));
     cluster_run(cluster, 100 * MS);
     return cluster;
+}
+
+static inline struct cluster *make_cluster(int count, uint64_t seed)
+{
+    return make_growing(count, count, seed);
 }
 
 static inline raft_member other_than(raft_member a, raft_member b)
@@ -112,9 +118,13 @@ static inline raft_index solo_fit(void *context, raft_index first, raft_index la
     return first + count - 1;
 }
 
-static const struct raft_change solo_genesis = {.kind = RAFT_CHANGE_GENESIS,
-                                                .member = RAFT_NO_MEMBER,
-                                                .incarnations = {101, 102, 103, 104, 105}};
+/* Of three members, and of five. */
+static const struct raft_change solo_genesis = {
+    .kind = RAFT_CHANGE_GENESIS, .member = RAFT_NO_MEMBER, .config.incarnations = {101, 102, 103}};
+static const struct raft_change solo_genesis_of_five = {
+    .kind = RAFT_CHANGE_GENESIS,
+    .member = RAFT_NO_MEMBER,
+    .config.incarnations = {101, 102, 103, 104, 105}};
 static const raft_index solo_genesis_index = 1;
 
 /* Member 0 of `count`; members are founded with the incarnations 101, 102, …, and have said hello.
@@ -138,7 +148,7 @@ static inline struct solo *make_solo(int count, const raft_term *terms, raft_ter
         .term = term,
         .voted_for = RAFT_NO_MEMBER,
         .last_index = solo->last,
-        .changes = &solo_genesis,
+        .changes = count == 5 ? &solo_genesis_of_five : &solo_genesis,
         .change_indexes = &solo_genesis_index,
         .change_count = solo->last > 0,
         .incarnation = 101,

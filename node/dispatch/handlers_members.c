@@ -1,0 +1,191 @@
+/* raftogram.v1.Cluster: AddMember, RemoveMember, ReplaceMember and UpdateMember. */
+#include "base/address.h"
+#include "base/unconst.h"
+#include "dispatch/dispatch_internal.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static const char *role_state(const struct dispatch_node_status *node,
+                              const struct dispatch_member *member)
+{
+    if (member->is_self) {
+        return node->role;
+    }
+    if (!member->is_connected) {
+        return "unreachable";
+    }
+    if (!member->is_whole && member->is_voter) {
+        return "recovering";
+    }
+    return member->is_leader ? "leader" : "follower";
+}
+
+void dispatch_fill_members(const struct dispatch_node_status *node, struct member_rows *out)
+{
+    out->count = node->member_count;
+    for (size_t i = 0; i < out->count; i++) {
+        const struct dispatch_member *member = &node->members[i];
+        Raftogram__V1__Member *row = &out->rows[i];
+        raftogram__v1__member__init(row);
+        row->node_id = unconst(member->node_id);
+        row->raft_addr = unconst(member->raft_addr);
+        row->grpc_addr = unconst(member->grpc_addr);
+        row->http_addr = unconst(member->http_addr);
+        row->state = unconst(role_state(node, member));
+        row->match_index = node->is_leader ? member->match_index : 0;
+        row->last_contact_ms = node->is_leader ? member->last_contact_ms : 0;
+        row->role = unconst(member->is_voter ? "VOTER" : "LEARNER");
+        row->progress = member->progress;
+        out->list[i] = row;
+    }
+}
+
+/* ---- fields ---- */
+
+/* False: the call has been ended. */
+static bool check_address(struct work *work, const char *name, const char *text, bool is_required)
+{
+    struct address address;
+    const char *why = "";
+    char reason[ADDRESS_BYTES_MAX + 160];
+    if (text[0] == '\0' && !is_required) {
+        return true;
+    }
+    if (text[0] == '\0') {
+        snprintf(reason, sizeof(reason), "%s is required: host:port", name);
+    } else if (address_split(text, &address, &why) != 0) {
+        snprintf(reason, sizeof(reason), "%s: %.*s %s", name, ADDRESS_BYTES_MAX, text, why);
+    } else if (address_is_any(&address)) {
+        snprintf(reason, sizeof(reason),
+                 "%s: %s cannot be dialled; give the address at which others reach the node", name,
+                 text);
+    } else {
+        return true;
+    }
+    return work_refuse_field(work, "INVALID_FIELD", reason);
+}
+
+static bool check_id(struct work *work, const char *name, const char *node_id)
+{
+    char reason[96];
+    size_t size = strlen(node_id);
+    if (size > 0 && size <= CLUSTER_NODE_ID_BYTES_MAX) {
+        return true;
+    }
+    snprintf(reason, sizeof(reason), "%s is required, of 1 to %d bytes", name,
+             CLUSTER_NODE_ID_BYTES_MAX);
+    return work_refuse_field(work, "INVALID_FIELD", reason);
+}
+
+/* Two nodes at one address would hide each other: most likely it is a slip. */
+static bool check_others(struct work *work, const struct cluster_member *who, const char *leaving)
+{
+    struct dispatch_node_status node;
+    dispatch_get_node_status(work->dispatch, &node);
+    for (size_t i = 0; i < node.member_count && node.is_leader; i++) {
+        const struct dispatch_member *other = &node.members[i];
+        if (strcmp(other->node_id, who->node_id) == 0 || strcmp(other->node_id, leaving) == 0) {
+            continue;
+        }
+        if (strcmp(other->raft_addr, who->raft_addr) == 0 ||
+            strcmp(other->grpc_addr, who->grpc_addr) == 0) {
+            char reason[CLUSTER_NODE_ID_BYTES_MAX + 64];
+            snprintf(reason, sizeof(reason), "%s has one of these addresses", other->node_id);
+            return work_refuse_field(work, "INVALID_FIELD", reason);
+        }
+    }
+    return true;
+}
+
+/* `leaving`: who gives up its addresses, or "". */
+static bool prepare(struct work *work, enum node_change_kind kind, const struct cluster_member *who,
+                    const char *leaving)
+{
+    if (!check_id(work, "node_id", who->node_id)) {
+        return false;
+    }
+    if (kind != NODE_REMOVE_MEMBER && !(check_address(work, "raft_addr", who->raft_addr, true) &&
+                                        check_address(work, "grpc_addr", who->grpc_addr, true) &&
+                                        check_address(work, "http_addr", who->http_addr, false) &&
+                                        check_others(work, who, leaving))) {
+        return false;
+    }
+    work->request.kind = NODE_REQUEST_CHANGE;
+    work->request.change = (struct node_change){
+        .kind = kind, .who = cluster_member_intern(who), .old_node_id = leaving};
+    if (work->request.change.who == NULL) {
+        dispatch_status_set(&work->call->status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
+                            "this process has seen too many addresses: restart it");
+        dispatch_finish_work(work, NULL);
+        return false;
+    }
+    return true;
+}
+
+static struct cluster_member record_of(const Raftogram__V1__AddMemberRequest *request)
+{
+    return (struct cluster_member){.node_id = request->node_id,
+                                   .raft_addr = request->raft_addr,
+                                   .grpc_addr = request->grpc_addr,
+                                   .http_addr = request->http_addr};
+}
+
+/* ---- the methods ---- */
+
+static bool add_prepare(struct work *work)
+{
+    const struct cluster_member who = record_of((const void *)work->call->request);
+    return prepare(work, NODE_ADD_MEMBER, &who, "");
+}
+
+static bool remove_prepare(struct work *work)
+{
+    const Raftogram__V1__RemoveMemberRequest *request = (const void *)work->call->request;
+    const struct cluster_member who = {.node_id = request->node_id};
+    return prepare(work, NODE_REMOVE_MEMBER, &who, "");
+}
+
+static bool replace_prepare(struct work *work)
+{
+    const Raftogram__V1__ReplaceMemberRequest *request = (const void *)work->call->request;
+    if (!check_id(work, "old_node_id", request->old_node_id)) {
+        return false;
+    }
+    if (request->new_ == NULL) {
+        return work_refuse_field(work, "INVALID_FIELD", "new is required");
+    }
+    const struct cluster_member who = record_of(request->new_);
+    return prepare(work, NODE_REPLACE_MEMBER, &who, request->old_node_id);
+}
+
+static bool update_prepare(struct work *work)
+{
+    const Raftogram__V1__UpdateMemberRequest *request = (const void *)work->call->request;
+    const struct cluster_member who = {.node_id = request->node_id,
+                                       .raft_addr = request->raft_addr,
+                                       .grpc_addr = request->grpc_addr,
+                                       .http_addr = request->http_addr};
+    return prepare(work, NODE_UPDATE_MEMBER, &who, "");
+}
+
+static void applied(struct work *work)
+{
+    if (work->request.outcome != NODE_OK) {
+        work_finish_with_outcome(work);
+        return;
+    }
+    struct dispatch_node_status node;
+    struct member_rows rows;
+    dispatch_get_node_status(work->dispatch, &node);
+    dispatch_fill_members(&node, &rows);
+    Raftogram__V1__MembersResponse response = RAFTOGRAM__V1__MEMBERS_RESPONSE__INIT;
+    response.n_members = rows.count;
+    response.members = rows.list;
+    dispatch_finish_work(work, &response.base);
+}
+
+const struct method_handler dispatch_handle_add_member = {add_prepare, applied, NULL};
+const struct method_handler dispatch_handle_remove_member = {remove_prepare, applied, NULL};
+const struct method_handler dispatch_handle_replace_member = {replace_prepare, applied, NULL};
+const struct method_handler dispatch_handle_update_member = {update_prepare, applied, NULL};

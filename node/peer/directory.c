@@ -1,0 +1,289 @@
+/* Who the members are: asked for by a node that joins, that was away while addresses changed, or
+ * that was removed. The answer has no cluster id: a node hears that only at its own raft_addr. */
+#include "base/address.h"
+#include "base/check.h"
+#include "base/clock.h"
+#include "base/errors.h"
+#include "base/random.h"
+#include "base/unconst.h"
+#include "peer/peer_internal.h"
+#include "phalanx/consensus.pb-c.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define QUESTION_NS_MAX (2 * NS_PER_S)
+#define ANSWER_BYTES_MAX (64u << 10)
+
+/* ---- answering ---- */
+
+struct question {
+    struct peer_incoming incoming; /* first member */
+};
+
+struct introduction_event {
+    struct peer_event event;
+    char node_id[CLUSTER_NODE_ID_BYTES_MAX + 1];
+    char raft_addr[CLUSTER_ADDRESS_BYTES_MAX + 1];
+};
+
+static void release_introduction(struct peer_event *event)
+{
+    free(CONTAINER_OF(event, struct introduction_event, event));
+}
+
+static void post_introduction(struct peer *peer, const Phalanx__MembersRequest *request)
+{
+    struct address address;
+    const char *why;
+    if (strlen(request->node_id) > CLUSTER_NODE_ID_BYTES_MAX ||
+        strlen(request->raft_addr) > CLUSTER_ADDRESS_BYTES_MAX ||
+        address_split(request->raft_addr, &address, &why) != 0) {
+        return;
+    }
+    struct introduction_event *created = malloc(sizeof(*created));
+    if (created == NULL) {
+        return; /* it asks again */
+    }
+    created->event = (struct peer_event){
+        .kind = PEER_EVENT_INTRODUCTION,
+        .peer = RAFT_NO_MEMBER,
+        .release = release_introduction,
+        .introduction = {.node_id = strcpy(created->node_id, request->node_id),
+                         .raft_addr = strcpy(created->raft_addr, request->raft_addr),
+                         .joined = request->joined},
+    };
+    list_init(&created->event.link);
+    peer->receiver.post(peer->receiver.context, &created->event);
+}
+
+static void answer(struct peer *peer, struct rpc_call *call, const Phalanx__MembersRequest *request)
+{
+    Phalanx__MembersResponse response = PHALANX__MEMBERS_RESPONSE__INIT;
+    struct buf body = {0};
+    pthread_mutex_lock(&peer->lock);
+    response.is_cluster = cluster_id_is_set(peer->cluster_id) &&
+                          request->cluster_id.len == CLUSTER_ID_BYTES &&
+                          memcmp(request->cluster_id.data, peer->cluster_id, CLUSTER_ID_BYTES) == 0;
+    response.index = peer->directory_index;
+    response.leader_term = peer->directory_term;
+    response.members.data = peer->directory.data;
+    response.members.len = peer->directory.size;
+    uint8_t *room = buf_extend(&body, phalanx__members_response__get_packed_size(&response));
+    if (room != NULL) {
+        phalanx__members_response__pack(&response, room);
+    }
+    pthread_mutex_unlock(&peer->lock);
+    if (response.is_cluster && peer_is_call_of(peer, call, request->node_id)) {
+        post_introduction(peer, request);
+    }
+    if (buf_failed(&body)) {
+        peer_call_refuse(call, GRPC_STATUS_RESOURCE_EXHAUSTED, "out of memory");
+    } else {
+        const struct bytes message = buf_bytes(&body);
+        const struct rpc_status status = {.code = GRPC_STATUS_OK};
+        rpc_call_finish(call, &message, &status);
+    }
+    buf_finish(&body);
+}
+
+static void on_question(struct rpc_call *call, struct bytes message, void *context)
+{
+    struct question *question = context;
+    Phalanx__MembersRequest *request =
+        phalanx__members_request__unpack(NULL, message.size, message.data);
+    if (request == NULL) {
+        peer_call_refuse(call, GRPC_STATUS_INVALID_ARGUMENT, "not a MembersRequest");
+        return;
+    }
+    answer(question->incoming.peer, call, request);
+    phalanx__members_request__free_unpacked(request, NULL);
+}
+
+static void on_half_close(struct rpc_call *call, void *context)
+{
+    peer_call_refuse(call, GRPC_STATUS_INVALID_ARGUMENT, "no request message");
+}
+
+static void on_question_closed(struct rpc_call *call, bool is_cancelled, void *context)
+{
+    struct question *question = context;
+    peer_incoming_end(&question->incoming);
+}
+
+static void destroy_question(struct peer_incoming *incoming)
+{
+    free(CONTAINER_OF(incoming, struct question, incoming));
+}
+
+void peer_directory_accept(struct peer *peer, struct rpc_call *call)
+{
+    struct question *question = calloc(1, sizeof(*question));
+    if (question == NULL) {
+        peer_call_refuse(call, GRPC_STATUS_RESOURCE_EXHAUSTED, "out of memory");
+        return;
+    }
+    question->incoming.greeting_ns_max = QUESTION_NS_MAX;
+    question->incoming.destroy = destroy_question;
+    const struct rpc_call_events events = {
+        .on_message = on_question,
+        .on_half_close = on_half_close,
+        .on_closed = on_question_closed,
+        .context = question,
+    };
+    peer_incoming_begin(&question->incoming, peer, call, &events);
+}
+
+void peer_directory_set(struct peer *peer, const struct peer_directory *directory)
+{
+    pthread_mutex_lock(&peer->lock);
+    buf_reset(&peer->directory);
+    buf_append(&peer->directory, directory->members.data, directory->members.size);
+    peer->directory_index = directory->index;
+    peer->directory_term = directory->leader_term;
+    if (directory->index > 0) {
+        peer->membership_hash = PEER_MEMBERS_BY_LOG;
+    }
+    pthread_mutex_unlock(&peer->lock);
+}
+
+/* ---- asking ---- */
+
+/* The event and what it views are one allocation. */
+struct members_event {
+    struct peer_event event;
+    uint8_t data[];
+};
+
+static void release_members(struct peer_event *event)
+{
+    free(CONTAINER_OF(event, struct members_event, event));
+}
+
+static void post_answer(struct peer *peer, const Phalanx__MembersResponse *response)
+{
+    struct members_event *created = malloc(sizeof(*created) + response->members.len);
+    if (created == NULL) {
+        return; /* it is asked again */
+    }
+    memcpy(created->data, response->members.data, response->members.len);
+    created->event = (struct peer_event){
+        .kind = PEER_EVENT_MEMBERS,
+        .peer = RAFT_NO_MEMBER,
+        .release = release_members,
+        .members = {.directory = {.index = response->index,
+                                  .leader_term = response->leader_term,
+                                  .members = {created->data, response->members.len}},
+                    .is_cluster = response->is_cluster},
+    };
+    list_init(&created->event.link);
+    peer->receiver.post(peer->receiver.context, &created->event);
+}
+
+static void close_asking(void *context)
+{
+    struct peer_asking *asking = context;
+    if (asking->call == NULL) {
+        rpc_channel_destroy(asking->channel);
+        asking->channel = NULL;
+    }
+}
+
+static void on_answer(void *context, const struct rpc_result *result)
+{
+    struct peer_asking *asking = context;
+    struct peer *peer = asking->peer;
+    Phalanx__MembersResponse *response =
+        result->code != GRPC_STATUS_OK
+            ? NULL
+            : phalanx__members_response__unpack(NULL, result->response.size, result->response.data);
+    if (response != NULL && response->members.len > 0 && !atomic_load(&peer->is_stopping)) {
+        post_answer(peer, response);
+    }
+    if (response != NULL) {
+        phalanx__members_response__free_unpacked(response, NULL);
+    }
+    pthread_mutex_lock(&asking->lock);
+    rpc_client_release(asking->call);
+    asking->call = NULL;
+    pthread_cond_broadcast(&asking->ended);
+    pthread_mutex_unlock(&asking->lock);
+}
+
+static int open_question(struct peer_asking *asking, const char *own_address)
+{
+    struct peer *peer = asking->peer;
+    uint8_t cluster_id[CLUSTER_ID_BYTES];
+    peer_get_cluster_id(peer, cluster_id);
+    Phalanx__MembersRequest request = PHALANX__MEMBERS_REQUEST__INIT;
+    request.node_id = unconst(peer->members[peer->self].node_id);
+    request.cluster_id.data = cluster_id;
+    request.cluster_id.len = cluster_id_is_set(cluster_id) ? sizeof(cluster_id) : 0;
+    request.raft_addr = unconst(own_address);
+    request.joined = peer->joined[peer->self];
+    uint8_t packed[CLUSTER_NODE_ID_BYTES_MAX + CLUSTER_ADDRESS_BYTES_MAX + CLUSTER_ID_BYTES + 32];
+    CHECK(phalanx__members_request__get_packed_size(&request) <= sizeof(packed));
+    const struct bytes body = {packed, phalanx__members_request__pack(&request, packed)};
+    const struct rpc_client_options options = {
+        .path = MEMBERS_PATH,
+        .deadline_ns = clock_monotonic_ns(clock_system()) + QUESTION_NS_MAX,
+    };
+    const struct rpc_client_events events = {.on_closed = on_answer, .context = asking};
+    return rpc_unary(asking->channel, &options, body, &events, &asking->call);
+}
+
+bool peer_directory_ask(struct peer *peer, const char *address, const char *own_address)
+{
+    struct peer_asking *asking = &peer->asking;
+    pthread_mutex_lock(&asking->lock);
+    bool is_free = asking->call == NULL && !atomic_load(&peer->is_stopping);
+    if (is_free) {
+        /* Who answers is not known before. A permissive node may have peers of both kinds. */
+        uint8_t chance;
+        random_bytes(&chance, sizeof(chance));
+        bool is_plain = peer->tls_mode == PEER_TLS_PERMISSIVE && chance % 2 == 0;
+        const struct rpc_channel_options options = {
+            .address = address,
+            .nodes = is_plain ? NULL : peer->tls,
+            .receive_bytes_max = ANSWER_BYTES_MAX,
+        };
+        rpc_channel_destroy(asking->channel);
+        asking->channel = NULL;
+        if (rpc_channel_create(peer->loop, &options, &asking->channel) == 0) {
+            (void)open_question(asking, own_address); /* else it is asked again */
+        }
+    }
+    pthread_mutex_unlock(&asking->lock);
+    return is_free;
+}
+
+void peer_directory_init(struct peer *peer)
+{
+    peer->asking.peer = peer;
+    pthread_mutex_init(&peer->asking.lock, NULL);
+    pthread_cond_init(&peer->asking.ended, NULL);
+}
+
+void peer_directory_stop(struct peer *peer)
+{
+    struct peer_asking *asking = &peer->asking;
+    CHECK(atomic_load(&peer->is_stopping));
+    pthread_mutex_lock(&asking->lock);
+    if (asking->call != NULL) {
+        rpc_client_cancel(asking->call);
+    }
+    while (asking->call != NULL) {
+        pthread_cond_wait(&asking->ended, &asking->lock);
+    }
+    pthread_mutex_unlock(&asking->lock);
+    int rc = rpc_loop_post(peer->loop, 0, close_asking, asking);
+    CHECK(rc == 0);
+}
+
+void peer_directory_finish(struct peer *peer)
+{
+    CHECK(peer->asking.channel == NULL);
+    buf_finish(&peer->directory);
+    pthread_cond_destroy(&peer->asking.ended);
+    pthread_mutex_destroy(&peer->asking.lock);
+}
