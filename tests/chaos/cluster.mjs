@@ -1,5 +1,5 @@
 // A cluster whose nodes have proxies between them and a disk that can be cut off under them.
-import { existsSync, mkdirSync, readFileSync, statfsSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster, Process, delay, isFree, until } from '../integration/lib/cluster.mjs';
 import { mountDisk, resizeDisk, unmountDisk } from '../integration/lib/needs.mjs';
@@ -30,7 +30,7 @@ async function ports(count) {
 
 export class ChaosCluster extends Cluster {
   // options: those of Cluster, isTmpfs (or an ordinary directory), report(kind, text), log(text),
-  // isDiskLying (to test the tests: nothing is ever durable)
+  // isDiskLying (to test the tests: nothing is ever durable), hasChanges (of members)
   static async create(options) {
     const plain = await Cluster.create(options);
     const cluster = Object.setPrototypeOf(plain, ChaosCluster.prototype);
@@ -42,10 +42,13 @@ export class ChaosCluster extends Cluster {
     const addresses = await ports(cluster.nodes.length * 3);
     for (const node of cluster.nodes) [node.raft, node.grpc, node.http] = addresses.splice(0, 3);
     for (const node of cluster.nodes) cluster.prepare(node, options.isTmpfs);
-    for (const from of cluster.nodes) {
-      for (const to of cluster.nodes) {
-        if (from === to) continue;
-        cluster.proxies.set(`${from.id}>${to.id}`, await new Proxy(`${from.id}>${to.id}`, to.raft).listen());
+    cluster.hasChanges = options.hasChanges ?? false;
+    for (const to of cluster.nodes) {
+      // The log has one address for a member: then all share one way to it.
+      const shared = cluster.hasChanges && await new Proxy(`>${to.id}`, to.raft).listen();
+      for (const from of cluster.nodes) {
+        if (from === to && !shared) continue;
+        cluster.proxies.set(`${from.index}>${to.index}`, shared || await new Proxy(`${from.id}>${to.id}`, to.raft).listen());
       }
     }
     cluster.writeConfigs();
@@ -76,7 +79,7 @@ export class ChaosCluster extends Cluster {
   // What each node is told of the others' addresses leads through its own proxies.
   config(node) {
     const own = this.nodes.map((peer) => {
-      const proxy = this.proxies?.get(`${node.id}>${peer.id}`);
+      const proxy = this.proxies?.get(`${node.index}>${peer.index}`);
       return proxy ? { ...peer, raft: proxy.address } : peer;
     });
     return super.config.call({ nodes: own, extra: this.extra }, node);
@@ -102,6 +105,7 @@ export class ChaosCluster extends Cluster {
   // An end that nobody asked for needs an excuse: a failing disk, or damage that was noticed.
   noteExit(node, process, { code, signal }) {
     if (process.isAskedToEnd || this.isEnding) return;
+    if (code === 0 && node.isLeaving) return;
     node.exits += 1;
     const why = `${node.id} ended (${signal ?? code}): ${process.stderr.trim().split('\n').at(-1)}`;
     // Who needs room to start may say so, and is started again.
@@ -128,6 +132,16 @@ export class ChaosCluster extends Cluster {
   release(node) {
     node.holds -= 1;
     if (node.holds === 0 && !node.process?.isRunning) this.startNode(node.index);
+  }
+
+  // The node is down. It becomes an empty one that joins under this id; answers what AddMember takes.
+  renew(node, id) {
+    const addressOf = (other) => this.proxy(other, other).address;
+    rmSync(node.dataDir, { recursive: true, force: true });
+    if (node.journal) clear(node.journal);
+    Object.assign(node, { id, isLeaving: false, isDamaged: false, cutAt: undefined, join: this.nodes.filter((other) => other !== node).map(addressOf) });
+    writeFileSync(node.configPath, this.config(node));
+    return { nodeId: id, raftAddr: addressOf(node), grpcAddr: node.grpc, httpAddr: node.http };
   }
 
   // A real file system that is full, where there is one.
@@ -190,7 +204,7 @@ export class ChaosCluster extends Cluster {
 
   // ---- the network
 
-  proxy(from, to) { return this.proxies.get(`${from.id}>${to.id}`); }
+  proxy(from, to) { return this.proxies.get(`${from.index}>${to.index}`); }
 
   healNetwork() { for (const proxy of this.proxies.values()) proxy.heal(); }
 
@@ -236,7 +250,7 @@ export class ChaosCluster extends Cluster {
       const result = await node.process.stop(isKilled ? 'SIGKILL' : 'SIGTERM', 40000);
       if (!isKilled && result.code !== 0) bad.push(`${node.id} ended with ${JSON.stringify(result)}`);
     }));
-    for (const proxy of this.proxies.values()) proxy.close();
+    for (const proxy of new Set(this.proxies.values())) proxy.close();
     this.unmount();
     return bad;
   }

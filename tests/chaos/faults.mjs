@@ -5,7 +5,7 @@
 // end sees to that) and the first has told that it found the damage. Processes may be killed, stopped and restarted at will, power may fail
 // everywhere at once, and the network may do what it likes.
 import { DAMAGES } from './disk/damage.mjs';
-import { delay } from './cluster.mjs';
+import { delay, until } from './cluster.mjs';
 
 const running = (cluster) => cluster.nodes.filter((node) => node.process?.isRunning);
 
@@ -130,7 +130,52 @@ function hurt({ cluster, random, count }, node, kinds) {
   return 'nothing to hurt';
 }
 
+// ---- members
+
+const CHANGE = { timeout: 90000, every: 100 };
+
+// Asks until the committed members say that it is done: an answer may be lost, or an entry undone.
+function changeMembers({ cluster }, method, request, isDone) {
+  return until(`${method} ${JSON.stringify(request)}`, async () => {
+    const leader = await leaderOf(cluster);
+    const client = cluster.client(leader);
+    await client.call(client.cluster, method, request, { deadline: 3000 }).catch(() => {});
+    // This one changes nothing, and is answered when all before it is committed.
+    const { members } = await client.call(client.cluster, 'UpdateMember', {
+      nodeId: leader.id, raftAddr: cluster.proxy(leader, leader).address, grpcAddr: leader.grpc, httpAddr: leader.http,
+    }, { deadline: 3000 });
+    return isDone(members);
+  }, CHANGE);
+}
+
+// It holds the node down.
+async function joinAnew(context, node, id, method, requestOf) {
+  const { cluster } = context;
+  const member = cluster.renew(node, id);
+  cluster.release(node);
+  await changeMembers(context, method, requestOf(member), (members) => members.length === cluster.nodes.length &&
+    members.some(({ nodeId, role }) => nodeId === id && role === 'VOTER'));
+}
+
 export const FAULTS = [
+  { kind: 'member removed and added', weight: 40, needs: 'alone', changesMembers: true, async run(context) {
+    const { cluster } = context;
+    const node = await damageVictim(context);
+    node.isLeaving = true;
+    await changeMembers(context, 'RemoveMember', { nodeId: node.id }, (members) => members.every(({ nodeId }) => nodeId !== node.id));
+    await until(`${node.id} to end by itself`, () => node.isDamaged || node.process.result?.code === 0, CHANGE);
+    await cluster.takeDown(node);
+    await joinAnew(context, node, node.id, 'AddMember', (member) => member);
+    return node.id;
+  } },
+  { kind: 'member replaced', weight: 40, needs: 'alone', changesMembers: true, async run(context) {
+    const node = await damageVictim(context);
+    const oldNodeId = node.id;
+    await context.cluster.takeDown(node);
+    await joinAnew(context, node, `${oldNodeId}x`, 'ReplaceMember', (member) => ({ oldNodeId, new: member }));
+    return `${oldNodeId} by ${node.id}`;
+  } },
+
   { kind: 'kill one', weight: 8, async run(context) {
     const nodes = await some(context, 1);
     await down(context, nodes);
@@ -308,7 +353,8 @@ export const FAULTS = [
 
 // Those that this cluster can have, with `isDamageDone` in this round.
 export function possible(cluster, isDamageDone) {
-  return FAULTS.filter(({ needs }) => {
+  return FAULTS.filter(({ needs, changesMembers }) => {
+    if (changesMembers && !cluster.hasChanges) return false;
     if (needs === 'journal') return cluster.hasFaultyDisk && cluster.nodes[0].journal !== null;
     if (needs === 'disk') return cluster.hasFaultyDisk;
     return needs !== 'alone' || !isDamageDone;

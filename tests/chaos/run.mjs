@@ -10,7 +10,7 @@ import { ChaosCluster, delay } from './cluster.mjs';
 import { Random } from './random.mjs';
 import { plan, strike, verify } from './round.mjs';
 
-const USAGE = `usage: ./do chaos [--minutes M] [--seed N] [--cluster K] [--out DIR] [--json FILE] [--quiet] [--lying-disk]
+const USAGE = `usage: ./do chaos [--minutes M] [--seed N] [--cluster K] [--out DIR] [--json FILE] [--quiet] [--members] [--lying-disk]
 
 Starts clusters of three or five nodes, one after the other, makes faults at random, lets clients
 write down all that they are told, and checks it. Exit code 1 tells of a violation.
@@ -19,13 +19,14 @@ write down all that they are told, and checks it. Exit code 1 tells of a violati
   --cluster K   begin with the K-th cluster of the seed, to repeat what happened there
   --out DIR     where clusters live, and evidence is kept (default: a new directory in /tmp)
   --json FILE   the figures
+  --members     members change in every cluster, not only in every fourth
   --lying-disk  no sync makes anything durable: this must end with violations, or the runner is blind`;
 
 const { values: options } = parseArgs({
   options: {
     minutes: { type: 'string', default: '5' }, seed: { type: 'string' }, cluster: { type: 'string', default: '0' },
     out: { type: 'string' }, json: { type: 'string' }, quiet: { type: 'boolean', default: false },
-    'lying-disk': { type: 'boolean', default: false }, help: { type: 'boolean', default: false },
+    members: { type: 'boolean', default: false }, 'lying-disk': { type: 'boolean', default: false }, help: { type: 'boolean', default: false },
   },
 });
 if (options.help) {
@@ -50,7 +51,8 @@ const stats = {
 // What the nodes did about it, by their own logs.
 const SIGNS = ['a snapshot is installed', 'a snapshot goes on where it ended', 'the log is compacted', 'an unfinished last write was cut off',
   'the log is damaged', 'the store is damaged', 'the damaged part was in the store already', 'the log is set aside',
-  'the store is set aside', 'log and store are set aside', "a member's new data_dir is admitted", 'no room for the log on the disk', 'no leader'];
+  'the store is set aside', 'log and store are set aside', "a member's new data_dir is admitted", 'no room for the log on the disk', 'no leader',
+  'a member was added', 'a member was removed'];
 
 let current = null;
 let isInterrupted = false;
@@ -77,6 +79,7 @@ function draw(random, index) {
   return {
     index, size, extra, disk, payloadBytes: random.pick(isSmall ? [1000, 4000, 16000] : [50, 500, 2000]),
     channels: random.between(1, 3), pauseMs: random.pick([5, 15, 40]), rounds: random.between(3, 8), isFoundedInTrouble: random.chance(0.3),
+    hasChanges: random.chance(0.25) || options.members,
   };
 }
 
@@ -100,7 +103,7 @@ async function runCluster(drawn, random) {
   const dir = join(out, `cluster-${index}`);
   mkdirSync(dir, { recursive: true });
   log(`cluster ${index}: ${size} nodes, ${drawn.disk}, ${extra || 'default raft'}, payloads to ${drawn.payloadBytes}`);
-  const cluster = await ChaosCluster.create({ size, extra, dir, isTmpfs: drawn.disk === 'tmpfs', report, log, isDiskLying: options['lying-disk'] });
+  const cluster = await ChaosCluster.create({ size, extra, dir, hasChanges: drawn.hasChanges, isTmpfs: drawn.disk === 'tmpfs', report, log, isDiskLying: options['lying-disk'] });
   current = cluster;
   const world = new World({
     cluster, random: random.stream('clients'), report, stats, payloadBytes: drawn.payloadBytes, pauseMs: drawn.pauseMs,
