@@ -18,8 +18,22 @@ static bool has_cluster(const struct node *node)
 
 /* ---- asking ---- */
 
+/* Until members change only the configuration has their addresses, and it may lack some. */
+static bool lacks_address(const struct node *node)
+{
+    RAFT_FOR_EACH (i, raft_config_members(raft_newest_config(node->raft))) {
+        if (node->members.seats[i].linked == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool is_lost(const struct node *node)
 {
+    if (lacks_address(node)) {
+        return true;
+    }
     raft_member leader = node->leadership.leader;
     if (leader != RAFT_NO_MEMBER) {
         /* The leader may have moved, or may refuse this node. */
@@ -35,7 +49,7 @@ static bool is_lost(const struct node *node)
 static uint32_t silent_members(const struct node *node)
 {
     const struct raft_config *newest = raft_newest_config(node->raft);
-    if (!node_leads(node) || !newest->has_addresses) {
+    if (!node_leads(node)) {
         return 0;
     }
     struct raft_status status;
@@ -65,11 +79,10 @@ static const char *address_at(const struct node *node, size_t position, uint32_t
     return seat->logged != NULL && seat->logged != seat->linked ? seat->logged->raft_addr : NULL;
 }
 
-/* Returns "" until members change: so long each node goes by its own configuration. */
 static const char *own_address(const struct node *node)
 {
     const struct node_seat *own = &node->members.seats[node->self];
-    if (!raft_newest_config(node->raft)->has_addresses || own->logged == NULL) {
+    if (own->logged == NULL) {
         return "";
     }
     /* It cannot tell whether it has moved yet: it names both in turns, each for long enough. */
@@ -85,7 +98,8 @@ static void ask_next(struct node *node, uint32_t wanted)
         const char *address = address_at(node, position, wanted);
         if (address != NULL) {
             bool is_asked =
-                node->transport->ops->ask_members(node->transport, address, own_address(node));
+                node->transport->ops->ask_members(node->transport, address, own_address(node),
+                                                  raft_newest_config(node->raft)->has_addresses);
             node->directory.position = position + is_asked;
             return;
         }
@@ -136,27 +150,36 @@ static void say_not_added(struct node *node)
     }
 }
 
+/* Until members change each node goes by its own configuration, where that has an address: nodes
+ * may reach each other in different ways. A leader's log is the newest. */
+static bool is_hint_wanted(const struct node *node, raft_member member, bool is_by_log)
+{
+    bool is_needed = node->options.is_joining || is_member(raft_newest_config(node->raft), member);
+    return (is_by_log && !node_leads(node)) ||
+           (is_needed && node->members.seats[member].logged == NULL);
+}
+
 void node_take_directory(struct node *node, const struct peer_event *event)
 {
     const struct peer_directory *directory = &event->members.directory;
-    if (node_leads(node) || (has_cluster(node) && !event->members.is_cluster)) {
-        return; /* the latter is another cluster, at an address that was one of ours */
+    if (has_cluster(node) && !event->members.is_cluster) {
+        return; /* another cluster, at an address that was one of ours */
     }
-    /* Until members change, the files have the addresses: those that have `peers`. */
-    bool is_news = directory->index > 0 || node->options.is_joining;
     struct raft_config said;
     int rc = node_config_decode(node, directory->members, &said);
     node_forget_renamed(node);
     if (rc != 0 || !said.has_addresses) {
         return;
     }
-    if (tells_of_removal(node, event, &said)) {
+    if (!node_leads(node) && tells_of_removal(node, event, &said)) {
         accept_removal(node);
     } else if (!has_cluster(node) && !is_member(&said, node->self)) {
         say_not_added(node);
-    } else if (is_news) {
+    } else {
         RAFT_FOR_EACH (i, raft_config_members(&said)) {
-            node_hint_member(node, i, said.who[i]);
+            if (is_hint_wanted(node, i, directory->index > 0)) {
+                node_hint_member(node, i, said.who[i]);
+            }
         }
     }
 }
@@ -170,12 +193,12 @@ void node_take_introduction(struct node *node, const struct peer_event *event)
     /* Who joined before what is applied here, and is not known, was removed. */
     bool is_newer = event->introduction.joined > node->applied_index &&
                     node->leadership.leader == RAFT_NO_MEMBER;
-    if (member == node->self || node_leads(node) || !(is_known || is_newer)) {
+    if (member == node->self || !(is_known || is_newer)) {
         return;
     }
     member = node_seat_member(node, bytes_of_text(asker.node_id));
     node_forget_renamed(node);
-    if (member == RAFT_NO_MEMBER) {
+    if (member == RAFT_NO_MEMBER || !is_hint_wanted(node, member, event->introduction.is_by_log)) {
         return;
     }
     const struct node_seat *seat = &node->members.seats[member];

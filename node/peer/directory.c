@@ -51,7 +51,8 @@ static void post_introduction(struct peer *peer, const Phalanx__MembersRequest *
         .release = release_introduction,
         .introduction = {.node_id = strcpy(created->node_id, request->node_id),
                          .raft_addr = strcpy(created->raft_addr, request->raft_addr),
-                         .joined = request->joined},
+                         .joined = request->joined,
+                         .is_by_log = request->is_by_log},
     };
     list_init(&created->event.link);
     peer->receiver.post(peer->receiver.context, &created->event);
@@ -210,7 +211,7 @@ static void on_answer(void *context, const struct rpc_result *result)
     pthread_mutex_unlock(&asking->lock);
 }
 
-static int open_question(struct peer_asking *asking, const char *own_address)
+static int open_question(struct peer_asking *asking, const char *own_address, bool is_by_log)
 {
     struct peer *peer = asking->peer;
     uint8_t cluster_id[CLUSTER_ID_BYTES];
@@ -220,6 +221,7 @@ static int open_question(struct peer_asking *asking, const char *own_address)
     request.cluster_id.data = cluster_id;
     request.cluster_id.len = cluster_id_is_set(cluster_id) ? sizeof(cluster_id) : 0;
     request.raft_addr = unconst(own_address);
+    request.is_by_log = is_by_log;
     request.joined = peer->joined[peer->self];
     uint8_t packed[CLUSTER_NODE_ID_BYTES_MAX + CLUSTER_ADDRESS_BYTES_MAX + CLUSTER_ID_BYTES + 32];
     CHECK(phalanx__members_request__get_packed_size(&request) <= sizeof(packed));
@@ -232,7 +234,8 @@ static int open_question(struct peer_asking *asking, const char *own_address)
     return rpc_unary(asking->channel, &options, body, &events, &asking->call);
 }
 
-bool peer_directory_ask(struct peer *peer, const char *address, const char *own_address)
+bool peer_directory_ask(struct peer *peer, const char *address, const char *own_address,
+                        bool is_by_log)
 {
     struct peer_asking *asking = &peer->asking;
     pthread_mutex_lock(&asking->lock);
@@ -250,7 +253,7 @@ bool peer_directory_ask(struct peer *peer, const char *address, const char *own_
         rpc_channel_destroy(asking->channel);
         asking->channel = NULL;
         if (rpc_channel_create(peer->loop, &options, &asking->channel) == 0) {
-            (void)open_question(asking, own_address); /* else it is asked again */
+            (void)open_question(asking, own_address, is_by_log); /* else it is asked again */
         }
     }
     pthread_mutex_unlock(&asking->lock);

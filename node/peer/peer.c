@@ -151,9 +151,9 @@ static void transport_set_directory(struct transport *transport,
 }
 
 static bool transport_ask_members(struct transport *transport, const char *address,
-                                  const char *own_address)
+                                  const char *own_address, bool is_by_log)
 {
-    return peer_directory_ask(peer_of(transport), address, own_address);
+    return peer_directory_ask(peer_of(transport), address, own_address, is_by_log);
 }
 
 static const struct transport_ops transport_ops = {

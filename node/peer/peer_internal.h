@@ -255,7 +255,8 @@ void peer_directory_init(struct peer *peer);
 void peer_directory_accept(struct peer *peer, struct rpc_call *call);
 /* As transport_ops says. Loop's thread. */
 void peer_directory_set(struct peer *peer, const struct peer_directory *directory);
-bool peer_directory_ask(struct peer *peer, const char *address, const char *own_address);
+bool peer_directory_ask(struct peer *peer, const char *address, const char *own_address,
+                        bool is_by_log);
 /* As the functions of links. */
 void peer_directory_stop(struct peer *peer);
 void peer_directory_finish(struct peer *peer);

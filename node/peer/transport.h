@@ -142,6 +142,7 @@ struct peer_event {
             const char *node_id;
             const char *raft_addr; /* a valid address */
             uint64_t joined;       /* the entry that added it; 0: not known */
+            bool is_by_log;        /* the address is its log's, not its configuration's */
         } introduction;
         struct {
             struct peer_message *request; /* an append or vote request */
@@ -192,7 +193,8 @@ struct transport_ops {
     /* Asks the node at that raft_addr for its directory. A MEMBERS event follows if it answers.
      * Unless `own_address` is "", the other node gets an INTRODUCTION. Returns false, and does
      * nothing, while the question before is open. */
-    bool (*ask_members)(struct transport *transport, const char *address, const char *own_address);
+    bool (*ask_members)(struct transport *transport, const char *address, const char *own_address,
+                        bool is_by_log);
 
     /* Snapshots have their own streams: one snapshot at a time to each peer, one chunk at a time.
      * These functions are called on the node's thread and never block. They copy their data. */

@@ -45,6 +45,11 @@ const TABLE = {
     TransferLeadership: { right: 'operate', request: () => ({ targetNodeId: leader.id }), on: unary },
     ListKeys: { right: null, request: {}, on: unary },
     Compact: { right: 'operate', request: {}, on: unary },
+    // Who may is told that the member exists, or that it is unknown.
+    AddMember: { right: 'operate', request: { nodeId: 'node1', raftAddr: 'h:1', grpcAddr: 'h:2' }, on: unary },
+    RemoveMember: { right: 'operate', request: { nodeId: 'nobody' }, on: unary },
+    ReplaceMember: { right: 'operate', request: { oldNodeId: 'nobody', new: { nodeId: 'new', raftAddr: 'h:1', grpcAddr: 'h:2' } }, on: unary },
+    UpdateMember: { right: 'operate', request: { nodeId: 'nobody', raftAddr: 'h:1', grpcAddr: 'h:2' }, on: unary },
   },
   'phalanx.KV': {
     Propose: { right: 'kv_write', request: { data: bytes('{"op":"SET","key":"k1","value":"v"}') }, on: unary },

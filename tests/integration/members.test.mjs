@@ -1,6 +1,6 @@
 // Members: added, removed, replaced and moved by raftogramctl, under load.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
@@ -256,6 +256,18 @@ describe('members that were away', () => {
     await votersAre(founder, ...cluster.nodes);
   });
 
+  test('a node with data follows its log, although its file names only itself', async () => {
+    cluster = await Cluster.start();
+    const [node] = cluster.followersOf(await cluster.leader());
+    await cluster.stopNode(node.index);
+    writeFileSync(node.configPath, cluster.config.call({ nodes: [node], extra: '' }, node));
+    await cluster.startNode(node.index).process.logged(/are not the members of the cluster/);
+    await cluster.ready(node);
+    await until('streams with both others', async () => (await cluster.client(node).status()).members.every(({ state }) => state !== 'unreachable'));
+    await cluster.kill((await cluster.leader()).index);
+    await cluster.client(await cluster.leader()).createChannel({ channelId: 'by two' });
+  });
+
   test('a learner that was removed while it was down says so', async () => {
     cluster = await Cluster.start();
     const learner = await add();
@@ -264,6 +276,23 @@ describe('members that were away', () => {
     await change('RemoveMember', { nodeId: learner.id });
     cluster.startNode(learner.index).process.isAskedToEnd = true;
     assert.equal((await until('its end', () => learner.process.result)).code, 0);
+  });
+
+  test('a backup of a changed cluster founds another one, which nodes join', async () => {
+    cluster = await Cluster.start({ size: 1 });
+    const [founder] = cluster.nodes;
+    const backup = join(cluster.dir, 'backup');
+    await change('AddMember', { nodeId: 'former', raftAddr: '127.0.0.1:1', grpcAddr: '127.0.0.1:2' });
+    await cluster.client(founder).createChannel({ channelId: 'saved' });
+    execFileSync(CTL, ['backup', 'save', backup, '-addr', founder.grpc], { stdio: 'pipe' });
+    await cluster.stopNode(founder.index);
+    rmSync(founder.dataDir, { recursive: true });
+    execFileSync(join(BUILD, 'raftogram'), ['-config', founder.configPath, '-restore', backup], { stdio: 'pipe' });
+    cluster.startNode(founder.index);
+    const [, third] = [await add(), await add()];
+    await votersAre(third, ...cluster.nodes);
+    assert.equal((await cluster.client(third).channels()).channels[0].channelId, 'saved');
+    execFileSync(CTL, ['verify', '-addr', third.grpc], { stdio: 'pipe' });
   });
 
   test('one becomes three and another one, after more ids than a node has numbers', async () => {

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { Authority } from './lib/certificates.mjs';
 import { Cluster, until } from './lib/cluster.mjs';
+import { LeadingClient } from './lib/leading.mjs';
 import { Senders } from './lib/load.mjs';
 import { Client, grpc, refused } from './lib/messenger.mjs';
 import { needs, runs } from './lib/needs.mjs';
@@ -136,6 +137,16 @@ describe('TLS between nodes', needs(runs('openssl', 'version'), 'no openssl'), (
     assert.equal(subscription.isEnded, false);
     subscription.cancel();
     client.close();
+  });
+
+  test('a node joins with a certificate of its own', async () => {
+    modes.set('node4', 'required');
+    const leader = await cluster.leader();
+    const node = await cluster.enlist();
+    show(node, authority.issue(node.id, `DNS:${node.id}`));
+    cluster.startNode(node.index);
+    await new LeadingClient(cluster, leader).call('cluster', 'AddMember', { nodeId: node.id, raftAddr: node.raft, grpcAddr: node.grpc });
+    await cluster.ready(node);
   });
 
   test('a faulty file is reported, and everything stays as it was', async () => {

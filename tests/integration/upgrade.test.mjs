@@ -104,4 +104,10 @@ test('each node is replaced in turn, and what is new works with the last one', T
     assert.ok(isConsistent);
     return members.length === 3 && members.every(({ error }) => error === '');
   });
+
+  const added = await cluster.enlist();
+  cluster.startNode(added.index);
+  await client.call('cluster', 'AddMember', { nodeId: added.id, raftAddr: added.raft, grpcAddr: added.grpc });
+  await cluster.ready(added);
+  assert.equal((await cluster.client(added).all(CHANNEL)).length, 10);
 });

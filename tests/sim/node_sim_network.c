@@ -985,7 +985,7 @@ static void run_question(struct sim *sim, struct sim_event *event)
 }
 
 static bool transport_ask_members(struct transport *transport, const char *address,
-                                  const char *own_address)
+                                  const char *own_address, bool is_by_log)
 {
     struct sim_node *node = of(transport);
     if (node->is_asking) {
@@ -1000,7 +1000,7 @@ static bool transport_ask_members(struct transport *transport, const char *addre
     question->introduction = (struct peer_event){
         .kind = PEER_EVENT_INTRODUCTION,
         .peer = RAFT_NO_MEMBER,
-        .introduction = {node->name, own_address, node->links[node->id].joined},
+        .introduction = {node->name, own_address, node->links[node->id].joined, is_by_log},
     };
     return true;
 }
