@@ -399,6 +399,11 @@ int raft_replication_on_append_request(struct raft *raft, const struct raft_mess
     answer->append_response.success = true;
     answer->append_response.last_index = matched;
     take_commit(raft, message->append_request.commit, matched);
+    /* All changes but the last are committed (membership.c). A leader that has just started does
+     * not say so, and may need this node to get on: so room for more changes is made here. */
+    if (raft->change_count > 1) {
+        take_commit(raft, raft->changes[raft->change_count - 2].index, matched);
+    }
     return 0;
 }
 

@@ -965,7 +965,9 @@ static void check_leader(struct sim_node *node, struct node_check *own,
         check->leaders[i] = RAFT_NO_MEMBER;
     }
     raft_member *leader = &check->leaders[status->term];
-    if (*leader != RAFT_NO_MEMBER) {
+    /* The only voter leads before its vote is durable, unseen: it may do so in that term again. */
+    bool is_again = *leader == node->id && status->voters == 1u << node->file.self;
+    if (*leader != RAFT_NO_MEMBER && !is_again) {
         sim_violation(node->sim, "election safety: n%d and %s lead in term %llu", *leader,
                       node->name, (unsigned long long)status->term);
     }

@@ -371,10 +371,10 @@ static void test_follower_takes_no_more_changes_than_fit(void **state)
     assert_int_equal(solo->effects->append_count, RAFT_CONFIGS_MAX - 1);
     const struct raft_message *answer = &solo_sent(solo, RAFT_APPEND_RESPONSE, 0)->message;
     assert_int_equal(answer->append_response.last_index, 2 + RAFT_CONFIGS_MAX - 1);
-    append.append_request.commit = 3; /* which makes room for the rest */
+    /* The rest fits next time, although the leader knows of no commit yet. */
     solo_message(solo, append);
-    solo_message(solo, append);
-    assert_int_equal(solo_status(solo).last_index, 2 + RAFT_CONFIGS_MAX + 1);
+    assert_int_equal(solo_status(solo).last_index, 2 + RAFT_CONFIGS_MAX + 8);
+    assert_int_equal(solo_status(solo).commit_index, 2 + RAFT_CONFIGS_MAX + 7);
     free_solo(solo);
 }
 
