@@ -39,9 +39,13 @@ target_include_directories(raftogram-sim PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}
 target_compile_options(raftogram-sim PRIVATE -include ${CMAKE_CURRENT_SOURCE_DIR}/node_sim_bounds.h)
 target_link_libraries(raftogram-sim PRIVATE PkgConfig::XXHASH PkgConfig::LMDB PkgConfig::LIBCRYPTO Threads::Threads)
 
-# New seeds each time, besides those that once failed.
-add_test(NAME node_sim COMMAND raftogram-sim --kept ${CMAKE_CURRENT_SOURCE_DIR}/kept_seeds
-                               --seed new --runs 500)
+# Besides the seeds that once failed, new ones after each change of the node: so the same sources get
+# the same verdict. ./do sim takes new seeds each time.
+add_test(NAME node_sim
+         COMMAND sh -c [[exec "$0" --kept tests/sim/kept_seeds --runs 500 \
+                         --seed "$(LC_ALL=C; cat node/*/*.c | cksum | cut -d ' ' -f 1)"]]
+                 $<TARGET_FILE:raftogram-sim>
+         WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 set_tests_properties(node_sim PROPERTIES TIMEOUT 600 LABELS sim)
 add_test(NAME node_sim_repeats COMMAND raftogram-sim --seed 1 --runs 50 --twice)
 set_tests_properties(node_sim_repeats PROPERTIES TIMEOUT 300 LABELS sim)
