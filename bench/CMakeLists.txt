@@ -1,7 +1,7 @@
 # The load generator. A module like the others for its tests' sake; only its own program links it.
 raftogram_module(bench
-  SOURCES fanout.c grpc_client.c grpc_target.c histogram.c load.c nats_target.c operation.c options.c
-          publish_target.c report.c requests.c websocket.c websocket_target.c
+  SOURCES centrifugo_target.c fanout.c grpc_client.c grpc_target.c histogram.c load.c nats_target.c
+          operation.c options.c publish_target.c report.c requests.c websocket.c websocket_target.c
   DEPS rpc proto base
   LIBS PkgConfig::JANSSON)
 target_include_directories(raftogram_bench PUBLIC ${CMAKE_SOURCE_DIR})

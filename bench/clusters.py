@@ -99,7 +99,7 @@ class Cluster:
 
     def start(self):
         self.started_ns = time.monotonic_ns()
-        for index in range(NODES):
+        for index in range(len(self.processes)):
             self.start_node(index)
 
     def signal_node(self, index, number):
@@ -274,6 +274,32 @@ class Etcd(Cluster):
                 if status and status.get("leader") == status["header"]["member_id"]:
                     return index
         return None
+
+
+class Centrifugo(Cluster):
+    """One node that keeps nothing, for fan-out only: more would need a broker between them."""
+
+    name = "centrifugo"
+    ports_per_node = 1
+
+    def __init__(self, folder, program):
+        super().__init__(folder)
+        self.program = program
+        self.processes = [None]
+        (self.folder / "config.json").write_text(json.dumps({
+            "http_server": {"address": HOST, "port": self.ports[0][0]},
+            "client": {"insecure": True, "ping_interval": "1h"},
+            "health": {"enabled": True},
+            "usage_stats": {"disabled": True}}))
+
+    def command(self, index):
+        return [self.program]
+
+    def http_addresses(self):
+        return self.address(0)
+
+    def leader(self):
+        return None if http_json(f"http://{self.address(0)}/health") is None else 0
 
 
 class Nats(Cluster):

@@ -51,6 +51,11 @@ static uint64_t now_ns(void)
     return clock_monotonic_ns(clock_system());
 }
 
+static bool is_nats(const struct fanout *fanout)
+{
+    return fanout->kind == SUBSCRIBE_NATS || fanout->kind == SUBSCRIBE_JETSTREAM;
+}
+
 /* ---- messages ---- */
 
 /* Counts one delivery or the acknowledgement. */
@@ -175,6 +180,7 @@ static void await_ready(struct fanout *fanout, struct subscriber *subscriber, st
 {
     static const char *const signs[] = {
         [SUBSCRIBE_RAFTOGRAM] = "\"lastSequence\"",
+        [SUBSCRIBE_CENTRIFUGO] = "\"subscribe\"",
         [SUBSCRIBE_NATS] = "PONG",
         [SUBSCRIBE_JETSTREAM] = "\"deliver_subject\"",
     };
@@ -208,7 +214,7 @@ static void on_open(void *context, struct socket *socket)
 {
     struct fanout *fanout = context;
     struct buf text = {0};
-    if (fanout->kind != SUBSCRIBE_RAFTOGRAM) {
+    if (is_nats(fanout)) {
         buf_append_text(&text, "CONNECT {\"verbose\":false,\"pedantic\":false,\"lang\":\"c\","
                                "\"version\":\"1\",\"protocol\":1}\r\n");
     }
@@ -219,6 +225,10 @@ static void on_open(void *context, struct socket *socket)
         snprintf(subject, sizeof(subject), "bench%d.%u", (int)getpid(),
                  (unsigned)socket_index(socket));
         append_consumer(&text, fanout->options->channel, subject);
+    } else if (fanout->kind == SUBSCRIBE_CENTRIFUGO) {
+        buf_printf(&text,
+                   "{\"id\":1,\"connect\":{}}\n{\"id\":2,\"subscribe\":{\"channel\":\"%s\"}}",
+                   fanout->options->channel);
     } else {
         buf_printf(&text,
                    "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"Subscribe\",\"params\":{"
@@ -237,8 +247,7 @@ static void on_data(void *context, struct socket *socket, struct bytes piece, bo
         await_ready(fanout, subscriber, piece);
         return;
     }
-    if (fanout->kind != SUBSCRIBE_RAFTOGRAM && piece.size == 6 &&
-        memcmp(piece.data, "PING\r\n", 6) == 0) {
+    if (is_nats(fanout) && piece.size == 6 && memcmp(piece.data, "PING\r\n", 6) == 0) {
         socket_send(socket, bytes_of_text("PONG\r\n"));
         return;
     }
@@ -261,9 +270,11 @@ static int connect_subscribers(struct fanout *fanout)
         .addresses = fanout->options->addresses,
         .address_count = fanout->options->address_count,
         .socket_count = fanout->options->subscribers,
-        .path = fanout->kind == SUBSCRIBE_RAFTOGRAM ? "/ws" : "/",
+        .path = fanout->kind == SUBSCRIBE_RAFTOGRAM ? "/ws"
+                : is_nats(fanout)                   ? "/"
+                                                    : CENTRIFUGO_PATH,
         .subprotocol = fanout->kind == SUBSCRIBE_RAFTOGRAM ? "raftogram.v1.json" : NULL,
-        .is_binary = fanout->kind != SUBSCRIBE_RAFTOGRAM,
+        .is_binary = is_nats(fanout),
     };
     struct socket_events events = {on_open, on_data, on_closed, fanout};
     return socket_pool_create(&options, &events, &fanout->pool);

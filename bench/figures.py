@@ -120,7 +120,8 @@ class Figures:
     def fanout_rows(self):
         rows = []
         for system, name in (("raftogram", "ours"), ("nats", "NATS core, not stored"),
-                             ("jetstream", "JetStream, ordered consumers")):
+                             ("jetstream", "JetStream, ordered consumers"),
+                             ("centrifugo", "Centrifugo, one node, not stored")):
             flat = self.fanout(system, 0, "deliveries")
             if flat:
                 rows.append([name, number(flat / 1e6) + " M",

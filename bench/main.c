@@ -21,6 +21,7 @@ enum kind {
     KIND_WEBSOCKET,
     KIND_FANOUT,
     KIND_NATS_FANOUT,
+    KIND_CENTRIFUGO_FANOUT,
 };
 
 struct work {
@@ -45,6 +46,7 @@ static const struct work works[] = {
     {"ws-send", KIND_WEBSOCKET, 0, false},
     {"ws-fanout", KIND_FANOUT, GRPC_SEND, false},
     {"nats-fanout", KIND_NATS_FANOUT, NATS_CORE, false},
+    {"centrifugo-fanout", KIND_CENTRIFUGO_FANOUT, 0, false},
     {"jetstream-fanout", KIND_NATS_FANOUT, NATS_JETSTREAM, false},
 };
 
@@ -80,6 +82,10 @@ static int create_fanout(const struct work *work, const struct options *options,
         int rc = grpc_target_create(publish_options, GRPC_SEND, &publisher);
         return rc != 0 ? rc : fanout_create(options, SUBSCRIBE_RAFTOGRAM, publisher, fanout);
     }
+    if (work->kind == KIND_CENTRIFUGO_FANOUT) {
+        int rc = centrifugo_target_create(publish_options, &publisher);
+        return rc != 0 ? rc : fanout_create(options, SUBSCRIBE_CENTRIFUGO, publisher, fanout);
+    }
     enum nats_work detail = (enum nats_work)work->detail;
     int rc = nats_target_create(publish_options, detail, &publisher);
     enum subscribe_kind kind = detail == NATS_CORE ? SUBSCRIBE_NATS : SUBSCRIBE_JETSTREAM;
@@ -100,6 +106,7 @@ static int create_target(const struct work *work, const struct options *options,
     case KIND_WEBSOCKET:
         return websocket_target_create(options, target);
     case KIND_FANOUT:
+    case KIND_CENTRIFUGO_FANOUT:
     case KIND_NATS_FANOUT: {
         int rc = create_fanout(work, options, publish_options, fanout);
         if (rc == 0) {
@@ -168,7 +175,8 @@ int main(int argc, char **argv)
         fprintf(stderr, "raftogram-bench: %s has one message an operation\n", work->name);
         return 2;
     }
-    bool is_fanout = work->kind == KIND_FANOUT || work->kind == KIND_NATS_FANOUT;
+    bool is_fanout = work->kind == KIND_FANOUT || work->kind == KIND_NATS_FANOUT ||
+                     work->kind == KIND_CENTRIFUGO_FANOUT;
     if (is_fanout && options.publish_address == NULL) {
         fprintf(stderr, "raftogram-bench: %s needs -publish HOST:PORT\n", work->name);
         return 2;

@@ -19,6 +19,7 @@ WORKS = {
     "ws-write": {"raftogram": "ws-send"},
     "publish": {"raftogram": "publish", "etcd": "etcd-put", "nats": "nats-publish"},
 }
+FANOUTS = {"raftogram": "ws-fanout", "nats": "nats-fanout", "centrifugo": "centrifugo-fanout"}
 # In flight and messages in each. Where an operation is one message only the first is measured.
 PUBLISH_SHAPES = [(256, 1), (16, 64), (1024, 1)]
 # How long before and after the leader is lost, by what the systems need to come back.
@@ -125,7 +126,7 @@ def fanout(bench, cluster, subscribers, rate, seconds, is_stored=False):
     to = cluster.websocket_addresses() if is_nats else cluster.http_addresses()
     pace = ["-rate", rate, "-in-flight", 4096] if rate else ["-in-flight", 512]
     result = with_cpu(cluster, leader, lambda: bench.run(
-        "jetstream-fanout" if is_stored else "nats-fanout" if is_nats else "ws-fanout",
+        "jetstream-fanout" if is_stored else FANOUTS[kind_of(cluster)],
         "-to", to, "-publish", cluster.address(leader), "-channel", "fans" if is_stored else "fan", "-subscribers", subscribers, "-seconds", seconds, "-warmup", 0.4,
         *pace))
     del result["gaps"]

@@ -35,6 +35,7 @@ const char usage_text[] =
     "  nats-fanout    subscribers over NATS's WebSocket; needs -publish, plain NATS\n"
     "  jetstream-fanout  the same with a stored stream and ordered consumers\n"
     "  nats-first-write\n"
+    "  centrifugo-fanout  subscribers and -publish over Centrifugo's WebSocket\n"
     "\n"
     "  -in-flight N     closed loop: so many at a time (1); open loop: at most (16384)\n"
     "  -frames-in-flight N  the same, by publish's name for it\n"

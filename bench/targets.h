@@ -34,6 +34,10 @@ int nats_target_create(const struct options *options, enum nats_work work, struc
 /* SendMessage over WebSocket. Errors: ERR_NOMEM, ERR_IO. */
 int websocket_target_create(const struct options *options, struct target **out);
 
+#define CENTRIFUGO_PATH "/connection/websocket"
+/* Centrifugo's publish command over WebSocket; done as soon as sent. Errors: ERR_NOMEM, ERR_IO. */
+int centrifugo_target_create(const struct options *options, struct target **out);
+
 /* Results of a fan-out run besides the result of the load. */
 struct fanout_result {
     /* From the due time of a message to its receipt by each subscriber. */
@@ -47,8 +51,9 @@ struct fanout;
 
 enum subscribe_kind {
     SUBSCRIBE_RAFTOGRAM,
-    SUBSCRIBE_NATS,      /* a plain subscription: what nobody reads is lost */
-    SUBSCRIBE_JETSTREAM, /* an ordered consumer of the stream, without its flow control */
+    SUBSCRIBE_CENTRIFUGO, /* JSON, without history */
+    SUBSCRIBE_NATS,       /* a plain subscription: what nobody reads is lost */
+    SUBSCRIBE_JETSTREAM,  /* an ordered consumer of the stream, without its flow control */
 };
 
 /* Creates subscribers over WebSocket. As a target it publishes
