@@ -1,7 +1,7 @@
 // Formats values for the page.
 import { cut, firstCharacter } from './text.js';
 
-const pad = (number) => String(number).padStart(2, '0');
+const clock = new Intl.DateTimeFormat(undefined, { timeStyle: 'short' });
 const fullDate = new Intl.DateTimeFormat(undefined, { dateStyle: 'full', timeStyle: 'medium' });
 const thisYear = new Intl.DateTimeFormat(undefined, { weekday: 'long', day: 'numeric', month: 'long' });
 const anyYear = new Intl.DateTimeFormat(undefined, { day: 'numeric', month: 'long', year: 'numeric' });
@@ -11,7 +11,7 @@ export const ID_BYTES_MAX = 256;
 const SLUG_CHARACTERS_MAX = 60;
 
 export function clockTime(date) {
-  return `${pad(date.getHours())}:${pad(date.getMinutes())}`;
+  return clock.format(date);
 }
 
 export function fullTime(date) {
