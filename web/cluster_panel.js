@@ -71,9 +71,10 @@ export class ClusterPanel {
       this.#clients.delete(nodeId);
       return this.#client;
     }
-    if (!httpAddr || window.location.protocol === 'https:') throw new Error('no way to ask it');
+    const { hasTls } = this.#client.hello;
+    if (!httpAddr || (window.location.protocol === 'https:' && !hasTls)) throw new Error('no way to ask it');
     if (!this.#clients.has(nodeId)) {
-      this.#clients.set(nodeId, connect(`ws://${httpAddr}/ws`, { followPeers: false, backoffMaxMs: 2000, getToken: this.#getToken }));
+      this.#clients.set(nodeId, connect(`${hasTls ? 'wss' : 'ws'}://${httpAddr}/ws`, { followPeers: false, backoffMaxMs: 2000, getToken: this.#getToken }));
     }
     return this.#clients.get(nodeId);
   }
@@ -85,7 +86,8 @@ export class ClusterPanel {
     const rows = [...statuses].map(([nodeId, status]) => this.#row(nodeId, status, leader, contacts.get(nodeId)));
     byId('cluster-nodes').replaceChildren(...rows);
     const reached = answers.filter(Boolean).length;
-    const majority = Math.floor(peers.length / 2) + 1;
+    const learners = (leader ?? answers.find(Boolean))?.members?.filter(({ role }) => role === 'LEARNER') ?? [];
+    const majority = Math.floor((peers.length - learners.length) / 2) + 1;
     setText(byId('cluster-summary'), leader
       ? `${leader.nodeId} leads in term ${leader.term}. ${reached} of ${plural(peers.length, 'node')} answer; ${majority} make a quorum.`
       : `No leader with a quorum. ${reached} of ${plural(peers.length, 'node')} answer; ${majority} are needed.`);

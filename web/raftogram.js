@@ -568,7 +568,7 @@ export class Client {
     this.#hello = hello;
     this.#openedAt = now();
     this.#nodes[this.#position].nodeId = hello.nodeId ?? '';
-    this.#learnPeers(hello.peers ?? []);
+    this.#learnPeers(hello);
     this.#checkCluster(hello.clusterId ?? '');
     if (this.#state === 'closed') return; // by a handler, here and below
     this.#watch(Math.max(1, Number(hello.heartbeatMs) || 10000));
@@ -653,17 +653,17 @@ export class Client {
     }
   }
 
-  // The other nodes serve plain http, which a page loaded over https may not use.
-  #learnPeers(peers) {
+  // Behind a proxy with TLS the nodes serve plain http, which a page loaded over https may not use.
+  #learnPeers({ peers = [], hasTls = false }) {
     const here = this.#nodes[this.#position];
-    if (!this.#options.followPeers || here.url.startsWith('wss:')) return;
+    if (!this.#options.followPeers || (here.url.startsWith('wss:') && !hasTls)) return;
     const kept = this.#nodes.filter((node) => node.isGiven || node === here);
     const learnt = [];
     for (const { nodeId, httpAddr } of peers) {
       if (!httpAddr || kept.length + learnt.length >= URLS_MAX) continue;
       let url;
       try {
-        url = socketUrl(`ws://${httpAddr}`);
+        url = socketUrl(`${hasTls ? 'wss' : 'ws'}://${httpAddr}`);
       } catch {
         continue; // an address that no one could call
       }

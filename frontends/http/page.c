@@ -29,10 +29,10 @@ static void append_source(struct buf *out, const char *scheme, struct bytes auth
     }
 }
 
-static void append_sources(struct buf *out, struct bytes authority)
+static void append_sources(struct buf *out, bool is_tls, struct bytes authority)
 {
-    append_source(out, " http://", authority);
-    append_source(out, " ws://", authority);
+    append_source(out, is_tls ? " https://" : " http://", authority);
+    append_source(out, is_tls ? " wss://" : " ws://", authority);
 }
 
 /* The page may connect only to the nodes of its cluster. Some browsers do not apply 'self' to ws:,
@@ -45,10 +45,10 @@ static void append_policy(struct http_frontend *frontend, const struct request *
     buf_append_text(out, "default-src 'none'; script-src 'self'; style-src 'self'; "
                          "img-src 'self' data:; font-src 'self'; manifest-src 'self'; "
                          "connect-src 'self'");
-    append_sources(out, request->head->host);
+    append_sources(out, frontend->tls != NULL, request->head->host);
     append_source(out, " wss://", request->head->host); /* behind a proxy with TLS */
     for (size_t i = 0; i < node.member_count; i++) {
-        append_sources(out, bytes_of_text(node.members[i].http_addr));
+        append_sources(out, frontend->tls != NULL, bytes_of_text(node.members[i].http_addr));
     }
     const char *token_url = frontend->options.token_url; /* config.c has checked its characters */
     if (token_url[0] != '/' && token_url[0] != '\0') {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { Authority } from '../integration/lib/certificates.mjs';
-import { Cluster } from '../integration/lib/cluster.mjs';
+import { Cluster, until } from '../integration/lib/cluster.mjs';
 import { grpc } from '../integration/lib/messenger.mjs';
 import { inSeconds, Issuer } from '../integration/lib/tokens.mjs';
 import { findings } from './lib/axe.mjs';
@@ -23,7 +23,7 @@ describe('logging in', () => {
   let server;
   const pages = [];
 
-  async function start({ more = '', isTls = false } = {}) {
+  async function start({ more = '', isTls = false, size = 1 } = {}) {
     const dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
     issuer = new Issuer(dir);
     scheme = isTls ? 'https' : 'http';
@@ -36,7 +36,7 @@ describe('logging in', () => {
     }
     return Cluster.start({
       dir,
-      size: 1,
+      size,
       credentials,
       extra: `auth:
   mode: required
@@ -101,6 +101,21 @@ ${more}`,
     assert.deepEqual(await findings(page, 'dialog[open]'), []);
     await page.getByRole('button', { name: 'Log out', exact: true }).click();
     await field.waitFor();
+  });
+
+  test('over TLS, the page sees all nodes, and goes on with another one when its own dies', async () => {
+    await cluster.destroy();
+    cluster = await start({ isTls: true, size: 3 });
+    await cluster.client(await cluster.leader()).createChannel({ channelId: 'general' });
+    const page = await visit();
+    await page.getByLabel('Token').fill(issuer.token('ann', ['admin']));
+    await page.getByRole('button', { name: 'Log in' }).click();
+    await page.locator('#cluster-button').click();
+    await page.getByText('3 of 3 nodes answer').waitFor();
+    await page.keyboard.press('Escape');
+    await cluster.kill(0);
+    await say(page, 'after its death');
+    await until('the message on another node', async () => (await cluster.client(cluster.nodes[1]).all('general')).length === 1);
   });
 
   test('a token that the node tells where to get is renewed before it ends', async () => {

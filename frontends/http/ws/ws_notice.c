@@ -42,6 +42,9 @@ void ws_append_hello(struct http_frontend *frontend, struct buf *out)
         buf_append_byte(out, '}');
     }
     buf_append_byte(out, ']');
+    if (frontend->tls != NULL) {
+        buf_append_text(out, ",\"hasTls\":true");
+    }
     if (dispatch_wants_login(frontend->dispatch)) {
         buf_append_text(out, ",\"wantsToken\":true,");
         append_member(out, "tokenUrl", options->token_url);
