@@ -593,7 +593,7 @@ stage_integration() {
     )
 }
 
-# The daemon under AddressSanitizer: the walk, kills, HTTP and the WebSocket.
+# The daemon under AddressSanitizer: the walk, kills, HTTP, the WebSocket and TLS.
 stage_integration_asan() {
     configure asan
     ninja -C "$BUILD_ASAN" raftogram raftogramctl
@@ -601,7 +601,7 @@ stage_integration_asan() {
         cd tests/integration
         RAFTOGRAM_BUILD=$OLDPWD/$BUILD_ASAN node ../run_files.mjs --jobs 2 \
             walk.test.mjs kill.test.mjs errors.test.mjs encodings.test.mjs wire.test.mjs bounds.test.mjs ws_protocol.test.mjs \
-            http_smuggling.test.mjs http.test.mjs connect.test.mjs
+            http_smuggling.test.mjs http.test.mjs connect.test.mjs tls.test.mjs peer_tls.test.mjs secure.test.mjs
     )
 }
 
