@@ -114,7 +114,7 @@ describe('wrong usage is exit code 2 and says what is wrong', () => {
     [['send'], /send wants CHANNEL TEXT/],
     [['send', 'general'], /send wants CHANNEL TEXT/],
     [['get', 'a', 'b'], /unexpected argument b/],
-    [['get', 'a', 'b', 'c', 'd', 'e'], /unexpected argument e/],
+    [['get', 'a', 'b', 'c', 'd', 'e'], /unexpected argument b/],
     [['send', 'a', 'b', '-limit', '3'], /send does not take -limit/],
     [['status', '-bogus'], /-bogus/],
     [['-addr'], /value is missing after -addr/],

@@ -59,7 +59,7 @@ describe('JSON over gRPC', () => {
     assert.equal(status.role, 'leader');
     assert.equal(status.hasQuorum, true);
     for (const key of ['term', 'commitIndex', 'appliedIndex', 'firstIndex', 'lastIndex', 'snapshotIndex', 'uptimeSeconds']) assert.match(status[key], /^\d+$/, key);
-    assert.deepEqual(Object.keys(status.members[0]).sort(), ['grpcAddr', 'httpAddr', 'lastContactMs', 'matchIndex', 'nodeId', 'raftAddr', 'state']);
+    assert.deepEqual(Object.keys(status.members[0]).sort(), ['grpcAddr', 'httpAddr', 'lastContactMs', 'matchIndex', 'nodeId', 'progress', 'raftAddr', 'role', 'state']);
     assert.deepEqual([status.members[0].grpcAddr, status.members[0].raftAddr, status.members[0].httpAddr], [node.grpc, node.raft, node.http]);
   });
 

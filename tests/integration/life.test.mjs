@@ -743,14 +743,18 @@ describe('restarts', () => {
     await assertAllKept();
   });
 
-  test('a data_dir of other members is refused with a clear line', async () => {
+  test('other peers in the file are a warning, and the node does not lead by them', async () => {
     await Promise.all(cluster.nodes.map((node) => stopsCleanly(node.process, 'SIGTERM')));
     const [node] = cluster.nodes;
     for (const change of [(text) => text.replaceAll('node3', 'node4'),
       (text) => text.split('\n').filter((line) => !/node_id: node[23],/.test(line)).join('\n')]) {
       const path = join(cluster.dir, 'other.yaml');
       writeFileSync(path, change(cluster.config(node)));
-      await assertFails(['-config', path], 1, new RegExp(`^raftogram: .*${escape(node.dataDir)}.*\\S`));
+      const process = new Process(node.id, ['-config', path]);
+      await process.logged(/are not the members of the cluster/);
+      const { members, hasQuorum } = await until('its status', () => cluster.client(node).status());
+      await stopsCleanly(process, 'SIGTERM');
+      assert.deepEqual([members.map(({ nodeId }) => nodeId), hasQuorum], [['node1', 'node2', 'node3'], false]);
     }
     cluster.startAll();
     await assertAllKept();

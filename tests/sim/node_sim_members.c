@@ -75,7 +75,8 @@ void sim_members_note_loss(struct sim_node *node)
     /* An empty node whose peers are only itself would found another cluster. */
     bool is_due = node->file.member_count == 1;
     /* Until members change only the files have addresses: one node can do without. */
-    bool is_possible = sim_check_members(sim)->has_addresses || node->id == 1;
+    bool is_possible =
+        sim_check_members(sim)->has_addresses || (node->id == 1 && sim_check_committed(sim) > 2);
     if (sim->levels.has_changes && (is_due || (is_possible && sim_one_in(sim, 2)))) {
         int count = __builtin_popcount(raft_config_members(sim_check_members(sim)));
         write_file(node, count % 2 == 0 || !sim_is_member(node) || sim_one_in(sim, 2));
