@@ -8,11 +8,13 @@
 #include "base/unconst.h"
 #include "peer/peer_internal.h"
 #include "phalanx/consensus.pb-c.h"
+#include "rpc/name.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #define QUESTION_NS_MAX (2 * NS_PER_S)
+#define LOOK_UP_NS_MAX (6 * NS_PER_S) /* the resolver tries its second server after 5 s */
 #define ANSWER_BYTES_MAX (64u << 10)
 
 /* ---- answering ---- */
@@ -234,30 +236,72 @@ static int open_question(struct peer_asking *asking, const char *own_address, bo
     return rpc_unary(asking->channel, &options, body, &events, &asking->call);
 }
 
+static void on_looked_up(void *context)
+{
+    struct peer_asking *asking = context;
+    atomic_store(&asking->is_looked_up, true);
+}
+
+/* By the system's resolver, as links do: gRPC's own would hold the question and the process's end.
+ * A look-up that has begun is finished first. Errors: ERR_BUSY (ask again), ERR_NOT_FOUND. */
+static int find_target(struct peer_asking *asking, const char *address,
+                       char target[RPC_TARGET_BYTES_MAX])
+{
+    uint64_t now_ns = clock_monotonic_ns(clock_system());
+    if (asking->look_up_ns == 0) {
+        if (asking->name == NULL || strcmp(asking->address, address) != 0) {
+            rpc_name_destroy(asking->name);
+            asking->name = NULL;
+            asking->address = address;
+            atomic_store(&asking->is_looked_up, false);
+            if (rpc_name_create(address, on_looked_up, asking, &asking->name) != 0) {
+                return ERR_NOT_FOUND;
+            }
+        }
+        rpc_name_look_up(asking->name);
+        asking->look_up_ns = now_ns + LOOK_UP_NS_MAX;
+    }
+    char reason[RPC_NAME_REASON_BYTES_MAX];
+    bool is_over = atomic_load(&asking->is_looked_up) || now_ns >= asking->look_up_ns;
+    bool is_found = rpc_name_target(asking->name, target, reason);
+    if (!is_found && !is_over) {
+        return ERR_BUSY;
+    }
+    asking->look_up_ns = 0;
+    return is_found ? 0 : ERR_NOT_FOUND;
+}
+
+static int open_channel(struct peer_asking *asking, const char *target)
+{
+    struct peer *peer = asking->peer;
+    /* Who answers is not known before. A permissive node may have peers of both kinds. */
+    uint8_t chance;
+    random_bytes(&chance, sizeof(chance));
+    bool is_plain = peer->tls_mode == PEER_TLS_PERMISSIVE && chance % 2 == 0;
+    const struct rpc_channel_options options = {
+        .address = asking->address,
+        .target = target,
+        .nodes = is_plain ? NULL : peer->tls,
+        .receive_bytes_max = ANSWER_BYTES_MAX,
+    };
+    rpc_channel_destroy(asking->channel);
+    asking->channel = NULL;
+    return rpc_channel_create(peer->loop, &options, &asking->channel);
+}
+
 bool peer_directory_ask(struct peer *peer, const char *address, const char *own_address,
                         bool is_by_log)
 {
     struct peer_asking *asking = &peer->asking;
+    char target[RPC_TARGET_BYTES_MAX];
     pthread_mutex_lock(&asking->lock);
     bool is_free = asking->call == NULL && !atomic_load(&peer->is_stopping);
-    if (is_free) {
-        /* Who answers is not known before. A permissive node may have peers of both kinds. */
-        uint8_t chance;
-        random_bytes(&chance, sizeof(chance));
-        bool is_plain = peer->tls_mode == PEER_TLS_PERMISSIVE && chance % 2 == 0;
-        const struct rpc_channel_options options = {
-            .address = address,
-            .nodes = is_plain ? NULL : peer->tls,
-            .receive_bytes_max = ANSWER_BYTES_MAX,
-        };
-        rpc_channel_destroy(asking->channel);
-        asking->channel = NULL;
-        if (rpc_channel_create(peer->loop, &options, &asking->channel) == 0) {
-            (void)open_question(asking, own_address, is_by_log); /* else it is asked again */
-        }
+    int rc = is_free ? find_target(asking, address, target) : ERR_BUSY;
+    if (rc == 0 && open_channel(asking, target) == 0) {
+        (void)open_question(asking, own_address, is_by_log); /* else it is asked again */
     }
     pthread_mutex_unlock(&asking->lock);
-    return is_free;
+    return rc != ERR_BUSY;
 }
 
 void peer_directory_init(struct peer *peer)
@@ -286,6 +330,7 @@ void peer_directory_stop(struct peer *peer)
 void peer_directory_finish(struct peer *peer)
 {
     CHECK(peer->asking.channel == NULL);
+    rpc_name_destroy(peer->asking.name);
     buf_finish(&peer->directory);
     pthread_cond_destroy(&peer->asking.ended);
     pthread_mutex_destroy(&peer->asking.lock);

@@ -475,7 +475,7 @@ static void dial(struct peer_link *link)
     char reason[RPC_NAME_REASON_BYTES_MAX];
     rpc_channel_destroy(link->channel);
     link->channel = NULL;
-    if (link->named_address != address_of(link) && rename_link(link) != 0) {
+    if (strcmp(link->named_address, address_of(link)) != 0 && rename_link(link) != 0) {
         plan_backoff(link, false);
         schedule_redial(link);
         return;

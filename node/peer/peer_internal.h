@@ -71,8 +71,12 @@ struct peer_incoming_side {
 /* The question who the members are. */
 struct peer_asking {
     struct peer *peer;
-    struct rpc_channel *channel; /* loop's thread */
-    pthread_mutex_t lock;        /* guards `call` */
+    struct rpc_channel *channel; /* loop's thread, as the next three */
+    struct rpc_name *name;       /* of `address`; NULL: none yet */
+    const char *address;
+    uint64_t look_up_ns; /* until when its look-up is waited for; 0: it is not */
+    atomic_bool is_looked_up;
+    pthread_mutex_t lock; /* guards `call` */
     pthread_cond_t ended;
     struct rpc_client_call *call; /* NULL: none */
 };

@@ -192,7 +192,8 @@ struct transport_ops {
     void (*set_directory)(struct transport *transport, const struct peer_directory *directory);
     /* Asks the node at that raft_addr for its directory. A MEMBERS event follows if it answers.
      * Unless `own_address` is "", the other node gets an INTRODUCTION. Returns false, and does
-     * nothing, while the question before is open. */
+     * nothing, while the question before is open or a name is looked up. `address` must outlive the
+     * transport. */
     bool (*ask_members)(struct transport *transport, const char *address, const char *own_address,
                         bool is_by_log);
 

@@ -62,11 +62,13 @@ function ctl(...args) {
   });
 }
 
+const clusters = [];
 const portOf = (address) => address.split(':')[1];
 
 // As Cluster, but its peers are named: node1.DOMAIN and so on.
 async function createNamed(domain, extra = '') {
   const cluster = await Cluster.create({ extra });
+  clusters.push(cluster);
   const plain = cluster.config.bind(cluster);
   cluster.config = (node) => plain(node).replace(/raft_addr: "127[^:]*:(\d+)", grpc_addr: "127[^:]*:(\d+)"/g, (_, raft, grpc) => {
     const { id } = cluster.nodes.find((one) => portOf(one.raft) === raft);
@@ -98,7 +100,11 @@ if (process.env.RAFTOGRAM_NAMES_INSIDE === undefined) {
   describe('peers by host name', () => {
     let dns;
     before(async () => { dns = new NameService(); await dns.bound; });
-    after(() => dns.close());
+    after(() => {
+      dns.close();
+      // Those that a failed test has left would keep this process alive.
+      return Promise.all(clusters.filter((cluster) => !cluster.isDestroyed).map((cluster) => cluster.destroy()));
+    });
 
     test('a silent name service keeps nobody apart who is in /etc/hosts', async () => {
       dns.isSilent = true;
@@ -132,6 +138,23 @@ if (process.env.RAFTOGRAM_NAMES_INSIDE === undefined) {
       const leader = await cluster.leader();
       const status = await ctl('-addr', `${leader.id}.slow.example:${portOf(leader.grpc)}`, 'status');
       assert.equal(status.code, 0, status.stderr);
+      await cluster.destroy();
+      dns.delay = 0;
+    });
+
+    test('a node joins by names, of which the first does not exist and the second is slow', async () => {
+      const cluster = await createNamed('hosts');
+      cluster.startAll();
+      const leader = await cluster.leader();
+      dns.delay = 800;
+      dns.records['contact.example'] = '127.0.0.1';
+      const node = await cluster.enlist();
+      node.join = ['none.example:7000', `contact.example:${portOf(leader.raft)}`];
+      cluster.writeConfigs();
+      cluster.startNode(node.index);
+      const added = await ctl('-addr', leader.grpc, 'member', 'add', `${node.id}=${node.raft},${node.grpc}`);
+      assert.equal(added.code, 0, added.stderr);
+      await cluster.ready(node);
       await cluster.destroy();
       dns.delay = 0;
     });
