@@ -16,10 +16,17 @@ static bool is_for_clients(const char *package, const char *service)
 
 static json_t *make_responses(const char *output)
 {
-    return json_pack("{s:{s:s,s:{s:{s:o}}},s:{s:s},s:{s:s}}", "200", "description",
-                     "the response message", "content", "application/json", "schema",
-                     make_ref(output), "4XX", "$ref", "#/components/responses/Error", "5XX", "$ref",
-                     "#/components/responses/Error");
+    json_t *responses = json_pack("{s:{s:s,s:{s:{s:o}}},s:{s:s},s:{s:s}}", "200", "description",
+                                  "the response message", "content", "application/json", "schema",
+                                  make_ref(output), "4XX", "$ref", "#/components/responses/Error",
+                                  "5XX", "$ref", "#/components/responses/Error");
+    /* These are refused before the path is looked at. */
+    static const char *const early[] = {"414", "421", "431"};
+    for (size_t i = 0; i < sizeof(early) / sizeof(early[0]); i++) {
+        json_object_set_new(responses, early[i],
+                            json_pack("{s:s}", "$ref", "#/components/responses/PageError"));
+    }
+    return responses;
 }
 
 static json_t *make_operation(const char *service,
