@@ -136,6 +136,7 @@ test('what its writer discards while it waits for a connection is never sent', a
 test('while the page tries nodes without a quorum it says one thing, with the number that waits', async () => {
   scene.cluster.create('general');
   const page = await scene.person(0, { name: 'ann' });
+  await page.getByLabel('Message', { exact: true }).waitFor();
   await waitForLeader(page);
   await scene.cluster.nodes[2].stop();
   scene.cluster.nodes[2].stop = async () => {};
