@@ -208,10 +208,13 @@ setup_helm() {
 setup_promtool() {
     ! command -v promtool >/dev/null || return 0
     say "setup: promtool"
-    local dir=$TOOLS/prometheus
+    local dir=$TOOLS/prometheus package=prometheus
+    if [[ $(apt-cache show promtool 2>/dev/null) == Package:* ]]; then
+        package=promtool # since Debian 13
+    fi
     rm -rf "$dir"
     mkdir -p "$dir"
-    (cd "$dir" && apt-get -q -o APT::Sandbox::User=root download prometheus && dpkg -x prometheus_*.deb .)
+    (cd "$dir" && apt-get -q -o APT::Sandbox::User=root download "$package" && dpkg -x ./*.deb .)
     mv "$dir/usr/bin/promtool" "$TOOLS/bin/"
     rm -rf "$dir"
 }
