@@ -53,13 +53,21 @@ static uint64_t least(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-static void set_timer(struct ws *ws, uint64_t now)
+/* When a heartbeat or a ping is due, or a pong is late. Each wake-up polls all sockets, so these
+ * times are rounded up to steps that many sockets share. */
+static uint64_t keepalive_due_ns(const struct ws *ws, uint64_t now)
 {
     uint64_t heartbeat_ns = (uint64_t)ws->frontend->options.heartbeat_ms * NS_PER_MS;
-    uint64_t due = least(ws->last_sent_ns + heartbeat_ns, ws->last_received_ns + WS_IDLE_PING_NS);
-    if (ws->is_ping_sent) {
-        due = least(ws->last_sent_ns + heartbeat_ns, ws->ping_sent_ns + WS_PONG_WAIT_NS);
-    }
+    uint64_t sent_ns = ws->is_heartbeat_due ? now : ws->last_sent_ns;
+    uint64_t ping_ns = ws->is_ping_sent ? ws->ping_sent_ns + WS_PONG_WAIT_NS
+                                        : ws->last_received_ns + WS_IDLE_PING_NS;
+    uint64_t step_ns = least(heartbeat_ns / 20, NS_PER_S / 4) + 1;
+    return (least(sent_ns + heartbeat_ns, ping_ns) / step_ns + 1) * step_ns;
+}
+
+static void set_timer(struct ws *ws, uint64_t now)
+{
+    uint64_t due = keepalive_due_ns(ws, now);
     if (ws->close_code != 0) {
         due = ws->close_since_ns + WS_CLOSE_WAIT_NS;
     }

@@ -8,6 +8,7 @@
 #include <malloc.h>
 
 #define LOOK_US (LWS_US_PER_SEC / 10)
+#define CALM_LOOK_US LWS_US_PER_SEC /* while memory is plenty: each wake-up polls all sockets */
 /* Time without progress of the client after which it may be disconnected. */
 #define STALL_NS (10 * NS_PER_S)
 #define MESSAGE_BYTES_S 16384
@@ -61,7 +62,8 @@ static void relieve(struct http_frontend *frontend)
 static void look(lws_sorted_usec_list_t *timer)
 {
     struct http_frontend *frontend = CONTAINER_OF(timer, struct http_frontend, memory_timer);
-    if (atomic_exchange(&frontend->is_memory_wanted, false)) {
+    bool is_wanted = atomic_exchange(&frontend->is_memory_wanted, false);
+    if (is_wanted) {
         relieve(frontend);
         LIST_FOR_EACH (link, &frontend->sockets) {
             ws_ask_for_page(LIST_ENTRY(link, struct ws, link));
@@ -69,7 +71,8 @@ static void look(lws_sorted_usec_list_t *timer)
         feed_ask_all(frontend);
     }
     trim(frontend);
-    lws_sul_schedule(frontend->context, 0, timer, look, LOOK_US);
+    bool is_calm = !is_wanted && atomic_load(&frontend->memory_peak) < TRIM_BYTES / 4;
+    lws_sul_schedule(frontend->context, 0, timer, look, is_calm ? CALM_LOOK_US : LOOK_US);
 }
 
 void ws_watch_memory(struct http_frontend *frontend)

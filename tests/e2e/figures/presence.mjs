@@ -1,9 +1,9 @@
 // What users cost who are present in one channel: the processor time of each node, by the kernel's count.
 //
-//   node tests/e2e/figures/presence.mjs [USERS [SECONDS]]
+//   node tests/e2e/figures/presence.mjs [USERS [SECONDS [spread]]]
 //
-// All users are in one channel, each with a WebSocket of its own, most of them on node1. Three phases: nobody
-// moves; one in a hundred leaves and comes back each minute, and twenty are typing; the same with a message a
+// All users are in one channel, each with a WebSocket of its own: nine of ten on node1, or spread evenly. Three
+// phases: nobody moves; one leaves and comes back each second, and twenty are typing; the same with a message a
 // second, which each of them receives.
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -31,7 +31,8 @@ let received = 0; // frames of all users
 class User {
   constructor(i) {
     this.name = `user ${i}`;
-    this.node = i % 10 === 0 ? cluster.nodes[1 + (i / 10) % 2] : node;
+    const crowded = i % 10 === 0 ? cluster.nodes[1 + (i / 10) % 2] : node;
+    this.node = process.argv[4] === 'spread' ? cluster.nodes[i % 3] : crowded;
   }
 
   async join() {
