@@ -240,7 +240,8 @@ static void run_turn(struct rpc_loop *loop)
     pthread_mutex_lock(&loop->turn_lock);
     /* Cleared before the turn: a request during the turn asks for the next one. */
     atomic_store(&loop->is_turn_wanted, false);
-    loop->turn_ns = loop->turn != NULL ? loop->turn(loop->turn_context) : UINT64_MAX;
+    uint64_t next_ns = loop->turn != NULL ? loop->turn(loop->turn_context) : UINT64_MAX;
+    loop->turn_ns = next_ns > now_ns ? next_ns : now_ns; /* a time long past is no delay */
     pthread_mutex_unlock(&loop->turn_lock);
     if (clock_monotonic_ns(clock_system()) - now_ns >= LONG_TURN_NS) {
         loop->passes = PASSES_AFTER_LONG_TURN;

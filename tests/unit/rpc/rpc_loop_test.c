@@ -135,6 +135,21 @@ static void test_turns_run_on_the_thread_when_asked_for_and_by_time(void **state
     AWAIT(turns == 7);
 }
 
+static uint64_t ask_for_the_past(void *context)
+{
+    return ++turns < 3 ? 0 : UINT64_MAX;
+}
+
+static void test_a_turn_that_is_asked_for_in_the_past_is_not_late(void **state)
+{
+    turns = 0;
+    rpc_loop_set_turn(loop, ask_for_the_past, NULL);
+    AWAIT(turns >= 3);
+    struct latency_counts delays;
+    rpc_loop_turn_delays(loop, &delays);
+    assert_int_equal(delays.buckets[LATENCY_BOUNDS], 0);
+}
+
 static void test_no_turn_runs_after_it_was_taken_back(void **state)
 {
     turns = 10;
@@ -154,6 +169,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_posts_run_in_order, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_turn_that_is_asked_for_in_the_past_is_not_late,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(test_posts_run_by_deadline_and_not_before, setup, teardown),
         cmocka_unit_test_setup_teardown(test_reposting_ends_with_the_loop, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_sharing_loop_runs_its_own_posts_when_it_is_destroyed,
