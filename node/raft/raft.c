@@ -598,7 +598,7 @@ void raft_get_status(const struct raft *raft, uint64_t now_ns, struct raft_statu
     out->config = raft->config;
     out->voters = raft->newest.voters;
     out->learners = raft->newest.learners;
-    for (raft_member i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
+    RAFT_FOR_EACH (i, raft_known_members(raft)) {
         get_member_status(raft, i, &out->members[i]);
     }
 }
