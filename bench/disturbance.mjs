@@ -8,10 +8,10 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { BUILD, Cluster, delay } from '../tests/integration/lib/cluster.mjs';
 
-const ROUNDS = 4;
+const ROUNDS = 6;
 const LOADS = [
   ['send', '-in-flight', 8000, '-connections', 1],
-  ['send', '-in-flight', 8000, '-connections', 1000],
+  ['send', '-in-flight', 8000, '-connections', 256],
   ['publish', '-in-flight', 64, '-messages-per-frame', 1000, '-connections', 8],
   ['history', '-in-flight', 4000, '-connections', 64],
 ];
