@@ -282,11 +282,16 @@ static ssize_t receive(struct tls_connection *connection, void *data, size_t siz
 {
     size_t count = 0;
     ERR_clear_error();
+    errno = 0;
     int rc = is_peek ? SSL_peek_ex(connection->ssl, data, size, &count)
                      : SSL_read_ex(connection->ssl, data, size, &count);
+    bool is_socket_empty = errno == EAGAIN;
     int error = rc == 1 ? SSL_ERROR_NONE : SSL_get_error(connection->ssl, rc);
     connection->wants_out = error == SSL_ERROR_WANT_WRITE;
-    connection->has_bytes = error == SSL_ERROR_NONE && SSL_has_pending(connection->ssl) == 1;
+    /* OpenSSL 3.5 stops after a change of keys, and does not admit to what it has read ahead. */
+    bool has_paused = error == SSL_ERROR_WANT_READ && !is_socket_empty;
+    connection->has_bytes =
+        has_paused || (error == SSL_ERROR_NONE && SSL_has_pending(connection->ssl) == 1);
     switch (error) {
     case SSL_ERROR_NONE:
         return (ssize_t)count;

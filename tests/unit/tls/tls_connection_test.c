@@ -234,7 +234,10 @@ static void test_a_client_that_only_changes_keys_waits_for_the_next_round(void *
     int rounds = 1;
     while (tls_receive(pair.server, &byte, 1, false) != 1) {
         assert_int_equal(errno, EAGAIN);
-        assert_true(++rounds < CHANGES);
+        assert_true(++rounds <= CHANGES);
+        /* Else nobody would call again. */
+        assert_int_equal(ioctl(pair.fds[0], FIONREAD, &left), 0);
+        assert_true(left > 0 || tls_has_bytes(pair.server));
     }
     assert_int_equal(byte, 'x');
     close_pair(&pair);
