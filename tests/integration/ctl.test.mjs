@@ -172,7 +172,7 @@ describe('wrong usage is exit code 2 and says what is wrong', () => {
 });
 
 describe('help teaches', () => {
-  const verbs = ['status', 'channels', 'channel', 'create', 'send', 'history', 'tail', 'get', 'put', 'del', 'keys', 'transfer-leader', 'backup', 'verify', 'compact', 'token', 'completion', 'version', 'help'];
+  const verbs = ['status', 'channels', 'channel', 'create', 'send', 'history', 'tail', 'get', 'put', 'del', 'keys', 'transfer-leader', 'member', 'backup', 'verify', 'compact', 'token', 'completion', 'version', 'help'];
   test('the overview names every verb and the exit codes', async () => {
     for (const args of [['-h'], ['--help'], ['help']]) {
       const { text } = await succeed(args);

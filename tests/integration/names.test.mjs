@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, test } from 'node:test';
 import { BUILD, Cluster, until } from './lib/cluster.mjs';
+import { ROOT_RUNS, runs } from './lib/needs.mjs';
 
 const DNS = '127.0.0.53';
 
@@ -88,11 +89,12 @@ if (process.env.RAFTOGRAM_NAMES_INSIDE === undefined) {
       ip link set lo up
       for file in hosts resolv.conf nsswitch.conf; do mount --bind "$0/$file" /etc/$file; done
       exec "$1" --test "$2"`;
-    const environment = { ...process.env, RAFTOGRAM_NAMES_INSIDE: '1' };
-    delete environment.NODE_TEST_CONTEXT;
-    const { status, stdout, stderr } = spawnSync('unshare',
-      ['--map-root-user', '--net', '--mount', 'sh', '-c', script, dir, process.execPath, fileURLToPath(import.meta.url)],
-      { env: environment, encoding: 'utf8', maxBuffer: 1 << 26 });
+    // A chroot allows no user namespace.
+    const hasUsers = runs('unshare', '--map-root-user', 'true');
+    const [command, ...args] = [...(hasUsers ? [] : ROOT_RUNS), 'env', '-u', 'NODE_TEST_CONTEXT', `RAFTOGRAM_BUILD=${BUILD}`,
+      'RAFTOGRAM_NAMES_INSIDE=1', 'unshare', ...(hasUsers ? ['--map-root-user'] : []), '--net', '--mount',
+      'sh', '-c', script, dir, process.execPath, fileURLToPath(import.meta.url)];
+    const { status, stdout, stderr } = spawnSync(command, args, { encoding: 'utf8', maxBuffer: 1 << 26 });
     rmSync(dir, { recursive: true, force: true });
     assert.equal(status, 0, `${stdout}\n${stderr}`);
   });
