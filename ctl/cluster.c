@@ -49,6 +49,7 @@ struct cluster {
     struct endpoint endpoints[CLUSTER_ADDRESSES_MAX];
     size_t endpoint_count;
     size_t current;
+    bool has_connected; /* a call that failed has reached some node */
 };
 
 static uint64_t now_ns(void)
@@ -859,8 +860,9 @@ static int give_up(struct cluster *cluster, const struct cluster_call *call,
         complain("%s%s%s (%s)", line, subject, answer->message, reason);
         return EXIT_REFUSED;
     }
-    bool lacks_quorum =
-        says_no_quorum(answer) || (!answer->is_unconnected && cluster_lacks_quorum(cluster));
+    /* The last node that was tried may be down while another one runs. */
+    bool is_any_there = !answer->is_unconnected || cluster->has_connected;
+    bool lacks_quorum = says_no_quorum(answer) || (is_any_there && cluster_lacks_quorum(cluster));
     complain("%s%s%sthe cluster is unavailable; %s: %s (%s)", subject,
              is_unknown ? "outcome unknown, it may have been done; " : "",
              lacks_quorum ? NO_QUORUM_TEXT : "", address, answer->message, reason);
@@ -896,6 +898,7 @@ static int call_until_done(struct cluster *cluster, const struct cluster_call *c
         if (*out != NULL) {
             return 0;
         }
+        cluster->has_connected |= !answer.is_unconnected;
         bool is_unknown = answer_classify(&answer) == ANSWER_UNKNOWN;
         if (is_unknown && call->kind != CALL_READ) {
             attempts.is_unknown = true;

@@ -18,8 +18,13 @@ async function times(count, call) {
   }
 }
 
+// Those that a failed test has left would keep this process alive.
+const commands = [];
+const killCommands = () => commands.forEach(({ child }) => child.kill('SIGKILL'));
+
 class Command {
   constructor(program, args, { input, env = {} } = {}) {
+    commands.push(this);
     this.stdout = Buffer.alloc(0);
     this.stderr = '';
     this.child = spawn(program, args, { env: { ...process.env, RAFTOGRAM_ADDR: '', USER: '', ...env } });
@@ -881,6 +886,7 @@ test('status says never of a member that the leader has not heard since it was s
 });
 
 describe('nodes die', () => {
+  after(killCommands);
   let cluster;
   let numbers = 0;
   before(async () => { cluster = await Cluster.start(); });
