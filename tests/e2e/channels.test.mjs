@@ -106,7 +106,7 @@ test('with the arrows one goes through the list, also out of what is in the docu
   const focused = () => page.evaluate(() => document.activeElement.closest('li').dataset.channelId);
   assert.equal(await focused(), 'channel-000079');
   await page.evaluate(() => { document.querySelector('#channels').scrollTop = 0; });
-  await page.locator('[data-channel-id="channel-000000"]').waitFor();
+  await page.locator('#channel-list [data-channel-id="channel-000000"]').waitFor();
   assert.equal(await focused(), 'channel-000079', 'the focus was lost by scrolling');
   await page.keyboard.press('ArrowUp');
   assert.equal(await focused(), 'channel-000078');
