@@ -10,18 +10,19 @@ const scene = people();
 const compose = (page, id, order) => page.evaluate(({ id, order }) => {
   const field = document.getElementById(id);
   field.focus();
-  const key = (name, options) => field.dispatchEvent(new KeyboardEvent('keydown', {
+  const key = (name, options) => new KeyboardEvent('keydown', {
     key: name, code: name, bubbles: true, cancelable: true, ...options,
-  }));
-  const fire = {
-    start: () => field.dispatchEvent(new CompositionEvent('compositionstart', { bubbles: true })),
-    end: () => field.dispatchEvent(new CompositionEvent('compositionend', { bubbles: true, data: '日本' })),
+  });
+  const make = {
+    start: () => new CompositionEvent('compositionstart', { bubbles: true }),
+    end: () => new CompositionEvent('compositionend', { bubbles: true, data: '日本' }),
     composingEnter: () => key('Enter', { keyCode: 229, isComposing: true }),
     composingArrow: () => key('ArrowDown', { keyCode: 229, isComposing: true }),
     markedEnter: () => key('Enter', { keyCode: 229 }),
     bareEnter: () => key('Enter', { keyCode: 13 }),
   };
-  order.forEach((name) => fire[name]());
+  // All are made first: their times are those of one key, however long the page takes for each.
+  order.map((name) => make[name]()).forEach((event) => field.dispatchEvent(event));
 }, { id, order });
 
 const ORDERS = {

@@ -135,16 +135,12 @@ static void test_turns_run_on_the_thread_when_asked_for_and_by_time(void **state
     AWAIT(turns == 7);
 }
 
-static uint64_t ask_for_the_past(void *context)
-{
-    return ++turns < 3 ? 0 : UINT64_MAX;
-}
-
 static void test_a_turn_that_is_asked_for_in_the_past_is_not_late(void **state)
 {
     turns = 0;
-    rpc_loop_set_turn(loop, ask_for_the_past, NULL);
-    AWAIT(turns >= 3);
+    turn_again_ns = 0;
+    rpc_loop_set_turn(loop, take_turn, NULL);
+    AWAIT(turns == 6);
     struct latency_counts delays;
     rpc_loop_turn_delays(loop, &delays);
     assert_int_equal(delays.buckets[LATENCY_BOUNDS], 0);
