@@ -11,7 +11,8 @@ import { references } from './references.js';
 import { Story, isPlain } from './story.js';
 
 const PAGE = 50;
-const WINDOW_MAX = 500;
+const STEP = 20; // messages read at once while one scrolls: they are laid out in one frame
+const WINDOW_MAX = 300;
 const NEAR_PX = 800; // distance to an edge at which the next page is read
 const BOTTOM_PX = 48; // distance that counts as the end
 const UNREAD_OFFSET_PX = 120; // position of the first unread message
@@ -341,7 +342,7 @@ export class Timeline {
     this.#isLoading.older = true;
     const visit = this.#visit;
     const first = this.#first;
-    const messages = await this.#readBefore(visit, first, PAGE,
+    const messages = await this.#readBefore(visit, first, STEP,
       (error) => this.#fail('older', error, this.scheduleSettle));
     if (this.#visit !== visit) return;
     this.#isLoading.older = false;
@@ -356,7 +357,7 @@ export class Timeline {
     this.#isLoading.newer = true;
     const visit = this.#visit;
     const last = this.#last;
-    const messages = await this.#readAfter(visit, last, PAGE,
+    const messages = await this.#readAfter(visit, last, STEP,
       (error) => this.#fail('newer', error, this.scheduleSettle));
     if (this.#visit !== visit) return;
     this.#isLoading.newer = false;

@@ -5,7 +5,7 @@ import { until } from '../integration/lib/cluster.mjs';
 import { assertNoComplaints, launch, say, shot, texts, visit } from './lib/browser.mjs';
 import { FakeCluster } from './lib/fake_cluster.mjs';
 
-const WINDOW_MAX = 500;
+const WINDOW_MAX = 300;
 let browser;
 let cluster;
 let pages;
