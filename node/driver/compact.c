@@ -73,7 +73,8 @@ static raft_index held_back(const struct node *node, raft_index target)
 static void compact(struct node *node, raft_index target)
 {
     raft_index first = wal_first_index(node->wal);
-    int rc = wal_compact(node->wal, target);
+    struct wal_write *write;
+    int rc = wal_begin_compact(node->wal, target, &write);
     if (rc == ERR_NO_SPACE || rc == ERR_NOMEM) {
         return;
     }
@@ -87,6 +88,7 @@ static void compact(struct node *node, raft_index target)
         log_info("node", "the log is compacted", LOG_U64("first_index", wal_first_index(node->wal)),
                  LOG_U64("last_index", wal_last_index(node->wal)));
     }
+    node_write_upkeep(node, NODE_WRITE_CUT, write);
 }
 
 /* A new leader does not know yet which entries its followers need. */
@@ -121,6 +123,7 @@ void node_cut_for_room(struct node *node, bool keeps_trailing)
     target = held_back(node, lower(target, durable));
     if (target >= wal_first_index(node->wal)) {
         compact(node, target);
+        node_finish_save(node);
     }
 }
 
@@ -147,6 +150,7 @@ void node_compact(struct node *node)
         node->compaction.at_ns = node->now_ns + node->options.snapshot_interval_ns;
         hold_for_followers(node);
         node->compaction.is_flush_asked = false;
+        node->compaction.is_overdue = node->compaction.is_due;
         node->compaction.is_due =
             node->applied_index >= node->compaction.last_index + node->options.snapshot_threshold ||
             wal_bytes(node->wal) > NODE_LOG_BYTES_MAX;
@@ -165,7 +169,12 @@ void node_compact(struct node *node)
     bool is_whole = durable >= target;
     bool is_idle = !wal_has_staged(node->wal) && !wal_is_writing(node->wal);
     target = held_back(node, lower(target, durable));
-    if (target >= wal_first_index(node->wal) && (is_whole || is_idle)) {
+    if (target >= wal_first_index(node->wal)) {
+        bool is_quick = is_idle && (!wal_lacks_spare(node->wal) || node->log_room.is_full);
+        if (!is_quick && !node->compaction.is_overdue) {
+            return; /* a later turn need not wait for the disk */
+        }
+        node->compaction.is_overdue = false;
         node_save_now(node); /* no part of the log is cut while it is written */
         if (node->fatal[0] != '\0') {
             return;

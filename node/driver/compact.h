@@ -24,6 +24,7 @@ struct node_compaction {
     uint64_t at_bytes;     /* or size of the log at which it is made earlier */
     raft_index last_index; /* applied_index at the last compaction */
     bool is_due;
+    bool is_overdue; /* it was due at the check before the last one already */
     bool is_flush_asked;
     struct log_hold holds[CLUSTER_MEMBERS_MAX];
 };

@@ -5,6 +5,7 @@
  * flight. A full node refuses commands and does not lead. Its answers report this to the leader,
  * which refuses commands while a majority is full. Entries in flight at that time usually still
  * find room. A message that the node has no room to record is dropped. */
+#include "base/errors.h"
 #include "base/log.h"
 #include "driver/node_internal.h"
 
@@ -17,9 +18,25 @@ static bool cut_and_look(struct node *node, uint64_t bytes, bool keeps_trailing)
     return wal_has_room(node->wal, bytes);
 }
 
+static void take_next_spare(struct node *node)
+{
+    if (!node->log_room.has_next_spare) {
+        return;
+    }
+    int rc = wal_take_spare(node->wal, &node->log_room.next_spare);
+    node->log_room.has_next_spare = rc == ERR_BUSY;
+    if (rc != 0 && rc != ERR_BUSY) {
+        node_delay_maintenance(node);
+    }
+}
+
 static bool has_room(struct node *node, uint64_t bytes)
 {
     if (!wal_has_room(node->wal, bytes)) {
+        if (wal_is_spare_busy(node->wal)) {
+            node_finish_save(node);
+        }
+        take_next_spare(node);
         node_maintain_log(node);
     }
     if (!wal_has_room(node->wal, bytes) && !wal_has_staged(node->wal) &&
@@ -65,11 +82,34 @@ bool node_has_room_for_batch(struct node *node, uint64_t command_bytes)
     return !is_full;
 }
 
-void node_look_for_room(struct node *node)
+bool node_awaits_room(struct node *node)
+{
+    take_next_spare(node);
+    node->log_room.is_awaited = node->options.log_writer != NULL && !node->log_room.is_full &&
+                                node->now_ns >= node->core.maintain_ns &&
+                                wal_lacks_spare(node->wal) &&
+                                !wal_has_room(node->wal, batch_bytes(0));
+    if (node->log_room.is_awaited) {
+        node_write_upkeep(node, NODE_WRITE_SPARE, wal_begin_spare(node->wal));
+    }
+    return node->log_room.is_awaited;
+}
+
+static void look_for_room(struct node *node)
 {
     if (node->log_room.is_full || !wal_has_room(node->wal, batch_bytes(0))) {
         (void)node_has_room_for_batch(node, 0);
         node_update_eligible(node); /* because the slack shrinks */
+    }
+}
+
+void node_look_for_room(struct node *node)
+{
+    /* What elections write is not held back, so their room cannot wait. */
+    uint64_t least = wal_staged_bytes(node->wal) + NODE_LOG_SLACK_BYTES;
+    if (!node_awaits_room(node) || !wal_has_room(node->wal, least)) {
+        node->log_room.is_awaited = false;
+        look_for_room(node);
     }
 }
 
@@ -93,7 +133,7 @@ bool node_has_majority_room(struct node *node)
 void node_order_spare(struct node *node)
 {
     if (!wal_lacks_spare(node->wal) || node->log_room.is_spare_ordered ||
-        node->now_ns < node->core.maintain_ns) {
+        node->log_room.has_next_spare || node->now_ns < node->core.maintain_ns) {
         return;
     }
     struct node_job *job = NULL;
@@ -102,7 +142,7 @@ void node_order_spare(struct node *node)
     }
     if (job == NULL || wal_order_spare(node->wal, &job->spare) != 0) {
         free(job);
-        node_maintain_log(node);
+        node_write_upkeep(node, NODE_WRITE_SPARE, wal_begin_spare(node->wal));
         return;
     }
     node->log_room.is_spare_ordered = true;
@@ -112,10 +152,13 @@ void node_order_spare(struct node *node)
 void node_spare_made(struct node *node, int rc, const struct wal_spare *spare)
 {
     node->log_room.is_spare_ordered = false;
-    rc = rc == 0 ? wal_take_spare(node->wal, spare) : rc;
     if (rc != 0) {
         node_delay_maintenance(node);
+        return;
     }
+    node->log_room.next_spare = *spare;
+    node->log_room.has_next_spare = true;
+    take_next_spare(node);
 }
 
 /* Returns the bytes of the entries that this node does not have yet. The first entry of a new
@@ -192,7 +235,7 @@ void node_look_for_first_room(struct node *node)
     /* A cluster of one would campaign in its first turn without room to record that. The log is not
      * compacted here, because only a turn can handle a failure of that. */
     node->log_room.cut_retry_ns = UINT64_MAX;
-    node_look_for_room(node);
+    look_for_room(node);
     node->log_room.cut_retry_ns = 0;
 }
 

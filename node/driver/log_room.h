@@ -15,10 +15,16 @@ struct node_log_room {
     uint64_t wanted;       /* bytes that did not fit; the log is full until they do */
     bool is_majority_full; /* as of the last attempt to propose */
     bool is_spare_ordered; /* a job makes the log's next segment */
+    bool has_next_spare;   /* it has made `next_spare`, which the log has not taken yet */
+    struct wal_spare next_spare;
+    bool is_awaited;       /* the last answer of node_awaits_room() */
     uint64_t cut_retry_ns; /* earliest time of the next compaction for room */
     struct log_limit news; /* limits log lines about the disks of other members */
 };
 
+/* True if room lacks only because the job for the next segment is behind. Then the log's thread
+ * makes one. Nothing is proposed until then, and the node is not full. */
+bool node_awaits_room(struct node *node);
 /* True if the log has room for the largest batch, or for `command_bytes` if that is more. */
 bool node_has_room_for_batch(struct node *node, uint64_t command_bytes);
 /* True if enough other members have room too. */

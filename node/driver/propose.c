@@ -148,6 +148,9 @@ static void propose(struct node *node)
                                                                      : NODE_OVERLOADED);
         return;
     }
+    if (node_awaits_room(node)) {
+        return;
+    }
     const struct node_request *first =
         LIST_ENTRY(node->requests.waiting.next, struct node_request, link);
     if (!node_has_room_for_batch(node, first->command_size) || !node_has_majority_room(node)) {
@@ -270,7 +273,8 @@ uint64_t node_push_ns(const struct node *node)
     if (raft_can_propose(node->raft) == RAFT_PROPOSE_NOW) {
         const struct node_request *first =
             LIST_ENTRY(node->requests.waiting.next, struct node_request, link);
-        return may_be_outstanding(node, cost_of(first)) ? held_ns : UINT64_MAX;
+        bool may_go = !node->log_room.is_awaited && may_be_outstanding(node, cost_of(first));
+        return may_go ? held_ns : UINT64_MAX;
     }
     if (node_is_name_due(node)) {
         return node->leadership.name_until_ns;

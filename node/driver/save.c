@@ -37,17 +37,55 @@ static bool release(struct node *node, uint64_t save_seq)
     return true;
 }
 
-/* Returns true if it has ended a commit; false if none is under way, or still is after `wait_ns`.
- */
+/* Takes the outcome of the write, which has run. */
+static void note_write(struct node *node)
+{
+    int rc = wal_end_write(node->wal);
+    enum node_write kind = node->saves.writing;
+    if (kind == NODE_WRITE_COMMIT) {
+        note_commit(node, rc,
+                    clock_monotonic_ns(node->options.clock) - node->saves.writing_since_ns);
+        (void)release(node, node->saves.writing_seq);
+    } else if (rc != 0 && kind == NODE_WRITE_SPARE) {
+        node_delay_maintenance(node);
+    } else if (rc != 0 && kind == NODE_WRITE_MARK) {
+        node_set_fatal(node, "the log's end cannot be marked: %s", error_text(rc));
+    } else if (rc != 0) {
+        node_set_fatal(node, "the log cannot be compacted: %s", error_text(rc));
+    }
+}
+
+/* Returns true if the write has run here, and false if the other thread has it. */
+static bool run_write(struct node *node, enum node_write kind, struct wal_write *write,
+                      bool is_beside)
+{
+    node->saves.writing = kind;
+    node->saves.writing_seq = node->core.staged_seq;
+    node->saves.writing_since_ns = clock_monotonic_ns(node->options.clock);
+    if (is_beside && node->options.log_writer != NULL) {
+        node->options.log_writer->begin(node->options.log_writer, write);
+        return false;
+    }
+    wal_run_write(write);
+    note_write(node);
+    return true;
+}
+
+void node_write_upkeep(struct node *node, enum node_write kind, struct wal_write *write)
+{
+    if (write != NULL) {
+        (void)run_write(node, kind, write, true);
+    }
+}
+
+/* Returns true if it has ended a write; false if none is under way, or still is after `wait_ns`. */
 static bool end_write(struct node *node, uint64_t wait_ns)
 {
     struct log_writer *writer = node->options.log_writer;
     if (!wal_is_writing(node->wal) || !writer->await(writer, wait_ns)) {
         return false;
     }
-    int rc = wal_end_write(node->wal);
-    note_commit(node, rc, clock_monotonic_ns(node->options.clock) - node->saves.writing_since_ns);
-    (void)release(node, node->saves.writing_seq);
+    note_write(node);
     return true;
 }
 
@@ -70,7 +108,8 @@ static uint64_t patience_ns(const struct node *node)
 
 void node_await_save(struct node *node)
 {
-    bool is_of_this_turn = node->saves.writing_since_ns >= node->now_ns;
+    bool is_of_this_turn =
+        node->saves.writing == NODE_WRITE_COMMIT && node->saves.writing_since_ns >= node->now_ns;
     if (end_write(node, is_of_this_turn ? patience_ns(node) : 0)) {
         node->transport->ops->flush(node->transport);
     }
@@ -81,43 +120,30 @@ void node_finish_save(struct node *node)
     (void)end_write(node, UINT64_MAX);
 }
 
-/* To wake the other thread costs more than it gains if there is little to do meanwhile. */
+/* To wake the other thread costs more than it gains if the commit is quick, and there is little to
+ * do meanwhile. One that begins a segment syncs three times. */
 static bool is_worth_a_thread(const struct node *node)
 {
     int64_t entries = (int64_t)(wal_last_index(node->wal) - wal_durable_index(node->wal));
-    return node->options.log_writer != NULL &&
-           (entries > NODE_OWN_ENTRIES_MAX || node->saves.last_took_ns > patience_ns(node));
+    return entries > NODE_OWN_ENTRIES_MAX || node->saves.last_took_ns > patience_ns(node) ||
+           node->now_ns < node->saves.heavy_until_ns || wal_is_spare_busy(node->wal);
 }
 
-/* Returns false if this thread has to write. */
-static bool begin_write(struct node *node)
+static void commit(struct node *node, bool may_go_on)
 {
-    struct wal_write *write = NULL;
-    if (!is_worth_a_thread(node)) {
-        return false;
+    if (wal_staged_bytes(node->wal) >= NODE_HEAVY_BYTES) {
+        node->saves.heavy_until_ns = node->now_ns + NODE_HEAVY_NS;
     }
+    struct wal_write *write;
     int rc = wal_begin_write(node->wal, &write);
     if (rc != 0) {
         note_commit(node, rc, 0);
-        return true;
+        return;
     }
-    if (write == NULL) {
-        return false;
-    }
-    node->saves.writing_seq = node->core.staged_seq;
-    node->saves.writing_since_ns = clock_monotonic_ns(node->options.clock);
-    node->options.log_writer->begin(node->options.log_writer, write);
-    return true;
-}
-
-static void commit(struct node *node)
-{
-    if (wal_has_staged(node->wal)) {
-        uint64_t begin_ns = clock_monotonic_ns(node->options.clock);
-        int rc = wal_commit(node->wal);
-        note_commit(node, rc, clock_monotonic_ns(node->options.clock) - begin_ns);
-    }
-    if (release(node, node->core.staged_seq)) {
+    bool is_beside = may_go_on && is_worth_a_thread(node);
+    bool has_released = write == NULL ? release(node, node->core.staged_seq)
+                                      : run_write(node, NODE_WRITE_COMMIT, write, is_beside);
+    if (has_released) {
         node->transport->ops->flush(node->transport);
     }
 }
@@ -130,10 +156,9 @@ void node_save(struct node *node)
         return;
     }
     node->transport->ops->flush(node->transport);
-    if (wal_is_writing(node->wal) || (wal_has_staged(node->wal) && begin_write(node))) {
-        return;
+    if (!wal_is_writing(node->wal)) {
+        commit(node, true);
     }
-    commit(node);
 }
 
 void node_save_now(struct node *node)
@@ -144,7 +169,7 @@ void node_save_now(struct node *node)
     node->transport->ops->flush(node->transport);
     (void)end_write(node, UINT64_MAX);
     if (node->fatal[0] == '\0') {
-        commit(node);
+        commit(node, false);
     }
 }
 
@@ -168,10 +193,7 @@ void node_mark_log(struct node *node)
     if (node->fatal[0] != '\0' || node->now_ns < node->saves.mark_ns) {
         return;
     }
-    int rc = wal_mark(node->wal);
-    if (rc != 0) {
-        node_set_fatal(node, "the log's end cannot be marked: %s", error_text(rc));
-    }
+    node_write_upkeep(node, NODE_WRITE_MARK, wal_begin_mark(node->wal));
 }
 
 /* Continues under a new incarnation. The files of this node are intact but outdated. It neither

@@ -14,8 +14,16 @@
 #ifndef NODE_OWN_ENTRIES_MAX
 #define NODE_OWN_ENTRIES_MAX 7
 #endif
+/* Unless a commit had so many bytes, not longer ago than this: the store then keeps the disk busy,
+ * and a small sync waits as long as a large one. */
+#define NODE_HEAVY_BYTES (32u << 10)
+#define NODE_HEAVY_NS (2 * NS_PER_S)
+
+enum node_write { NODE_WRITE_COMMIT, NODE_WRITE_MARK, NODE_WRITE_CUT, NODE_WRITE_SPARE };
 
 struct node_saves {
+    enum node_write writing; /* what is under way, if wal_is_writing() */
+    uint64_t heavy_until_ns;
     uint64_t durable_seq; /* the last save that is durable; raft_effects.save_seq */
     uint64_t writing_seq; /* these two: of the commit that is under way */
     uint64_t writing_since_ns;
@@ -23,6 +31,8 @@ struct node_saves {
     uint64_t mark_ns;      /* when to mark the end of the log, if it is not marked */
 };
 
+/* Runs a write that is no commit, beside the turns where that can be. Accepts NULL. */
+void node_write_upkeep(struct node *node, enum node_write kind, struct wal_write *write);
 /* Releases what waited for the commit that is under way, if that is done. Called at the start of a
  * turn. */
 void node_end_save(struct node *node);

@@ -324,7 +324,8 @@ static uint64_t next_turn_ns(const struct node *node)
     }
     bool has_more_to_apply = node->applied_index < node_apply_limit(node) && !node->cut.is_wanted &&
                              !chat_is_overfull(node->chat);
-    if (has_more_to_apply || !list_is_empty(&node->requests.finished)) {
+    bool has_more_to_save = wal_has_staged(node->wal) && !wal_is_writing(node->wal);
+    if (has_more_to_apply || has_more_to_save || !list_is_empty(&node->requests.finished)) {
         return node->now_ns;
     }
     if (!node->config.is_founded) {
@@ -356,6 +357,7 @@ uint64_t node_turn(struct node *node, uint64_t now_ns)
     node->now_ns = now_ns > node->now_ns ? now_ns : node->now_ns;
     node_begin_completions(node);
     node_end_save(node);
+    (void)node_awaits_room(node); /* before the next commit takes the log's thread */
     take_inbox(node);
     if (node->fatal[0] != '\0') {
         return now_ns;

@@ -306,32 +306,36 @@ static void settle(struct wal *wal)
     wal_index_evict(&wal->index, wal->cache_bytes);
 }
 
-static void count_commit(struct wal *wal, uint64_t took_ns)
+/* Part of it is done, so the error must not mean "nothing has changed". */
+static int fail(struct wal *wal, int rc)
 {
-    wal->stats.commits++;
-    wal->stats.last_commit_ns = took_ns;
+    wal->has_failed = true;
+    return rc == ERR_NO_SPACE || rc == ERR_NOMEM ? ERR_IO : rc;
+}
+
+static struct wal_write *begin(struct wal *wal, enum wal_write_kind kind)
+{
+    CHECK(!wal->is_writing);
+    wal->is_writing = true;
+    wal->write.kind = kind;
+    return &wal->write;
+}
+
+/* The second and the third step at once. Accepts NULL. */
+static int write_now(struct wal *wal, struct wal_write *write)
+{
+    if (write == NULL) {
+        return 0;
+    }
+    wal_run_write(write);
+    return wal_end_write(wal);
 }
 
 int wal_commit(struct wal *wal)
 {
-    CHECK(!wal->is_damaged);
-    CHECK(!wal->has_failed);
-    CHECK(!wal->is_writing);
-    if (!wal_has_staged(wal)) {
-        return 0;
-    }
-    uint64_t begin = clock_monotonic_ns(clock_system());
-    struct wal_batch batch = staged_batch(wal);
-    struct wal_place place;
-    int rc = wal_segment_append(wal, &batch, &place);
-    if (rc != 0) {
-        wal->has_failed = true;
-        return rc;
-    }
-    take_staged(wal, &place);
-    settle(wal);
-    count_commit(wal, clock_monotonic_ns(clock_system()) - begin);
-    return 0;
+    struct wal_write *write;
+    int rc = wal_begin_write(wal, &write);
+    return rc == 0 ? write_now(wal, write) : rc;
 }
 
 int wal_begin_write(struct wal *wal, struct wal_write **out)
@@ -341,7 +345,7 @@ int wal_begin_write(struct wal *wal, struct wal_write **out)
     CHECK(!wal->is_writing);
     struct wal_batch batch = staged_batch(wal);
     *out = NULL;
-    if (!wal_has_staged(wal) || !wal_segment_fits(wal, &batch)) {
+    if (!wal_has_staged(wal)) {
         return 0;
     }
     struct wal_place place;
@@ -351,28 +355,37 @@ int wal_begin_write(struct wal *wal, struct wal_write **out)
         return rc;
     }
     take_staged(wal, &place);
-    wal->is_writing = true;
-    *out = &wal->write;
+    *out = begin(wal, WRITE_COMMIT);
     return 0;
 }
 
 void wal_run_write(struct wal_write *write)
 {
-    uint64_t begin = clock_monotonic_ns(clock_system());
+    uint64_t begin_ns = clock_monotonic_ns(clock_system());
     write->rc = wal_segment_write(write);
-    write->took_ns = clock_monotonic_ns(clock_system()) - begin;
+    write->took_ns = clock_monotonic_ns(clock_system()) - begin_ns;
 }
 
 int wal_end_write(struct wal *wal)
 {
     CHECK(wal->is_writing);
     wal->is_writing = false;
-    if (wal->write.rc != 0) {
+    wal_segment_end_write(wal);
+    int rc = wal->write.rc;
+    if (wal->write.kind == WRITE_SPARE) {
+        wal->spare_bytes = rc == 0 ? wal->segment_bytes : 0;
+        return rc;
+    }
+    if (wal->write.kind == WRITE_UPKEEP) {
+        return rc == 0 ? 0 : fail(wal, rc);
+    }
+    if (rc != 0) {
         wal->has_failed = true;
-        return wal->write.rc;
+        return rc;
     }
     settle(wal);
-    count_commit(wal, wal->write.took_ns);
+    wal->stats.commits++;
+    wal->stats.last_commit_ns = wal->write.took_ns;
     return 0;
 }
 
@@ -388,14 +401,18 @@ bool wal_is_marked(const struct wal *wal)
            wal->marked + 1 >= wal->chain.next_sequence;
 }
 
-int wal_mark(struct wal *wal)
+struct wal_write *wal_begin_mark(struct wal *wal)
 {
     if (wal_is_marked(wal)) {
-        return 0;
+        return NULL;
     }
-    int rc = wal_segment_mark(wal);
-    wal->has_failed = rc != 0;
-    return rc;
+    wal_segment_prepare_mark(wal);
+    return begin(wal, WRITE_UPKEEP);
+}
+
+int wal_mark(struct wal *wal)
+{
+    return write_now(wal, wal_begin_mark(wal));
 }
 
 bool wal_has_room(const struct wal *wal, uint64_t bytes)
@@ -416,7 +433,16 @@ int wal_maintain(struct wal *wal)
     if (wal->is_damaged || wal->spare_bytes != 0) {
         return 0;
     }
-    return wal_spare_make(wal);
+    return wal_is_spare_busy(wal) ? ERR_BUSY : wal_spare_make(wal);
+}
+
+struct wal_write *wal_begin_spare(struct wal *wal)
+{
+    if (!wal_lacks_spare(wal) || wal->is_writing) {
+        return NULL;
+    }
+    wal->write = (struct wal_write){.wal = wal};
+    return begin(wal, WRITE_SPARE);
 }
 
 /* ---- reading ---- */
@@ -501,41 +527,37 @@ static uint64_t last_index_below(const struct wal *wal, uint64_t sequence)
     return wal->index.base + low;
 }
 
-/* Part of it is done, so the error must not mean "nothing has changed". */
-static int fail(struct wal *wal, int rc)
+/* Begins the write that makes segment `keep` the first one, with the entries after `base`. */
+static int begin_floor(struct wal *wal, size_t keep, uint64_t base, bool is_rolling,
+                       struct wal_write **out)
 {
-    wal->has_failed = true;
-    return rc == ERR_NO_SPACE || rc == ERR_NOMEM ? ERR_IO : rc;
-}
-
-/* What is left now is removed by the next removal or start. */
-static int remove_old(struct wal *wal)
-{
-    int rc = wal_segment_remove_below(wal, wal->floor.segment);
-    return rc == 0 || rc == ERR_NO_SPACE || rc == ERR_NOMEM ? 0 : fail(wal, rc);
-}
-
-/* Starts a new segment if the current one holds entries that are no longer needed, so that a later
- * compaction can remove it. */
-static int begin_segment(struct wal *wal)
-{
-    struct wal_batch nothing = {0};
+    if (keep > 0) {
+        wal->floor = (struct wal_floor){
+            .segment = wal->segments[keep].sequence,
+            .index = base,
+            .term = wal_term(wal, base),
+        };
+    }
+    const struct wal_batch batch = {.has_floor = true};
     struct wal_place place;
-    int rc = wal_maintain(wal);
-    if (rc == ERR_NO_SPACE) {
-        return 0; /* the current segment is kept */
+    int rc = is_rolling ? wal_segment_prepare_roll(wal, &batch, false, &place)
+                        : wal_segment_prepare(wal, &batch, &place);
+    if (rc != 0) {
+        return fail(wal, rc);
     }
-    if (rc == 0) {
-        rc = wal_segment_roll(wal, &nothing, false, &place);
-        rc = rc == 0 ? 0 : fail(wal, rc);
+    if (keep > 0) {
+        wal_index_trim(&wal->index, base, wal->floor.term);
+        wal_segment_prepare_removal(wal, wal->floor.segment);
     }
-    return rc;
+    *out = begin(wal, WRITE_UPKEEP);
+    return 0;
 }
 
-int wal_compact(struct wal *wal, uint64_t index)
+int wal_begin_compact(struct wal *wal, uint64_t index, struct wal_write **out)
 {
     CHECK(!wal->is_damaged);
     CHECK(!wal->has_failed);
+    *out = NULL;
     /* Staged entries may hide older ones that a crash would bring back. A new segment would also
      * have a hard state that is not committed. */
     if (wal_has_staged(wal) || wal->is_writing || wal->segment_count == 0) {
@@ -551,30 +573,22 @@ int wal_compact(struct wal *wal, uint64_t index)
         base = last;
         keep++;
     }
-    int rc = 0;
-    if (keep + 1 == wal->segment_count && base < index) {
-        rc = begin_segment(wal);
-    }
-    if (rc != 0 || keep == 0) {
+    /* A new segment lets a later compaction remove the current one. */
+    bool should_roll = keep + 1 == wal->segment_count && base < index;
+    bool must_roll = keep > 0 && !wal_segment_fits(wal, &(struct wal_batch){.has_floor = true});
+    int rc = should_roll || must_roll ? wal_maintain(wal) : 0;
+    if (rc != 0 && (must_roll || rc != ERR_NO_SPACE)) {
         return rc;
     }
-    struct wal_batch batch = {.has_floor = true};
-    rc = wal_segment_fits(wal, &batch) ? 0 : wal_maintain(wal);
-    if (rc != 0) {
-        return rc;
-    }
-    wal->floor = (struct wal_floor){
-        .segment = wal->segments[keep].sequence,
-        .index = base,
-        .term = wal_term(wal, base),
-    };
-    struct wal_place place;
-    rc = wal_segment_append(wal, &batch, &place);
-    if (rc != 0) {
-        return fail(wal, rc);
-    }
-    wal_index_trim(&wal->index, base, wal->floor.term);
-    return remove_old(wal);
+    bool is_rolling = (should_roll || must_roll) && rc == 0;
+    return keep > 0 || is_rolling ? begin_floor(wal, keep, base, is_rolling, out) : 0;
+}
+
+int wal_compact(struct wal *wal, uint64_t index)
+{
+    struct wal_write *write;
+    int rc = wal_begin_compact(wal, index, &write);
+    return rc == 0 ? write_now(wal, write) : rc;
 }
 
 /* Starts a segment that begins after (index, term) and holds what is staged. Removes the older
@@ -592,7 +606,7 @@ static int begin_afresh(struct wal *wal, uint64_t index, uint64_t term)
     }
     take_staged(wal, &place);
     settle(wal);
-    return remove_old(wal);
+    return 0;
 }
 
 int wal_reset(struct wal *wal, uint64_t index, uint64_t term)

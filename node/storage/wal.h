@@ -118,15 +118,19 @@ uint64_t wal_staged_bytes(const struct wal *wal);
 int wal_commit(struct wal *wal);
 
 /* A commit in three steps, so that another thread can write while the owner goes on staging and
- * reading. The first takes everything that is staged. It returns NULL in `out` if nothing is staged
- * or the commit needs a new segment: then wal_commit() does it. The second writes and syncs; any
- * thread. The third comes after it, and again on the owner's thread: what was taken is durable.
- * In between, wal_commit(), wal_begin_write() and wal_reset() may not be called. Errors: as
- * wal_commit(). */
+ * reading. The first takes everything that is staged. It returns NULL in `out` if nothing is
+ * staged. The second writes and syncs; any thread. The third comes after it, and again on the
+ * owner's thread: what was taken is durable. In between, wal_commit(), wal_begin_write() and
+ * wal_reset() may not be called. Errors: as wal_commit(). */
 struct wal_write;
 int wal_begin_write(struct wal *wal, struct wal_write **out);
 void wal_run_write(struct wal_write *write);
 int wal_end_write(struct wal *wal);
+/* First steps of wal_mark(), wal_maintain() and wal_compact(), whose errors the third step has.
+ * NULL: there is nothing to do, or another write is under way. */
+struct wal_write *wal_begin_mark(struct wal *wal);
+struct wal_write *wal_begin_spare(struct wal *wal);
+int wal_begin_compact(struct wal *wal, uint64_t index, struct wal_write **out);
 /* True between the first and the third step. */
 bool wal_is_writing(const struct wal *wal);
 
@@ -143,13 +147,15 @@ int wal_mark(struct wal *wal);
  * (the current segment or the spare). The spare is made in wal_open() and wal_maintain(). */
 bool wal_has_room(const struct wal *wal, uint64_t bytes);
 /* Creates the spare segment if it is missing, outside a commit: call it when idle or after
- * replies were sent. Errors: ERR_NO_SPACE (try again later), ERR_IO. */
+ * replies were sent. Errors: ERR_NO_SPACE (try again later), ERR_BUSY (see below), ERR_IO. */
 int wal_maintain(struct wal *wal);
+/* True while the write that is under way makes the spare, or makes a segment of it. */
+bool wal_is_spare_busy(const struct wal *wal);
 
 /* The spare segment takes long to make, since all of it is written and synced. So another thread
  * can make it in a file that the log does not use: order it if it is lacking, make it on any thread
  * while `wal` exists, and take it on the owner's. wal_maintain() and commits may come in between.
- * Errors: as wal_maintain(). */
+ * Errors: as wal_maintain(); ERR_BUSY: it cannot be taken now, but when the next one lacks. */
 #define WAL_PATH_BYTES_MAX 4096u
 struct wal_spare {
     struct fs *fs;

@@ -218,15 +218,35 @@ struct wal_chain {
     uint64_t hard_state_sequence;
 };
 
-/* A frame and the mark of the one before it, on their way to the disk. Whoever writes them touches
- * nothing else of the log. */
+enum wal_write_kind {
+    WRITE_UPKEEP, /* a mark or a floor */
+    WRITE_COMMIT,
+    WRITE_SPARE,
+};
+
+/* What makes a written file the log's next segment. */
+struct wal_roll {
+    const char *name; /* of the file until then; NULL: no segment begins */
+    uint64_t sequence;
+    struct fs_file
+        *previous;        /* the segment before it, or NULL; wal_segment_end_write() closes it */
+    uint64_t link_offset; /* in `previous`; 0: no LINK */
+    uint8_t link[SECTOR_BYTES];
+    bool is_first; /* `begun` is still to be made */
+};
+
+/* Work for the disk, in this order: frame and mark, roll, removal. Of the log, whoever does it
+ * reads only what never changes: fs, dir and segment_bytes. */
 struct wal_write {
-    struct fs *fs;
+    const struct wal *wal;
+    enum wal_write_kind kind;
     struct fs_file *file;
     uint64_t offset;
     struct bytes frame;   /* a view of wal->frame; empty: the mark alone */
     uint64_t mark_offset; /* 0: no mark */
     uint8_t mark[SECTOR_BYTES];
+    struct wal_roll roll;
+    uint64_t remove_below; /* the first segment that stays; 0: all stay */
     uint64_t took_ns;
     int rc;
 };
@@ -307,17 +327,22 @@ int wal_segment_link(struct wal *wal, struct wal_segment *segment, struct fs_fil
  * FLOOR, so that a full disk can still be compacted; one for the LINK. A batch of a floor alone may
  * use the first of them. */
 bool wal_segment_fits(const struct wal *wal, const struct wal_batch *batch);
-/* Writes and syncs the mark of the last frame. */
-int wal_segment_mark(struct wal *wal);
-/* Makes wal->write of the batch, which must fit into the current segment. The log's end moves at
- * once: if the write then fails, the log has failed. Errors: ERR_NOMEM (nothing has changed). */
+/* Makes wal->write of the mark of the last frame. */
+void wal_segment_prepare_mark(struct wal *wal);
+/* Makes wal->write of the batch, for the current segment or a new one. The log's end moves at once:
+ * if this or the write fails, the log has failed. */
 int wal_segment_prepare(struct wal *wal, const struct wal_batch *batch, struct wal_place *place);
-/* Writes and syncs what was prepared. */
+/* The same, always for a new segment; see wal_segment_roll(). */
+int wal_segment_prepare_roll(struct wal *wal, const struct wal_batch *batch, bool is_afresh,
+                             struct wal_place *place);
+/* Adds to wal->write the removal of all segments below `sequence`. They cannot be read any more. */
+void wal_segment_prepare_removal(struct wal *wal, uint64_t sequence);
+/* Does what was prepared. Any thread. */
 int wal_segment_write(const struct wal_write *write);
-/* Writes and syncs the batch, into the current segment or into a new one. */
-int wal_segment_append(struct wal *wal, const struct wal_batch *batch, struct wal_place *place);
+/* Releases what wal->write holds. */
+void wal_segment_end_write(struct wal *wal);
 /* Writes and syncs the batch into a new segment that begins with wal->floor. With `is_afresh`, the
- * floor's segment is set here: the older segments no longer count, and the caller removes them. */
+ * floor's segment is set here: the older segments no longer count, and are removed. */
 int wal_segment_roll(struct wal *wal, const struct wal_batch *batch, bool is_afresh,
                      struct wal_place *place);
 /* Returns the file to read segment `sequence` from. */

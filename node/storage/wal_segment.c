@@ -172,7 +172,7 @@ static int make_zeros(struct fs *fs, const char *path, uint64_t size, uint64_t s
     return rc;
 }
 
-static int make_zero_file(struct wal *wal, const char *name, uint64_t size)
+static int make_zero_file(const struct wal *wal, const char *name, uint64_t size)
 {
     char path[WAL_PATH_BYTES_MAX];
     int rc = wal_path(wal, name, path);
@@ -182,6 +182,11 @@ static int make_zero_file(struct wal *wal, const char *name, uint64_t size)
 bool wal_lacks_spare(const struct wal *wal)
 {
     return !wal->is_damaged && !wal->has_failed && wal->spare_bytes == 0;
+}
+
+bool wal_is_spare_busy(const struct wal *wal)
+{
+    return wal->is_writing && (wal->write.kind == WRITE_SPARE || wal->write.roll.name != NULL);
 }
 
 int wal_order_spare(const struct wal *wal, struct wal_spare *out)
@@ -198,8 +203,8 @@ int wal_make_spare(const struct wal_spare *spare)
 int wal_take_spare(struct wal *wal, const struct wal_spare *spare)
 {
     char path[WAL_PATH_BYTES_MAX];
-    if (!wal_lacks_spare(wal)) {
-        return wal->fs->ops->remove(wal->fs, spare->path); /* one was made meanwhile */
+    if (!wal_lacks_spare(wal) || wal_is_spare_busy(wal)) {
+        return ERR_BUSY;
     }
     int rc = wal_path(wal, "spare", path);
     if (rc == 0) {
@@ -287,7 +292,7 @@ void wal_note_mended(struct wal *wal, const char *name)
     snprintf(mended + size, sizeof(wal->report.mended) - size, "%s%s", size > 0 ? ", " : "", name);
 }
 
-int wal_begun_make(struct wal *wal)
+static int make_begun(const struct wal *wal)
 {
     const struct fs_ops *ops = wal->fs->ops;
     char path[WAL_PATH_BYTES_MAX];
@@ -303,7 +308,12 @@ int wal_begun_make(struct wal *wal)
     if (rc == 0) {
         ops->close(wal->fs, file);
     }
-    rc = ops->sync_dir(wal->fs, wal->dir);
+    return ops->sync_dir(wal->fs, wal->dir);
+}
+
+int wal_begun_make(struct wal *wal)
+{
+    int rc = make_begun(wal);
     if (rc == 0) {
         wal->has_begun = true;
     }
@@ -312,8 +322,17 @@ int wal_begun_make(struct wal *wal)
 
 /* ---- files ---- */
 
+void wal_segment_end_write(struct wal *wal)
+{
+    if (wal->write.roll.previous != NULL) {
+        wal->fs->ops->close(wal->fs, wal->write.roll.previous);
+        wal->write.roll.previous = NULL;
+    }
+}
+
 void wal_segment_close_files(struct wal *wal)
 {
+    wal_segment_end_write(wal);
     if (wal->current_file != NULL) {
         wal->fs->ops->close(wal->fs, wal->current_file);
         wal->current_file = NULL;
@@ -351,7 +370,7 @@ int wal_segment_reader(struct wal *wal, uint64_t sequence, struct fs_file **out)
     return 0;
 }
 
-int wal_segment_remove_below(struct wal *wal, uint64_t sequence)
+static void forget_below(struct wal *wal, uint64_t sequence)
 {
     const struct fs_ops *ops = wal->fs->ops;
     size_t gone = 0;
@@ -367,9 +386,13 @@ int wal_segment_remove_below(struct wal *wal, uint64_t sequence)
         ops->close(wal->fs, wal->reader_file);
         wal->reader_file = NULL;
     }
+}
 
-    /* Uses the directory instead of `segments`, so that files of an interrupted removal are removed
-     * too. */
+/* Uses the directory instead of `segments`, so that files of an interrupted removal are removed
+ * too. */
+static int remove_files_below(const struct wal *wal, uint64_t sequence)
+{
+    const struct fs_ops *ops = wal->fs->ops;
     uint64_t *sequences = NULL;
     size_t count = 0;
     int rc = wal_segment_list(wal, &sequences, &count);
@@ -388,22 +411,77 @@ int wal_segment_remove_below(struct wal *wal, uint64_t sequence)
     return rc;
 }
 
-/* ---- writing ---- */
-
-static int write_frame(struct wal *wal, struct fs_file *file, uint64_t offset)
+int wal_segment_remove_below(struct wal *wal, uint64_t sequence)
 {
-    if (buf_failed(&wal->frame)) {
-        return ERR_NOMEM;
+    forget_below(wal, sequence);
+    return remove_files_below(wal, sequence);
+}
+
+void wal_segment_prepare_removal(struct wal *wal, uint64_t sequence)
+{
+    forget_below(wal, sequence);
+    wal->write.remove_below = sequence;
+}
+
+/* ---- writing: any thread ---- */
+
+static int write_link(struct fs *fs, const struct wal_roll *roll)
+{
+    int rc = fs->ops->write_at(fs, roll->previous, roll->link_offset, roll->link, SECTOR_BYTES);
+    return rc == 0 ? fs->ops->sync(fs, roll->previous) : rc;
+}
+
+static int write_frame(struct fs *fs, const struct wal_write *write)
+{
+    int rc = 0;
+    if (write->frame.size > 0) {
+        rc =
+            fs->ops->write_at(fs, write->file, write->offset, write->frame.data, write->frame.size);
     }
-    wal->stats.bytes_written += wal->frame.size;
-    return wal->fs->ops->write_at(wal->fs, file, offset, wal->frame.data, wal->frame.size);
+    if (rc == 0 && write->mark_offset != 0) {
+        rc = fs->ops->write_at(fs, write->file, write->mark_offset, write->mark, SECTOR_BYTES);
+    }
+    return rc == 0 ? fs->ops->sync(fs, write->file) : rc;
 }
 
-static int write_and_sync(struct wal *wal, struct fs_file *file, uint64_t offset)
+/* Gives the new segment its name, and links the previous one to it. */
+static int write_roll(const struct wal *wal, const struct wal_roll *roll)
 {
-    int rc = write_frame(wal, file, offset);
-    return rc == 0 ? wal->fs->ops->sync(wal->fs, file) : rc;
+    char path[WAL_PATH_BYTES_MAX];
+    char target[WAL_PATH_BYTES_MAX];
+    if (wal_path(wal, roll->name, path) != 0 ||
+        wal_segment_path(wal, roll->sequence, target) != 0) {
+        return ERR_INVALID;
+    }
+    int rc = wal->fs->ops->rename(wal->fs, path, target);
+    if (rc == 0) {
+        rc = wal->fs->ops->sync_dir(wal->fs, wal->dir);
+    }
+    if (rc == 0 && roll->link_offset != 0) {
+        rc = write_link(wal->fs, roll);
+    }
+    return rc == 0 && roll->is_first ? make_begun(wal) : rc;
 }
+
+int wal_segment_write(const struct wal_write *write)
+{
+    const struct wal *wal = write->wal;
+    if (write->kind == WRITE_SPARE) {
+        return make_zero_file(wal, "spare", wal->segment_bytes);
+    }
+    int rc = write_frame(wal->fs, write);
+    if (rc == 0 && write->roll.name != NULL) {
+        rc = write_roll(wal, &write->roll);
+    }
+    if (rc != 0 || write->remove_below == 0) {
+        return rc;
+    }
+    rc = remove_files_below(wal, write->remove_below);
+    /* What is left now is removed by the next removal or start. */
+    return rc == ERR_NO_SPACE || rc == ERR_NOMEM ? 0 : rc;
+}
+
+/* ---- preparing writes ---- */
 
 /* Prepares the mark that names `sequence`, which is already durable. */
 static void prepare_mark(struct wal *wal, uint64_t sequence)
@@ -428,40 +506,36 @@ static bool is_mark_due(const struct wal *wal, uint64_t sequence)
            wal_mark_offset(sequence) != wal_mark_offset(wal->marked);
 }
 
-int wal_segment_write(const struct wal_write *write)
+void wal_segment_prepare_mark(struct wal *wal)
 {
-    int rc = 0;
-    if (write->frame.size > 0) {
-        rc = write->fs->ops->write_at(write->fs, write->file, write->offset, write->frame.data,
-                                      write->frame.size);
-    }
-    if (rc == 0 && write->mark_offset != 0) {
-        rc = write->fs->ops->write_at(write->fs, write->file, write->mark_offset, write->mark,
-                                      sizeof(write->mark));
-    }
-    return rc == 0 ? write->fs->ops->sync(write->fs, write->file) : rc;
+    wal->write = (struct wal_write){.wal = wal, .file = wal->current_file};
+    prepare_mark(wal, wal->chain.next_sequence - 1);
 }
 
-int wal_segment_mark(struct wal *wal)
+/* Prepares the LINK from `segment` to roll->sequence. Uses wal->frame. */
+static int prepare_link(struct wal *wal, struct wal_segment *segment, struct wal_roll *roll)
 {
-    wal->write = (struct wal_write){.fs = wal->fs, .file = wal->current_file};
-    prepare_mark(wal, wal->chain.next_sequence - 1);
-    return wal_segment_write(&wal->write);
+    struct frame_header header = {.kind = FRAME_LINK, .sequence = roll->sequence};
+    CHECK(segment->end + SECTOR_BYTES <= segment->size);
+    buf_reset(&wal->frame);
+    wal_frame_encode(&header, (struct bytes){NULL, 0}, &wal->frame);
+    if (buf_failed(&wal->frame)) {
+        return ERR_NOMEM;
+    }
+    memcpy(roll->link, wal->frame.data, SECTOR_BYTES);
+    roll->link_offset = segment->end;
+    wal->stats.bytes_written += SECTOR_BYTES;
+    segment->end += SECTOR_BYTES;
+    segment->is_linked = true;
+    return 0;
 }
 
 int wal_segment_link(struct wal *wal, struct wal_segment *segment, struct fs_file *file,
                      uint64_t successor)
 {
-    struct frame_header header = {.kind = FRAME_LINK, .sequence = successor};
-    CHECK(segment->end + SECTOR_BYTES <= segment->size);
-    buf_reset(&wal->frame);
-    wal_frame_encode(&header, (struct bytes){NULL, 0}, &wal->frame);
-    int rc = write_and_sync(wal, file, segment->end);
-    if (rc == 0) {
-        segment->end += SECTOR_BYTES;
-        segment->is_linked = true;
-    }
-    return rc;
+    struct wal_roll roll = {.sequence = successor, .previous = file};
+    int rc = prepare_link(wal, segment, &roll);
+    return rc == 0 ? write_link(wal->fs, &roll) : rc;
 }
 
 static struct frame_header next_header(const struct wal *wal, const struct wal_batch *batch)
@@ -516,7 +590,9 @@ bool wal_segment_fits(const struct wal *wal, const struct wal_batch *batch)
 
 int wal_segment_prepare(struct wal *wal, const struct wal_batch *batch, struct wal_place *place)
 {
-    CHECK(wal_segment_fits(wal, batch));
+    if (!wal_segment_fits(wal, batch)) {
+        return wal_segment_prepare_roll(wal, batch, false, place);
+    }
     struct wal_segment *current = &wal->segments[wal->segment_count - 1];
     uint32_t entries_offset = build_body(wal, batch);
     if (buf_failed(&wal->body)) {
@@ -529,7 +605,7 @@ int wal_segment_prepare(struct wal *wal, const struct wal_batch *batch, struct w
         return ERR_NOMEM;
     }
     wal->write = (struct wal_write){
-        .fs = wal->fs,
+        .wal = wal,
         .file = wal->current_file,
         .offset = current->end,
         .frame = buf_bytes(&wal->frame),
@@ -550,17 +626,8 @@ int wal_segment_prepare(struct wal *wal, const struct wal_batch *batch, struct w
     return 0;
 }
 
-int wal_segment_append(struct wal *wal, const struct wal_batch *batch, struct wal_place *place)
-{
-    if (!wal_segment_fits(wal, batch)) {
-        return wal_segment_roll(wal, batch, false, place);
-    }
-    int rc = wal_segment_prepare(wal, batch, place);
-    return rc == 0 ? wal_segment_write(&wal->write) : rc;
-}
-
 /* Takes the spare if it is large enough, else creates a file. */
-static int take_file(struct wal *wal, uint64_t needed, uint64_t *size, char *path)
+static int take_file(struct wal *wal, uint64_t needed, uint64_t *size, const char **name)
 {
     if (wal->spare_bytes == 0 && needed <= wal->segment_bytes) {
         int rc = wal_spare_make(wal);
@@ -568,19 +635,15 @@ static int take_file(struct wal *wal, uint64_t needed, uint64_t *size, char *pat
             return rc;
         }
     }
-    const char *name = "spare";
-    if (needed <= wal->spare_bytes) {
-        *size = wal->spare_bytes;
-        wal->spare_bytes = 0;
-    } else {
-        name = "spare-large";
+    if (needed > wal->spare_bytes) {
+        *name = "spare-large";
         *size = needed;
-        int rc = make_zero_file(wal, name, needed);
-        if (rc != 0) {
-            return rc;
-        }
+        return make_zero_file(wal, *name, needed);
     }
-    return wal_path(wal, name, path);
+    *name = "spare";
+    *size = wal->spare_bytes;
+    wal->spare_bytes = 0;
+    return 0;
 }
 
 /* The START frame is durable before the file gets its final name, so it can be marked at once. */
@@ -597,64 +660,30 @@ static void append_segment_head(struct wal *wal, const struct segment_header *se
     }
 }
 
-/* Writes header, marks and START frame into the file at `path`, then gives it its name. */
-static int found_segment(struct wal *wal, struct frame_header *header, uint64_t size,
-                         const char *path, struct fs_file **out)
+/* Makes the segment the current one, and wal->write of its beginning, which is in wal->frame. */
+static int enter_segment(struct wal *wal, uint64_t size, const struct wal_roll *roll)
 {
-    const struct fs_ops *ops = wal->fs->ops;
-    char target[WAL_PATH_BYTES_MAX];
-    int rc = wal_segment_path(wal, header->sequence, target);
+    const struct wal_segment segment = {
+        .sequence = roll->sequence, .size = size, .end = wal->frame.size, .has_marks = true};
+    char path[WAL_PATH_BYTES_MAX];
+    if (wal_path(wal, roll->name, path) != 0) {
+        return ERR_INVALID;
+    }
+    int rc = wal->fs->ops->open(wal->fs, path, FS_OPEN_READ_WRITE, &wal->current_file);
     if (rc != 0) {
         return rc;
     }
-    buf_reset(&wal->frame);
-    struct segment_header segment = {WAL_FORMAT_VERSION, header->sequence, size};
-    append_segment_head(wal, &segment);
-    wal_frame_encode(header, buf_bytes(&wal->body), &wal->frame);
-
-    struct fs_file *file;
-    rc = ops->open(wal->fs, path, FS_OPEN_READ_WRITE, &file);
-    if (rc != 0) {
-        return rc;
-    }
-    rc = write_and_sync(wal, file, 0);
-    if (rc == 0) {
-        rc = ops->rename(wal->fs, path, target);
-    }
-    if (rc == 0) {
-        rc = ops->sync_dir(wal->fs, wal->dir);
-    }
-    if (rc != 0) {
-        ops->close(wal->fs, file);
-        return rc;
-    }
-    *out = file;
-    return 0;
-}
-
-/* Makes the new segment the current one, and links the previous one to it. */
-static int enter_segment(struct wal *wal, const struct wal_segment *segment, struct fs_file *file,
-                         bool is_linking)
-{
-    int rc = wal_segment_add(wal, segment);
-    if (rc == 0 && is_linking && wal->current_file != NULL) {
-        struct wal_segment *old = &wal->segments[wal->segment_count - 2];
-        rc = wal_segment_link(wal, old, wal->current_file, segment->sequence);
-    }
-    if (wal->current_file != NULL) {
-        wal->fs->ops->close(wal->fs, wal->current_file);
-    }
-    wal->current_file = file;
-    wal->marked = segment->sequence;
+    wal->write = (struct wal_write){
+        .wal = wal, .file = wal->current_file, .frame = buf_bytes(&wal->frame), .roll = *roll};
+    wal->stats.bytes_written += wal->frame.size;
+    wal->marked = segment.sequence;
     wal->unmarked_bytes = 0;
-    if (rc == 0 && !wal->has_begun) {
-        rc = wal_begun_make(wal);
-    }
-    return rc;
+    wal->has_begun = true;
+    return wal_segment_add(wal, &segment);
 }
 
-int wal_segment_roll(struct wal *wal, const struct wal_batch *batch, bool is_afresh,
-                     struct wal_place *place)
+int wal_segment_prepare_roll(struct wal *wal, const struct wal_batch *batch, bool is_afresh,
+                             struct wal_place *place)
 {
     struct wal_batch start = *batch;
     start.has_floor = true;
@@ -668,34 +697,44 @@ int wal_segment_roll(struct wal *wal, const struct wal_batch *batch, bool is_afr
     if (needed > WAL_SEGMENT_BYTES_MAX) {
         return ERR_NOMEM;
     }
-    char path[WAL_PATH_BYTES_MAX];
-    uint64_t size;
-    int rc = take_file(wal, needed, &size, path);
-    if (rc != 0) {
-        return rc;
-    }
-    uint32_t entries_offset = build_body(wal, &start);
-    if (buf_failed(&wal->body)) {
-        return ERR_NOMEM;
-    }
     struct frame_header header = next_header(wal, &start);
     header.flags |= FRAME_IS_START;
-    struct fs_file *file;
-    rc = found_segment(wal, &header, size, path, &file);
+    struct wal_roll roll = {
+        .sequence = header.sequence, .previous = wal->current_file, .is_first = !wal->has_begun};
+    uint64_t size;
+    int rc = take_file(wal, needed, &size, &roll.name);
+    if (rc == 0 && !is_afresh && roll.previous != NULL) {
+        rc = prepare_link(wal, &wal->segments[wal->segment_count - 1], &roll);
+    }
     if (rc != 0) {
         return rc;
     }
-    struct wal_segment segment = {
-        .sequence = header.sequence,
-        .size = size,
-        .end = wal->frame.size,
-        .has_marks = true,
-    };
     *place = (struct wal_place){
-        .segment = segment.sequence,
+        .segment = header.sequence,
         .sector = (uint32_t)(wal_frames_offset(true) / SECTOR_BYTES),
-        .entries_offset = entries_offset,
+        .entries_offset = build_body(wal, &start),
     };
+    buf_reset(&wal->frame);
+    append_segment_head(wal, &(struct segment_header){WAL_FORMAT_VERSION, header.sequence, size});
+    wal_frame_encode(&header, buf_bytes(&wal->body), &wal->frame);
+    if (buf_failed(&wal->body) || buf_failed(&wal->frame)) {
+        return ERR_NOMEM;
+    }
     wal_chain_follow(&wal->chain, &header);
-    return enter_segment(wal, &segment, file, !is_afresh);
+    return enter_segment(wal, size, &roll);
+}
+
+int wal_segment_roll(struct wal *wal, const struct wal_batch *batch, bool is_afresh,
+                     struct wal_place *place)
+{
+    int rc = wal_segment_prepare_roll(wal, batch, is_afresh, place);
+    if (rc != 0) {
+        return rc;
+    }
+    if (is_afresh) {
+        wal_segment_prepare_removal(wal, wal->floor.segment);
+    }
+    rc = wal_segment_write(&wal->write);
+    wal_segment_end_write(wal);
+    return rc;
 }

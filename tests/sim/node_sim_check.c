@@ -687,7 +687,8 @@ static void follow_hard_state(struct sim_node *node, struct node_check *own)
 {
     const struct wal *wal = node->boot.wal;
     const struct wal_hard_state *state = wal_hard_state(wal);
-    uint64_t commits = wal->stats.commits + wal->is_writing + wal->is_hard_state_staged;
+    bool is_committing = wal->is_writing && wal->write.kind == WRITE_COMMIT;
+    uint64_t commits = wal->stats.commits + is_committing + wal->is_hard_state_staged;
     struct coming_state *last = &own->coming[own->coming_count];
     if (own->coming_count > 0 && last[-1].commits == commits) {
         last[-1].state = *state; /* the one before is not written by itself */

@@ -12,6 +12,15 @@ struct disk {
 };
 
 static struct disk disks[NET_MEMBERS];
+static const struct fs_ops *plain_ops;
+static bool is_beside;
+static unsigned waits; /* times that a turn has waited for the disk without a limit */
+
+static int counted_sync(struct fs *fs, struct fs_file *file)
+{
+    waits += !is_beside;
+    return plain_ops->sync(fs, file);
+}
 
 static void begin_write(struct log_writer *writer, struct wal_write *write)
 {
@@ -24,7 +33,9 @@ static bool await_write(struct log_writer *writer, uint64_t wait_ns)
     if (disk->is_hanging && wait_ns != UINT64_MAX) {
         return false;
     }
+    is_beside = wait_ns != UINT64_MAX;
     wal_run_write(disk->write);
+    is_beside = false;
     return true;
 }
 
@@ -35,6 +46,7 @@ static struct net *create(void)
         disks[i] = (struct disk){.writer = {begin_write, await_write}};
         net_stop_node(net, i);
         net->nodes[i].log_writer = &disks[i].writer;
+        net->nodes[i].snapshot_interval_ns = 10 * NS_PER_S;
         net_start_node(net, i);
     }
     for (int i = 0; i < NET_MEMBERS; i++) {
@@ -130,6 +142,35 @@ static void test_a_leader_whose_disk_hangs_is_replaced_and_says_nothing_new(void
     net_destroy(net);
 }
 
+/* Few large entries, new segments, their spares, the cut of the log and the mark of its end. */
+static void test_under_load_no_turn_waits_for_the_disk(void **state)
+{
+    static const uint8_t value[256 << 10];
+    struct net *net = create();
+    int leader = net_await_leader(net);
+    struct net_node *node = &net->nodes[leader];
+    net_run(net, 200 * NS_PER_MS);
+    struct fs *fs = fs_memory_fs(node->memory);
+    plain_ops = fs->ops;
+    struct fs_ops ops = *plain_ops;
+    ops.sync = counted_sync;
+    fs->ops = &ops;
+    for (size_t bytes = 0; bytes < 2 * NET_SEGMENT_BYTES; bytes += sizeof(value)) {
+        struct net_call call;
+        net_call_bytes(net, leader, &call, (struct bytes){value, sizeof(value)});
+        net_run(net, 60 * NS_PER_MS);
+        assert_int_equal(call.request.outcome, NODE_OK);
+        net_finish_call(&call);
+    }
+    assert_int_equal(chat_flush(node->chat, CHAT_FLUSH_NOW, net->now_ns), 0);
+    net_run(net, 11 * NS_PER_S);
+    assert_true(wal_first_index(node->wal) > 1);
+    assert_true(wal_is_marked(node->wal));
+    assert_int_equal(waits, 0);
+    fs->ops = plain_ops;
+    net_destroy(net);
+}
+
 int main(void)
 {
     log_init(false, LOG_LEVEL_ERROR);
@@ -138,6 +179,7 @@ int main(void)
         cmocka_unit_test(test_a_slow_disk_of_the_leader_delays_answers_but_no_heartbeat),
         cmocka_unit_test(test_a_follower_acknowledges_nothing_that_is_still_being_written),
         cmocka_unit_test(test_a_leader_whose_disk_hangs_is_replaced_and_says_nothing_new),
+        cmocka_unit_test(test_under_load_no_turn_waits_for_the_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -50,6 +50,7 @@ struct net_node {
     struct chat *chat;
     struct node *node;
     struct log_writer *log_writer; /* NULL: none */
+    uint64_t snapshot_interval_ns; /* 0: the log is never cut */
     bool is_fresh;
     unsigned command_format;
     struct net_link links[NET_MEMBERS];
@@ -366,6 +367,7 @@ static void net_start_node(struct net *net, int self)
         .clock = &net->clock,
         .wal = node->wal,
         .log_writer = node->log_writer,
+        .snapshot_interval_ns = node->snapshot_interval_ns,
         .chat = node->chat,
         .new_cluster_id = {1},
     };

@@ -197,24 +197,26 @@ static void test_what_is_replaced_while_it_is_written_does_not_become_durable(vo
     expect(place, 3, 2, 60);
 }
 
-static void test_a_commit_that_needs_a_new_segment_is_the_owners(void **state)
+static void test_a_new_segment_begins_beside_the_owner(void **state)
 {
     struct place *place = *state;
-    struct wal_write *write = NULL;
-    assert_int_equal(wal_begin_write(place->wal, &write), 0);
-    assert_null(write); /* nothing is staged */
+    found(place);
+    wal_run_write(wal_begin_spare(place->wal));
+    assert_int_equal(wal_maintain(place->wal), ERR_BUSY);
+    assert_int_equal(wal_end_write(place->wal), 0);
     uint64_t index = 0;
-    do {
-        assert_int_equal(wal_commit(place->wal), 0);
+    for (bool is_rolling = false; !is_rolling;) {
         stage(place, ++index, 1, 5000);
-        assert_int_equal(wal_begin_write(place->wal, &write), 0);
-        if (write != NULL) {
-            wal_run_write(write);
-            assert_int_equal(wal_end_write(place->wal), 0);
-        }
-    } while (write != NULL || index == 1);
-    assert_int_equal(wal_durable_index(place->wal), index - 1);
-    assert_int_equal(wal_commit(place->wal), 0);
+        struct wal_write *write = begin(place);
+        is_rolling = wal_is_spare_busy(place->wal);
+        /* A new spare would take the place of the file that is being written. */
+        assert_int_equal(wal_maintain(place->wal), is_rolling ? ERR_BUSY : 0);
+        expect(place, 1, 1, 5000);
+        expect(place, index, 1, 5000);
+        wal_run_write(write);
+        assert_int_equal(wal_durable_index(place->wal), index - 1);
+        assert_int_equal(wal_end_write(place->wal), 0);
+    }
     reopen(place, WAL_CLEAN);
     assert_int_equal(wal_durable_index(place->wal), index);
 }
@@ -235,14 +237,14 @@ static void test_a_spare_made_elsewhere_is_used(void **state)
     assert_int_equal(wal_take_spare(place->wal, &spare), 0);
     assert_false(wal_lacks_spare(place->wal));
     assert_true(wal_has_room(place->wal, 60000));
-    /* Nobody needs one that comes too late. */
+    /* One that comes too late is the next. */
     assert_int_equal(wal_make_spare(&late), 0);
-    assert_int_equal(wal_take_spare(place->wal, &late), 0);
-    assert_int_equal(access(late.path, F_OK), -1);
+    assert_int_equal(wal_take_spare(place->wal, &late), ERR_BUSY);
     while (!wal_lacks_spare(place->wal)) {
         stage(place, ++index, 1, 5000);
         assert_int_equal(wal_commit(place->wal), 0);
     }
+    assert_int_equal(wal_take_spare(place->wal, &late), 0);
     reopen(place, WAL_CLEAN);
     assert_int_equal(wal_last_index(place->wal), index);
 }
@@ -494,7 +496,7 @@ int main(void)
         TEST(test_committed_entries_are_there_after_reopening),
         TEST(test_a_commit_beside_the_owner_is_durable_when_it_has_ended),
         TEST(test_what_is_replaced_while_it_is_written_does_not_become_durable),
-        TEST(test_a_commit_that_needs_a_new_segment_is_the_owners),
+        TEST(test_a_new_segment_begins_beside_the_owner),
         TEST(test_a_spare_made_elsewhere_is_used),
         TEST(test_staged_entries_are_gone_after_reopening),
         TEST(test_an_existing_index_replaces_the_suffix),
