@@ -5,8 +5,11 @@
 #define MS UINT64_C(1000000)
 
 /* A refused dial means that the leader's process is gone; a lost stream may be the network. */
+static const uint64_t refused_min_ns = 1 * MS;
+static const uint64_t refused_first_ns = 2 * MS;
 static const uint64_t refused_max_ns = 20 * MS;
 static const uint64_t lost_min_ns = 50 * MS;
+static const uint64_t lost_first_ns = 100 * MS;
 static const uint64_t lost_max_ns = 150 * MS;
 static const uint64_t retry_min_ns = 20 * MS;
 static const uint64_t retry_max_ns = 100 * MS;
@@ -74,6 +77,23 @@ static void hasten(struct raft *raft, uint64_t low_ns, uint64_t high_ns)
     uint64_t sooner = raft_random_time(raft, low_ns, high_ns);
     if (sooner < raft->campaign_ns) {
         raft->campaign_ns = sooner;
+    }
+}
+
+/* For news that reaches all voters at the same time. One of them campaigns by `first_ns`
+ * and the others well after that, so that votes are not split. Incarnations are random, and the
+ * same on all nodes. */
+static void hasten_in_order(struct raft *raft, uint64_t min_ns, uint64_t first_ns, uint64_t max_ns)
+{
+    bool is_first = true;
+    RAFT_FOR_EACH (i, raft->newest.voters & ~(1u << raft->self)) {
+        const bool is_rival = i != raft->leader && !raft->members[i].is_dial_down;
+        is_first = is_first && !(is_rival && raft->members[i].incarnation < raft->incarnation);
+    }
+    if (is_first) {
+        hasten(raft, min_ns, first_ns);
+    } else {
+        hasten(raft, first_ns + (max_ns - first_ns) / 4, max_ns);
     }
 }
 
@@ -239,7 +259,8 @@ void raft_election_tick(struct raft *raft)
 
 void raft_election_hasten_founding(struct raft *raft)
 {
-    hasten(raft, 0, raft->election_timeout_ns);
+    uint64_t timeout_ns = raft->election_timeout_ns;
+    hasten_in_order(raft, timeout_ns / 40, timeout_ns / 20, timeout_ns / 2);
 }
 
 void raft_election_on_stream_lost(struct raft *raft, raft_member peer)
@@ -251,9 +272,9 @@ void raft_election_on_stream_lost(struct raft *raft, raft_member peer)
     raft->fast_campaigns = 0;
     raft_reads_fail_all(raft);
     if (raft->members[peer].is_dial_refused) {
-        hasten(raft, 0, refused_max_ns);
+        hasten_in_order(raft, refused_min_ns, refused_first_ns, refused_max_ns);
     } else {
-        hasten(raft, lost_min_ns, lost_max_ns);
+        hasten_in_order(raft, lost_min_ns, lost_first_ns, lost_max_ns);
     }
 }
 
@@ -261,7 +282,7 @@ void raft_election_on_dial_refused(struct raft *raft, raft_member peer)
 {
     if (raft->role == RAFT_FOLLOWER && raft->leader == peer && raft->is_contact_lost &&
         raft->fast_campaigns == 0) {
-        hasten(raft, 0, refused_max_ns);
+        hasten_in_order(raft, refused_min_ns, refused_first_ns, refused_max_ns);
     }
 }
 

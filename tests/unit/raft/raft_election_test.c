@@ -192,6 +192,21 @@ static void test_refused_dial_starts_the_election_within_20_ms(void **state)
     }
 }
 
+static void test_after_a_crash_one_voter_goes_first_and_votes_are_not_split(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 30; seed++) {
+        struct cluster *cluster = make_cluster(3, seed);
+        raft_member old = cluster_leader(cluster);
+        raft_term term = term_of(cluster, old);
+        cluster_crash(cluster, old, true, false);
+        cluster_run(cluster, 12 * MS);
+        assert_int_not_equal(cluster_leader(cluster), RAFT_NO_MEMBER);
+        assert_int_equal(term_of(cluster, cluster_leader(cluster)), term + 1);
+        cluster_destroy(cluster);
+    }
+}
+
 static void test_lost_stream_alone_waits_50_to_150_ms(void **state)
 {
     (void)state;
@@ -473,6 +488,7 @@ int main(void)
         cmocka_unit_test(test_stopped_follower_does_not_campaign_when_it_goes_on),
         cmocka_unit_test(test_late_timer_is_forgiven_once),
         cmocka_unit_test(test_refused_dial_starts_the_election_within_20_ms),
+        cmocka_unit_test(test_after_a_crash_one_voter_goes_first_and_votes_are_not_split),
         cmocka_unit_test(test_lost_stream_alone_waits_50_to_150_ms),
         cmocka_unit_test(test_five_fast_campaigns_then_election_timeouts),
         cmocka_unit_test(test_pre_vote_grant_holds_back_the_own_campaign),
