@@ -116,10 +116,11 @@ static int find_repeated(struct chat *chat, struct overlay_channel *channel,
     return is_forgotten ? ERR_NOT_FOUND : rc;
 }
 
-static void digest_client_id(const struct command *command, struct client_id_digest *out)
+static void digest_client_id(const struct chat *chat, const struct command *command,
+                             struct client_id_digest *out)
 {
     if (command->client_message_id.size > 0) {
-        client_id_digest(command->client_message_id,
+        client_id_digest(&chat->applier.working.secret, command->client_message_id,
                          command->is_id_of_author ? command->author_id : (struct bytes){0}, out);
     }
 }
@@ -176,7 +177,7 @@ static int apply_send_message(struct chat *chat, const struct command *command,
     }
     struct command_item item;
     struct client_id_digest client_id;
-    digest_client_id(command, &client_id);
+    digest_client_id(chat, command, &client_id);
     channel->pins++;
     rc = store_message(chat, channel, command, &client_id, &item, &out->outcome);
     channel->pins--;
@@ -226,7 +227,7 @@ static int find_item_channels(struct chat *chat, const struct command *command,
         struct batch_item *item = &items[(*count)++];
         item->channel = channel;
         /* The look-ups that follow do not wait for the memory one after the other. */
-        digest_client_id(&message, &item->client_id);
+        digest_client_id(chat, &message, &item->client_id);
         if (message.client_message_id.size > 0) {
             apply_expect_client_id(chat, channel, &item->client_id);
         }
@@ -456,6 +457,9 @@ int chat_apply_config(struct chat *chat, uint64_t index, uint64_t term, struct b
     }
     struct store_meta *working = &chat->applier.working;
     begin_contents(working, index);
+    if (index == 1) {
+        client_id_derive_secret(config, &working->secret);
+    }
     memset(working->config, 0, sizeof(working->config));
     if (config.size > 0) {
         memcpy(working->config, config.data, config.size);

@@ -20,10 +20,11 @@ static void append_number(struct record_key *key, uint64_t number)
     key->size += sizeof(number);
 }
 
+/* Without the secret: replicas compare these keys, and converted stores may differ in theirs. */
 static void append_digest(struct record_key *key, struct bytes what, struct bytes who)
 {
     struct client_id_digest digest;
-    client_id_digest(what, who, &digest);
+    client_id_digest(&client_id_no_secret, what, who, &digest);
     memcpy(key->data + key->size, digest.bytes, sizeof(digest.bytes));
     key->size += sizeof(digest.bytes);
 }

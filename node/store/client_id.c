@@ -12,6 +12,8 @@
 
 enum { PART_BYTES_MAX = 256 };
 
+const struct client_id_secret client_id_no_secret;
+
 static size_t put(uint8_t *out, struct bytes part)
 {
     CHECK(part.size <= PART_BYTES_MAX);
@@ -21,19 +23,37 @@ static size_t put(uint8_t *out, struct bytes part)
     return part.size;
 }
 
-void client_id_digest(struct bytes client_id, struct bytes author_id, struct client_id_digest *out)
+static void hash(struct bytes input, uint8_t *out, size_t size)
 {
-    /* The author's size in front: no other pair of author and id reads the same. One update for all
-     * of it, as each costs as much as the hashing. */
-    uint8_t input[2 + 2 * PART_BYTES_MAX];
-    store_u16(input, (uint16_t)author_id.size);
-    size_t size = 2;
-    size += put(input + size, author_id);
-    size += put(input + size, client_id);
     uint8_t whole[SHA256_DIGEST_LENGTH];
     SHA256_CTX context;
     SHA256_Init(&context);
-    SHA256_Update(&context, input, size);
+    SHA256_Update(&context, input.data, input.size);
     SHA256_Final(whole, &context);
-    memcpy(out->bytes, whole, sizeof(out->bytes));
+    memcpy(out, whole, size);
+}
+
+void client_id_derive_secret(struct bytes config, struct client_id_secret *out)
+{
+    *out = client_id_no_secret;
+    if (config.size > 0) {
+        hash(config, out->bytes, sizeof(out->bytes));
+    }
+}
+
+/* A key in front is enough: half of the hash is dropped, so it cannot be extended. */
+void client_id_digest(const struct client_id_secret *secret, struct bytes client_id,
+                      struct bytes author_id, struct client_id_digest *out)
+{
+    uint8_t input[sizeof(*secret) + 2 + 2 * PART_BYTES_MAX];
+    size_t size = 0;
+    if (memcmp(secret, &client_id_no_secret, sizeof(*secret)) != 0) {
+        size = put(input, (struct bytes){secret, sizeof(*secret)});
+    }
+    /* With the author's size no other pair of author and id reads the same. */
+    store_u16(input + size, (uint16_t)author_id.size);
+    size += 2;
+    size += put(input + size, author_id);
+    size += put(input + size, client_id);
+    hash((struct bytes){input, size}, out->bytes, sizeof(out->bytes));
 }

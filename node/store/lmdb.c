@@ -26,7 +26,7 @@ static int initialise(struct lmdb_store *store)
     }
     rc = store_open_databases(store, txn, MDB_CREATE);
     if (rc == 0) {
-        rc = store_format_write(store, txn);
+        rc = store_format_write(store, txn, &client_id_no_secret);
     }
     if (rc == 0) {
         rc = store_state_write(store, txn, &store->state);
@@ -79,7 +79,7 @@ static int load(struct lmdb_store *store, bool may_convert)
 {
     uint32_t version;
     int rc = read_version(store, &version);
-    if (rc == 0 && version < STORE_FORMAT_VERSION) {
+    if (rc == 0 && version < STORE_FORMAT_UNKEYED) {
         rc = may_convert ? store_upgrade(store) : ERR_VERSION;
     }
     MDB_txn *txn;

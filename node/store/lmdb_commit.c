@@ -400,6 +400,10 @@ static int write_batch(struct store_writer *writer, const struct store_batch *ba
         rc = store_sweep_rows(writer, SWEEP_ROWS_A_MESSAGE * batch->message_count + SWEEP_ROWS,
                               &is_swept);
     }
+    const struct client_id_secret *secret = &batch->meta->secret;
+    if (rc == 0 && memcmp(secret, &writer->state.meta.secret, sizeof(*secret)) != 0) {
+        rc = store_format_write(writer->store, writer->txn, secret);
+    }
     if (rc != 0) {
         return rc;
     }

@@ -11,8 +11,9 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#define STORE_FORMAT_VERSION 2
-#define STORE_FORMAT_OLDEST 1 /* converted at open (lmdb_upgrade.c) */
+#define STORE_FORMAT_VERSION 3
+#define STORE_FORMAT_UNKEYED 2 /* the same without a secret; used as it is */
+#define STORE_FORMAT_OLDEST 1  /* converted at open (lmdb_upgrade.c) */
 /* Client ids wait in `recent` until there are this many, and then move to `ids` a slice at a time
  * (lmdb_commit.c). */
 #define STORE_RECENT_ROWS 65536
@@ -136,7 +137,8 @@ void store_release_pages(const struct lmdb_store *store);
 
 /* lmdb_meta.c: the rows of `meta`. Errors: ERR_NOT_FOUND, ERR_CORRUPT, ERR_VERSION. */
 int store_format_read(struct lmdb_store *store, MDB_txn *txn, uint32_t *version);
-int store_format_write(struct lmdb_store *store, MDB_txn *txn);
+int store_format_write(struct lmdb_store *store, MDB_txn *txn,
+                       const struct client_id_secret *secret);
 int store_meta_row_read(const struct lmdb_store *store, MDB_txn *txn, const char *name,
                         struct bytes *body);
 /* `value` begins with ROW_CHECKSUM_BYTES for the checksum. */

@@ -1,5 +1,5 @@
-/* The rows of the meta database: the format is written once, the state and the contents' hash by
- * each commit. */
+/* The rows of the meta database: the format is written with its secret, the state and the contents'
+ * hash by each commit. */
 #include "store/lmdb_internal.h"
 
 #include "base/check.h"
@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-enum { FORMAT_BODY_BYTES = 12 };
+enum { FORMAT_BODY_BYTES = sizeof(uint32_t) + sizeof(struct client_id_secret) };
 
 int store_meta_row_read(const struct lmdb_store *store, MDB_txn *txn, const char *name,
                         struct bytes *body)
@@ -45,11 +45,27 @@ int store_format_read(struct lmdb_store *store, MDB_txn *txn, uint32_t *version)
     return *version >= STORE_FORMAT_OLDEST && *version <= STORE_FORMAT_VERSION ? 0 : ERR_VERSION;
 }
 
-int store_format_write(struct lmdb_store *store, MDB_txn *txn)
+int store_format_write(struct lmdb_store *store, MDB_txn *txn,
+                       const struct client_id_secret *secret)
 {
-    uint8_t value[ROW_CHECKSUM_BYTES + sizeof(uint32_t)];
+    uint8_t value[ROW_CHECKSUM_BYTES + FORMAT_BODY_BYTES];
     store_u32(value + ROW_CHECKSUM_BYTES, STORE_FORMAT_VERSION);
+    memcpy(value + ROW_CHECKSUM_BYTES + sizeof(uint32_t), secret, sizeof(*secret));
     return store_meta_row_write(store, txn, "format", value, sizeof(value));
+}
+
+static int secret_read(const struct lmdb_store *store, MDB_txn *txn, struct client_id_secret *out)
+{
+    struct bytes body;
+    int rc = store_meta_row_read(store, txn, "format", &body);
+    if (rc != 0 || (body.size == sizeof(uint32_t) && load_u32(body.data) == STORE_FORMAT_UNKEYED)) {
+        return rc;
+    }
+    if (body.size != FORMAT_BODY_BYTES) {
+        return ERR_CORRUPT;
+    }
+    memcpy(out, (const uint8_t *)body.data + sizeof(uint32_t), sizeof(*out));
+    return 0;
 }
 
 /* Numbers; then cluster id, config. */
@@ -144,7 +160,8 @@ static int read_state(const struct lmdb_store *store, MDB_txn *txn, bool is_old,
 
 int store_state_read(const struct lmdb_store *store, MDB_txn *txn, struct store_state *out)
 {
-    return read_state(store, txn, false, out);
+    int rc = read_state(store, txn, false, out);
+    return rc == 0 ? secret_read(store, txn, &out->meta.secret) : rc;
 }
 
 int store_state_read_old(const struct lmdb_store *store, MDB_txn *txn, struct store_state *out)

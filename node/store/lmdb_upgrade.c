@@ -38,7 +38,9 @@ struct upgrade {
 
 /* ---- progress, in the meta row `upgrade` ---- */
 
-enum { PROGRESS_NUMBERS = 5 };
+/* Numbers; then the secret, unless a program of format 2 began. It is kept there because an older
+ * program may change the membership in between. */
+enum { PROGRESS_NUMBERS = 5, PROGRESS_SECRET_OFFSET = PROGRESS_NUMBERS * sizeof(uint64_t) };
 
 static void progress_numbers(struct upgrade *upgrade, uint64_t *numbers[PROGRESS_NUMBERS])
 {
@@ -56,7 +58,13 @@ static int read_progress(struct upgrade *upgrade)
     uint64_t *numbers[PROGRESS_NUMBERS];
     progress_numbers(upgrade, numbers);
     int rc = store_meta_row_read(upgrade->writer.store, upgrade->writer.txn, "upgrade", &body);
-    if (rc == 0 && body.size != PROGRESS_NUMBERS * sizeof(uint64_t)) {
+    struct store_meta *meta = &upgrade->writer.state.meta;
+    if (rc != 0) {
+        client_id_derive_secret((struct bytes){meta->config, meta->config_size}, &meta->secret);
+    } else if (body.size == PROGRESS_SECRET_OFFSET + sizeof(meta->secret)) {
+        memcpy(&meta->secret, (const uint8_t *)body.data + PROGRESS_SECRET_OFFSET,
+               sizeof(meta->secret));
+    } else if (body.size != PROGRESS_SECRET_OFFSET) {
         return ERR_CORRUPT;
     }
     for (size_t i = 0; i < PROGRESS_NUMBERS; i++) {
@@ -67,7 +75,9 @@ static int read_progress(struct upgrade *upgrade)
 
 static int write_progress(struct upgrade *upgrade)
 {
-    uint8_t value[ROW_CHECKSUM_BYTES + PROGRESS_NUMBERS * sizeof(uint64_t)];
+    const struct client_id_secret *secret = &upgrade->writer.state.meta.secret;
+    uint8_t value[ROW_CHECKSUM_BYTES + PROGRESS_SECRET_OFFSET + sizeof(*secret)];
+    memcpy(value + ROW_CHECKSUM_BYTES + PROGRESS_SECRET_OFFSET, secret, sizeof(*secret));
     uint64_t *numbers[PROGRESS_NUMBERS];
     progress_numbers(upgrade, numbers);
     for (size_t i = 0; i < PROGRESS_NUMBERS; i++) {
@@ -162,7 +172,8 @@ static int read_message(struct upgrade *upgrade, const struct row_message *row)
     if (row->client_id.size > 0) {
         struct store_client_id id = {.channel_number = row->channel_number,
                                      .sequence = row->sequence};
-        client_id_digest(row->client_id, (struct bytes){0}, &id.digest);
+        client_id_digest(&upgrade->writer.state.meta.secret, row->client_id, (struct bytes){0},
+                         &id.digest);
         upgrade->ids[upgrade->id_count++] = row_id_key(&id);
     }
     return row->sequence % STORE_SUM_MESSAGES == 0 ? put_sum(upgrade, row) : 0;
@@ -323,7 +334,7 @@ static int finish(struct upgrade *upgrade)
         rc = delete_progress(upgrade);
     }
     if (rc == 0) {
-        rc = store_format_write(writer->store, writer->txn);
+        rc = store_format_write(writer->store, writer->txn, &writer->state.meta.secret);
     }
     return rc == 0 ? store_state_write(writer->store, writer->txn, &writer->state) : rc;
 }

@@ -32,6 +32,7 @@ struct store_meta {
     uint64_t content_hash;
     uint64_t content_from;
     uint8_t cluster_id[CLUSTER_ID_BYTES];
+    struct client_id_secret secret; /* set by the first entry */
     uint64_t channel_count;
     uint64_t message_count;
     uint64_t value_count;

@@ -360,6 +360,15 @@ static void test_config_is_kept_across_a_restart(void **state)
     assert_int_equal(meta.applied_index, 1);
     assert_bytes((struct bytes){meta.config, meta.config_size}, "members");
     assert_memory_equal(meta.cluster_id, cluster_id, sizeof(cluster_id));
+    /* The first membership gives the secret; no later one changes it. */
+    struct client_id_secret secret;
+    client_id_derive_secret(bytes_of_text("members"), &secret);
+    chat_apply_begin(f.chat);
+    assert_int_equal(chat_apply_config(f.chat, 2, 1, bytes_of_text("others"), cluster_id), 0);
+    chat_apply_end(f.chat);
+    flush(&f);
+    chat_get_durable_meta(f.chat, &meta);
+    assert_memory_equal(&meta.secret, &secret, sizeof(secret));
     fixture_close(&f);
 }
 

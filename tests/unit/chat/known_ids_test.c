@@ -93,7 +93,8 @@ static void test_an_id_is_found_whenever_it_was_stored(void **state)
 static struct client_id_digest digest_of(unsigned number)
 {
     struct client_id_digest digest;
-    client_id_digest((struct bytes){&number, sizeof(number)}, (struct bytes){0}, &digest);
+    client_id_digest(&client_id_no_secret, (struct bytes){&number, sizeof(number)},
+                     (struct bytes){0}, &digest);
     return digest;
 }
 

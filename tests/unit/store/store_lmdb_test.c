@@ -237,7 +237,7 @@ static void test_largest_rows_fit(void **state)
                               .value_count = 1,
                               .config_size = STORE_CONFIG_BYTES_MAX};
     struct store_message row = {.channel_number = UINT64_MAX, .message = message};
-    client_id_digest(id, (struct bytes){0}, &row.client_id);
+    client_id_digest(&client_id_no_secret, id, (struct bytes){0}, &row.client_id);
     struct store_batch batch = {.channels = &channel,
                                 .channel_count = 1,
                                 .messages = &row,
@@ -405,23 +405,38 @@ static void test_the_kind_opens_copies_scrubs_and_marks(void **state)
     store_lmdb_kind_finish(&lmdb);
 }
 
-static void test_newer_format_is_refused(void **state)
+/* Writes a format row that has nothing but the version. */
+static void set_format(struct fixture *fixture, uint32_t version)
 {
-    struct fixture *fixture = *state;
-    make_store(fixture);
     struct store *store = must_open(fixture->dir);
     struct lmdb_store *lmdb = (struct lmdb_store *)store;
     MDB_txn *txn;
     assert_int_equal(mdb_txn_begin(lmdb->env, NULL, 0, &txn), 0);
-    uint8_t value[ROW_CHECKSUM_BYTES + 100] = {0};
-    store_u32(value + ROW_CHECKSUM_BYTES, STORE_FORMAT_VERSION + 1);
-    row_seal(ROW_META, bytes_of_text("format"), value, sizeof(value));
-    MDB_val key = store_val(bytes_of_text("format"));
-    MDB_val row = {.mv_size = sizeof(value), .mv_data = value};
-    assert_int_equal(mdb_put(txn, lmdb->databases[ROW_META], &key, &row, 0), 0);
+    uint8_t value[ROW_CHECKSUM_BYTES + sizeof(version)];
+    store_u32(value + ROW_CHECKSUM_BYTES, version);
+    assert_int_equal(store_meta_row_write(lmdb, txn, "format", value, sizeof(value)), 0);
     assert_int_equal(mdb_txn_commit(txn), 0);
     store->ops->close(store);
+}
+
+static void test_newer_format_is_refused(void **state)
+{
+    struct fixture *fixture = *state;
+    make_store(fixture);
+    set_format(fixture, STORE_FORMAT_VERSION + 1);
     assert_open_fails(fixture, ERR_VERSION, error_text(ERR_VERSION));
+}
+
+static void test_only_format_2_may_lack_the_secret(void **state)
+{
+    struct fixture *fixture = *state;
+    make_store(fixture);
+    set_format(fixture, STORE_FORMAT_UNKEYED);
+    struct store *store = must_open(fixture->dir);
+    (void)digest_of(store); /* looks up each client id */
+    store->ops->close(store);
+    set_format(fixture, STORE_FORMAT_VERSION);
+    assert_open_fails(fixture, ERR_CORRUPT, error_text(ERR_CORRUPT));
 }
 
 /* ---- no room ---- */
@@ -931,6 +946,7 @@ int main(void)
         TEST(test_a_copy_ends_soon_when_it_is_cancelled),
         TEST(test_the_kind_opens_copies_scrubs_and_marks),
         TEST(test_newer_format_is_refused),
+        TEST(test_only_format_2_may_lack_the_secret),
         TEST(test_full_map_changes_nothing_and_a_larger_one_goes_on),
         TEST(test_full_disk_changes_nothing_and_room_lets_it_go_on),
         TEST(test_missing_row_is_noticed_at_open),

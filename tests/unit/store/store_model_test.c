@@ -119,7 +119,7 @@ static void compare_messages(struct pair *pair, struct store_read *a, struct sto
         if (client_id.size > 0) {
             uint64_t sequence = 0;
             struct client_id_digest digest;
-            client_id_digest(client_id, (struct bytes){0}, &digest);
+            client_id_digest(&client_id_no_secret, client_id, (struct bytes){0}, &digest);
             assert_int_equal(pair->lmdb->ops->get_client_id(a, number, &digest, &sequence), 0);
             assert_int_equal(sequence, left->sequence);
             rc = pair->memory->ops->get_client_id(b, number + 1, &digest, &sequence);
@@ -308,7 +308,8 @@ static void commit_one(struct store *store, struct store_channel *channel, uint6
     struct message *message = message_create(sequence, 1, (struct bytes){0},
                                              bytes_of_text(client_id), bytes_of_text("text"));
     struct store_message row = {.channel_number = channel->number, .message = message};
-    client_id_digest(bytes_of_text(client_id), (struct bytes){0}, &row.client_id);
+    client_id_digest(&client_id_no_secret, bytes_of_text(client_id), (struct bytes){0},
+                     &row.client_id);
     channel->state.last_sequence = sequence;
     struct store_batch batch = {.channels = channel,
                                 .channel_count = 1,
@@ -326,7 +327,7 @@ static void test_an_id_that_was_forgotten_may_come_again(void **state)
     struct store_channel channel = {.number = 5, .id = bytes_of_text("a")};
     ((struct lmdb_store *)pair.lmdb)->recent_rows = 0; /* each commit moves ids on */
     struct client_id_digest digest;
-    client_id_digest(bytes_of_text("same"), (struct bytes){0}, &digest);
+    client_id_digest(&client_id_no_secret, bytes_of_text("same"), (struct bytes){0}, &digest);
     for (uint64_t sequence = 1; sequence <= 20; sequence++) {
         channel.state.trimmed_sequence = sequence - 1;
         channel.state.forgotten_sequence = sequence - 1;

@@ -115,7 +115,7 @@ static void test_checksum_covers_database_key_and_body(void **state)
 static void test_item_keeps_its_hash_when_it_is_sealed(void **state)
 {
     struct store_client_id id = {.channel_number = 300, .sequence = ROW_POSITION_MAX};
-    client_id_digest(bytes_of_text("an id"), (struct bytes){0}, &id.digest);
+    client_id_digest(&client_id_no_secret, bytes_of_text("an id"), (struct bytes){0}, &id.digest);
     struct row_key key = row_id_key(&id);
     struct row_key channel = row_number_key(id.channel_number);
     uint8_t sealed[ROW_SEALED_BYTES_MAX];
@@ -211,16 +211,32 @@ static void test_ids_of_authors_do_not_meet(void **state)
     static const char *const pairs[][2] = {{"", "ab"}, {"a", "b"}, {"ab", ""}, {"b", "a"}};
     struct client_id_digest digests[4];
     for (size_t i = 0; i < 4; i++) {
-        client_id_digest(bytes_of_text(pairs[i][1]), bytes_of_text(pairs[i][0]), &digests[i]);
+        client_id_digest(&client_id_no_secret, bytes_of_text(pairs[i][1]),
+                         bytes_of_text(pairs[i][0]), &digests[i]);
         for (size_t other = 0; other < i; other++) {
             assert_memory_not_equal(&digests[i], &digests[other], sizeof(digests[i]));
         }
     }
 }
 
+/* Stores hold these bytes for ever. The expected ones are from Python's hashlib. */
+static void test_digests_depend_on_the_secret_and_never_change(void **state)
+{
+    struct client_id_secret secret;
+    struct client_id_digest digest;
+    client_id_digest(&client_id_no_secret, bytes_of_text("id"), bytes_of_text("ann"), &digest);
+    assert_memory_equal(&digest, "\xc7\x43\x91\xd0\xb9\x9a\xd5\xf3\x40\xac\x3f\x6b\x22\xdc\x78\x8e",
+                        sizeof(digest));
+    client_id_derive_secret(bytes_of_text("members"), &secret);
+    client_id_digest(&secret, bytes_of_text("id"), bytes_of_text("ann"), &digest);
+    assert_memory_equal(&digest, "\xaf\xaa\x28\xd3\x23\x84\xab\xaa\xcc\xe4\xbe\x89\xb1\xc7\x99\xa7",
+                        sizeof(digest));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_digests_depend_on_the_secret_and_never_change),
         cmocka_unit_test(test_ordered_integers_sort_like_their_numbers),
         cmocka_unit_test(test_each_number_has_one_encoding),
         cmocka_unit_test(test_any_bytes_decode_within_bounds),
