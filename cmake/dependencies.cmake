@@ -23,6 +23,7 @@ pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 if(RAFTOGRAM_FRONTEND_HTTP)
   pkg_check_modules(LWS REQUIRED IMPORTED_TARGET libwebsockets)
+  pkg_check_modules(LIBURING IMPORTED_TARGET liburing>=2.3) # optional: a cheaper fan-out
 endif()
 if(RAFTOGRAM_TESTS)
   pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)

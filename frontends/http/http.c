@@ -58,6 +58,7 @@ static int on_http(struct lws *wsi, enum lws_callback_reasons reason, void *user
     switch (reason) {
     case LWS_CALLBACK_EVENT_WAIT_CANCELLED:
         frontend_run_tasks(lws_context_user(lws_get_context(wsi)));
+        ws_send_due(lws_context_user(lws_get_context(wsi)));
         return 0;
     case LWS_CALLBACK_HTTP:
         return session != NULL ? requests_serve(session) : -1;
@@ -100,6 +101,7 @@ static void *run_service(void *context)
             break;
         }
     }
+    wire_leave();
     return NULL;
 }
 
@@ -241,6 +243,7 @@ static void init_frontend(struct http_frontend *frontend, const struct frontend_
     frontend->watcher.changed = on_change;
     list_init(&frontend->sessions);
     list_init(&frontend->idle);
+    list_init(&frontend->due);
     list_init(&frontend->sockets);
     list_init(&frontend->feeds);
     list_init(&frontend->inbox);

@@ -82,6 +82,7 @@ struct http_frontend {
     size_t socket_count; /* also of connections that are gone, as long as dispatch works for them */
     size_t calls;        /* of all connections */
     size_t works;        /* objects that outlive their session while dispatch works for them */
+    struct list due;     /* of struct ws: the present tasks have brought them a page */
     struct buf scratch;  /* memory in which a frame is built */
     struct dispatch_watcher watcher;
     struct metric_source metrics;

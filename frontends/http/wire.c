@@ -6,6 +6,7 @@
 #include "wire.h"
 
 #include "base/check.h"
+#include "base/unconst.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -16,12 +17,14 @@
 
 #define REQUEST_BYTES 16384
 #define FRAMES_BYTES 8192
+#define RECORD_BYTES 16384 /* of TLS */
 
 /* The wires that the service thread has added, by descriptor. */
 struct wire_table {
     bool is_service_thread;
     struct wire *by_fd;
     struct tls_port *tls;
+    struct send_ring *ring; /* may be NULL */
     size_t ahead_count;     /* wires with is_ahead */
     size_t unsettled_count; /* wires with is_unsettled */
 };
@@ -32,6 +35,13 @@ void wire_enter(struct tls_port *tls)
 {
     table.is_service_thread = true;
     table.tls = tls;
+    table.ring = tls == NULL ? send_ring_create() : NULL;
+}
+
+void wire_leave(void)
+{
+    send_ring_destroy(table.ring);
+    table.ring = NULL;
 }
 
 bool wire_init(struct wire *wire, int fd, bool is_tls, const struct wire_events *events)
@@ -66,7 +76,7 @@ void wire_finish(struct wire *wire)
     ws_frames_finish(&wire->frames);
 }
 
-/* Returns NULL if the descriptor does not belong to a client. */
+/* Returns NULL if the descriptor does not belong to a client, and on other threads. */
 static struct wire *find(int fd)
 {
     struct wire *wire;
@@ -159,6 +169,78 @@ static ssize_t read_frames(struct wire *wire, void *out, size_t room)
     size_t left = ws_frames_follow(&wire->frames, block, (size_t)count, out);
     wire->events->heard(wire);
     return left > 0 ? (ssize_t)left : nothing_yet();
+}
+
+/* ---- lent output ---- */
+
+void wire_lend(struct wire *wire, const struct bytes parts[WIRE_PARTS])
+{
+    CHECK(wire->lent_bytes == 0);
+    for (size_t i = 0; i < WIRE_PARTS; i++) {
+        wire->lent[i] = (struct iovec){unconst(parts[i].data), parts[i].size};
+        wire->lent_bytes += parts[i].size;
+    }
+}
+
+void wire_take_back(struct wire *wire)
+{
+    wire->lent_bytes = 0;
+}
+
+static void note_sent(struct wire *wire, size_t count)
+{
+    wire->lent_bytes -= count;
+    for (struct iovec *part = wire->lent; count > 0; part++) {
+        size_t size = count < part->iov_len ? count : part->iov_len;
+        *part = (struct iovec){(uint8_t *)part->iov_base + size, part->iov_len - size};
+        count -= size;
+    }
+}
+
+/* Joins the parts: each would be a record and a packet of its own. */
+static ssize_t send_record(struct wire *wire)
+{
+    uint8_t record[RECORD_BYTES];
+    size_t size = 0;
+    for (size_t i = 0; i < WIRE_PARTS; i++) {
+        size_t room = sizeof(record) - size;
+        size_t part = wire->lent[i].iov_len < room ? wire->lent[i].iov_len : room;
+        memcpy(record + size, wire->lent[i].iov_base, part);
+        size += part;
+    }
+    return tls_send(wire->tls, record, size);
+}
+
+bool wire_push(struct wire *wire)
+{
+    const struct msghdr message = {.msg_iov = wire->lent, .msg_iovlen = WIRE_PARTS};
+    while (wire->lent_bytes > 0) {
+        ssize_t count =
+            wire->tls != NULL ? send_record(wire) : sendmsg(wire->fd, &message, MSG_NOSIGNAL);
+        if (count < 0) {
+            return errno == EAGAIN || errno == EINTR;
+        }
+        note_sent(wire, (size_t)count);
+    }
+    return true;
+}
+
+void wire_push_many(struct wire *const *wires, size_t count)
+{
+    struct ring_send sends[WIRE_BATCH_MAX];
+    CHECK(count <= WIRE_BATCH_MAX);
+    if (count < 2) {
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        CHECK(wires[i]->tls == NULL);
+        sends[i] = (struct ring_send){
+            .fd = wires[i]->fd, .message = {.msg_iov = wires[i]->lent, .msg_iovlen = WIRE_PARTS}};
+    }
+    send_ring_send(table.ring, sends, count);
+    for (size_t i = 0; i < count; i++) {
+        note_sent(wires[i], sends[i].sent);
+    }
 }
 
 /* ---- replacements of functions of the C library ---- */
@@ -297,23 +379,21 @@ ssize_t recv(int fd, void *data, size_t size, int flags)
     return wire->is_websocket ? read_frames(wire, data, size) : read_request(wire, data, size);
 }
 
-static struct tls_connection *find_tls(int fd)
-{
-    const struct wire *wire = table.is_service_thread ? find(fd) : NULL;
-    return wire != NULL ? wire->tls : NULL;
-}
-
 ssize_t send(int fd, const void *data, size_t size, int flags)
 {
-    struct tls_connection *tls = find_tls(fd);
+    struct wire *wire = find(fd);
+    if (wire != NULL && (!wire_push(wire) || wire->lent_bytes > 0)) {
+        return -1; /* with the errno of what comes first */
+    }
+    struct tls_connection *tls = wire != NULL ? wire->tls : NULL;
     return tls != NULL ? tls_send(tls, data, size) : sendto(fd, data, size, flags, NULL, 0);
 }
 
 int shutdown(int fd, int how)
 {
-    struct tls_connection *tls = how != SHUT_RD ? find_tls(fd) : NULL;
-    if (tls != NULL) {
-        tls_end(tls);
+    const struct wire *wire = how != SHUT_RD ? find(fd) : NULL;
+    if (wire != NULL && wire->tls != NULL) {
+        tls_end(wire->tls);
     }
     return (int)syscall(SYS_shutdown, fd, how);
 }

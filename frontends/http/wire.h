@@ -23,14 +23,19 @@
 #define RAFTOGRAM_HTTP_WIRE_H
 
 #include "http_filter.h"
+#include "send_ring.h"
 #include "tls/tls.h"
 #include "ws_frames.h"
 
 #include <stdbool.h>
+#include <sys/uio.h>
 /* An element that cannot be added for lack of memory stays outside of a hash table, and its
  * handle's tbl is NULL. */
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
+
+#define WIRE_PARTS 3
+#define WIRE_BATCH_MAX SEND_RING_SENDS_MAX
 
 struct wire;
 
@@ -57,6 +62,8 @@ struct wire {
     bool is_held_up;   /* during poll(): its input is not polled for */
     bool is_ahead;     /* input arrived while the answer was awaited, and waits */
     bool is_stream;    /* the answer is endless: it ends when the client closes its side */
+    struct iovec lent[WIRE_PARTS]; /* of wire_lend(): what is not sent yet */
+    size_t lent_bytes;
     struct http_filter filter;
     struct ws_frames frames;
 };
@@ -64,6 +71,8 @@ struct wire {
 /* Makes this thread the service thread, on which the functions have the behaviour above. `tls`
  * (NULL: none) is the port of its connections. */
 void wire_enter(struct tls_port *tls);
+/* Before that thread ends. */
+void wire_leave(void);
 /* `events` must outlive the wire. `is_tls` needs the port of wire_enter(). Returns false if out of
  * memory. */
 bool wire_init(struct wire *wire, int fd, bool is_tls, const struct wire_events *events);
@@ -72,5 +81,16 @@ bool wire_init(struct wire *wire, int fd, bool is_tls, const struct wire_events 
 bool wire_add(struct wire *wire);
 /* Removes it from the table and frees what it holds. On the service thread. */
 void wire_finish(struct wire *wire);
+
+/* Output that passes by libwebsockets, which would copy it. The library must hold no output itself,
+ * and nothing may be lent already. What it writes later follows these bytes. They must stay valid
+ * until lent_bytes is 0, or until wire_take_back(). Sends nothing yet. */
+void wire_lend(struct wire *wire, const struct bytes parts[WIRE_PARTS]);
+/* Sends as many of them as the socket takes. Returns false if the connection is broken. */
+bool wire_push(struct wire *wire);
+/* Sends for wires without TLS, if that is cheaper for all together. wire_push() must follow. */
+void wire_push_many(struct wire *const *wires, size_t count);
+/* Forgets them, when the connection has ended. */
+void wire_take_back(struct wire *wire);
 
 #endif

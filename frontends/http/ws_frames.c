@@ -7,6 +7,7 @@
 #define FINAL 0x80
 #define RESERVED_BITS 0x70
 #define OPCODE_CONTINUATION 0
+#define OPCODE_TEXT 1
 #define OPCODE_BINARY 2
 #define OPCODE_CLOSE 8
 #define OPCODE_PING 9
@@ -245,4 +246,14 @@ size_t ws_frames_follow(struct ws_frames *frames, const uint8_t *data, size_t si
         at += taken;
     }
     return kept;
+}
+
+size_t ws_frames_put_header(uint8_t out[WS_HEADER_BYTES_MAX], uint64_t size)
+{
+    size_t length_bytes = size < LENGTH_16 ? 0 : size <= UINT16_MAX ? 2 : 8;
+    size_t begin = WS_HEADER_BYTES_MAX - 2 - length_bytes;
+    store_u64_be(out + 2, size);
+    out[begin] = FINAL | OPCODE_TEXT;
+    out[begin + 1] = length_bytes == 0 ? (uint8_t)size : length_bytes == 2 ? LENGTH_16 : LENGTH_64;
+    return begin;
 }

@@ -51,4 +51,9 @@ size_t ws_frames_follow(struct ws_frames *frames, const uint8_t *data, size_t si
 /* Takes the payload of the oldest waiting ping. Returns its size, or -1 if there is none. */
 int ws_frames_take_ping(struct ws_frames *frames, uint8_t out[WS_CONTROL_BYTES_MAX]);
 
+#define WS_HEADER_BYTES_MAX 10 /* of a frame without a mask */
+/* Writes the header of a server's text frame of `size` bytes (RFC 6455, 5.2) so that it ends with
+ * `out`. Returns where it begins. */
+size_t ws_frames_put_header(uint8_t out[WS_HEADER_BYTES_MAX], uint64_t size);
+
 #endif

@@ -6,6 +6,7 @@
 #include "../../frontends/http/http_body.c"
 #include "../../frontends/http/http_filter.c"
 #include "../../frontends/http/http_head.c"
+#include "../../frontends/http/send_ring.c"
 #include "../../frontends/http/ws_frames.c"
 
 #include "unit/tls/tls_testing.h"

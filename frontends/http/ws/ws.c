@@ -31,6 +31,7 @@ void ws_unref(struct ws *ws)
     ws_login_finish(ws);
     dispatch_leave_seat(frontend->dispatch, &ws->seat);
     buf_finish(&ws->message);
+    buf_finish(&ws->lent_head);
     list_remove(&ws->link);
     free(ws);
     CHECK(frontend->socket_count > 0);
@@ -118,14 +119,14 @@ void ws_hears(struct ws *ws)
 {
     ws->last_received_ns = now_ns();
     ws->is_ping_sent = false;
-    if (ws->frames->ping_count > 0) {
+    if (ws->wire->frames.ping_count > 0) {
         lws_callback_on_writable(ws->wsi);
     }
 }
 
 void ws_on_pong(struct ws *ws, struct bytes payload)
 {
-    if (ws->frames->is_broken && bytes_equal(payload, bytes_of_text(WS_FRAMES_FAULT))) {
+    if (ws->wire->frames.is_broken && bytes_equal(payload, bytes_of_text(WS_FRAMES_FAULT))) {
         ws_close(ws, WS_CLOSE_PROTOCOL_ERROR, "a faulty frame", true);
     }
 }
@@ -147,6 +148,7 @@ int ws_open(struct session *session)
     list_init(&ws->outbox);
     list_init(&ws->subscriptions);
     list_init(&ws->ready);
+    list_init(&ws->due_link);
     list_init(&ws->parked);
     list_push_back(&frontend->sockets, &ws->link);
     frontend->socket_count++;
@@ -156,7 +158,7 @@ int ws_open(struct session *session)
     crowd_note_busy(session);
     ws_login_begin(ws, session, ws->last_sent_ns);
     http_filter_finish(&session->wire.filter);
-    ws->frames = &session->wire.frames;
+    ws->wire = &session->wire;
     /* Faults without a code of libwebsockets end as protocol errors. */
     lws_close_reason(ws->wsi, LWS_CLOSE_STATUS_PROTOCOL_ERR, NULL, 0);
     struct buf hello = {0};
@@ -181,6 +183,8 @@ void ws_gone(struct ws *ws)
 {
     ws->wsi = NULL;
     ws_drop_outbox(ws);
+    list_remove(&ws->due_link);
+    wire_take_back(ws->wire);
     ws_note_all_sent(ws);
     ws_drop_message(ws);
     ws_close_subscriptions(ws);
@@ -304,8 +308,8 @@ void ws_on_close_frame(struct ws *ws, struct bytes payload)
     const uint8_t *data = payload.data;
     const struct bytes reason = {data + 2, payload.size >= 2 ? payload.size - 2 : 0};
     unsigned code = payload.size >= 2 ? (unsigned)data[0] << 8 | data[1] : WS_CLOSE_NORMAL;
-    if (ws->frames->close_code != 0) {
-        code = ws->frames->close_code;
+    if (ws->wire->frames.close_code != 0) {
+        code = ws->wire->frames.close_code;
     }
     if (payload.size == 1 || !is_close_code(code)) {
         code = WS_CLOSE_PROTOCOL_ERROR;

@@ -66,14 +66,17 @@ struct ws {
     unsigned failed_logins;
     bool is_expiring_told;     /* the client knows that its credential ends soon */
     uint64_t login_until_ns;   /* the client must have logged in by then */
-    struct ws_frames *frames;  /* owned by the session, which ends with the connection */
+    struct wire *wire;         /* owned by the session, which ends with the connection */
     size_t references;         /* held by the connection, calls, batches and subscriptions */
     struct buf message;        /* received part of the current message */
     uint64_t message_since_ns; /* arrival of its first byte */
 
     struct list outbox; /* of struct frame */
     size_t outbox_bytes;
-    size_t unsent_bytes; /* bytes written to libwebsockets that the client has not taken yet */
+    size_t unsent_bytes;            /* memory of written frames that the client has not taken yet */
+    struct message_page *lent_page; /* whose encoding the wire is sending, or NULL */
+    struct buf lent_head;           /* what comes before it in the frame */
+    struct list due_link;           /* in http_frontend.due */
     bool is_killed;
     size_t calls;
     size_t large_calls;
@@ -152,7 +155,9 @@ int ws_on_writable(struct ws *ws);
 void ws_flush(struct ws *ws);
 /* Writes a close frame at once; nothing is sent after it. */
 int ws_write_close(struct ws *ws, int code, const char *reason);
-/* True if libwebsockets holds no written bytes any more. */
+/* Sends the pages that the last tasks have brought, to many connections at a time. */
+void ws_send_due(struct http_frontend *frontend);
+/* Releases what was written: the socket has taken it, or is gone. */
 void ws_note_all_sent(struct ws *ws);
 /* Frees unsent texts. */
 void ws_drop_outbox(struct ws *ws);
@@ -251,8 +256,9 @@ void ws_unsubscribe(struct ws_reply *reply, const json_t *params);
 void ws_subscription_run_page(struct task *task);
 /* Notes that the answer is queued: notifications may follow. */
 void ws_subscription_start(struct ws_subscription *subscription);
-/* Appends the notification that holds the page. */
-void ws_subscription_append_page(const struct ws_subscription *subscription, struct buf *out);
+/* Appends the notification up to its messages, and returns those, which readers share. A closing
+ * brace must follow. */
+struct bytes ws_subscription_open_page(const struct ws_subscription *subscription, struct buf *out);
 /* Notes that the page was written. */
 void ws_subscription_page_sent(struct ws_subscription *subscription);
 /* Notes that the client has taken the written page: the next one may be read. */

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SCRATCH_KEPT_BYTES (2u << 20)
 /* libwebsockets does not publish this value. Its lws_close_reason() drains what the client still
  * sends for only 5 s, and loses its position in a message. */
 #define WRITE_CLOSE ((enum lws_write_protocol)4)
@@ -65,6 +64,10 @@ void ws_note_all_sent(struct ws *ws)
 {
     memory_give(ws->frontend, ws->unsent_bytes);
     ws->unsent_bytes = 0;
+    if (ws->lent_page != NULL) {
+        dispatch_page_unref(ws->lent_page);
+        ws->lent_page = NULL;
+    }
 }
 
 void ws_drop_outbox(struct ws *ws)
@@ -77,6 +80,19 @@ void ws_drop_outbox(struct ws *ws)
 
 /* ---- writing ---- */
 
+/* True while the socket has not taken all that was written. */
+static bool is_choked(const struct ws *ws)
+{
+    return ws->wire->lent_bytes > 0 || lws_partial_buffered(ws->wsi);
+}
+
+static void note_text(struct ws *ws)
+{
+    ws->last_sent_ns = clock_monotonic_ns(clock_system());
+    ws->is_heartbeat_due = false;
+    ws->frontend->frames_sent_total++;
+}
+
 /* Writes a text that has headroom. Returns 0, or -1 if the connection is broken. */
 static int write_text(struct ws *ws, const struct buf *text)
 {
@@ -84,9 +100,7 @@ static int write_text(struct ws *ws, const struct buf *text)
     if (lws_write(ws->wsi, text->data + LWS_PRE, size, LWS_WRITE_TEXT) < (int)size) {
         return -1;
     }
-    ws->last_sent_ns = clock_monotonic_ns(clock_system());
-    ws->is_heartbeat_due = false;
-    ws->frontend->frames_sent_total++;
+    note_text(ws);
     if (lws_partial_buffered(ws->wsi)) {
         ws->unsent_bytes += size;
         memory_take_over(ws->frontend, size);
@@ -122,35 +136,16 @@ static int write_ping(struct ws *ws)
 static int write_pong(struct ws *ws)
 {
     uint8_t block[LWS_PRE + WS_CONTROL_BYTES_MAX];
-    int size = ws_frames_take_ping(ws->frames, block + LWS_PRE);
+    int size = ws_frames_take_ping(&ws->wire->frames, block + LWS_PRE);
     CHECK(size >= 0);
     return lws_write(ws->wsi, block + LWS_PRE, (size_t)size, LWS_WRITE_PONG) < 0 ? -1 : 0;
 }
 
-/* Returns the scratch buffer of the frontend, empty except for the headroom. */
-static struct buf *scratch(struct ws *ws)
-{
-    struct buf *text = &ws->frontend->scratch;
-    if (text->capacity > SCRATCH_KEPT_BYTES) {
-        buf_finish(text);
-    }
-    buf_reset(text);
-    ws_begin_text(text);
-    return text;
-}
-
-static int write_scratch(struct ws *ws, const struct buf *text)
-{
-    if (buf_failed(text)) {
-        ws_close(ws, WS_CLOSE_OVERLOADED, "out of memory", true);
-        return 0;
-    }
-    return write_text(ws, text);
-}
-
 static int write_notice(struct ws *ws)
 {
-    struct buf *text = scratch(ws);
+    struct buf *text = &ws->frontend->scratch;
+    buf_reset(text);
+    ws_begin_text(text);
     if (ws->is_leader_due) {
         ws->is_leader_due = false;
         ws_append_leader(ws->frontend, text);
@@ -158,22 +153,52 @@ static int write_notice(struct ws *ws)
         ws->is_heartbeat_due = false;
         ws_append_heartbeat(text);
     }
-    return write_scratch(ws, text);
+    if (buf_failed(text)) {
+        ws_close(ws, WS_CLOSE_OVERLOADED, "out of memory", true);
+        return 0;
+    }
+    return write_text(ws, text);
 }
 
-static int write_page(struct ws *ws)
+/* Gives the wire a frame whose messages are the shared encoding itself. */
+static void lend_page(struct ws *ws, const struct ws_subscription *subscription)
+{
+    struct buf *head = &ws->lent_head;
+    buf_reset(head);
+    (void)buf_extend(head, WS_HEADER_BYTES_MAX);
+    struct bytes messages = ws_subscription_open_page(subscription, head);
+    if (buf_failed(head)) {
+        ws_close(ws, WS_CLOSE_OVERLOADED, "out of memory", true);
+        return;
+    }
+    const struct bytes end = bytes_of_text("}");
+    size_t unused = ws_frames_put_header(head->data, head->size - WS_HEADER_BYTES_MAX +
+                                                         messages.size + end.size);
+    const struct bytes parts[] = {{head->data + unused, head->size - unused}, messages, end};
+    CHECK(ws->lent_page == NULL);
+    ws->lent_page = dispatch_page_ref(subscription->page);
+    ws->unsent_bytes += subscription->page_bytes;
+    memory_take_over(ws->frontend, subscription->page_bytes);
+    wire_lend(ws->wire, parts);
+    note_text(ws);
+}
+
+static void begin_page(struct ws *ws)
 {
     struct ws_subscription *subscription =
         LIST_ENTRY(list_pop_front(&ws->ready), struct ws_subscription, ready_link);
-    struct buf *text = scratch(ws);
-    ws_subscription_append_page(subscription, text);
-    int rc = write_scratch(ws, text);
+    lend_page(ws, subscription);
     /* The next page is asked for after the socket has taken this one and the other subscriptions
      * have had theirs. */
     ws->is_page_written = true;
     list_push_back(&ws->parked, &subscription->ready_link);
     ws_subscription_page_sent(subscription);
-    return rc;
+}
+
+static int write_page(struct ws *ws)
+{
+    begin_page(ws);
+    return wire_push(ws->wire) ? 0 : -1;
 }
 
 static int write_frame(struct ws *ws)
@@ -187,12 +212,12 @@ static int write_frame(struct ws *ws)
 static bool has_more(const struct ws *ws)
 {
     return !list_is_empty(&ws->outbox) || ws->is_leader_due || !list_is_empty(&ws->ready) ||
-           ws->is_ping_due || ws->is_heartbeat_due || ws->frames->ping_count > 0;
+           ws->is_ping_due || ws->is_heartbeat_due || ws->wire->frames.ping_count > 0;
 }
 
 static int write_next(struct ws *ws)
 {
-    if (ws->frames->ping_count > 0) {
+    if (ws->wire->frames.ping_count > 0) {
         return write_pong(ws);
     }
     if (!list_is_empty(&ws->outbox)) {
@@ -217,14 +242,12 @@ static bool may_close(const struct ws *ws)
 
 static int write_all(struct ws *ws)
 {
-    int rc = 0;
     if (ws->is_close_sent) {
         return 0;
     }
-    /* libwebsockets keeps what the socket did not take, and calls again when it is written. */
-    for (int i = 0; i < WS_FRAMES_MAX && rc == 0 && !may_close(ws) && has_more(ws) &&
-                    !lws_partial_buffered(ws->wsi);
-         i++) {
+    int rc = wire_push(ws->wire) ? 0 : -1;
+    for (int i = 0;
+         i < WS_FRAMES_MAX && rc == 0 && !may_close(ws) && has_more(ws) && !is_choked(ws); i++) {
         rc = write_next(ws);
     }
     if (rc != 0) {
@@ -234,7 +257,7 @@ static int write_all(struct ws *ws)
         return ws_write_close(ws, ws->close_code, ws->close_reason);
     }
     ws_regulate(ws);
-    if (lws_partial_buffered(ws->wsi)) {
+    if (is_choked(ws)) {
         lws_callback_on_writable(ws->wsi); /* pages are asked for in that callback */
         return 0;
     }
@@ -261,5 +284,35 @@ void ws_flush(struct ws *ws)
     }
     if (write_all(ws) != 0) {
         ws_hang_up(ws);
+    }
+}
+
+/* True if a page is what the connection writes next, and no TLS is in the way. */
+static bool may_join_batch(const struct ws *ws)
+{
+    return ws->wire->tls == NULL && ws->close_code == 0 && !ws->is_close_sent && !is_choked(ws) &&
+           list_is_empty(&ws->outbox) && !ws->is_leader_due && !list_is_empty(&ws->ready);
+}
+
+void ws_send_due(struct http_frontend *frontend)
+{
+    while (!list_is_empty(&frontend->due)) {
+        struct ws *batch[WIRE_BATCH_MAX];
+        struct wire *wires[WIRE_BATCH_MAX] = {NULL};
+        size_t count = 0;
+        while (count < WIRE_BATCH_MAX && !list_is_empty(&frontend->due)) {
+            struct ws *ws = LIST_ENTRY(list_pop_front(&frontend->due), struct ws, due_link);
+            if (!may_join_batch(ws)) {
+                ws_flush(ws);
+                continue;
+            }
+            begin_page(ws);
+            batch[count] = ws;
+            wires[count++] = ws->wire;
+        }
+        wire_push_many(wires, count);
+        for (size_t i = 0; i < count; i++) {
+            ws_flush(batch[i]);
+        }
     }
 }

@@ -404,10 +404,11 @@ void ws_subscription_run_page(struct task *task)
         return;
     }
     list_push_back(&subscription->ws->ready, &subscription->ready_link);
-    ws_flush(subscription->ws);
+    list_remove(&subscription->ws->due_link);
+    list_push_back(&subscription->ws->frontend->due, &subscription->ws->due_link);
 }
 
-void ws_subscription_append_page(const struct ws_subscription *subscription, struct buf *out)
+struct bytes ws_subscription_open_page(const struct ws_subscription *subscription, struct buf *out)
 {
     struct bytes page = dispatch_page_encoded(subscription->page, subscription->format);
     jsonrpc_open_notification(out, "messages");
@@ -416,8 +417,7 @@ void ws_subscription_append_page(const struct ws_subscription *subscription, str
     json_append_string(out, bytes_of_text(subscription->channel_id));
     buf_append_byte(out, ',');
     /* {"messages":[…]} without its opening brace. */
-    buf_append(out, (const char *)page.data + 1, page.size - 1);
-    buf_append_byte(out, '}');
+    return (struct bytes){(const char *)page.data + 1, page.size - 1};
 }
 
 void ws_subscription_page_sent(struct ws_subscription *subscription)

@@ -87,7 +87,7 @@ int lws_is_final_fragment(struct lws *wsi)
 
 struct bench {
     struct http_frontend frontend;
-    struct ws_frames frames;
+    struct wire wire;
     struct ws ws;
 };
 
@@ -102,7 +102,7 @@ static int set_up(void **state)
     struct ws *ws = &bench->ws;
     ws->frontend = &bench->frontend;
     ws->wsi = (struct lws *)(void *)&socket_of_test;
-    ws->frames = &bench->frames;
+    ws->wire = &bench->wire;
     ws->references = 1;
     ws->last_sent_ns = clock_monotonic_ns(clock_system());
     ws->last_received_ns = ws->last_sent_ns;
@@ -237,7 +237,7 @@ static void test_each_ping_has_its_pong(void **state)
     static const uint8_t pings[] = {0x89, 0x81, 0,    0,    0, 0, 'a', 0x89, 0x80, 0,  0,
                                     0,    0,    0x89, 0x82, 0, 0, 0,   0,    'b',  'c'};
     uint8_t out[sizeof(pings) + WS_FRAMES_EXTRA];
-    assert_int_equal(ws_frames_follow(&bench->frames, pings, sizeof(pings), out), 0);
+    assert_int_equal(ws_frames_follow(&bench->wire.frames, pings, sizeof(pings), out), 0);
     ws_hears(&bench->ws);
     assert_true(socket_of_test.wants_writable);
     assert_int_equal(ws_on_writable(&bench->ws), 0);
