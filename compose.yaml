@@ -3,6 +3,7 @@
 #   podman compose up      (or docker compose up)
 #
 # Chat at http://127.0.0.1:8080/ (8081, 8082: the other nodes), Grafana at http://127.0.0.1:3000/.
+# Clients are told the published ports, so raftogramctl and gRPC clients on this machine find the leader.
 x-node: &node
   build: {context: ., dockerfile: Containerfile}
   image: raftogram
@@ -16,9 +17,9 @@ x-node: &node
     start_period: 30s
 x-peers: &peers
   RAFTOGRAM_CLUSTER__PEERS: >-
-    [{node_id: node1, raft_addr: "node1:7000", grpc_addr: "node1:9000", http_addr: "127.0.0.1:8080"},
-     {node_id: node2, raft_addr: "node2:7000", grpc_addr: "node2:9000", http_addr: "127.0.0.1:8081"},
-     {node_id: node3, raft_addr: "node3:7000", grpc_addr: "node3:9000", http_addr: "127.0.0.1:8082"}]
+    [{node_id: node1, raft_addr: "node1:7000", grpc_addr: "127.0.0.1:9000", http_addr: "127.0.0.1:8080"},
+     {node_id: node2, raft_addr: "node2:7000", grpc_addr: "127.0.0.1:9001", http_addr: "127.0.0.1:8081"},
+     {node_id: node3, raft_addr: "node3:7000", grpc_addr: "127.0.0.1:9002", http_addr: "127.0.0.1:8082"}]
   RAFTOGRAM_HTTP__ALLOWED_HOSTS: "[node1, node2, node3]" # for Prometheus
 
 services:

@@ -107,7 +107,9 @@ test('compose.yaml and the file of the image configure three nodes of one cluste
   const image = join(CONF, 'container/config.yml');
   const nodes = Object.entries(services).filter(([, service]) => service.environment?.RAFTOGRAM_CLUSTER__NODE_ID);
   assert.deepEqual(nodes.map(([name]) => `${name}:8080`), targets);
-  for (const [name, { environment }] of nodes) {
+  for (const [name, { environment, ports }] of nodes) {
+    const told = environment.RAFTOGRAM_CLUSTER__PEERS.match(`node_id: ${name},.*?grpc_addr: "(.*?)", http_addr: "(.*?)"`);
+    assert.deepEqual(ports, [`${told[2]}:8080`, `${told[1]}:9000`], 'clients are told the published ports');
     assert.equal(environment.RAFTOGRAM_CLUSTER__NODE_ID, name);
     assert.ok(environment.RAFTOGRAM_HTTP__ALLOWED_HOSTS.includes(name));
     const { code, stderr } = await runDaemon(['-config', image, '-check-config'], { env: environment });
