@@ -164,11 +164,13 @@ static void print_status(const struct node *nodes, size_t count,
     printf("\ncluster %s, ", line.size == 0 ? "not formed yet" : buf_text(&line));
     buf_reset(&line);
     text_append_printable(&line, bytes_of_text(best->node_id));
-    printf("%s%s\n", has_leader ? "has a quorum, led by " : "has NO QUORUM: there is NO LEADER",
-           has_leader ? buf_text(&line) : "");
-    if (!has_leader && best->has_quorum) {
-        printf("but %s hears one that does not answer here: give its address in -addr\n",
+    if (has_leader) {
+        printf("has a quorum, led by %s\n", buf_text(&line));
+    } else if (best->has_quorum) {
+        printf("NO LEADER answers here, but %s hears one: give its address in -addr\n",
                buf_text(&line));
+    } else {
+        printf("has NO QUORUM: there is NO LEADER\n");
     }
     buf_finish(&line);
 }
