@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 // What must not disturb a cluster: a backup its writes, and clients the turns of its leader.
-//   RAFTOGRAM_BUILD=build node bench/disturbance.mjs
+//   RAFTOGRAM_BUILD=build node bench/disturbance.mjs [backup] [turns]
 import { execFile, spawn } from 'node:child_process';
-import { statSync } from 'node:fs';
+import { statSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -14,7 +14,9 @@ const LOADS = [
   ['send', '-in-flight', 8000, '-connections', 256],
   ['publish', '-in-flight', 64, '-messages-per-frame', 1000, '-connections', 8],
   ['history', '-in-flight', 4000, '-connections', 64],
+  ['h2load', '-c', 1000, '-m', 8],
 ];
+const parts = process.argv.length > 2 ? process.argv.slice(2) : ['backup', 'turns'];
 
 const cluster = await Cluster.start({ extra: 'limits: {per_client: {connections: 0, calls: 0}}' });
 const leader = await cluster.leader();
@@ -40,21 +42,38 @@ async function measureBackup() {
 }
 
 // How many turns were late by at most so many seconds.
-async function turnDelays() {
-  const text = await (await fetch(`http://${leader.http}/metrics`)).text();
+async function turnDelays(node) {
+  const text = await (await fetch(`http://${node.http}/metrics`)).text();
   return [...text.matchAll(/^raftogram_turn_delay_seconds_bucket\{le="(.*)"\} (\d+)$/gm)].map(([, bound, count]) => [bound, Number(count)]);
 }
 
+function latest(before, after) {
+  const turns = after.map(([bound, count], i) => [bound, count - before[i][1]]);
+  return turns.find(([, count]) => count === turns.at(-1)[1])[0];
+}
+
+// Sends on more connections than raftogram-bench opens. Returns the rate.
+async function h2load(args) {
+  const file = join(cluster.dir, 'request');
+  const message = Buffer.from(JSON.stringify({ channelId: 'many', payload: 'x'.repeat(136) }));
+  await cluster.client(leader).createChannel({ channelId: 'many' });
+  writeFileSync(file, Buffer.concat([Buffer.of(0, 0, 0, 0, message.length), message]));
+  const { stdout } = await promisify(execFile)('h2load', [...args.map(String), '-D', '5', '-d', file, '-H', 'content-type: application/grpc',
+    '-H', 'te: trailers', `http://${leader.grpc}/raftogram.v1.Messenger/SendMessage`]);
+  return Number(stdout.match(/([\d.]+) req\/s/)[1]);
+}
+
 async function measureTurns() {
+  console.log(`with all processors busy, from term ${(await cluster.status(leader)).term}:`);
   const busy = cpus().map(() => spawn('sh', ['-c', 'while :; do :; done']));
   try {
     for (const load of LOADS) {
-      const before = await turnDelays();
-      await bench(...load, '-seconds', 5);
-      const turns = (await turnDelays()).map(([bound, count], i) => [bound, count - before[i][1]]);
-      const [, all] = turns.at(-1);
-      const [latest] = turns.find(([, count]) => count === all);
-      console.log(`${load.join(' ')}: ${all} turns, none later than ${latest} s; term ${(await cluster.status(leader)).term}`);
+      const nodes = [leader, ...cluster.followersOf(leader)];
+      const before = await Promise.all(nodes.map(turnDelays));
+      const rate = load[0] === 'h2load' ? await h2load(load.slice(1)) : (await bench(...load, '-seconds', 5)).throughput;
+      const [own, ...others] = (await Promise.all(nodes.map(turnDelays))).map((after, i) => latest(before[i], after));
+      console.log(`${load.join(' ')}: ${Math.round(rate)}/s; no turn later than ${own} s (followers: ${others.join(', ')}); ` +
+        `term ${(await cluster.status(leader)).term}`);
     }
   } finally {
     busy.forEach((child) => child.kill());
@@ -62,9 +81,8 @@ async function measureTurns() {
 }
 
 try {
-  await measureBackup();
-  console.log(`with all processors busy, from term ${(await cluster.status(leader)).term}:`);
-  await measureTurns();
+  if (parts.includes('backup')) await measureBackup();
+  if (parts.includes('turns')) await measureTurns();
 } finally {
   await cluster.destroy();
 }
