@@ -4,7 +4,7 @@
 #   mutants.sh [SOURCE_DIR [RUNS [NAME…]]]
 set -eu
 source_dir=$(cd "${1:-$(dirname "$0")/../..}" && pwd)
-runs=${2:-20000}
+runs=${2:-60000}
 [ $# -gt 2 ] && shift 2 || shift $#
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
