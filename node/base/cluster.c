@@ -69,6 +69,14 @@ const struct cluster_member *cluster_member_intern(const struct cluster_member *
     return record == NULL ? NULL : &record->member;
 }
 
+bool cluster_records_are_scarce(void)
+{
+    pthread_mutex_lock(&records_lock);
+    bool are_scarce = record_count >= CLUSTER_RECORDS_MAX / 2;
+    pthread_mutex_unlock(&records_lock);
+    return are_scarce;
+}
+
 void cluster_id_to_hex(const uint8_t cluster_id[CLUSTER_ID_BYTES],
                        char out[CLUSTER_ID_HEX_BYTES + 1])
 {

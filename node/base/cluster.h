@@ -29,6 +29,8 @@ struct cluster_member {
  * thread may read and keep it; two records are the same member at the same addresses only if their
  * pointers are equal. Any thread. Returns NULL without memory, or after CLUSTER_RECORDS_MAX. */
 const struct cluster_member *cluster_member_intern(const struct cluster_member *member);
+/* True once half of all records are used. The rest is for what the log says: hearsay gets none. */
+bool cluster_records_are_scarce(void);
 
 static inline bool cluster_id_is_set(const uint8_t *cluster_id)
 {

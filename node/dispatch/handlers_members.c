@@ -112,14 +112,7 @@ static bool prepare(struct work *work, enum node_change_kind kind, const struct 
         return false;
     }
     work->request.kind = NODE_REQUEST_CHANGE;
-    work->request.change = (struct node_change){
-        .kind = kind, .who = cluster_member_intern(who), .old_node_id = leaving};
-    if (work->request.change.who == NULL) {
-        dispatch_status_set(&work->call->status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
-                            "this process has seen too many addresses: restart it");
-        dispatch_finish_work(work, NULL);
-        return false;
-    }
+    work->request.change = (struct node_change){.kind = kind, .who = *who, .old_node_id = leaving};
     return true;
 }
 

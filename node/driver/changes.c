@@ -87,18 +87,18 @@ static enum node_outcome prepare(struct node *node, const struct node_change *ch
     if (change->kind == NODE_REPLACE_MEMBER && !raft_has(members, old)) {
         return NODE_MEMBER_UNKNOWN;
     }
-    raft_member member = find(node, change->who->node_id);
+    raft_member member = find(node, change->who.node_id);
     if (is_addition && raft_has(members, member)) {
         return NODE_MEMBER_EXISTS;
     }
     if (!is_addition && !raft_has(members, member)) {
         return NODE_MEMBER_UNKNOWN;
     }
-    if (change->kind != NODE_REMOVE_MEMBER && !has_room(node, change->who)) {
+    if (change->kind != NODE_REMOVE_MEMBER && !has_room(node, &change->who)) {
         return NODE_TOO_MANY_MEMBERS;
     }
     if (is_addition) {
-        member = node_seat_member(node, bytes_of_text(change->who->node_id));
+        member = node_seat_member(node, bytes_of_text(change->who.node_id));
         if (member == RAFT_NO_MEMBER) {
             return NODE_CHANGE_IN_PROGRESS; /* numbers of former members will be free soon */
         }
@@ -109,7 +109,6 @@ static enum node_outcome prepare(struct node *node, const struct node_change *ch
                 : change->kind == NODE_REMOVE_MEMBER ? RAFT_REMOVE_MEMBER
                                                      : RAFT_UPDATE_MEMBER,
         .member = member,
-        .who = change->who,
         .replaces = old,
     };
     return NODE_OK;
@@ -127,6 +126,11 @@ static bool push(struct node *node, struct node_request *request)
         outcome = request->lagging != RAFT_NO_MEMBER
                       ? NODE_FORMAT_TOO_NEW
                       : outcome_of(raft_check_change(node->raft, &event.change));
+    }
+    if (outcome == NODE_OK) {
+        /* Only now, since a record is never freed. */
+        event.change.who = cluster_member_intern(&request->change.who);
+        outcome = event.change.who != NULL ? NODE_OK : NODE_OVERLOADED;
     }
     if (outcome == NODE_OK) {
         outcome = node_step(node, &event) == 0 ? NODE_OK : NODE_CHANGE_IN_PROGRESS;

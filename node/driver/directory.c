@@ -165,6 +165,9 @@ void node_take_directory(struct node *node, const struct peer_event *event)
     if (has_cluster(node) && !event->members.is_cluster) {
         return; /* another cluster, at an address that was one of ours */
     }
+    if (cluster_records_are_scarce()) {
+        return;
+    }
     struct raft_config said;
     int rc = node_config_decode(node, directory->members, &said);
     node_forget_renamed(node);
@@ -193,7 +196,7 @@ void node_take_introduction(struct node *node, const struct peer_event *event)
     /* Who joined before what is applied here, and is not known, was removed. */
     bool is_newer = event->introduction.joined > node->applied_index &&
                     node->leadership.leader == RAFT_NO_MEMBER;
-    if (member == node->self || !(is_known || is_newer)) {
+    if (member == node->self || !(is_known || is_newer) || cluster_records_are_scarce()) {
         return;
     }
     member = node_seat_member(node, bytes_of_text(asker.node_id));

@@ -45,8 +45,9 @@ enum node_change_kind {
 
 struct node_change {
     enum node_change_kind kind;
-    const struct cluster_member *who; /* interned; of REMOVE only the id counts */
-    const char *old_node_id;          /* REPLACE; must outlive the request */
+    /* The texts must outlive the request. */
+    struct cluster_member who; /* of REMOVE only the id counts */
+    const char *old_node_id;   /* REPLACE */
 };
 
 /* The outcome of a request. The numbers are on the wire (ForwardResponse.code) and are never

@@ -5,6 +5,8 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { BUILD, Cluster, freePorts, until } from './lib/cluster.mjs';
+import { LeadingClient } from './lib/leading.mjs';
+import { refusal } from './lib/messenger.mjs';
 import { Senders } from './lib/load.mjs';
 
 const CTL = process.env.RAFTOGRAMCTL ?? join(BUILD, 'raftogramctl');
@@ -71,6 +73,16 @@ describe('members', () => {
     assert.equal(code, 0, node.process.stderr.slice(-2000));
     assert.match(node.process.stderr, /was removed from the cluster/);
   }
+
+  // A node keeps the names of members for ever, 4096 at most.
+  test('refused changes use nothing up', async () => {
+    const client = new LeadingClient(cluster, await cluster.leader());
+    for (let round = 0; round < 42; round += 1) {
+      const refusals = await Promise.all(Array.from({ length: 100 },
+        (_, i) => refusal(client.call('cluster', 'RemoveMember', { nodeId: `nobody-${round}-${i}` }))));
+      assert.deepEqual(refusals.filter(({ reason }) => reason !== 'MEMBER_UNKNOWN'), []);
+    }
+  });
 
   test('three become five and three others, without a failed write', async () => {
     const added = [await cluster.enlist(), await cluster.enlist()];

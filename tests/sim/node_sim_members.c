@@ -129,7 +129,7 @@ struct change {
 static void change_done(struct node_request *request)
 {
     struct change *change = (struct change *)(void *)request;
-    sim_trace(change->sim, "the change of %s ends: outcome %d", request->change.who->node_id,
+    sim_trace(change->sim, "the change of %s ends: outcome %d", request->change.who.node_id,
               (int)request->outcome);
     if (request->index != 0) { /* a leader that dies may have written it unseen */
         sim_members_note_entry(change->sim, request->index,
@@ -181,7 +181,7 @@ static void ask_for_change(struct sim *sim, struct sim_node *leader)
     *change = (struct change){
         .request = {.kind = NODE_REQUEST_CHANGE,
                     .deadline_ns = sim_node_local_ns(leader) + sim_between(sim, 20 * MS, 3000 * MS),
-                    .change = {.kind = kind, .who = who, .old_node_id = old->name},
+                    .change = {.kind = kind, .who = *who, .old_node_id = old->name},
                     .done = change_done},
         .sim = sim,
         .leader = leader,
