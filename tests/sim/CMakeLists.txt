@@ -16,7 +16,7 @@ endforeach()
 # The script compiles by itself, without sanitizers.
 if(NOT RAFTOGRAM_SANITIZE)
   add_test(NAME core_sim_mutants COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants.sh ${CMAKE_SOURCE_DIR}
-                                         20000)
+                                         60000)
   set_tests_properties(core_sim_mutants PROPERTIES TIMEOUT 1200 LABELS mutants)
 endif()
 

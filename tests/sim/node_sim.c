@@ -174,6 +174,10 @@ static void check_stickiness(struct sim *sim)
     if (after.raft.term != before.raft.term || after.raft.role != RAFT_LEADER) {
         sim_violation(sim, "n%d was unseated by n%d, which had lost sight of it", leader, lonely);
     }
+    node_get_status(sim->nodes[lonely].node, &after);
+    if (after.raft.term != before.raft.term) {
+        sim_violation(sim, "n%d got pre-votes of nodes that hear their leader", lonely);
+    }
     sim_network_heal(sim, leader, lonely);
     sim_network_heal(sim, lonely, leader);
     settle(sim);
