@@ -26,8 +26,11 @@ bool node_is_hopeless(const struct node *node)
     return atomic_load(&node->drain.is_said_hopeless);
 }
 
-static void begin(struct node *node)
+void node_notice_drain(struct node *node)
 {
+    if (node->drain.is_active || !atomic_load(&node->drain.is_wanted)) {
+        return;
+    }
     node->drain.is_active = true;
     node->is_changed = true;
     node->drain.quorum_seen_ns = node->now_ns;
@@ -78,11 +81,8 @@ static void give_up(struct node *node, bool is_quorum_lost)
 
 void node_drain_turn(struct node *node)
 {
-    if (!atomic_load(&node->drain.is_wanted)) {
-        return;
-    }
     if (!node->drain.is_active) {
-        begin(node);
+        return;
     }
     enum raft_propose_answer answer = raft_can_propose(node->raft);
     if (answer == RAFT_PROPOSE_NOW && node->now_ns >= node->drain.retry_ns) {

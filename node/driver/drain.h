@@ -22,6 +22,9 @@ struct node_drain {
 
 /* Continues draining. Called every turn; does nothing before node_drain(). */
 void node_drain_turn(struct node *node);
+/* Begins to drain if that was asked for. Before a turn's messages: one of them may offer
+ * leadership. */
+void node_notice_drain(struct node *node);
 /* Notes the answer of a leader that is draining too and has no node to hand over to. */
 void node_leader_leaves(struct node *node);
 /* Notes that the leader has changed. */

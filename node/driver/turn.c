@@ -358,6 +358,7 @@ uint64_t node_turn(struct node *node, uint64_t now_ns)
     node_begin_completions(node);
     node_end_save(node);
     (void)node_awaits_room(node); /* before the next commit takes the log's thread */
+    node_notice_drain(node);
     take_inbox(node);
     if (node->fatal[0] != '\0') {
         return now_ns;
