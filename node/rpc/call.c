@@ -45,7 +45,8 @@ struct rpc_call {
     grpc_byte_buffer *outgoing;
     struct tls_names *names; /* of the other node's certificate; NULL: none was verified */
     struct answer answer;
-    unsigned pending; /* operations that have not completed */
+    unsigned pending;      /* operations that have not completed */
+    size_t gathered_bytes; /* received since the window was last given back at once */
     bool is_accepted;
     bool is_receiving;
     bool is_half_closed;
@@ -196,6 +197,7 @@ static void on_received(struct rpc_tag *tag, bool is_ok)
     call->is_receiving = false;
     grpc_byte_buffer *buffer = call->incoming;
     call->incoming = NULL;
+    call->gathered_bytes += buffer != NULL ? grpc_byte_buffer_length(buffer) : 0;
     bool is_wanted = !is_ended(call);
     /* Without a message, the client half-closed or the call failed. on_closed reports a failure. */
     bool is_half_close = buffer == NULL && !grpc_call_failed_before_recv_message(call->grpc);
@@ -389,7 +391,13 @@ void rpc_call_receive(struct rpc_call *call)
         op.op = GRPC_OP_RECV_MESSAGE;
         op.data.recv_message.recv_message = &call->incoming;
         call->is_receiving = true;
+        if (call->gathered_bytes >= RPC_WINDOW_GATHER_BYTES) {
+            call->gathered_bytes = 0;
+        }
+        /* Only if nothing else of this call is on its way, which would wait too. */
+        rpc_window_gather(call->gathered_bytes > 0 && call->pending == 1);
         start(call, &op, 1, &call->received);
+        rpc_window_gather(false);
     }
     pthread_mutex_unlock(&call->lock);
 }

@@ -113,6 +113,11 @@ bool rpc_verify_client(grpc_call *call, struct tls_nodes *nodes, struct tls_name
 int rpc_bind(grpc_server *server, const char *text, struct rpc_tls_port *tls, int *port,
              struct listen_fault *fault);
 
+/* Messages whose window may be given back late: an eighth of HTTP/2's first window. */
+#define RPC_WINDOW_GATHER_BYTES 8192
+/* While it is on, what gRPC writes on this thread waits in the kernel for more (window.c). */
+void rpc_window_gather(bool is_on);
+
 /* Notes whether a port is for other nodes (accept.c). */
 void rpc_accept_note(int port, bool is_for_peers);
 /* Gives the port's connections without TLS to `take_plain`, which takes the descriptor. NULL: to
