@@ -12,6 +12,7 @@ import { Authority } from './lib/certificates.mjs';
 import { BUILD, Cluster, freePorts, runDaemon, until } from './lib/cluster.mjs';
 import { Client, grpc, refused } from './lib/messenger.mjs';
 import { needs, runs } from './lib/needs.mjs';
+import { WsClient } from './lib/websocket.mjs';
 
 const run = (program, ...args) => new Promise((done) => {
   execFile(program, args, { timeout: 60000 }, (error, stdout, stderr) => done({ code: error?.code ?? 0, stdout, stderr }));
@@ -67,6 +68,23 @@ describe('TLS for clients', needs(runs('openssl', 'version'), 'no openssl'), () 
     assert.equal(code, 1000);
     const sent = await ctl('-ca', authority.cert, '-cert', bot.cert, '-key', bot.key, 'send', 'general', 'hi');
     assert.equal(sent.code, 0, sent.stderr);
+  });
+
+  test('a subscriber that pauses in the middle of a page gets all of it, and answers between pages', async () => {
+    const texts = Array.from({ length: 200 }, (_, i) => `${i};`.repeat(15000));
+    await cluster.client(node).createChannel({ channelId: 'paused' });
+    const reader = await WsClient.open(node.http, { scheme: 'wss', ca: authority.pem });
+    await reader.call('Subscribe', { channelId: 'paused' });
+    reader.socket.pause();
+    for (const text of texts) await cluster.client(node).send({ channelId: 'paused', payload: Buffer.from(text) });
+    const answer = reader.call('ListChannels', {});
+    reader.socket.resume();
+    await answer;
+    const messages = () => reader.notifications.flatMap(({ params }) => params.messages ?? []);
+    await until('all messages', () => messages().length === texts.length);
+    assert.ok(messages().every(({ payload }, i) => atob(payload) === texts[i]));
+    reader.socket.close();
+    await reader.closed;
   });
 
   test('Python\'s grpcio works', needs(runs('python3', '-c', 'import grpc'), 'no grpcio for python3'), async () => {
