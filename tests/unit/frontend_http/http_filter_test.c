@@ -181,7 +181,9 @@ static void *read_as_service(void *context)
 {
     char data[64];
     wire_enter(NULL);
-    return (void *)(intptr_t)recv(*(const int *)context, data, sizeof(data), 0);
+    ssize_t count = recv(*(const int *)context, data, sizeof(data), 0);
+    wire_leave();
+    return (void *)(intptr_t)count;
 }
 
 static void test_bytes_of_an_unknown_client_are_never_read(void **state)
