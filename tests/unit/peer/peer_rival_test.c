@@ -175,6 +175,7 @@ static void test_of_several_newcomers_the_newest_waits(void **state)
     struct bare_call second;
     struct bare_call third;
     open_bare(&second, &cluster, 2);
+    AWAIT(first.has_message); /* the probe: the second has arrived, and cannot be overtaken */
     open_bare(&third, &cluster, 3);
     AWAIT(second.is_closed);
     assert_int_equal(second.code, GRPC_STATUS_ABORTED);

@@ -247,6 +247,7 @@ struct bare_call {
     /* Under the watch. */
     bool is_sent;
     bool has_headers;
+    bool has_message;
     bool is_closed;
     int code;
     char text[512];
@@ -265,6 +266,11 @@ static inline void bare_on_headers(void *context)
 
 static inline void bare_on_message(void *context, struct bytes message)
 {
+    struct bare_call *bare = context;
+    pthread_mutex_lock(&watch_lock);
+    bare->has_message = true;
+    pthread_cond_broadcast(&watch_changed);
+    pthread_mutex_unlock(&watch_lock);
 }
 
 static inline void bare_on_sent(void *context)
