@@ -10,6 +10,7 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <grpc/support/log.h>
+#include <openssl/crypto.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -337,6 +338,13 @@ static void leave_out_lock_checks(void)
         memcpy(&set_mode, &found, sizeof(set_mode));
         set_mode(0); /* kIgnore */
     }
+}
+
+/* Stops OpenSSL from freeing its state at exit(). Some of gRPC's threads use OpenSSL and cannot be
+ * joined, so they may still run then. Only the first call into OpenSSL can choose this. */
+__attribute__((constructor)) static void keep_openssl_at_exit(void)
+{
+    (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
 }
 
 static void prepare_grpc(void)
