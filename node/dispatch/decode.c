@@ -5,7 +5,6 @@
 #include "json/json.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* A string that protobuf-c accepts and the contract does not. */
@@ -53,13 +52,16 @@ static bool find_bad_string(const ProtobufCMessageDescriptor *descriptor, struct
     return false;
 }
 
+static bool is_batch(const struct dispatch_method *method)
+{
+    return method->id == DISPATCH_SEND_MESSAGES || method->id == DISPATCH_PUBLISH;
+}
+
 /* The position in "messages[2].sequence: not an integer". */
 static void note_item_of_text(const struct dispatch_method *method, struct dispatch_status *status)
 {
     unsigned item;
-    if (method != NULL &&
-        (method->id == DISPATCH_SEND_MESSAGES || method->id == DISPATCH_PUBLISH) &&
-        sscanf(status->message, "messages[%u]", &item) == 1) {
+    if (method != NULL && is_batch(method) && sscanf(status->message, "messages[%u]", &item) == 1) {
         status->has_item = true;
         status->item = item;
     }
@@ -72,33 +74,23 @@ void dispatch_status_of_json(const struct dispatch_method *method, const char *t
     note_item_of_text(method, status);
 }
 
-/* Notes a failed allocation: protobuf-c returns NULL both for a bad message and for lack of memory.
- */
-static void *noting_alloc(void *has_failed, size_t size)
-{
-    void *memory = malloc(size);
-    if (memory == NULL) {
-        *(bool *)has_failed = true;
-    }
-    return memory;
-}
-
-static void plain_free(void *context, void *memory)
-{
-    (void)context;
-    free(memory);
-}
-
 static int refuse_for_memory(struct dispatch_status *status)
 {
     dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED", "out of memory");
     return ERR_NOMEM;
 }
 
+static int refuse_for_fields(const struct dispatch_method *method, struct dispatch_status *status)
+{
+    dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT,
+                        is_batch(method) ? DISPATCH_BATCH_TOO_LARGE : "INVALID_FIELD",
+                        "the body has too many fields for a %s", method->input->name);
+    return ERR_INVALID;
+}
+
 int dispatch_decode(const struct dispatch_method *method, struct bytes body, ProtobufCMessage **out,
                     struct dispatch_status *status)
 {
-    const uint8_t *data = body.data;
     if (json_is_body(method->input, body)) {
         struct json_error error;
         /* Clients of phalanx.* are written in Go, where names of members have any case. */
@@ -113,15 +105,15 @@ int dispatch_decode(const struct dispatch_method *method, struct bytes body, Pro
         }
         return 0;
     }
-    bool has_failed = false;
-    /* The standard allocator may free the message: its memory comes from malloc(). */
-    ProtobufCAllocator allocator = {noting_alloc, plain_free, &has_failed};
-    ProtobufCMessage *message =
-        protobuf_c_message_unpack(method->input, &allocator, body.size, data);
-    if (message == NULL && has_failed) {
+    ProtobufCMessage *message;
+    int rc = json_unpack_protobuf(method->input, body, &message);
+    if (rc == ERR_NOMEM) {
         return refuse_for_memory(status);
     }
-    if (message == NULL) {
+    if (rc == ERR_FULL) {
+        return refuse_for_fields(method, status);
+    }
+    if (rc != 0) {
         dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",
                             "the body is not a %s", method->input->name);
         return ERR_INVALID;

@@ -14,7 +14,8 @@
  * Threads: any; calls share no state. Each message, value and buffer is used by one thread at a
  * time.
  *
- * Reading order: json_text.c, json_number.c, json_parse.c, json_encode.c, json_decode.c. */
+ * Reading order: json_text.c, json_number.c, json_parse.c, json_encode.c, json_decode.c,
+ * json_unpack.c. */
 #ifndef RAFTOGRAM_JSON_JSON_H
 #define RAFTOGRAM_JSON_JSON_H
 
@@ -35,6 +36,9 @@ enum json_names {
 #define JSON_DEPTH_MAX 32         /* accepted nesting of messages */
 #define JSON_VALUES_MAX (1 << 17) /* values in one text; jansson uses up to 250 bytes for each */
 #define JSON_MAP_KEY_SHOWN_MAX 64 /* longer keys of maps are left out of error texts */
+/* Memory of an unpacked message beyond its encoded size: enough for several of the largest batches.
+ */
+#define JSON_UNPACK_EXTRA_BYTES (4u << 20)
 
 /* Where and why decoding failed: "messages[2].sequence: not an unsigned 64-bit integer". Names are
  * spelt as the text spells them. Always printable ASCII. */
@@ -57,6 +61,11 @@ int json_decode_any_case(const ProtobufCMessageDescriptor *descriptor, struct by
 /* Returns whether a request body is JSON, else it is protobuf. JSON begins with '{', or with white
  * space before it if the body is no protobuf message of this type. */
 bool json_is_body(const ProtobufCMessageDescriptor *descriptor, struct bytes body);
+/* Decodes a body that is protobuf. Use it for all bytes that a stranger can choose. `*out` is freed
+ * as json_decode()'s, and is NULL on error. Errors: ERR_INVALID, ERR_FULL (too many fields: see
+ * JSON_UNPACK_EXTRA_BYTES), ERR_NOMEM. */
+int json_unpack_protobuf(const ProtobufCMessageDescriptor *descriptor, struct bytes body,
+                         ProtobufCMessage **out);
 /* As json_decode(), from a parsed value, which the caller keeps. Use json_parse(): jansson alone
  * refuses integers beyond int64 and rounds reals. `error` may be NULL. */
 int json_decode_value(const ProtobufCMessageDescriptor *descriptor, const json_t *value,

@@ -641,7 +641,8 @@ bool json_is_body(const ProtobufCMessageDescriptor *descriptor, struct bytes bod
     if (at == 0 || protobuf_c_message_descriptor_get_field(descriptor, number) == NULL) {
         return true;
     }
-    ProtobufCMessage *message = protobuf_c_message_unpack(descriptor, NULL, body.size, body.data);
+    ProtobufCMessage *message;
+    int rc = json_unpack_protobuf(descriptor, body, &message);
     protobuf_c_message_free_unpacked(message, NULL);
-    return message == NULL;
+    return rc != 0;
 }

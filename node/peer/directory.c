@@ -9,6 +9,7 @@
 #include "peer/peer_internal.h"
 #include "phalanx/consensus.pb-c.h"
 #include "rpc/name.h"
+#include "json/json.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -93,14 +94,13 @@ static void answer(struct peer *peer, struct rpc_call *call, const Phalanx__Memb
 static void on_question(struct rpc_call *call, struct bytes message, void *context)
 {
     struct question *question = context;
-    Phalanx__MembersRequest *request =
-        phalanx__members_request__unpack(NULL, message.size, message.data);
-    if (request == NULL) {
+    ProtobufCMessage *request;
+    if (json_unpack_protobuf(&phalanx__members_request__descriptor, message, &request) != 0) {
         peer_call_refuse(call, GRPC_STATUS_INVALID_ARGUMENT, "not a MembersRequest");
         return;
     }
-    answer(question->incoming.peer, call, request);
-    phalanx__members_request__free_unpacked(request, NULL);
+    answer(question->incoming.peer, call, (const Phalanx__MembersRequest *)request);
+    protobuf_c_message_free_unpacked(request, NULL);
 }
 
 static void on_half_close(struct rpc_call *call, void *context)

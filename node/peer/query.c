@@ -9,6 +9,7 @@
 #include <string.h>
 
 #define QUERY_NS_MAX (10 * NS_PER_S)
+#define JSON_BYTES_MAX (256u << 10) /* it is parsed on the thread of the node's turns */
 
 struct query {
     struct peer_incoming incoming; /* first member */
@@ -175,6 +176,10 @@ static void on_message(struct rpc_call *call, struct bytes message, void *contex
     buf_init(&packed, 0);
     const char *why = "";
     query->is_json = json_is_body(request_descriptor(query), message);
+    if (query->is_json && message.size > JSON_BYTES_MAX) {
+        peer_call_refuse(call, GRPC_STATUS_RESOURCE_EXHAUSTED, "too large for JSON: send protobuf");
+        return;
+    }
     int rc = 0;
     if (query->is_json) {
         rc = pack_json(query, message, &packed, &error);

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "peer/peer_internal.h"
 #include "phalanx/consensus.pb-c.h"
+#include "json/json.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -157,7 +158,9 @@ static void on_message(struct rpc_call *call, struct bytes message, void *contex
     if (receiving->is_over) {
         return;
     }
-    Phalanx__SnapshotPart *part = phalanx__snapshot_part__unpack(NULL, message.size, message.data);
+    ProtobufCMessage *unpacked;
+    (void)json_unpack_protobuf(&phalanx__snapshot_part__descriptor, message, &unpacked);
+    Phalanx__SnapshotPart *part = (Phalanx__SnapshotPart *)unpacked;
     bool wants_offer = receiving->from == RAFT_NO_MEMBER;
     Phalanx__SnapshotPart__KindCase wanted =
         wants_offer ? PHALANX__SNAPSHOT_PART__KIND_OFFER : PHALANX__SNAPSHOT_PART__KIND_CHUNK;

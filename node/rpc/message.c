@@ -96,12 +96,14 @@ int rpc_message_init(struct rpc_message *message, grpc_byte_buffer *buffer, size
     if (size == 0) {
         return 0;
     }
-    buf_init(&message->joined, bytes_max);
+    bool is_plain = buffer->data.raw.compression == GRPC_COMPRESS_NONE;
+    buf_init(&message->joined,
+             is_plain || bytes_max < RPC_INFLATED_BYTES_MAX ? bytes_max : RPC_INFLATED_BYTES_MAX);
     grpc_byte_buffer_reader reader;
     int is_readable = grpc_byte_buffer_reader_init(&reader, buffer);
     CHECK(is_readable);
     int rc = 0;
-    if (buffer->data.raw.compression == GRPC_COMPRESS_NONE) {
+    if (is_plain) {
         rc = join(message, &reader, size);
     } else {
         rc = inflate_into(&reader, &message->joined);

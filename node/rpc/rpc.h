@@ -73,6 +73,10 @@ struct rpc_status {
     size_t trailer_count; /* binary values under keys that end in -bin */
 };
 
+/* The most that a compressed message may become. Nodes compress nothing, and inflating takes time
+ * of the loop's thread. */
+#define RPC_INFLATED_BYTES_MAX (128u << 10)
+
 struct rpc_server_handler {
     /* A call arrived: its path, metadata and deadline are known. The handler sets the call's events
      * by rpc_call_accept() or answers with rpc_call_finish(), before it returns (CHECKed). */

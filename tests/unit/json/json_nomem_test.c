@@ -50,6 +50,44 @@ static void test_decoding_survives_each_failed_allocation_and_leaks_nothing(void
     protobuf_c_message_free_unpacked(message, NULL);
 }
 
+/* A stranger chooses where the bound of memory is reached. The message comes twice, so that its
+ * parts are merged. */
+static void unpack_with_each_failure(const ProtobufCMessage *message)
+{
+    struct buf once = packed(message);
+    struct buf body = packed(message);
+    buf_append(&body, once.data, once.size);
+    int rc = ERR_NOMEM;
+    for (long failing = 0; rc == ERR_NOMEM; failing++) {
+        assert_true(failing < FAILURES_MAX);
+        ProtobufCMessage *decoded;
+        long outstanding_before = outstanding;
+        countdown = failing;
+        rc = json_unpack_protobuf(message->descriptor, buf_bytes(&body), &decoded);
+        countdown = -1;
+        protobuf_c_message_free_unpacked(decoded, NULL);
+        assert_int_equal(outstanding, outstanding_before);
+    }
+    assert_int_equal(rc, 0);
+    buf_finish(&body);
+    buf_finish(&once);
+}
+
+static void test_unpacking_survives_each_failed_allocation_and_leaks_nothing(void **state)
+{
+    if (!CAN_FAIL) {
+        skip();
+    }
+    struct random random;
+    random_seed(&random, 13);
+    for (size_t i = 0; i < 5 * ALL_DESCRIPTORS; i++) {
+        ProtobufCMessage *message =
+            random_message(&random, all_descriptors[i % ALL_DESCRIPTORS], 2, 0);
+        unpack_with_each_failure(message);
+        protobuf_c_message_free_unpacked(message, NULL);
+    }
+}
+
 static void test_encoding_without_memory_is_a_failed_buffer(void **state)
 {
     if (!CAN_FAIL) {
@@ -80,6 +118,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_decoding_survives_each_failed_allocation_and_leaks_nothing),
+        cmocka_unit_test(test_unpacking_survives_each_failed_allocation_and_leaks_nothing),
         cmocka_unit_test(test_encoding_without_memory_is_a_failed_buffer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -146,11 +146,11 @@ static void test_gzip_request_is_understood_and_a_bomb_refused(void **state)
     struct fixture fixture;
     struct run run;
     fixture_init(&fixture, &default_server);
-    start_gzip_echo(&run, &fixture, MESSAGE_MAX);
+    start_gzip_echo(&run, &fixture, RPC_INFLATED_BYTES_MAX);
     run_wait(&run);
     assert_int_equal(run.code, GRPC_STATUS_OK);
-    assert_int_equal(run.response_size, MESSAGE_MAX);
-    start_gzip_echo(&run, &fixture, 20 * MESSAGE_MAX);
+    assert_int_equal(run.response_size, RPC_INFLATED_BYTES_MAX);
+    start_gzip_echo(&run, &fixture, RPC_INFLATED_BYTES_MAX + 1);
     run_wait(&run);
     assert_int_equal(run.code, GRPC_STATUS_RESOURCE_EXHAUSTED);
     assert_string_equal(run.text, "message is too large");
