@@ -10,7 +10,8 @@
 #define CLUSTER_ID_BYTES 16
 #define CLUSTER_ID_HEX_BYTES (2 * CLUSTER_ID_BYTES)
 #define CLUSTER_NODE_ID_BYTES_MAX 256
-/* Members that a node can know at once: voters, learners, and those in the log that have left. */
+/* Members that a node can know at once: voters, learners, and those in the log that have left.
+ * A set of members is a uint32_t. */
 #define CLUSTER_MEMBERS_MAX 32
 #define CLUSTER_VOTERS_MAX 9 /* but for the moment in which one replaces another */
 

@@ -16,8 +16,8 @@
 struct presence_user {
     UT_hash_handle hh; /* in presence_channel.users */
     struct presence_channel *channel;
-    uint16_t nodes;    /* a bit for each node where the user is */
-    uint16_t unsure;   /* of these, the nodes that have not named the user in their new session */
+    uint32_t nodes;    /* a bit for each node where the user is */
+    uint32_t unsure;   /* of these, the nodes that have not named the user in their new session */
     uint32_t watchers; /* of this user on this node */
     bool is_told;      /* the channel's watchers think that the user is there */
     bool is_spread;    /* the other nodes think that the user is on this node */

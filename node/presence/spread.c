@@ -144,11 +144,11 @@ uint64_t presence_spread(struct presence *presence, uint64_t now_ns)
 
 static void mark_unsure(struct presence *presence, int from)
 {
-    uint16_t bit = (uint16_t)(1u << from);
+    uint32_t bit = 1u << from;
     for (struct presence_channel *channel = presence->channels; channel != NULL;
          channel = channel->hh.next) {
         for (struct presence_user *user = channel->users; user != NULL; user = user->hh.next) {
-            user->unsure = (uint16_t)(user->unsure | (user->nodes & bit));
+            user->unsure |= user->nodes & bit;
         }
     }
 }

@@ -114,15 +114,15 @@ static void set_local(struct presence *presence, struct presence_user *user, boo
 void presence_set(struct presence *presence, struct presence_user *user, int node, bool is_there)
 {
     struct presence_channel *channel = user->channel;
-    uint16_t bit = (uint16_t)(1u << node);
+    uint32_t bit = 1u << node;
     bool was_there = (user->nodes & bit) != 0;
     bool was_anywhere = user->nodes != 0;
-    user->unsure &= (uint16_t)~bit;
+    user->unsure &= ~bit;
     if (was_there == is_there) {
         presence_tidy_user(presence, user);
         return;
     }
-    user->nodes = (uint16_t)(is_there ? user->nodes | bit : user->nodes & ~bit);
+    user->nodes = is_there ? user->nodes | bit : user->nodes & ~bit;
     if (node == presence->options.self) {
         set_local(presence, user, is_there);
     }
@@ -137,7 +137,7 @@ void presence_set(struct presence *presence, struct presence_user *user, int nod
 
 void presence_forget_node(struct presence *presence, int node, bool is_only_unsure)
 {
-    uint16_t bit = (uint16_t)(1u << node);
+    uint32_t bit = 1u << node;
     struct presence_channel *channel;
     struct presence_channel *next_channel;
     HASH_ITER (hh, presence->channels, channel, next_channel) {

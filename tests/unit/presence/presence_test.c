@@ -1,4 +1,5 @@
 /* Presence on three nodes whose notes the test carries, loses and delays. Time is the test's. */
+#include "base/cluster.h"
 #include "base/errors.h"
 #include "presence/presence.h"
 
@@ -417,6 +418,19 @@ static void test_malformed_notes_change_nothing(void **state)
     leave(&ann);
 }
 
+static void test_users_of_the_highest_member_number_are_present(void **state)
+{
+    const struct presence_options options = {.self = CLUSTER_MEMBERS_MAX - 1,
+                                             .member_count = CLUSTER_MEMBERS_MAX};
+    presence_destroy(nodes[0].presence);
+    assert_int_equal(presence_create(&options, &nodes[0].presence), 0);
+    struct client ann;
+    join(&ann, 0, "ann");
+    expect_users(0, "ann");
+    leave(&ann);
+    expect_users(0, "");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -433,6 +447,7 @@ int main(void)
         TEST(test_signals_cost_a_large_channel_no_more_than_a_bound),
         TEST(test_a_quiet_cluster_sends_few_notes),
         TEST(test_malformed_notes_change_nothing),
+        TEST(test_users_of_the_highest_member_number_are_present),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
