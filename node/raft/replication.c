@@ -427,7 +427,7 @@ void raft_replication_commit(struct raft *raft)
         if (commit <= raft->commit_index || raft_term_at(raft, commit) != raft->term) {
             return;
         }
-        if (commit == 1 && !has_everyone_genesis(raft)) {
+        if (commit == raft->origin + 1 && !has_everyone_genesis(raft)) {
             return;
         }
         raft->commit_index = commit;

@@ -89,10 +89,10 @@ static void test_two_wiped_nodes_do_not_found_beside_the_third(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_nothing_follows_genesis_until_everyone_has_it(void **state)
+static void expect_genesis_to_wait_for_everyone(raft_index origin)
 {
-    (void)state;
-    struct cluster *cluster = make_new(3, 3);
+    struct cluster *cluster =
+        cluster_create(&(struct cluster_options){.count = 3, .seed = 3, .origin = origin});
     while (cluster_leader(cluster) == RAFT_NO_MEMBER) {
         cluster_run(cluster, MS / 2);
     }
@@ -102,14 +102,20 @@ static void test_nothing_follows_genesis_until_everyone_has_it(void **state)
     cluster_break(cluster, leader, slow);
     cluster_run(cluster, 5000 * MS);
     assert_int_equal(raft_can_propose(cluster->nodes[leader].raft), RAFT_PROPOSE_WAIT);
-    assert_int_equal(cluster_status(cluster, leader).commit_index, 0);
-    assert_int_equal(log_last(&cluster->nodes[leader].log), 1);
-    assert_int_equal(genesis_count(cluster), 2);
+    assert_int_equal(cluster_status(cluster, leader).commit_index, origin);
+    assert_int_equal(log_last(&cluster->nodes[leader].log), origin + 1);
+    assert_int_equal(log_last(&cluster->nodes[other_than(leader, slow)].log), origin + 1);
     cluster_heal_all(cluster);
     cluster_run(cluster, 3000 * MS);
     assert_int_equal(raft_can_propose(cluster->nodes[cluster_leader(cluster)].raft),
                      RAFT_PROPOSE_NOW);
     cluster_destroy(cluster);
+}
+
+static void test_nothing_follows_genesis_until_everyone_has_it(void **state)
+{
+    expect_genesis_to_wait_for_everyone(0);
+    expect_genesis_to_wait_for_everyone(70); /* behind a backup */
 }
 
 static void test_founder_that_crashes_before_it_tells_anyone_still_founds(void **state)
