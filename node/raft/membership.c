@@ -371,12 +371,18 @@ static bool is_heard(const struct raft *raft, raft_member i)
             raft->now_ns - member->contact_ns < raft->election_timeout_ns);
 }
 
-/* Whether those of `voters` that count already, and are heard now, are a majority of them. */
+static bool takes_entries(const struct raft *raft, raft_member i)
+{
+    const struct member *member = &raft->members[i];
+    return i == raft->self || (!member->is_full && member->progress != PROGRESS_SNAPSHOT);
+}
+
+/* Whether a majority of `voters` could commit an entry now. */
 static bool is_quorum_heard(const struct raft *raft, uint32_t voters)
 {
     int heard = 0;
     RAFT_FOR_EACH (i, voters) {
-        heard += is_heard(raft, i) && raft_member_counts(raft, i);
+        heard += is_heard(raft, i) && takes_entries(raft, i) && raft_member_counts(raft, i);
     }
     return heard > raft_count(voters) / 2;
 }
@@ -466,17 +472,19 @@ static void promote(struct raft *raft)
 {
     raft_member chosen = RAFT_NO_MEMBER;
     int ready = 0;
+    bool is_odd = raft_count(raft->newest.voters) % 2 == 1;
     RAFT_FOR_EACH (i, raft->newest.learners) {
         if (!is_ready_to_vote(raft, i)) {
             continue;
         }
         bool is_successor = raft->newest.replaces[i] != 0;
         ready += is_successor ? 2 : 1;
-        if (chosen == RAFT_NO_MEMBER || is_successor) {
+        /* The successor of a voter that was removed first has lost its mark. It is the newest. */
+        if (chosen == RAFT_NO_MEMBER || is_successor ||
+            (!is_odd && raft->newest.joined[i] > raft->newest.joined[chosen])) {
             chosen = i;
         }
     }
-    bool is_odd = raft_count(raft->newest.voters) % 2 == 1;
     if (ready < (is_odd ? 2 : 1) || !is_quorum_heard(raft, raft->newest.voters)) {
         return;
     }
@@ -549,6 +557,7 @@ int raft_membership_change(struct raft *raft, const struct raft_request *request
     switch (request->kind) {
     case RAFT_ADD_MEMBER:
         if (raft_has(next.learners, request->replaces)) {
+            next.replaces[member] = next.replaces[request->replaces];
             take_out(&next, request->replaces);
         } else if (request->replaces != RAFT_NO_MEMBER) {
             next.replaces[member] = (uint8_t)(request->replaces + 1);

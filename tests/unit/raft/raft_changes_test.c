@@ -156,6 +156,19 @@ static void test_removal_that_would_lose_the_quorum_is_refused(void **state)
     free_solo(solo);
 }
 
+static void test_removal_that_leaves_the_quorum_to_a_full_disk_is_refused(void **state)
+{
+    struct solo *solo = make_leader();
+    struct raft_message answer = acked(2, 2, 3, 0);
+    answer.append_response.is_full = true;
+    solo_message(solo, answer);
+    struct raft_request healthy = request(RAFT_REMOVE_MEMBER, 1);
+    struct raft_request full = request(RAFT_REMOVE_MEMBER, 2);
+    assert_int_equal(raft_check_change(solo->raft, &healthy), RAFT_CHANGE_LOSES_QUORUM);
+    assert_int_equal(raft_check_change(solo->raft, &full), RAFT_CHANGE_NOW);
+    free_solo(solo);
+}
+
 /* The only voter, with a learner, which is number 1. */
 static struct solo *make_lone_voter(void)
 {
@@ -363,6 +376,34 @@ static void test_learner_that_never_started_stays_one(void **state)
     cluster_destroy(cluster);
 }
 
+static void replace(struct cluster *cluster, raft_member old, raft_member successor)
+{
+    cluster_run(cluster, 3000 * MS);
+    cluster_change(cluster, cluster_leader(cluster), RAFT_ADD_MEMBER, successor, old);
+    cluster_run(cluster, 3000 * MS);
+}
+
+static void test_who_replaces_a_successor_takes_over_its_task(void **state)
+{
+    struct cluster *cluster = make_growing(5, 3, 3);
+    cluster_crash(cluster, 3, true, false);
+    replace(cluster, 0, 3);
+    replace(cluster, 3, 4);
+    assert_int_equal(cluster_status(cluster, 4).voters, 1u << 1 | 1u << 2 | 1u << 4);
+    cluster_destroy(cluster);
+}
+
+static void test_the_successor_of_a_dead_voter_goes_before_a_learner_that_waits(void **state)
+{
+    struct cluster *cluster = make_growing(5, 3, 3);
+    ask_until(cluster, RAFT_ADD_MEMBER, 3, true);
+    commit_some(cluster, 3);
+    cluster_crash(cluster, 0, true, false);
+    replace(cluster, 0, 4);
+    assert_int_equal(cluster_status(cluster, 4).voters, 1u << 1 | 1u << 2 | 1u << 4);
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -373,6 +414,7 @@ int main(void)
         cmocka_unit_test(test_second_learner_of_a_pair_follows),
         cmocka_unit_test(test_change_is_undone_when_it_is_cut_off),
         cmocka_unit_test(test_removal_that_would_lose_the_quorum_is_refused),
+        cmocka_unit_test(test_removal_that_leaves_the_quorum_to_a_full_disk_is_refused),
         cmocka_unit_test(test_the_last_voter_stays),
         cmocka_unit_test(test_removed_leader_does_not_count_itself),
         cmocka_unit_test(test_who_is_removed_by_an_entry_that_is_not_committed_still_campaigns),
@@ -381,6 +423,8 @@ int main(void)
         cmocka_unit_test(test_lone_voter_leads_in_silence_until_its_vote_is_durable),
         cmocka_unit_test(test_three_become_five_and_three_others),
         cmocka_unit_test(test_learner_that_never_started_stays_one),
+        cmocka_unit_test(test_who_replaces_a_successor_takes_over_its_task),
+        cmocka_unit_test(test_the_successor_of_a_dead_voter_goes_before_a_learner_that_waits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
