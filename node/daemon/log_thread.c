@@ -49,7 +49,7 @@ static void *run_log(void *context)
     struct daemon *daemon = context;
     struct daemon_log *log = &daemon->log;
     pthread_mutex_lock(&log->lock);
-    while (!log->is_stopping) {
+    while (!log->is_stopping || log->write != NULL) {
         struct wal_write *write = log->write;
         if (write == NULL) {
             pthread_cond_wait(&log->begun, &log->lock);
