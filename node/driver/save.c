@@ -94,11 +94,16 @@ void node_end_save(struct node *node)
     (void)end_write(node, 0);
 }
 
-void node_look_for_save(struct node *node)
+static void end_write_and_send(struct node *node, uint64_t wait_ns)
 {
-    if (end_write(node, 0)) {
+    if (end_write(node, wait_ns)) {
         node->transport->ops->flush(node->transport);
     }
+}
+
+void node_look_for_save(struct node *node)
+{
+    end_write_and_send(node, 0);
 }
 
 static uint64_t patience_ns(const struct node *node)
@@ -110,14 +115,12 @@ void node_await_save(struct node *node)
 {
     bool is_of_this_turn =
         node->saves.writing == NODE_WRITE_COMMIT && node->saves.writing_since_ns >= node->now_ns;
-    if (end_write(node, is_of_this_turn ? patience_ns(node) : 0)) {
-        node->transport->ops->flush(node->transport);
-    }
+    end_write_and_send(node, is_of_this_turn ? patience_ns(node) : 0);
 }
 
 void node_finish_save(struct node *node)
 {
-    (void)end_write(node, UINT64_MAX);
+    end_write_and_send(node, UINT64_MAX);
 }
 
 /* To wake the other thread costs more than it gains if the commit is quick, and there is little to
@@ -167,7 +170,7 @@ void node_save_now(struct node *node)
         return;
     }
     node->transport->ops->flush(node->transport);
-    (void)end_write(node, UINT64_MAX);
+    end_write_and_send(node, UINT64_MAX);
     if (node->fatal[0] == '\0') {
         commit(node, false);
     }
