@@ -789,10 +789,10 @@ static int complete_links(struct wal *wal)
     return 0;
 }
 
-static int remove_large_spare(struct wal *wal)
+static int remove_leftover(struct wal *wal, const char *name)
 {
     char path[WAL_PATH_BYTES_MAX];
-    int rc = wal_path(wal, "spare-large", path);
+    int rc = wal_path(wal, name, path);
     if (rc == 0) {
         rc = wal->fs->ops->remove(wal->fs, path);
     }
@@ -835,7 +835,10 @@ int wal_recover_finish(struct wal *wal, const struct wal_torn *torn)
         }
     }
     if (rc == 0) {
-        rc = remove_large_spare(wal);
+        rc = remove_leftover(wal, "spare-large");
+    }
+    if (rc == 0) {
+        rc = remove_leftover(wal, "spare-next"); /* it may hold the room that a spare needs */
     }
     if (rc == 0) {
         rc = wal_spare_adopt(wal);

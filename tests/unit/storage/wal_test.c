@@ -245,7 +245,10 @@ static void test_a_spare_made_elsewhere_is_used(void **state)
         assert_int_equal(wal_commit(place->wal), 0);
     }
     assert_int_equal(wal_take_spare(place->wal, &late), 0);
+    /* One that was never taken is gone after a restart. */
+    assert_int_equal(wal_make_spare(&late), 0);
     reopen(place, WAL_CLEAN);
+    assert_int_equal(late.fs->ops->remove(late.fs, late.path), ERR_NOT_FOUND);
     assert_int_equal(wal_last_index(place->wal), index);
 }
 
