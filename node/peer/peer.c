@@ -109,12 +109,16 @@ static int create_link(struct peer *peer, raft_member member)
     }
     struct peer_link *link;
     int rc = peer_link_create(peer, member, &link);
-    if (rc == 0) {
-        rc = peer_sending_create(peer, member, &peer->sendings[member]);
-        /* Other threads send notes. peer_destroy() frees it in any case. */
-        __atomic_store_n(&peer->links[member], link, __ATOMIC_RELEASE);
+    if (rc != 0) {
+        return rc;
     }
-    return rc;
+    rc = peer_sending_create(peer, member, &peer->sendings[member]);
+    if (rc != 0) {
+        peer_link_destroy(link);
+        return rc;
+    }
+    __atomic_store_n(&peer->links[member], link, __ATOMIC_RELEASE); /* other threads send notes */
+    return 0;
 }
 
 static void transport_set_member(struct transport *transport, raft_member member,
