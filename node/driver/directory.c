@@ -108,10 +108,34 @@ static void ask_next(struct node *node, uint32_t wanted)
 
 /* ---- what they say ---- */
 
+/* A leader must be heard until it has handed over. */
+static void disown_if_removed(struct node *node)
+{
+    if (node_is_removed(node)) {
+        node_disown_data(node);
+    }
+}
+
 static void accept_removal(struct node *node)
 {
     node->directory.is_removed = true;
-    node_disown_data(node);
+    disown_if_removed(node);
+}
+
+/* A removal is for ever, and former members still have certificates. So only a member by this
+ * node's own log is believed. */
+static void hear_of_removal(struct node *node, uint32_t unproven)
+{
+    static const char text[] =
+        "a node says that this node was removed, and is not believed: its certificate is of no "
+        "known member; see raftogramctl member list";
+    uint32_t members = raft_config_members(raft_newest_config(node->raft));
+    uint64_t suppressed;
+    if (members == 0 || (members & ~unproven) != 0) {
+        accept_removal(node);
+    } else if (log_limit_passes(&node->directory.news, node->now_ns, text, &suppressed)) {
+        log_warn("node", text, LOG_U64("suppressed", suppressed));
+    }
 }
 
 /* Whether the answer proves that this data is no member's any more. */
@@ -175,7 +199,7 @@ void node_take_directory(struct node *node, const struct peer_event *event)
         return;
     }
     if (!node_leads(node) && tells_of_removal(node, event, &said)) {
-        accept_removal(node);
+        hear_of_removal(node, event->members.unproven);
     } else if (!has_cluster(node) && !is_member(&said, node->self)) {
         say_not_added(node);
     } else {
@@ -253,6 +277,7 @@ static void publish(struct node *node, raft_term leader_term)
 void node_directory_turn(struct node *node)
 {
     struct node_directory *directory = &node->directory;
+    disown_if_removed(node);
     if (node->transport->ops->ask_members == NULL || directory->is_removed) {
         directory->ask_ns = UINT64_MAX;
         return;

@@ -177,7 +177,8 @@ static void post_answer(struct peer *peer, const Phalanx__MembersResponse *respo
         .members = {.directory = {.index = response->index,
                                   .leader_term = response->leader_term,
                                   .members = {created->data, response->members.len}},
-                    .is_cluster = response->is_cluster},
+                    .is_cluster = response->is_cluster,
+                    .unproven = peer_unproven_members(peer, peer->asking.call)},
     };
     list_init(&created->event.link);
     peer->receiver.post(peer->receiver.context, &created->event);

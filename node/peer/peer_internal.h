@@ -159,6 +159,8 @@ void peer_check_name(const struct peer *peer, const struct rpc_call *call, raft_
 const char *peer_tls_name(const struct peer *peer, raft_member member);
 /* False if the call has a certificate, and that is not this node's. */
 bool peer_is_call_of(const struct peer *peer, const struct rpc_call *call, const char *node_id);
+/* Returns `unproven` of a PEER_EVENT_MEMBERS, for the server of `call`. */
+uint32_t peer_unproven_members(const struct peer *peer, struct rpc_client_call *call);
 
 /* Text from the wire, cut to size and made printable. */
 struct peer_shown {

@@ -137,6 +137,8 @@ struct peer_event {
         struct {
             struct peer_directory directory;
             bool is_cluster; /* it is the cluster that this node named */
+            /* The members that the answerer's certificate is not for. 0 unless TLS is required. */
+            uint32_t unproven;
         } members;
         struct {
             const char *node_id;

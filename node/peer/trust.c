@@ -25,6 +25,22 @@ bool peer_is_call_of(const struct peer *peer, const struct rpc_call *call, const
     return names == NULL || tls_names_have(names, tls_name_of(peer, node_id), reason);
 }
 
+uint32_t peer_unproven_members(const struct peer *peer, struct rpc_client_call *call)
+{
+    if (peer->tls_mode != PEER_TLS_REQUIRED) {
+        return 0;
+    }
+    struct tls_names names;
+    char reason[TLS_REASON_BYTES_MAX];
+    uint32_t proven = 0;
+    if (rpc_client_verify(call, peer->tls, &names)) {
+        RAFT_FOR_EACH (i, peer->present) {
+            proven |= (uint32_t)tls_names_have(&names, peer_tls_name(peer, i), reason) << i;
+        }
+    }
+    return ~proven;
+}
+
 bool peer_admit(struct peer *peer, struct rpc_call *call)
 {
     char reason[TLS_REASON_BYTES_MAX];

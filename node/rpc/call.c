@@ -111,7 +111,8 @@ bool rpc_call_verify(struct rpc_call *call, char reason[TLS_REASON_BYTES_MAX])
         snprintf(reason, TLS_REASON_BYTES_MAX, "out of memory");
         return false;
     }
-    bool is_good = rpc_verify_client(call->grpc, rpc_server_tls(call->server), names, reason);
+    bool is_good =
+        rpc_verify_node(call->grpc, rpc_server_tls(call->server), TLS_AS_CLIENT, names, reason);
     if (is_good) {
         call->names = names;
     } else {

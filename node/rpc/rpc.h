@@ -262,6 +262,10 @@ void rpc_stream_close_send(struct rpc_client_call *call);
 /* Cancels the call. on_closed follows with GRPC_STATUS_CANCELLED, unless the call is already
  * over. */
 void rpc_client_cancel(struct rpc_client_call *call);
+/* Verifies the certificate of the node that has answered, and says what it is for. In on_closed
+ * only. */
+bool rpc_client_verify(struct rpc_client_call *call, struct tls_nodes *nodes,
+                       struct tls_names *out);
 /* Drops the caller's reference. Required once for each started call. */
 void rpc_client_release(struct rpc_client_call *call);
 

@@ -104,8 +104,8 @@ bool rpc_is_plain(grpc_call *call);
 /* Returns the address of the client of a call, for gpr_free(). gRPC knows a connection that
  * rpc_accept_sort() gave away by its descriptor only. */
 char *rpc_peer_text(grpc_call *call);
-bool rpc_verify_client(grpc_call *call, struct tls_nodes *nodes, struct tls_names *out,
-                       char reason[TLS_REASON_BYTES_MAX]);
+bool rpc_verify_node(grpc_call *call, struct tls_nodes *nodes, enum tls_use use,
+                     struct tls_names *out, char reason[TLS_REASON_BYTES_MAX]);
 
 /* Adds the addresses of `text`. `port` is that of the first. `tls` (NULL: plain) has
  * LISTEN_ADDRESSES_MAX ports, which outlive the server. Errors: ERR_BUSY, ERR_ACCESS, ERR_INVALID,

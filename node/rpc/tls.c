@@ -61,8 +61,8 @@ bool rpc_is_plain(grpc_call *call)
     return !has_certificate;
 }
 
-bool rpc_verify_client(grpc_call *call, struct tls_nodes *nodes, struct tls_names *out,
-                       char reason[TLS_REASON_BYTES_MAX])
+bool rpc_verify_node(grpc_call *call, struct tls_nodes *nodes, enum tls_use use,
+                     struct tls_names *out, char reason[TLS_REASON_BYTES_MAX])
 {
     grpc_auth_context *context = grpc_call_auth_context(call);
     struct bytes cert = {NULL, 0};
@@ -72,7 +72,7 @@ bool rpc_verify_client(grpc_call *call, struct tls_nodes *nodes, struct tls_name
     }
     if (cert.data != NULL) {
         struct bytes chain = find_property(context, GRPC_X509_PEM_CERT_CHAIN_PROPERTY_NAME);
-        is_good = tls_nodes_verify(nodes, cert, chain, TLS_AS_CLIENT, NULL, out, reason);
+        is_good = tls_nodes_verify(nodes, cert, chain, use, NULL, out, reason);
     } else {
         *out = (struct tls_names){.text = ""};
         snprintf(reason, TLS_REASON_BYTES_MAX, "expected TLS; came a plain connection");

@@ -11,6 +11,7 @@ import { LeadingClient } from './lib/leading.mjs';
 import { Senders } from './lib/load.mjs';
 import { Client, grpc, refused } from './lib/messenger.mjs';
 import { needs, runs } from './lib/needs.mjs';
+import { fieldBytes, fieldVarint } from './lib/raw.mjs';
 
 describe('TLS between nodes', needs(runs('openssl', 'version'), 'no openssl'), () => {
   let dir;
@@ -139,6 +140,30 @@ describe('TLS between nodes', needs(runs('openssl', 'version'), 'no openssl'), (
     client.close();
   });
 
+  test('a certificate that is of no member cannot remove a node', async () => {
+    const [first, second, third] = cluster.nodes;
+    await cluster.kill(second.index);
+    await cluster.kill(third.index);
+    // A membership with addresses and without members: node/driver/membership_codec.c.
+    const nobody = Buffer.concat([Buffer.of(2, 3), Buffer.alloc(17)]);
+    const answer = Buffer.concat([fieldVarint(1, 1 << 30), fieldBytes(2, nobody), fieldVarint(3, 1)]);
+    const pair = authority.issue('former', 'DNS:former');
+    const server = new grpc.Server();
+    server.register('/phalanx.Consensus/Members', (call, done) => done(null, answer), (bytes) => bytes, (bytes) => bytes, 'unary');
+    await new Promise((done, fail) => {
+      const credentials = grpc.ServerCredentials.createSsl(null, [{ private_key: pair.keyPem, cert_chain: pair.certPem }]);
+      server.bindAsync(third.raft, credentials, (error) => (error ? fail(error) : done()));
+    });
+    try {
+      await first.process.logged(/says that this node was removed, and is not believed/);
+    } finally {
+      server.forceShutdown();
+    }
+    cluster.startNode(second.index);
+    cluster.startNode(third.index);
+    for (const node of cluster.nodes) await cluster.ready(node);
+  });
+
   test('a node joins with a certificate of its own', async () => {
     modes.set('node4', 'required');
     const leader = await cluster.leader();
@@ -147,6 +172,14 @@ describe('TLS between nodes', needs(runs('openssl', 'version'), 'no openssl'), (
     cluster.startNode(node.index);
     await new LeadingClient(cluster, leader).call('cluster', 'AddMember', { nodeId: node.id, raftAddr: node.raft, grpcAddr: node.grpc });
     await cluster.ready(node);
+  });
+
+  test('a node that was removed while it was down believes a member', async () => {
+    const node = cluster.nodes[3];
+    await cluster.stopNode(node.index);
+    await new LeadingClient(cluster, await cluster.leader()).call('cluster', 'RemoveMember', { nodeId: node.id });
+    cluster.startNode(node.index).process.isAskedToEnd = true;
+    assert.equal((await until('its end', () => node.process.result)).code, 0);
   });
 
   test('a faulty file is reported, and everything stays as it was', async () => {

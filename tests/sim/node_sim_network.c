@@ -976,9 +976,10 @@ static void run_question(struct sim *sim, struct sim_event *event)
     struct answer *answer = sim_after(sim, is_silent ? QUESTION_NS_MAX : sim->levels.latency_max_ns,
                                       asker, sizeof(*answer) + size, run_answer);
     if (size > 0) {
-        answer->members = (struct peer_event){.kind = PEER_EVENT_MEMBERS,
-                                              .peer = RAFT_NO_MEMBER,
-                                              .members = {node->directory, is_cluster}};
+        answer->members = (struct peer_event){
+            .kind = PEER_EVENT_MEMBERS,
+            .peer = RAFT_NO_MEMBER,
+            .members = {.directory = node->directory, .is_cluster = is_cluster}};
         answer->members.members.directory.members.data =
             memcpy(answer->data, node->directory.members.data, size);
     }
