@@ -6,7 +6,10 @@
 static int apply_config(struct node *node, const struct wal_entry *entry)
 {
     struct raft_change change;
+    node_begin_replay(node, 0);
     int rc = node_change_decode(node, entry->data, &change);
+    node_end_replay(node);
+    node_forget_renamed(node);
     if (rc != 0) {
         return rc;
     }

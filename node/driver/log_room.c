@@ -82,7 +82,7 @@ bool node_has_room_for_batch(struct node *node, uint64_t command_bytes)
     return !is_full;
 }
 
-bool node_awaits_room(struct node *node)
+bool node_hasten_spare(struct node *node)
 {
     take_next_spare(node);
     node->log_room.is_awaited = node->options.log_writer != NULL && !node->log_room.is_full &&
@@ -107,7 +107,7 @@ void node_look_for_room(struct node *node)
 {
     /* What elections write is not held back, so their room cannot wait. */
     uint64_t least = wal_staged_bytes(node->wal) + NODE_LOG_SLACK_BYTES;
-    if (!node_awaits_room(node) || !wal_has_room(node->wal, least)) {
+    if (!node_hasten_spare(node) || !wal_has_room(node->wal, least)) {
         node->log_room.is_awaited = false;
         look_for_room(node);
     }

@@ -17,14 +17,14 @@ struct node_log_room {
     bool is_spare_ordered; /* a job makes the log's next segment */
     bool has_next_spare;   /* it has made `next_spare`, which the log has not taken yet */
     struct wal_spare next_spare;
-    bool is_awaited;       /* the last answer of node_awaits_room() */
+    bool is_awaited;       /* the last answer of node_hasten_spare() */
     uint64_t cut_retry_ns; /* earliest time of the next compaction for room */
     struct log_limit news; /* limits log lines about the disks of other members */
 };
 
-/* True if room lacks only because the job for the next segment is behind. Then the log's thread
- * makes one. Nothing is proposed until then, and the node is not full. */
-bool node_awaits_room(struct node *node);
+/* Has the log's thread make the next segment if room lacks only because the job for it is behind.
+ * Returns true until it is there. Nothing is proposed until then, and the node is not full. */
+bool node_hasten_spare(struct node *node);
 /* True if the log has room for the largest batch, or for `command_bytes` if that is more. */
 bool node_has_room_for_batch(struct node *node, uint64_t command_bytes);
 /* True if enough other members have room too. */

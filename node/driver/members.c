@@ -48,7 +48,7 @@ static uint32_t named_members(const struct node *node)
     const struct snapshot_receiving *receiving = &node->snapshots.receiving;
     uint32_t named = raft_config_members(&node->config) | 1u << node->self;
     named |= receiving->is_active ? raft_config_members(&receiving->config) : 0;
-    return node->raft == NULL ? UINT32_MAX : named | raft_known_members(node->raft);
+    return node->raft == NULL ? named : named | raft_known_members(node->raft);
 }
 
 /* A number that was never given, or the one that has been unused for the longest time. */
@@ -69,14 +69,45 @@ static raft_member find_free_number(const struct node *node)
             found = i;
         }
     }
-    return found;
+    uint32_t reusable = node->members.reusable;
+    return found == RAFT_NO_MEMBER && reusable != 0 ? __builtin_ctz(reusable) : found;
+}
+
+void node_begin_replay(struct node *node, uint32_t kept)
+{
+    RAFT_FOR_EACH (i, ~(kept | named_members(node))) {
+        const struct node_seat *seat = &node->members.seats[i];
+        node->members.reusable |= (uint32_t)(seat->linked == NULL && seat->tried_ns == 0) << i;
+    }
+}
+
+void node_end_replay(struct node *node)
+{
+    node->members.reusable = 0;
+    if (node->raft == NULL) {
+        node->members.renamed = 0; /* nothing is known of anybody yet */
+    }
+}
+
+/* Keeps the number from the next id of the same entry or message. */
+static void hold_number(struct node *node, raft_member member)
+{
+    struct node_seat *seat = &node->members.seats[member];
+    node->members.reusable &= ~(1u << member);
+    if (seat->unused_ns != 0 && seat->linked == NULL) {
+        seat->unused_ns = node->now_ns;
+    }
 }
 
 raft_member node_seat_member(struct node *node, struct bytes node_id)
 {
     raft_member member = node_find_member(node, node_id);
-    if (member != RAFT_NO_MEMBER || node_id.size == 0 || node_id.size > CLUSTER_NODE_ID_BYTES_MAX) {
+    if (member != RAFT_NO_MEMBER) {
+        hold_number(node, member);
         return member;
+    }
+    if (node_id.size == 0 || node_id.size > CLUSTER_NODE_ID_BYTES_MAX) {
+        return RAFT_NO_MEMBER;
     }
     char text[CLUSTER_NODE_ID_BYTES_MAX + 1];
     memcpy(text, node_id.data, node_id.size);
@@ -92,6 +123,7 @@ raft_member node_seat_member(struct node *node, struct bytes node_id)
     }
     node->members.who[member] = who;
     node->members.seats[member] = (struct node_seat){.unused_ns = node->now_ns};
+    hold_number(node, member);
     return member;
 }
 

@@ -34,6 +34,7 @@ struct node_members {
     const struct cluster_member *who[CLUSTER_MEMBERS_MAX];
     struct node_seat seats[CLUSTER_MEMBERS_MAX];
     uint32_t renamed;         /* numbers that stand for another id since renames.c looked */
+    uint32_t reusable;        /* see node_begin_replay() */
     uint64_t look_ns;         /* when a link may be due to end or to move */
     raft_index changed_index; /* no committed change is behind this entry */
     /* The peers of the configuration, and whether the log has others. */
@@ -50,6 +51,11 @@ raft_member node_find_member(const struct node *node, struct bytes node_id);
 /* As node_find_member(), but gives the id a number if it has none. Returns RAFT_NO_MEMBER if all
  * numbers are taken, or without memory. */
 raft_member node_seat_member(struct node *node, struct bytes node_id);
+/* A log may name more former members than there are numbers. Between these two calls,
+ * node_seat_member() may at once reuse a number that was never linked and that neither `kept` nor
+ * the membership names. For the decoding of one entry of the own log. */
+void node_begin_replay(struct node *node, uint32_t kept);
+void node_end_replay(struct node *node);
 /* Where the member is, by `config` or, if that does not know, by this node's configuration. */
 const struct cluster_member *node_record(const struct node *node, const struct raft_config *config,
                                          raft_member member);

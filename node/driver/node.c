@@ -88,8 +88,30 @@ struct change_list {
     size_t count;
 };
 
-/* Loads the membership changes after applied_index. When there are more than RAFT_CONFIGS_MAX, the
- * oldest are folded into the config of the core: never more than that are uncommitted. */
+static uint32_t members_named(const struct raft_config *config, const struct change_list *list)
+{
+    uint32_t named = raft_config_members(config);
+    for (size_t i = 0; i < list->count; i++) {
+        named |= raft_config_members(&list->changes[i].config);
+    }
+    return named;
+}
+
+/* Folds the oldest changes into the config of the core, to make room for one more and to free
+ * numbers. All changes of a log but the last are committed. */
+static void fold_changes(struct raft_config *config, struct change_list *list)
+{
+    while (
+        list->count == RAFT_CONFIGS_MAX ||
+        (list->count > 1 && __builtin_popcount(members_named(config, list)) > CLUSTER_VOTERS_MAX)) {
+        raft_config_apply(config, &list->changes[0]);
+        list->count--;
+        memmove(list->changes, list->changes + 1, list->count * sizeof(list->changes[0]));
+        memmove(list->indexes, list->indexes + 1, list->count * sizeof(list->indexes[0]));
+    }
+}
+
+/* Loads the membership changes after applied_index. */
 static int load_changes(struct node *node, struct raft_config *config, struct change_list *list,
                         char *error, size_t error_size)
 {
@@ -99,7 +121,9 @@ static int load_changes(struct node *node, struct raft_config *config, struct ch
         int rc = wal_read(node->wal, index, &entry);
         struct raft_change change;
         if (rc == 0 && entry.type == RAFT_ENTRY_CONFIG_CHANGE) {
+            node_begin_replay(node, members_named(config, list));
             rc = node_change_decode(node, entry.data, &change);
+            node_end_replay(node);
         }
         if (rc != 0) {
             snprintf(error, error_size, "log entry %llu: %s", (unsigned long long)index,
@@ -109,12 +133,7 @@ static int load_changes(struct node *node, struct raft_config *config, struct ch
         if (entry.type != RAFT_ENTRY_CONFIG_CHANGE) {
             continue;
         }
-        if (list->count == RAFT_CONFIGS_MAX) {
-            raft_config_apply(config, &list->changes[0]);
-            list->count--;
-            memmove(list->changes, list->changes + 1, list->count * sizeof(list->changes[0]));
-            memmove(list->indexes, list->indexes + 1, list->count * sizeof(list->indexes[0]));
-        }
+        fold_changes(config, list);
         list->changes[list->count] = change;
         list->indexes[list->count++] = index;
     }

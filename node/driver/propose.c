@@ -148,7 +148,7 @@ static void propose(struct node *node)
                                                                      : NODE_OVERLOADED);
         return;
     }
-    if (node_awaits_room(node)) {
+    if (node_hasten_spare(node)) {
         return;
     }
     const struct node_request *first =

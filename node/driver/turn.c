@@ -22,8 +22,21 @@ void node_attach(struct node *node, struct transport *transport)
     node_look_for_first_room(node);
 }
 
-/* Decodes the config changes of an append request. Its entries are the event's: a request with
- * changes gets a copy in entry_scratch, where `change` is filled in. */
+/* The entries are the event's. They get a copy in entry_scratch, where `change` is filled in. */
+static void attach_changes(struct node *node, struct raft_message *message)
+{
+    size_t next = 0;
+    for (uint32_t i = 0; i < message->append_request.count; i++) {
+        struct raft_entry *entry = &node->entry_scratch[i];
+        *entry = message->append_request.entries[i];
+        if (entry->type == RAFT_ENTRY_CONFIG_CHANGE) {
+            entry->change = &node->turns.change_scratch[next++];
+        }
+    }
+    message->append_request.entries = node->entry_scratch;
+}
+
+/* Decodes the config changes of an append request. */
 static int decode_changes(struct node *node, struct raft_message *message)
 {
     uint32_t count = message->append_request.count;
@@ -46,15 +59,14 @@ static int decode_changes(struct node *node, struct raft_message *message)
             return ERR_NOMEM;
         }
     }
-    memcpy(node->entry_scratch, entries, count * sizeof(*entries));
     size_t next = 0;
     for (uint32_t i = 0; i < count; i++) {
-        struct raft_entry *entry = &node->entry_scratch[i];
-        if (entry->type != RAFT_ENTRY_CONFIG_CHANGE) {
+        if (entries[i].type != RAFT_ENTRY_CONFIG_CHANGE) {
             continue;
         }
-        struct bytes data = {entry->data, entry->size};
-        int rc = node_change_decode(node, data, &node->turns.change_scratch[next]);
+        struct bytes data = {entries[i].data, entries[i].size};
+        int rc = node_change_decode(node, data, &node->turns.change_scratch[next++]);
+        node_forget_renamed(node); /* a step, which may use entry_scratch */
         if (rc == ERR_FULL && i > 0) {
             /* Too many names at once. The rest comes again, when what is before it is applied. */
             message->append_request.count = i;
@@ -63,10 +75,8 @@ static int decode_changes(struct node *node, struct raft_message *message)
         if (rc != 0) {
             return rc;
         }
-        entry->change = &node->turns.change_scratch[next++];
     }
-    message->append_request.entries = node->entry_scratch;
-    node_forget_renamed(node);
+    attach_changes(node, message);
     return 0;
 }
 
@@ -357,7 +367,7 @@ uint64_t node_turn(struct node *node, uint64_t now_ns)
     node->now_ns = now_ns > node->now_ns ? now_ns : node->now_ns;
     node_begin_completions(node);
     node_end_save(node);
-    (void)node_awaits_room(node); /* before the next commit takes the log's thread */
+    (void)node_hasten_spare(node); /* before the next commit takes the log's thread */
     node_notice_drain(node);
     take_inbox(node);
     if (node->fatal[0] != '\0') {
