@@ -196,7 +196,7 @@ void dispatch_status_of_outcome(struct dispatch *dispatch, const struct node_req
         break;
     case NODE_WOULD_LOSE_QUORUM:
         dispatch_status_set(status, DISPATCH_FAILED_PRECONDITION, "WOULD_LOSE_QUORUM",
-                            "the leader hears too few of the members that would be left: the "
+                            "too few of the members that would be left take entries now: the "
                             "cluster could not go on without this one");
         break;
     case NODE_MEMBER_EXISTS:
@@ -212,6 +212,14 @@ void dispatch_status_of_outcome(struct dispatch *dispatch, const struct node_req
                             "a cluster has at most %d members, and their names and addresses are "
                             "bounded in size",
                             CLUSTER_VOTERS_MAX);
+        break;
+    case NODE_ADDRESS_TAKEN:
+        dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",
+                            "another member has one of these addresses");
+        break;
+    case NODE_ID_TOO_SIMILAR:
+        dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",
+                            "node_id differs only in case from that of a member");
         break;
     case NODE_FORBIDDEN:
         dispatch_status_set(status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",

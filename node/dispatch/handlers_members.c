@@ -78,21 +78,11 @@ static bool check_id(struct work *work, const char *name, const char *node_id)
     return work_refuse_field(work, "INVALID_FIELD", reason);
 }
 
-/* Two nodes at one address would hide each other: most likely it is a slip. */
-static bool check_others(struct work *work, const struct cluster_member *who, const char *leaving)
+static bool check_new_id(struct work *work, const char *node_id)
 {
-    struct dispatch_node_status node;
-    dispatch_get_node_status(work->dispatch, &node);
-    for (size_t i = 0; i < node.member_count && node.is_leader; i++) {
-        const struct dispatch_member *other = &node.members[i];
-        if (strcmp(other->node_id, who->node_id) == 0 || strcmp(other->node_id, leaving) == 0) {
-            continue;
-        }
-        if (strcmp(other->raft_addr, who->raft_addr) == 0 ||
-            strcmp(other->grpc_addr, who->grpc_addr) == 0) {
-            char reason[CLUSTER_NODE_ID_BYTES_MAX + 64];
-            snprintf(reason, sizeof(reason), "%s has one of these addresses", other->node_id);
-            return work_refuse_field(work, "INVALID_FIELD", reason);
+    for (const char *c = node_id; *c != '\0'; c++) {
+        if ((unsigned char)*c < ' ' || *c == 0x7f) { /* no configuration could name it */
+            return work_refuse_field(work, "INVALID_FIELD", "node_id contains a control character");
         }
     }
     return true;
@@ -108,7 +98,7 @@ static bool prepare(struct work *work, enum node_change_kind kind, const struct 
     if (kind != NODE_REMOVE_MEMBER && !(check_address(work, "raft_addr", who->raft_addr, true) &&
                                         check_address(work, "grpc_addr", who->grpc_addr, true) &&
                                         check_address(work, "http_addr", who->http_addr, false) &&
-                                        check_others(work, who, leaving))) {
+                                        check_new_id(work, who->node_id))) {
         return false;
     }
     work->request.kind = NODE_REQUEST_CHANGE;

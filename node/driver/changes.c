@@ -5,6 +5,7 @@
 #include "driver/node_internal.h"
 
 #include <string.h>
+#include <strings.h>
 
 void node_admit_change(struct node *node, struct node_request *request)
 {
@@ -53,6 +54,33 @@ static bool has_room(struct node *node, const struct cluster_member *who)
     return node->encode_scratch.size + size <= NODE_CONFIG_BYTES_MAX;
 }
 
+/* Two nodes at one address would hide each other. One certificate would prove two ids that differ
+ * only in case. `old` gives up its addresses. */
+static enum node_outcome compare_with_others(const struct node *node,
+                                             const struct node_change *change, raft_member old)
+{
+    const struct raft_config *newest = raft_newest_config(node->raft);
+    const struct cluster_member *who = &change->who;
+    RAFT_FOR_EACH (i, raft_config_members(newest)) {
+        const struct cluster_member *other = node_record(node, newest, i);
+        if (change->kind != NODE_UPDATE_MEMBER && strcasecmp(other->node_id, who->node_id) == 0) {
+            return NODE_ID_TOO_SIMILAR;
+        }
+        if (i != old && (strcmp(other->raft_addr, who->raft_addr) == 0 ||
+                         strcmp(other->grpc_addr, who->grpc_addr) == 0)) {
+            return NODE_ADDRESS_TAKEN;
+        }
+    }
+    return NODE_OK;
+}
+
+/* While this holds, the newest membership may still be undone, so no answer may rest on it. */
+static bool must_wait(const struct node *node)
+{
+    const struct raft_request any = {.kind = RAFT_UPDATE_MEMBER, .member = node->self};
+    return raft_check_change(node->raft, &any) == RAFT_CHANGE_WAIT;
+}
+
 static enum node_outcome outcome_of(enum raft_change_answer answer)
 {
     switch (answer) {
@@ -94,8 +122,14 @@ static enum node_outcome prepare(struct node *node, const struct node_change *ch
     if (!is_addition && !raft_has(members, member)) {
         return NODE_MEMBER_UNKNOWN;
     }
-    if (change->kind != NODE_REMOVE_MEMBER && !has_room(node, &change->who)) {
-        return NODE_TOO_MANY_MEMBERS;
+    if (change->kind != NODE_REMOVE_MEMBER) {
+        enum node_outcome outcome = compare_with_others(node, change, is_addition ? old : member);
+        if (outcome != NODE_OK) {
+            return outcome;
+        }
+        if (!has_room(node, &change->who)) {
+            return NODE_TOO_MANY_MEMBERS;
+        }
     }
     if (is_addition) {
         member = node_seat_member(node, bytes_of_text(change->who.node_id));
@@ -118,7 +152,8 @@ static enum node_outcome prepare(struct node *node, const struct node_change *ch
 static bool push(struct node *node, struct node_request *request)
 {
     struct raft_event event = {.kind = RAFT_EVENT_CHANGE};
-    enum node_outcome outcome = prepare(node, &request->change, &event.change);
+    enum node_outcome outcome =
+        must_wait(node) ? NODE_CHANGE_IN_PROGRESS : prepare(node, &request->change, &event.change);
     if (outcome == NODE_OK) {
         raft_member leaving =
             event.change.kind == RAFT_REMOVE_MEMBER ? event.change.member : event.change.replaces;

@@ -74,6 +74,8 @@ enum node_outcome {
     NODE_MEMBER_EXISTS = 34,
     NODE_MEMBER_UNKNOWN = 35,
     NODE_TOO_MANY_MEMBERS = 36, /* or their names and addresses are too long */
+    NODE_ADDRESS_TAKEN = 37,
+    NODE_ID_TOO_SIMILAR = 38, /* that of a member differs only in case */
 };
 
 /* Commands of which none is proposed after one that has failed, whether it was refused or its

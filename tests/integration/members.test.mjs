@@ -118,6 +118,8 @@ describe('members', () => {
     const [first, second] = cluster.running;
     await refused(/has this node_id/, 'add', named({ ...first, raft: 'h:1', grpc: 'h:2', http: 'h:3' }));
     await refused(/has one of these addresses/, 'add', named({ ...first, id: 'other' }));
+    await refused(/differs only in case/, 'add', `${first.id.toUpperCase()}=h:1,h:2`);
+    await refused(/control character/, 'add', 'red\x1b[31m=h:1,h:2');
     await refused(/no member has this node_id/, 'remove', 'nobody');
     await refused(/no member has this node_id/, 'replace', 'nobody', named({ id: 'x', raft: 'h:1', grpc: 'h:2', http: 'h:3' }));
     const follower = cluster.followersOf(await cluster.leader())[0];
@@ -216,6 +218,15 @@ describe('members that were away', () => {
     return hasQuorum && members.map(({ nodeId, role }) => `${nodeId} ${role}`).join() === voters.map(({ id }) => `${id} VOTER`).join();
   });
 
+  const hearsAll = (node) => until(`${node.id} to have streams from all members`,
+    async () => (await cluster.client(node).status()).members.every(({ state }) => state !== 'unreachable'));
+
+  // Two newcomers may vote before they have found each other.
+  async function verifyAt(node) {
+    await hearsAll(node);
+    execFileSync(CTL, ['verify', '-addr', node.grpc], { stdio: 'pipe' });
+  }
+
   async function add() {
     const node = await cluster.enlist();
     cluster.startNode(node.index);
@@ -275,9 +286,17 @@ describe('members that were away', () => {
     writeFileSync(node.configPath, cluster.config.call({ nodes: [node], extra: '' }, node));
     await cluster.startNode(node.index).process.logged(/are not the members of the cluster/);
     await cluster.ready(node);
-    await until('streams with both others', async () => (await cluster.client(node).status()).members.every(({ state }) => state !== 'unreachable'));
+    await hearsAll(node);
     await cluster.kill((await cluster.leader()).index);
     await cluster.client(await cluster.leader()).createChannel({ channelId: 'by two' });
+  });
+
+  test('of two additions at one address, one is refused', async () => {
+    cluster = await Cluster.start();
+    const client = new LeadingClient(cluster, await cluster.leader());
+    await client.call('cluster', 'Status', {});
+    const results = await Promise.allSettled(['a', 'b'].map((nodeId) => client.call('cluster', 'AddMember', { nodeId, raftAddr: '127.0.0.1:1', grpcAddr: '127.0.0.1:2' })));
+    assert.deepEqual(results.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
   });
 
   test('a learner that was removed while it was down says so', async () => {
@@ -304,7 +323,7 @@ describe('members that were away', () => {
     const [, third] = [await add(), await add()];
     await votersAre(third, ...cluster.nodes);
     assert.equal((await cluster.client(third).channels()).channels[0].channelId, 'saved');
-    execFileSync(CTL, ['verify', '-addr', third.grpc], { stdio: 'pipe' });
+    await verifyAt(third);
   });
 
   test('one becomes three and another one, after more ids than a node has numbers', async () => {
@@ -315,8 +334,14 @@ describe('members that were away', () => {
       await change('AddMember', { nodeId: `typo${i}`, raftAddr: '127.0.0.1:1', grpcAddr: '127.0.0.1:2' });
       await change('RemoveMember', { nodeId: `typo${i}` });
     }
+    // Without its store it replays all of them.
+    await cluster.stopNode(founder.index);
+    rmSync(join(founder.dataDir, 'store'), { recursive: true });
+    cluster.startNode(founder.index);
+    await cluster.ready(founder);
     const [second, third] = [await add(), await add()];
     await votersAre(third, ...cluster.nodes);
+    await verifyAt(third);
     await remove(founder);
     await remove(second);
     await cluster.kill(third.index);
