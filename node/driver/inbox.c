@@ -58,6 +58,11 @@ bool node_take_room(struct node *node, uint32_t command_size)
     return false;
 }
 
+void node_grow_room(struct node *node, uint32_t bytes)
+{
+    atomic_fetch_add(&node->inbox.requests_bytes, bytes);
+}
+
 void node_give_room(struct node *node, uint32_t command_size)
 {
     atomic_fetch_sub(&node->inbox.requests_bytes, command_size);

@@ -33,6 +33,8 @@ void node_inbox_close(struct node *node, struct list *last);
 /* Counts one more request. Returns false if there are too many, or if their commands are too large.
  */
 bool node_take_room(struct node *node, uint32_t command_size);
+/* Counts a few more bytes for a request that is counted already. */
+void node_grow_room(struct node *node, uint32_t bytes);
 void node_give_room(struct node *node, uint32_t command_size);
 
 #endif

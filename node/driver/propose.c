@@ -58,11 +58,11 @@ static void add_default_retention(struct node *node, struct node_request *reques
     command.retention = *retention;
     struct buf own = {0};
     command_encode(&command, &own);
-    uint32_t more = buf_failed(&own) ? 0 : (uint32_t)own.size - request->command_size;
-    if (buf_failed(&own) || !node_take_room(node, more)) {
+    if (buf_failed(&own)) {
         buf_finish(&own);
         return;
     }
+    node_grow_room(node, (uint32_t)own.size - request->command_size);
     buf_finish(&request->own_command);
     request->own_command = own;
     request->command = own.data;
