@@ -278,18 +278,15 @@ static void draft_add_run(struct page_draft *draft, struct message *const *run, 
     draft->page->has_more = draft->page->last_sequence < draft->last_sequence;
 }
 
-/* Reads the first `stored_count` messages from the store, then the run. The messages of the run
- * were taken before the transaction began, so the store has everything before them. */
-static int read_joined_page(struct chat *chat, struct page_draft *draft, size_t stored_count,
-                            struct message *const *run, size_t run_count)
+/* Reads the first `stored_count` messages from the store, then the run, and ends `read`. That began
+ * under the lock under which the run was taken: it has everything before the run, and no later trim
+ * takes rows from it. */
+static int read_joined_page(struct chat *chat, struct page_draft *draft, struct chat_read *read,
+                            size_t stored_count, struct message *const *run, size_t run_count)
 {
-    struct chat_read read;
-    int rc = chat_read_begin(chat, &read);
     bool is_full = false;
-    if (rc == 0) {
-        rc = draft_add_stored(chat, draft, read.read, stored_count, &is_full);
-        chat_read_end(chat, &read);
-    }
+    int rc = draft_add_stored(chat, draft, read->read, stored_count, &is_full);
+    chat_read_end(chat, read);
     draft_add_run(draft, run, run_count, is_full || rc != 0);
     /* What the overlay has dropped is in the store, unless the store has lost it. */
     return rc == ERR_NOT_FOUND ? ERR_CORRUPT : rc;
@@ -331,6 +328,7 @@ static int read_page_and_unlock(struct chat *chat, const struct overlay_channel 
     size_t stored_count = stored < capacity ? (size_t)stored : capacity;
     struct message *run[PAGE_MESSAGES_MAX];
     size_t run_count = 0;
+    struct chat_read read;
     int rc = 0;
     if (stored_count == 0) {
         rc = read_run_page(chat, channel, draft, after_sequence, capacity);
@@ -341,6 +339,9 @@ static int read_page_and_unlock(struct chat *chat, const struct overlay_channel 
             rc = take_erased(chat, draft, after_sequence, stored_count);
         }
         if (rc == 0) {
+            rc = chat_read_begin_locked(chat, &read);
+        }
+        if (rc == 0) {
             run_count = take_run(channel, before_run + 1, capacity - stored_count, run);
         }
     }
@@ -348,7 +349,7 @@ static int read_page_and_unlock(struct chat *chat, const struct overlay_channel 
     pages_free_dropped(&dropped);
     chat_count(stored_count == 0 ? &chat->tail_hits : &chat->tail_misses);
     if (rc == 0 && stored_count > 0) {
-        rc = read_joined_page(chat, draft, stored_count, run, run_count);
+        rc = read_joined_page(chat, draft, &read, stored_count, run, run_count);
     }
     release_erased(draft);
     return rc;
