@@ -70,14 +70,11 @@ static void create_channel_applied(struct work *work)
 
 /* ---- UpdateChannel, PurgeChannel, DeleteChannel ---- */
 
-/* Prepares a command that is harmless when it is applied twice. */
+/* None of them is repeated when its outcome is unknown: the second would take messages, limits or a
+ * channel that came meanwhile. */
 static bool prepare(struct work *work, const struct command *command)
 {
-    if (!work_refuse_command(work, command)) {
-        return false;
-    }
-    work->request.may_repeat = true;
-    return work_prepare_command(work, command);
+    return work_refuse_command(work, command) && work_prepare_command(work, command);
 }
 
 static bool update_channel_prepare(struct work *work)
@@ -145,9 +142,7 @@ static bool delete_channel_prepare(struct work *work)
         .kind = COMMAND_DELETE_CHANNEL,
         .channel_id = bytes_of_text(request->channel_id),
     };
-    /* Not repeated when its outcome is unknown: the second would delete a channel that was created
-     * meanwhile, or find none. */
-    return work_refuse_command(work, &command) && work_prepare_command(work, &command);
+    return prepare(work, &command);
 }
 
 static void delete_channel_applied(struct work *work)
