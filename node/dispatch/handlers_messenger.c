@@ -152,8 +152,8 @@ static void send_messages_applied(struct work *work)
 enum { QUICK_MESSAGES_MAX = 100, QUICK_BYTES_MAX = 64 << 10 };
 
 /* Reads the page that the request's cursor names. `*page` is NULL if it is empty. */
-static int read_history_page(struct chat *chat, const Raftogram__V1__ReadHistoryRequest *request,
-                             struct message_page **page, bool *has_more)
+static int try_history_page(struct chat *chat, const Raftogram__V1__ReadHistoryRequest *request,
+                            struct message_page **page, bool *has_more)
 {
     struct channel_info channel;
     size_t limit = work_clamp_limit(request->limit);
@@ -169,11 +169,27 @@ static int read_history_page(struct chat *chat, const Raftogram__V1__ReadHistory
     if (request->from_time_unix_ms != 0) {
         rc = history_find_time(chat, &channel, request->from_time_unix_ms, &after_sequence);
     }
+    if (request->from_time_unix_ms != 0 && after_sequence < channel.first_sequence) {
+        after_sequence = 0; /* whichever is the oldest by then */
+    }
     if (rc == 0) {
         rc = after_sequence == 0 ? chat_read_oldest_page(chat, &key, limit, page)
                                  : chat_read_page(chat, &key, after_sequence, limit, page);
     }
     *has_more = rc == 0 && (*page)->has_more;
+    return rc;
+}
+
+/* A trim may overtake a position that was found here. That is no fault of the client's cursor. */
+static int read_history_page(struct chat *chat, const Raftogram__V1__ReadHistoryRequest *request,
+                             struct message_page **page, bool *has_more)
+{
+    enum { TRIES_MAX = 100 };
+    bool is_found_here = request->before_sequence != 0 || request->from_time_unix_ms != 0;
+    int rc = try_history_page(chat, request, page, has_more);
+    for (int i = 1; i < TRIES_MAX && rc == ERR_TRIMMED && is_found_here; i++) {
+        rc = try_history_page(chat, request, page, has_more);
+    }
     return rc;
 }
 

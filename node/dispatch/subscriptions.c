@@ -299,12 +299,13 @@ void subscription_serve(struct hub_subscription *hub_subscription)
     struct dispatch_status status = {0};
     struct message_page *page = NULL;
     int rc = read_page(subscription, &page);
-    if (rc == ERR_NOT_FOUND) {
-        dispatch_status_set(&status, DISPATCH_NOT_FOUND, "CHANNEL_DELETED",
-                            "the channel was deleted");
-    } else if (rc != 0) {
+    if (rc != 0) {
         dispatch_status_of_reader(subscription->dispatch->chat, subscription->query->channel_id, rc,
                                   &status);
+    }
+    if (status.code == DISPATCH_NOT_FOUND) {
+        dispatch_status_set(&status, DISPATCH_NOT_FOUND, "CHANNEL_DELETED",
+                            "the channel was deleted");
     }
     if (rc != 0) {
         end_subscription(subscription, &status);
