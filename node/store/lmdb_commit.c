@@ -397,8 +397,9 @@ static int write_batch(struct store_writer *writer, const struct store_batch *ba
     int rc = write_rows(writer, batch);
     bool is_swept;
     if (rc == 0) {
-        rc = store_sweep_rows(writer, SWEEP_ROWS_A_MESSAGE * batch->message_count + SWEEP_ROWS,
-                              &is_swept);
+        /* Of a message that was trimmed before its commit, only the id comes. */
+        uint64_t added = batch->message_count + batch->client_id_count;
+        rc = store_sweep_rows(writer, SWEEP_ROWS_A_MESSAGE * added + SWEEP_ROWS, &is_swept);
     }
     const struct client_id_secret *secret = &batch->meta->secret;
     if (rc == 0 && memcmp(secret, &writer->state.meta.secret, sizeof(*secret)) != 0) {
