@@ -70,7 +70,8 @@ static void propose(struct ageing *ageing)
 
 static bool looks_for_records(const struct ageing *ageing)
 {
-    return ageing->pass % AGEING_RECORD_PASSES == 0;
+    return ageing->pass % AGEING_RECORD_PASSES == 0 &&
+           ageing->record_steps < AGEING_RECORD_STEPS_MAX;
 }
 
 /* Adds what trimmed messages of the channel have left. Returns false if there is more: the channel
@@ -131,6 +132,7 @@ static void take_step(struct ageing *ageing, bool *has_more)
     } else {
         look(ageing, has_more);
     }
+    ageing->record_steps += ageing->stale.count > 0;
     if (ageing->channel_ids.size > 0 || ageing->stale.count > 0) {
         propose(ageing);
     }
@@ -148,10 +150,12 @@ uint64_t ageing_step(struct ageing *ageing, uint64_t now_ns)
         take_step(ageing, &has_more);
     }
     if (!has_more) {
-        ageing->pass++;
+        bool has_records = ageing->record_steps >= AGEING_RECORD_STEPS_MAX;
+        ageing->pass += !has_records;
+        ageing->record_steps = 0;
         ageing->after[0] = '\0';
         ageing->record_after.size = 0;
-        ageing->next_ns = now_ns + AGEING_INTERVAL_NS;
+        ageing->next_ns = has_records ? now_ns : now_ns + AGEING_INTERVAL_NS;
     }
     return has_more ? now_ns : ageing->next_ns;
 }

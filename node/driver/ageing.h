@@ -16,6 +16,8 @@
 #define AGEING_INTERVAL_NS (3 * NS_PER_S) /* between two passes over the channels */
 #define AGEING_RECORD_PASSES 10u          /* one of so many passes looks for records */
 #endif
+/* Commands with records in one pass. Then the pass looks at ages only, and the next one goes on. */
+#define AGEING_RECORD_STEPS_MAX 50u
 #define AGEING_CHANNELS 256u /* that one step looks at */
 
 struct ageing {
@@ -31,6 +33,7 @@ struct ageing {
     atomic_bool was_refused; /* the last proposal: the pass ends */
     uint64_t next_ns;
     uint64_t pass;
+    unsigned record_steps;                /* of this pass */
     char after[COMMAND_ID_BYTES_MAX + 1]; /* the last channel that the pass has looked at */
     struct channel_info *infos;           /* AGEING_CHANNELS */
 };
