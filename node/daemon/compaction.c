@@ -73,14 +73,16 @@ uint64_t daemon_consider_compaction(struct daemon *daemon, uint64_t now_ns)
         compaction->since_slot = 0;
         return compaction->next_ns;
     }
-    uint64_t slot = (uint64_t)clock_wall_ms(clock_system()) / slot_ms;
+    uint64_t wall_ms = (uint64_t)clock_wall_ms(clock_system());
+    uint64_t slot = wall_ms / slot_ms;
+    bool is_early = wall_ms % slot_ms < slot_ms / 3; /* so that it ends in this slot */
     if (compaction->since_slot == 0 || compaction->slot_ms != slot_ms) {
         compaction->since_slot = slot;
         compaction->slot_ms = slot_ms;
     }
     struct node_status status;
     node_get_status(daemon->node, &status);
-    if (status.is_ready && is_turn(daemon, slot, &status)) {
+    if (status.is_ready && is_early && is_turn(daemon, slot, &status)) {
         log_info("store", "most of the store is free: compacting it", LOG_U64("slot", slot));
         atomic_store(&compaction->is_running, true);
         compaction->since_slot = 0;

@@ -41,6 +41,9 @@ static void *run_jobs(void *context)
         struct list *link;
         while ((link = list_pop_front(&jobs)) != NULL) {
             struct node_job *job = LIST_ENTRY(link, struct node_job, link);
+            if (job->kind == NODE_JOB_COMPACT && !atomic_load(&daemon->is_job_thread_stopping)) {
+                daemon_await_sweep(daemon); /* else what was just purged would be copied */
+            }
             if (!atomic_load(&daemon->is_job_thread_stopping)) {
                 node_job_run(&daemon->files, job);
             }
@@ -74,6 +77,7 @@ void daemon_cancel_jobs(struct daemon *daemon)
 {
     if (daemon->has_job_thread && !atomic_exchange(&daemon->is_job_thread_stopping, true)) {
         node_files_cancel(&daemon->files);
+        daemon_end_sweep_wait(daemon);
         mailbox_wake(&daemon->jobs);
     }
 }

@@ -14,6 +14,8 @@
 #define SCRUB_PAUSE_NS (600 * NS_PER_S)    /* between two passes */
 #define SWEEP_INTERVAL_NS (20 * NS_PER_MS) /* between two steps, of so many rows: */
 #define SWEEP_ROWS 4096
+#define SWEEP_BUSY_INTERVAL_NS (100 * NS_PER_MS)
+#define SWEEP_WAIT_S 20
 #define LEARN_INTERVAL_NS (10 * NS_PER_MS) /* between two steps, of so many client ids: */
 #define LEARN_ROWS 4096
 
@@ -64,17 +66,46 @@ static void report_state(struct daemon *daemon)
     }
 }
 
-/* Removes rows that trimmed messages have left. Returns whether there may be more. Under load the
- * commits do it. A failure is that of the next flush, too, which reports it. */
-static bool sweep(struct daemon *daemon, uint64_t now_ns, bool is_idle)
+void daemon_await_sweep(struct daemon *daemon)
 {
-    if (!is_idle || now_ns < daemon->sweep_ns) {
-        return false;
+    struct daemon_sweep *awaited = &daemon->awaited_sweep;
+    struct timespec until;
+    clock_gettime(CLOCK_MONOTONIC, &until);
+    until.tv_sec += SWEEP_WAIT_S;
+    atomic_store(&awaited->index, chat_applied(daemon->boot.chat));
+    daemon_flush_store(daemon);
+    while (atomic_load(&awaited->index) != 0 && !atomic_load(&daemon->is_job_thread_stopping) &&
+           sem_clockwait(&awaited->done, CLOCK_MONOTONIC, &until) == 0) {
+    }
+    atomic_store(&awaited->index, 0);
+}
+
+void daemon_end_sweep_wait(struct daemon *daemon)
+{
+    atomic_store(&daemon->awaited_sweep.index, 0);
+    sem_post(&daemon->awaited_sweep.done);
+}
+
+/* Removes rows that trimmed messages have left and that the commits have not removed. Returns when
+ * to go on. A failure is that of the next flush, too, which reports it. */
+static uint64_t sweep(struct daemon *daemon, uint64_t now_ns, bool is_idle, int flush_rc)
+{
+    uint64_t awaited = atomic_load(&daemon->awaited_sweep.index);
+    if (awaited == 0 && now_ns < daemon->sweep_ns) {
+        return daemon->sweep_ns;
     }
     bool is_done = true;
     int rc = chat_sweep(daemon->boot.chat, SWEEP_ROWS, &is_done);
-    daemon->sweep_ns = now_ns + (rc == 0 ? SWEEP_INTERVAL_NS : STORE_RETRY_NS);
-    return rc == 0 && !is_done;
+    bool is_flushed = flush_rc != 0 || chat_durable_applied(daemon->boot.chat) >= awaited;
+    if (awaited != 0 && (rc != 0 || (is_done && is_flushed))) {
+        daemon_end_sweep_wait(daemon);
+    }
+    if (rc == 0 && is_done) {
+        return UINT64_MAX;
+    }
+    uint64_t pause_ns = is_idle ? SWEEP_INTERVAL_NS : SWEEP_BUSY_INTERVAL_NS;
+    daemon->sweep_ns = now_ns + (rc != 0 ? STORE_RETRY_NS : awaited != 0 ? 0 : pause_ns);
+    return daemon->sweep_ns;
 }
 
 /* Reads client ids, so that new messages need no look-up in the store. Under load, too: that is
@@ -150,7 +181,8 @@ static void *run_store(void *context)
         next_ns = next_ns < ageing_ns ? next_ns : ageing_ns;
         uint64_t compaction_ns = daemon_consider_compaction(daemon, now_ns);
         next_ns = next_ns < compaction_ns ? next_ns : compaction_ns;
-        next_ns = sweep(daemon, now_ns, is_idle) ? now_ns + SWEEP_INTERVAL_NS : next_ns;
+        uint64_t sweep_ns = sweep(daemon, now_ns, is_idle, rc);
+        next_ns = next_ns < sweep_ns ? next_ns : sweep_ns;
         if (learn_ids(daemon, now_ns)) {
             next_ns = next_ns < daemon->learn_ns ? next_ns : daemon->learn_ns;
         }
@@ -172,6 +204,7 @@ int daemon_start_store(struct daemon *daemon)
     if (rc != 0) {
         return rc;
     }
+    sem_init(&daemon->awaited_sweep.done, 0, 0);
     chat_set_flush_wanted(daemon->boot.chat, wake_store, daemon);
     if (pthread_create(&daemon->store_thread, NULL, run_store, daemon) != 0) {
         chat_set_flush_wanted(daemon->boot.chat, NULL, NULL);

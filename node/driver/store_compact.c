@@ -184,6 +184,7 @@ static int replace_store(struct compaction *compaction, struct chat_backing *bac
     int rc = make_copy(compaction, chat_backing_store(backing), reason, size);
     for (int i = 0; i < ROUNDS_MAX && rc == 0; i++) {
         rc = atomic_load(&compaction->files->is_cancelled) ? ERR_CLOSED : catch_up(compaction);
+        rc = rc == ERR_IO ? ERR_CORRUPT : rc; /* of the copy: the node goes on without it */
         if (atomic_load(&compaction->size) - compaction->read_to <= NEAR_BYTES) {
             break;
         }

@@ -239,6 +239,35 @@ describe('the life of a channel', () => {
   });
 });
 
+describe('channels that change fast', () => {
+  let cluster;
+  let client;
+
+  before(async () => {
+    cluster = await Cluster.start({ size: 1, extra: 'defaults: {retention: {max_messages: 50}}\nlimits: {max_in_flight: 256}' });
+    client = new LeadingClient(cluster, await cluster.leader());
+  });
+  after(async () => { await cluster?.destroy(); });
+
+  async function times(count, action) {
+    for (let at = 0; at < count; at += 100) await Promise.all(Array.from({ length: 100 }, (_, i) => action(at + i)));
+  }
+
+  test('a page by its end or by time is never told that its cursor was trimmed', async () => {
+    await client.createChannel({ channelId: 'ring' });
+    await times(3000, (i) => [
+      () => client.send(of('ring', `${i}`)),
+      () => client.history({ channelId: 'ring', beforeSequence: 1e9, limit: 100 }),
+      () => client.history({ channelId: 'ring', fromTimeUnixMs: 1 }),
+    ][i % 3]());
+  });
+
+  test('the default retention uses no slot up', async () => {
+    await times(600, (i) => client.createChannel({ channelId: `many-${i}` }));
+    assert.equal((await client.channels({ prefix: 'many-599' })).channels[0].retention.maxMessages, '50');
+  });
+});
+
 describe('the space of a store', () => {
   let cluster;
 
@@ -250,7 +279,7 @@ describe('the space of a store', () => {
     spawn(join(BUILD, 'raftogramctl'), ['compact', '-addr', cluster.nodes[0].grpc], { stdio: 'ignore' }).on('exit', done);
   });
 
-  test('Compact gives it back while clients send, and a crash after it loses nothing', async () => {
+  async function fillAndPurge() {
     cluster.startAll();
     const client = new LeadingClient(cluster, await cluster.leader());
     await client.createChannel({ channelId: 'big' });
@@ -261,8 +290,11 @@ describe('the space of a store', () => {
     // What is purged before it is flushed never takes space.
     await until('the store to hold the messages', () => storeBytes() > 8e6);
     await client.call('messenger', 'PurgeChannel', { channelId: 'big', upToSequence: 1990 });
-    await until('the store to have free space',
-      async () => await metric(cluster.nodes[0], 'raftogram_store_free_bytes') > 4e6);
+    return client;
+  }
+
+  test('Compact gives it back at once while clients send, and a crash after it loses nothing', async () => {
+    const client = await fillAndPurge();
     const before = storeBytes();
     const compacted = compact();
     let sent = 0;
@@ -278,6 +310,12 @@ describe('the space of a store', () => {
     assert.deepEqual(messages.slice(10).map((message) => String(message.payload)),
       Array.from({ length: Math.min(sent, 990) }, (_, i) => `during ${i}`));
     assert.deepEqual(await client.send(of('big', 'again', 'big-7')), { sequence: '8', deduplicated: true });
+  });
+
+  test('what is purged becomes free space by itself', async () => {
+    await fillAndPurge();
+    await until('the store to have free space',
+      async () => await metric(cluster.nodes[0], 'raftogram_store_free_bytes') > 4e6);
   });
 
   // data/store_format_1.tar.gz is the data_dir of a node of commit 1078692.
