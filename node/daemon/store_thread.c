@@ -87,7 +87,7 @@ void daemon_end_sweep_wait(struct daemon *daemon)
 }
 
 /* Removes rows that trimmed messages have left and that the commits have not removed. Returns when
- * to go on. A failure is that of the next flush, too, which reports it. */
+ * to go on. A lack of room is that of the next flush, too, which reports it. */
 static uint64_t sweep(struct daemon *daemon, uint64_t now_ns, bool is_idle, int flush_rc)
 {
     uint64_t awaited = atomic_load(&daemon->awaited_sweep.index);
@@ -96,6 +96,10 @@ static uint64_t sweep(struct daemon *daemon, uint64_t now_ns, bool is_idle, int 
     }
     bool is_done = true;
     int rc = chat_sweep(daemon->boot.chat, SWEEP_ROWS, &is_done);
+    if (rc == ERR_IO) { /* a failed sync is not repeated: the process ends */
+        atomic_store(&daemon->store_error, rc);
+        mailbox_wake(&daemon->bell);
+    }
     bool is_flushed = flush_rc != 0 || chat_durable_applied(daemon->boot.chat) >= awaited;
     if (awaited != 0 && (rc != 0 || (is_done && is_flushed))) {
         daemon_end_sweep_wait(daemon);
@@ -163,7 +167,7 @@ static void *run_store(void *context)
     struct list none;
     list_init(&none);
     int last = 0;
-    while (!atomic_load(&daemon->is_store_stopping)) {
+    while (!atomic_load(&daemon->is_store_stopping) && atomic_load(&daemon->store_error) == 0) {
         uint64_t now_ns = clock_monotonic_ns(clock_system());
         bool is_wanted = atomic_exchange(&daemon->is_flush_wanted, false);
         int rc = chat_flush(chat, is_wanted ? CHAT_FLUSH_NOW : CHAT_FLUSH_IF_DUE, now_ns);
