@@ -5,7 +5,8 @@
  * - Frames are submitted in order and linked by a node_chain, which refuses what comes after a
  *   failure on the node's thread.
  * - That a channel does not exist is known only when the frame is applied. A frame with a channel
- *   that no earlier frame of the stream was stored in is therefore alone on its way.
+ *   that no earlier frame of the stream was stored in is therefore alone on its way. So is one with
+ *   a message about another message, which apply may refuse too.
  * - A forwarded frame is alone on its way, because the leader knows nothing of the chain. */
 #include "base/check.h"
 #include "base/errors.h"
@@ -188,11 +189,12 @@ static const Raftogram__V1__SendMessagesRequest *batch_of_frame(const struct fra
     return (const Raftogram__V1__SendMessagesRequest *)(const void *)frame->call.request;
 }
 
-static bool has_unknown_channel(struct dispatch_publish *publish, const struct frame *frame)
+static bool may_apply_refuse(struct dispatch_publish *publish, const struct frame *frame)
 {
     const Raftogram__V1__SendMessagesRequest *batch = batch_of_frame(frame);
     for (size_t i = 0; i < batch->n_messages; i++) {
-        if (!is_known(publish, batch->messages[i]->channel_id)) {
+        const Raftogram__V1__SendMessageRequest *message = batch->messages[i];
+        if (message->target_sequence != 0 || !is_known(publish, message->channel_id)) {
             return true;
         }
     }
@@ -303,7 +305,7 @@ static void push(struct dispatch_publish *publish)
     while (!list_is_empty(&publish->waiting) && !publish->is_broken) {
         struct frame *frame = LIST_ENTRY(publish->waiting.next, struct frame, waiting_link);
         bool is_forwarded = publish->may_forward && !leads(publish->dispatch);
-        bool is_alone = is_forwarded || has_unknown_channel(publish, frame);
+        bool is_alone = is_forwarded || may_apply_refuse(publish, frame);
         if (publish->submitted_count > 0 && (is_alone || publish->is_alone)) {
             return;
         }
@@ -477,7 +479,7 @@ int dispatch_publish_frame(struct dispatch_publish *publish, ProtobufCMessage *r
     frame->call.request = batch;
     frame->number = publish->last_number = number;
     frame->bytes = bytes;
-    frame->held_bytes = bytes + count * MESSAGE_OVERHEAD_BYTES;
+    frame->held_bytes = sizeof(*frame) + bytes + count * MESSAGE_OVERHEAD_BYTES;
     publish->unacked_bytes += bytes;
     publish->held_bytes += frame->held_bytes;
     list_push_back(&publish->waiting, &frame->waiting_link);
