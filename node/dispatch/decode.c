@@ -5,6 +5,7 @@
 #include "json/json.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* A string that protobuf-c accepts and the contract does not. */
@@ -50,6 +51,36 @@ static bool find_bad_string(const ProtobufCMessageDescriptor *descriptor, struct
         items++;
     }
     return false;
+}
+
+/* A request may be kept for long, and is counted by its encoded size. An unknown field takes 30
+ * times that. */
+static void drop_unknown_fields(ProtobufCMessage *message)
+{
+    for (unsigned i = 0; i < message->n_unknown_fields; i++) {
+        free(message->unknown_fields[i].data);
+    }
+    free(message->unknown_fields);
+    message->unknown_fields = NULL;
+    message->n_unknown_fields = 0;
+    for (unsigned i = 0; i < message->descriptor->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &message->descriptor->fields[i];
+        if (field->type != PROTOBUF_C_TYPE_MESSAGE) {
+            continue;
+        }
+        void *member = (char *)message + field->offset;
+        const void *quantifier = (char *)message + field->quantifier_offset;
+        ProtobufCMessage **items = member;
+        size_t count = (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) == 0 ||
+                       *(const uint32_t *)quantifier == field->id;
+        if (field->label == PROTOBUF_C_LABEL_REPEATED) {
+            items = *(ProtobufCMessage ***)member;
+            count = *(const size_t *)quantifier;
+        }
+        for (size_t j = 0; j < count && items[j] != NULL; j++) {
+            drop_unknown_fields(items[j]);
+        }
+    }
 }
 
 static bool is_batch(const struct dispatch_method *method)
@@ -127,6 +158,7 @@ int dispatch_decode(const struct dispatch_method *method, struct bytes body, Pro
         status->item = bad.item;
         return ERR_INVALID;
     }
+    drop_unknown_fields(message);
     *out = message;
     return 0;
 }
