@@ -134,6 +134,7 @@ int dispatch_stream_open(struct dispatch *dispatch, const struct dispatch_caller
     }
     if (stream == NULL || dispatch_run_apart(dispatch, run_stream, stream) != 0) {
         if (stream != NULL) {
+            *out = NULL;
             free_stream(stream);
         } else {
             protobuf_c_message_free_unpacked(request, NULL);
