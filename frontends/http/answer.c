@@ -274,6 +274,7 @@ static void charge(struct session *session, struct answer *answer)
     size_t bytes = answer->body.capacity;
     if (bytes > SMALL_ANSWER_BYTES && !memory_take(session->frontend, bytes)) {
         buf_finish(&answer->body);
+        answer->is_packed = false;
         answer_error(answer, 503, "this node has no memory left for more answers: try again later");
     } else if (bytes > SMALL_ANSWER_BYTES) {
         session->answer_bytes = bytes;

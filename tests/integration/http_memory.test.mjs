@@ -1,5 +1,6 @@
 // What clients make a node hold is bounded for all of them together, and goes back to the system.
 import assert from 'node:assert/strict';
+import { connect } from 'node:net';
 import { describe, test } from 'node:test';
 import { Cluster, delay, until } from './lib/cluster.mjs';
 import { metric } from './lib/prometheus.mjs';
@@ -122,6 +123,26 @@ describe('memory', () => {
       await until('the memory to be given back', async () => await resident() - before < 40 * MIB);
       await reader.close();
       await client.close();
+    });
+  });
+
+  test('readers of events that stall are ended when memory is short', async () => {
+    await withNode('limits: {memory: 64MiB}', async (node) => {
+      const client = await WsClient.open(node.http);
+      await fill(client, 10);
+      const query = Array.from({ length: 10 }, (_, i) => `channel=c${i}`).join('&');
+      const stalled = Array.from({ length: 60 }, () => {
+        const socket = connect(Number(node.http.split(':')[1]), '127.0.0.1').on('error', () => {}).pause();
+        socket.write(`GET /v1/events?${query}&after=0 HTTP/1.1\r\nHost: ${node.http}\r\n\r\n`);
+        return socket;
+      });
+      try {
+        await until('the subscriptions', async () => await metric(node, 'raftogram_subscriptions') === 600);
+        await until('some to be ended', async () => await metric(node, 'raftogram_subscriptions') < 600, { timeout: 40000, every: 200 });
+      } finally {
+        stalled.forEach((socket) => socket.destroy());
+        await client.close();
+      }
     });
   });
 });

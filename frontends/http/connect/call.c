@@ -190,12 +190,16 @@ static int decode_argument(const struct request *request, const struct connect_r
     return rc;
 }
 
-/* Returns NULL if there is no room for one more call. */
-static struct connect_work *create(struct http_frontend *frontend, const ProtobufCMessage *message)
+/* Returns NULL if there is no room for one more call. A probe always has room: it is small, and a
+ * connection has one call at a time. */
+static struct connect_work *create(struct http_frontend *frontend, bool is_probe,
+                                   const ProtobufCMessage *message)
 {
     /* Most of a request is in strings and bytes. */
     size_t bytes = sizeof(struct connect_work) + 2 * protobuf_c_message_get_packed_size(message);
-    if (frontend->calls >= frontend->options.max_calls || !memory_take(frontend, bytes)) {
+    if (is_probe) {
+        memory_take_over(frontend, bytes);
+    } else if (frontend->calls >= frontend->options.max_calls || !memory_take(frontend, bytes)) {
         memory_note_want(frontend);
         return NULL;
     }
@@ -234,7 +238,8 @@ bool connect_call(const struct request *request, const struct connect_request *c
         connect_answer_status(&status, answer);
         return false;
     }
-    struct connect_work *work = create(session->frontend, message);
+    struct connect_work *work =
+        create(session->frontend, call->method->id == DISPATCH_STATUS, message);
     if (work == NULL) {
         protobuf_c_message_free_unpacked(message, NULL);
         dispatch_status_set(&status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",

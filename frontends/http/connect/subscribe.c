@@ -269,6 +269,7 @@ static int begin(struct session *session, const struct connect_request *call,
         return rc;
     }
     uint64_t now_ns = clock_monotonic_ns(clock_system());
+    stream->feed.responder = &stream->responder;
     stream->responder.kind = &stream_kind;
     stream->content_type = type_of(call);
     stream->deadline_ns = call->has_timeout ? now_ns + call->timeout_ms * NS_PER_MS : UINT64_MAX;

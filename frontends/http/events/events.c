@@ -303,6 +303,7 @@ bool events_serve(const struct request *request, struct answer *answer)
     if (rc == 0 && !is_ended && request->head->method == HTTP_METHOD_GET) {
         rc = open_feed(events, session, format);
         if (rc == 0) {
+            events->feed.responder = &events->responder;
             events->responder.kind = &events_kind;
             /* No empty line: some clients take that for an event. */
             buf_printf(&events->piece, ": raftogram\nretry: %d\n", RETRY_MS);

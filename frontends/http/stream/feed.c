@@ -284,7 +284,14 @@ void feed_ask_all(struct http_frontend *frontend)
     }
 }
 
-bool feed_is_stalled(const struct feed *feed, uint64_t now_ns)
+void feed_end_stalled(struct http_frontend *frontend, uint64_t now_ns)
 {
-    return feed->current != NULL && now_ns > feed->current_since_ns + STALL_NS;
+    LIST_FOR_EACH (link, &frontend->feeds) {
+        const struct feed *feed = LIST_ENTRY(link, struct feed, link);
+        bool is_stalled = feed->current != NULL && now_ns > feed->current_since_ns + STALL_NS;
+        if (is_stalled && feed->responder->session != NULL) {
+            lws_set_timeout(feed->responder->session->wsi, PENDING_TIMEOUT_USER_OK,
+                            LWS_TO_KILL_ASYNC);
+        }
+    }
 }

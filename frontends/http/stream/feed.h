@@ -44,6 +44,7 @@ struct feed {
     struct list link; /* in http_frontend.feeds */
     struct http_frontend *frontend;
     const struct feed_events *events;
+    const struct responder *responder; /* its owner's, who sets it after feed_open() */
     enum dispatch_page_format format;
     struct task news_task;
     struct feed_source *sources;
@@ -68,7 +69,7 @@ void feed_close(struct feed *feed);
 
 /* Has all feeds ask again for pages that there was no memory for. */
 void feed_ask_all(struct http_frontend *frontend);
-/* True if the client has not taken its page for a while. */
-bool feed_is_stalled(const struct feed *feed, uint64_t now_ns);
+/* Hangs up on the clients that have not taken their page for a while. */
+void feed_end_stalled(struct http_frontend *frontend, uint64_t now_ns);
 
 #endif
