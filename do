@@ -604,7 +604,8 @@ stage_integration_asan() {
         cd tests/integration
         RAFTOGRAM_BUILD=$OLDPWD/$BUILD_ASAN node ../run_files.mjs --jobs 2 \
             walk.test.mjs kill.test.mjs errors.test.mjs encodings.test.mjs wire.test.mjs bounds.test.mjs ws_protocol.test.mjs \
-            http_smuggling.test.mjs http.test.mjs connect.test.mjs tls.test.mjs peer_tls.test.mjs secure.test.mjs
+            http_smuggling.test.mjs http.test.mjs connect.test.mjs tls.test.mjs peer_tls.test.mjs secure.test.mjs \
+            publish.test.mjs
     )
 }
 

@@ -13,7 +13,10 @@
  * is for connections with few calls. */
 #define CALLS_KEPT_PART 4
 #define FEW_CALLS 64
+/* Probes, and as many health watches. A connection with so few calls may probe beyond that. */
 #define PROBES_MAX 256
+#define PROBING_CALLS_MAX 4
+#define OPEN_REQUEST_BYTES_MAX (16u << 10) /* of a request that needs no credential */
 
 /* ---- encoding ---- */
 
@@ -114,7 +117,11 @@ void grpc_frontend_refuse_large(void *context, struct h2_call *stream, uint64_t 
                             "the request has %llu bytes; limits.max_payload_bytes allows %u",
                             (unsigned long long)size, frontend->request_bytes_max);
     }
-    grpc_frontend_refuse(stream, &status);
+    struct buf details = {0};
+    dispatch_status_encode(&status, &details);
+    struct h2_status answer = grpc_frontend_make_status(status.code, status.message, &details);
+    h2_call_refuse_input(stream, &answer);
+    buf_finish(&details);
 }
 
 /* ---- admission ---- */
@@ -124,17 +131,21 @@ static bool is_probe(const struct call *call)
     return call->kind->is_probe || call->method->id == DISPATCH_STATUS;
 }
 
-/* Returns whether the connection may have one more call. The last part of calls_max is for
- * connections with few calls, so that no connection uses all. */
-static bool has_room(const struct call *call)
+/* Returns the count that has room for the call; NULL: it is refused. The last part of calls_max is
+ * for connections with few calls, so that no connection uses all. */
+static uint32_t *find_room(const struct call *call)
 {
-    const struct grpc_frontend *frontend = call->frontend;
-    if (call->is_probe) {
-        return frontend->probes < PROBES_MAX;
+    struct grpc_frontend *frontend = call->frontend;
+    uint32_t neighbours = h2_call_neighbours(call->stream);
+    if (is_probe(call) && !call->kind->is_unary) {
+        return frontend->watches < PROBES_MAX ? &frontend->watches : NULL;
     }
-    uint32_t last = frontend->calls_max / CALLS_KEPT_PART;
-    return frontend->calls + last < frontend->calls_max ||
-           (frontend->calls < frontend->calls_max && h2_call_neighbours(call->stream) <= FEW_CALLS);
+    if (is_probe(call)) {
+        bool has_room = frontend->probes < PROBES_MAX || neighbours <= PROBING_CALLS_MAX;
+        return has_room ? &frontend->probes : NULL;
+    }
+    uint32_t kept = neighbours <= FEW_CALLS ? 0 : frontend->calls_max / CALLS_KEPT_PART;
+    return frontend->calls + kept < frontend->calls_max ? &frontend->calls : NULL;
 }
 
 /* Counts a call when its request is complete: calls that never send one have their own limit and
@@ -142,8 +153,7 @@ static bool has_room(const struct call *call)
 static bool admit(struct call *call)
 {
     struct grpc_frontend *frontend = call->frontend;
-    call->is_probe = is_probe(call);
-    if (atomic_load(&frontend->is_closing) && !call->is_probe) {
+    if (atomic_load(&frontend->is_closing) && !is_probe(call)) {
         struct dispatch_status status;
         dispatch_status_set(&status, DISPATCH_UNAVAILABLE, "DRAINING",
                             "this node is shutting down: call another");
@@ -151,15 +161,15 @@ static bool admit(struct call *call)
         return false;
     }
     pthread_mutex_lock(&frontend->lock);
-    call->is_counted = has_room(call);
-    if (call->is_counted) {
-        *(call->is_probe ? &frontend->probes : &frontend->calls) += 1;
+    call->count = find_room(call);
+    if (call->count != NULL) {
+        *call->count += 1;
     }
     pthread_mutex_unlock(&frontend->lock);
-    if (!call->is_counted) {
+    if (call->count == NULL) {
         h2_call_finish(call->stream, NULL, &frontend->busy);
     }
-    return call->is_counted;
+    return call->count != NULL;
 }
 
 /* ---- references ---- */
@@ -179,8 +189,8 @@ void call_unref(struct call *call)
     dispatch_drop_principal(call->caller.principal);
     h2_call_unref(call->stream);
     pthread_mutex_lock(&frontend->lock);
-    if (call->is_counted) {
-        *(call->is_probe ? &frontend->probes : &frontend->calls) -= 1;
+    if (call->count != NULL) {
+        *call->count -= 1;
     }
     CHECK(frontend->objects > 0);
     frontend->objects--;
@@ -219,6 +229,12 @@ static void on_message(struct h2_call *stream, struct bytes message, void *conte
     call->has_request = true;
     if (grpc_frontend_is_too_large(call->frontend, call->method, message.size)) {
         grpc_frontend_refuse_large(call->frontend, stream, message.size);
+        return;
+    }
+    if (call->kind->is_open && message.size > OPEN_REQUEST_BYTES_MAX) {
+        dispatch_status_set(&status, DISPATCH_INVALID_ARGUMENT, "PAYLOAD_TOO_LARGE",
+                            "a health check has at most %u bytes", OPEN_REQUEST_BYTES_MAX);
+        call_fail(call, &status);
         return;
     }
     call->is_json = json_is_body(call->method->input, message);
@@ -337,6 +353,7 @@ void call_start(struct grpc_frontend *frontend, struct h2_call *stream,
         .context = call,
         .ends_with_half_close = kind->is_unary,
         .is_patient = kind->begin != NULL,
+        .settles_first = kind->half_closed != NULL,
     };
     h2_call_accept(stream, &events);
     memcpy(call->address, h2_call_address(stream), sizeof(call->address));

@@ -144,7 +144,7 @@ static void get_stats(void *context, void *figures)
 {
     struct grpc_frontend *frontend = context;
     pthread_mutex_lock(&frontend->lock);
-    ((struct grpc_stats *)figures)->calls = frontend->calls + frontend->probes;
+    ((struct grpc_stats *)figures)->calls = frontend->calls + frontend->probes + frontend->watches;
     pthread_mutex_unlock(&frontend->lock);
 }
 
@@ -171,7 +171,6 @@ static int start(const struct frontend_options *options, void **out, char *error
     frontend->dispatch = options->dispatch;
     frontend->has_reflection = options->has_reflection;
     frontend->calls_max = options->max_calls;
-    frontend->memory = options->memory;
     frontend->request_bytes_max = PAYLOAD_FACTOR * options->max_payload_bytes + FIELDS_BYTES_MAX;
     pthread_mutex_init(&frontend->lock, NULL);
     pthread_cond_init(&frontend->changed, NULL);

@@ -34,7 +34,6 @@ struct grpc_frontend {
     struct metric_source metrics;
     struct descriptor_set descriptors;
     bool has_reflection;
-    struct budget *memory; /* NULL: without a limit */
     uint32_t calls_max;
     uint32_t request_bytes_max; /* of a request that is no batch */
     struct buf busy_details;    /* details of `busy` */
@@ -46,6 +45,7 @@ struct grpc_frontend {
     uint32_t objects; /* existing struct call objects */
     uint32_t calls;   /* calls whose request is complete, without probes */
     uint32_t probes;
+    uint32_t watches; /* of health */
 };
 
 /* ---- one call ---- */
@@ -94,8 +94,7 @@ struct call {
     bool has_request;
     ProtobufCMessage *request; /* of a unary call, until the half-close */
     /* Guarded by the frontend's lock. */
-    bool is_counted;
-    bool is_probe;
+    uint32_t *count; /* the frontend's, which counts this call; NULL: none */
 };
 
 /* ---- caller.c: server's thread ---- */

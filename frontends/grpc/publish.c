@@ -2,7 +2,6 @@
  * takes them; one response is on its way at a time and has all that was acknowledged meanwhile.
  *
  * All of it runs on the server's thread; dispatch only signals. */
-#include "base/budget.h"
 #include "base/errors.h"
 #include "grpc_internal.h"
 
@@ -11,7 +10,6 @@ struct publish_call {
     struct dispatch_publish *publish; /* NULL: not opened, or closed */
     struct h2_post post;
     atomic_bool is_posted;
-    size_t held_bytes; /* taken from the budget for frames that are not acknowledged */
     bool is_receiving;
     bool is_sending;
     bool is_half_closed;
@@ -19,19 +17,17 @@ struct publish_call {
 };
 
 /* Charges the budget with what dispatch holds. False: there is no room. */
-static bool hold(struct publish_call *publish, size_t bytes)
+static bool hold(struct publish_call *publish)
 {
-    struct budget *memory = publish->call.frontend->memory;
-    bool has_room = true;
-    if (memory != NULL && bytes > publish->held_bytes) {
-        has_room = budget_take(memory, bytes - publish->held_bytes);
-    } else if (memory != NULL) {
-        budget_give(memory, publish->held_bytes - bytes);
-    }
-    if (has_room) {
-        publish->held_bytes = bytes;
-    }
-    return has_room;
+    return h2_call_keep(publish->call.stream, dispatch_publish_held_bytes(publish->publish));
+}
+
+/* A stream without frames always reads on: nothing would wake it later. */
+static bool has_room(const struct publish_call *publish)
+{
+    return dispatch_publish_is_idle(publish->publish) ||
+           !(dispatch_publish_is_full(publish->publish) ||
+             h2_call_is_crowded(publish->call.stream));
 }
 
 static void finish(struct publish_call *publish, const struct dispatch_status *status)
@@ -72,9 +68,8 @@ static void pump(struct publish_call *publish)
         }
         break;
     }
-    (void)hold(publish, dispatch_publish_held_bytes(publish->publish)); /* never more here */
-    if (!publish->is_receiving && !publish->is_half_closed &&
-        !dispatch_publish_is_full(publish->publish)) {
+    (void)hold(publish); /* never more here */
+    if (!publish->is_receiving && !publish->is_half_closed && has_room(publish)) {
         publish->is_receiving = true;
         h2_call_receive(call->stream);
     }
@@ -152,7 +147,7 @@ static void run(struct call *call, ProtobufCMessage *request)
         call_fail_for_memory(call);
         return;
     }
-    if (!hold(publish, dispatch_publish_held_bytes(publish->publish))) {
+    if (!hold(publish)) {
         struct dispatch_status status;
         dispatch_status_set(&status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
                             "limits.memory is reached: send what was not acknowledged again");
@@ -183,7 +178,6 @@ static void closed(struct call *call)
     struct dispatch_publish *opened = publish->publish;
     publish->is_finished = true;
     publish->publish = NULL;
-    (void)hold(publish, 0);
     if (opened != NULL) {
         dispatch_publish_close(opened);
     }

@@ -112,7 +112,7 @@ static bool is_open(const struct h2_call *call)
     return !call->is_finishing && !call->is_closed;
 }
 
-static const struct h2_status *no_memory(const struct h2_call *call)
+const struct h2_status *h2_no_memory(const struct h2_call *call)
 {
     static const struct h2_status plain = {.code = H2_RESOURCE_EXHAUSTED,
                                            .message = "out of memory"};
@@ -124,8 +124,29 @@ static const struct h2_status *no_memory(const struct h2_call *call)
 static void finish(struct h2_call *call, const struct h2_status *status)
 {
     call->is_finishing = true;
-    set_answer(&call->answer, status);
+    if (call->is_input_refused && status->code != H2_OK) {
+        h2_answer_finish(&call->answer);
+        memset(&call->answer, 0, sizeof(call->answer));
+    }
+    if (call->answer.code == H2_OK) {
+        set_answer(&call->answer, status);
+    }
     h2_call_wake(call);
+}
+
+void h2_call_refuse_input(struct h2_call *call, const struct h2_status *status)
+{
+    CHECK(status->code != H2_OK);
+    if (!call->events.settles_first) {
+        h2_call_finish(call, NULL, status);
+        return;
+    }
+    pthread_mutex_lock(&call->lock);
+    if (is_open(call) && !call->is_input_refused) {
+        call->is_input_refused = true;
+        set_answer(&call->answer, status);
+    }
+    pthread_mutex_unlock(&call->lock);
 }
 
 int h2_call_send_shared(struct h2_call *call, struct bytes message, void (*release)(void *owner),
@@ -139,7 +160,7 @@ int h2_call_send_shared(struct h2_call *call, struct bytes message, void (*relea
     }
     int rc = set_outgoing(call, message, release, owner);
     if (rc != 0) {
-        finish(call, no_memory(call));
+        finish(call, h2_no_memory(call));
     } else {
         h2_call_wake(call);
     }
@@ -168,13 +189,13 @@ void h2_call_finish(struct h2_call *call, const struct bytes *message,
         if (copy != NULL && message->size > 0) {
             memcpy(copy, message->data, message->size);
         }
-        status = copy == NULL ? no_memory(call) : status;
+        status = copy == NULL ? h2_no_memory(call) : status;
     }
     pthread_mutex_lock(&call->lock);
     if (is_open(call)) {
         if (copy != NULL &&
             set_outgoing(call, (struct bytes){copy, message->size}, free_copy, copy) != 0) {
-            status = no_memory(call);
+            status = h2_no_memory(call);
         }
         copy = NULL;
         finish(call, status);
@@ -191,7 +212,7 @@ void h2_call_end(struct h2_call *call, int code, const char *message)
 
 void h2_call_end_for_memory(struct h2_call *call)
 {
-    h2_call_finish(call, NULL, no_memory(call));
+    h2_call_finish(call, NULL, h2_no_memory(call));
 }
 
 void h2_call_send_headers(struct h2_call *call)
@@ -264,6 +285,7 @@ static void note_sent(struct h2_call *call)
     struct h2_connection *connection = call->connection;
     connection->unsent_bytes -= call->unsent_bytes;
     call->unsent_bytes = 0;
+    call->unsent_ns = 0;
     if (!call->is_finishing && list_is_empty(&call->sent_link)) {
         list_push_back(&connection->sent, &call->sent_link);
     }
@@ -376,6 +398,9 @@ void h2_call_pump(struct h2_post *post)
     call->is_queued = false;
     if (!call->is_closed && !call->is_answered) {
         settle_turn(call);
+        if (call->unsent_ns == 0 && (call->outgoing.is_set || call->is_finishing)) {
+            call->unsent_ns = call->server->now_ns;
+        }
         bool has_news = call->outgoing.is_set || call->is_finishing || call->is_headers_wanted;
         if (has_news && !call->is_submitted) {
             submit(call);

@@ -10,6 +10,10 @@
 
 /* CALL_BYTES covers messages up to this size. */
 #define SMALL_MESSAGE_BYTES 512u
+#define SMALL_HEADER_BYTES 1024u /* and headers */
+/* Once a round has inflated so much, a message may grow only as ordinary text does. */
+#define ROUND_INFLATED_BYTES (16u << 20)
+#define ORDINARY_RATIO 8u
 
 static void advance(struct h2_call *call);
 
@@ -34,7 +38,7 @@ struct h2_call *h2_call_create(struct h2_connection *connection, int32_t stream_
     list_init(&call->turn_link);
     list_init(&call->sent_link);
     call->deadline_ns = UINT64_MAX;
-    call->held_bytes = CALL_BYTES;
+    call->held_bytes = call->base_bytes = CALL_BYTES;
     buf_init(&call->partial, server->options.receive_bytes_max + (size_t)MESSAGE_PREFIX_BYTES);
     pthread_mutex_init(&call->lock, NULL);
     list_push_back(&connection->calls, &call->link);
@@ -50,6 +54,16 @@ static bool is_over(struct h2_call *call)
     bool is_ended = call->is_finishing || call->is_closed;
     pthread_mutex_unlock(&call->lock);
     return is_ended;
+}
+
+static bool drops_input(struct h2_call *call)
+{
+    return call->is_input_refused || is_over(call);
+}
+
+static void refuse_input(struct h2_call *call, int code, const char *message)
+{
+    h2_call_refuse_input(call, &(struct h2_status){.code = code, .message = message});
 }
 
 void h2_call_stop_waiting(struct h2_call *call)
@@ -82,8 +96,8 @@ static void drop_input(struct h2_call *call)
 {
     buf_finish(&call->partial);
     buf_finish(&call->backlog);
-    h2_give(call->connection, call->held_bytes);
-    call->held_bytes = 0;
+    h2_give(call->connection, call->held_bytes + call->kept_bytes);
+    call->held_bytes = call->kept_bytes = 0;
 }
 
 static void leave_connection(struct h2_call *call)
@@ -149,6 +163,28 @@ static void refuse_encoding(struct h2_call *call)
     h2_call_finish(call, NULL, &status);
 }
 
+/* A few bytes on the wire may name large headers (RFC 7541, 6.1). */
+static bool hold_headers(struct h2_call *call)
+{
+    if (call->header_bytes <= SMALL_HEADER_BYTES) {
+        return true;
+    }
+    uint64_t bytes = call->metadata.capacity + strlen(call->path);
+    if (!h2_take(call->connection, bytes, bytes > CALL_BYTES)) {
+        return false;
+    }
+    call->held_bytes = call->base_bytes += bytes;
+    return true;
+}
+
+/* For a call that the handler has never seen. */
+static void drop_headers(struct h2_call *call)
+{
+    buf_finish(&call->metadata);
+    free(call->path);
+    call->path = NULL;
+}
+
 void h2_call_begin(struct h2_call *call)
 {
     const struct h2_server *server = call->server;
@@ -157,7 +193,7 @@ void h2_call_begin(struct h2_call *call)
         h2_call_end(call, H2_FAILED_PRECONDITION, "this port speaks TLS");
     } else if (call->header_bytes > server->options.metadata_bytes_max) {
         h2_call_end(call, H2_RESOURCE_EXHAUSTED, "the request's metadata are too large");
-    } else if (call->path == NULL || buf_failed(&call->metadata)) {
+    } else if (call->path == NULL || buf_failed(&call->metadata) || !hold_headers(call)) {
         h2_call_end_for_memory(call);
     } else if (!call->is_post) {
         h2_call_refuse(call, "405", "a gRPC call is a POST");
@@ -172,7 +208,9 @@ void h2_call_begin(struct h2_call *call)
         start_waiting(call);
         server->handler.on_call(server->handler.context, call);
         CHECK(call->is_accepted || is_over(call));
+        return;
     }
+    drop_headers(call);
 }
 
 void h2_call_accept(struct h2_call *call, const struct h2_call_events *events)
@@ -191,7 +229,7 @@ void h2_call_accept(struct h2_call *call, const struct h2_call_events *events)
 static bool hold(struct h2_call *call, uint64_t bytes, bool is_large)
 {
     if (!h2_take(call->connection, bytes, is_large)) {
-        h2_call_end_for_memory(call);
+        h2_call_refuse_input(call, h2_no_memory(call));
         return false;
     }
     call->held_bytes += bytes;
@@ -214,15 +252,21 @@ static void give_message(struct h2_call *call, struct bytes message)
 
 static void give_packed(struct h2_call *call, struct bytes packed)
 {
+    struct h2_server *server = call->server;
+    size_t ordinary = ORDINARY_RATIO * packed.size + SMALL_MESSAGE_BYTES;
+    bool is_limited = server->inflated_bytes >= ROUND_INFLATED_BYTES &&
+                      ordinary < server->options.receive_bytes_max;
+    size_t most = is_limited ? ordinary : server->options.receive_bytes_max;
     struct buf plain;
-    buf_init(&plain, call->server->options.receive_bytes_max);
+    buf_init(&plain, most);
     int rc = packed.size > 0 ? gzip_inflate(packed, &plain) : 0;
+    server->inflated_bytes += rc == ERR_FULL ? most : plain.size;
     if (rc == ERR_CORRUPT) {
-        h2_call_end(call, H2_INTERNAL, "the message cannot be decompressed");
-    } else if (rc == ERR_FULL) {
-        h2_call_end(call, H2_RESOURCE_EXHAUSTED, "the message is too large when decompressed");
+        refuse_input(call, H2_INTERNAL, "the message cannot be decompressed");
+    } else if (rc == ERR_FULL && !is_limited) {
+        refuse_input(call, H2_RESOURCE_EXHAUSTED, "the message is too large when decompressed");
     } else if (rc != 0) {
-        h2_call_end_for_memory(call);
+        h2_call_refuse_input(call, h2_no_memory(call));
     } else if (hold(call, plain.size, plain.size > LARGE_BYTES)) {
         give_message(call, plain.size > 0 ? buf_bytes(&plain) : (struct bytes){"", 0});
     }
@@ -238,7 +282,7 @@ static void give_framed(struct h2_call *call, const uint8_t *frame, size_t size)
     } else if (call->encoding == H2_DEFLATED) {
         give_packed(call, message);
     } else {
-        h2_call_end(call, H2_INTERNAL, "a compressed message without a grpc-encoding");
+        refuse_input(call, H2_INTERNAL, "a compressed message without a grpc-encoding");
     }
 }
 
@@ -250,7 +294,7 @@ static size_t framed_size(const uint8_t *prefix)
 static void refuse_too_large(struct h2_call *call, uint64_t size)
 {
     call->server->handler.on_too_large(call->server->handler.context, call, size);
-    CHECK(is_over(call));
+    CHECK(drops_input(call));
 }
 
 /* Returns false if the message will not be read or the call was ended. */
@@ -258,7 +302,7 @@ static bool check_prefix(struct h2_call *call, const uint8_t *prefix)
 {
     size_t size = framed_size(prefix);
     if (prefix[0] > 1) {
-        h2_call_end(call, H2_INTERNAL, "the message's first byte is neither 0 nor 1");
+        refuse_input(call, H2_INTERNAL, "the message's first byte is neither 0 nor 1");
         return false;
     }
     if (size > call->server->options.receive_bytes_max) {
@@ -299,12 +343,12 @@ static size_t gather(struct h2_call *call, const uint8_t *data, size_t size)
 {
     size_t count = wanted(call, size);
     start_waiting(call);
-    if (!hold(call, count, true)) {
+    if (call->partial.size + count > SMALL_MESSAGE_BYTES && !hold(call, count, true)) {
         return 0;
     }
     buf_append(&call->partial, data, count);
     if (buf_failed(&call->partial)) {
-        h2_call_end_for_memory(call);
+        h2_call_refuse_input(call, h2_no_memory(call));
         return 0;
     }
     if (call->partial.size < MESSAGE_PREFIX_BYTES) {
@@ -352,7 +396,7 @@ static size_t parse(struct h2_call *call, const uint8_t *data, size_t size)
 {
     size_t at = 0;
     while (at < size) {
-        if (is_over(call)) {
+        if (drops_input(call)) {
             return size; /* dropped */
         }
         if (!call->is_receiving) {
@@ -363,7 +407,7 @@ static size_t parse(struct h2_call *call, const uint8_t *data, size_t size)
             continue;
         }
         size_t taken = take_whole(call, data + at, size - at);
-        if (taken == 0 && !is_over(call)) {
+        if (taken == 0 && !drops_input(call)) {
             taken = gather(call, data + at, size - at);
         }
         at += taken;
@@ -384,10 +428,35 @@ void h2_call_feed(struct h2_call *call, const uint8_t *data, size_t size)
         /* The stream's window bounds this, since the bytes are not consumed. */
         buf_append(&call->backlog, data + taken, size - taken);
         if (buf_failed(&call->backlog)) {
-            h2_call_end_for_memory(call);
+            h2_call_refuse_input(call, h2_no_memory(call));
         }
     }
     advance(call);
+}
+
+/* In a stream of requests, a receive says that those before it were handled. */
+static void release_handled(struct h2_call *call)
+{
+    uint64_t needed = call->base_bytes + call->partial.size + call->backlog.size;
+    if (call->is_submitted && call->is_receiving && call->held_bytes > needed) {
+        h2_give(call->connection, call->held_bytes - needed);
+        call->held_bytes = needed;
+    }
+}
+
+static void parse_backlog(struct h2_call *call)
+{
+    struct buf backlog = call->backlog;
+    memset(&call->backlog, 0, sizeof(call->backlog));
+    call->is_feeding = true;
+    size_t taken = parse(call, backlog.data, backlog.size);
+    call->is_feeding = false;
+    consume(call, taken);
+    buf_append(&call->backlog, backlog.data + taken, backlog.size - taken);
+    buf_finish(&backlog);
+    if (buf_failed(&call->backlog)) {
+        h2_call_refuse_input(call, h2_no_memory(call));
+    }
 }
 
 /* Handles what waited for a receive. */
@@ -396,30 +465,25 @@ static void advance(struct h2_call *call)
     if (call->is_feeding) {
         return;
     }
-    call->is_feeding = true;
-    if (call->backlog.size > 0 && (call->is_receiving || is_over(call))) {
-        struct buf backlog = call->backlog;
-        memset(&call->backlog, 0, sizeof(call->backlog));
-        size_t taken = parse(call, backlog.data, backlog.size);
-        consume(call, taken);
-        buf_append(&call->backlog, backlog.data + taken, backlog.size - taken);
-        buf_finish(&backlog);
+    release_handled(call);
+    if (call->backlog.size > 0 && (call->is_receiving || drops_input(call))) {
+        parse_backlog(call);
+        release_handled(call);
     }
-    call->is_feeding = false;
-    if (!call->is_half_closed || !call->is_receiving || call->backlog.size > 0 || is_over(call)) {
+    bool is_at_end = call->is_half_closed || call->is_input_refused;
+    if (!is_at_end || !call->is_receiving || call->backlog.size > 0) {
         return;
     }
-    if (call->too_large > 0) {
+    if (call->too_large > 0 && !drops_input(call)) {
         refuse_too_large(call, call->too_large);
-        return;
+    } else if (call->partial.size > 0) {
+        refuse_input(call, H2_INTERNAL, "half-closed in the middle of a message");
     }
-    if (call->partial.size > 0) {
-        h2_call_end(call, H2_INTERNAL, "half-closed in the middle of a message");
-        return;
+    if (!is_over(call)) {
+        call->is_receiving = false;
+        h2_call_stop_waiting(call);
+        call->events.on_half_close(call, call->events.context);
     }
-    call->is_receiving = false;
-    h2_call_stop_waiting(call);
-    call->events.on_half_close(call, call->events.context);
 }
 
 void h2_call_half_close(struct h2_call *call)
@@ -451,11 +515,6 @@ void h2_call_receive(struct h2_call *call)
     CHECK(!call->is_receiving);
     if (call->connection == NULL || is_over(call)) {
         return;
-    }
-    if (call->is_submitted && call->partial.size == 0 && call->backlog.size == 0) {
-        /* A stream of requests: the last one was handled. */
-        h2_give(call->connection, call->held_bytes - CALL_BYTES);
-        call->held_bytes = CALL_BYTES;
     }
     call->is_receiving = true;
     advance(call);

@@ -211,6 +211,7 @@ void h2_connection_tick(struct h2_connection *connection, uint64_t now_ns)
         h2_connection_doom(connection);
         return;
     }
+    h2_reset_stalled(connection);
     uint64_t keepalive_ns = options->keepalive_ms * NS_PER_MS;
     if (keepalive_ns > 0 && connection->pinged_ns == 0 && connection->is_greeted &&
         now_ns > connection->heard_ns + keepalive_ns) {

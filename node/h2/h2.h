@@ -3,7 +3,9 @@
  * carries bytes. The caller interprets them.
  *
  * Bounds: streams and held bytes of a connection, connections, bytes of all connections (`memory`),
- * the time until a call's message is complete, and calls that wait for their message.
+ * the time until a call's message is complete, calls that wait for their message, and bytes that
+ * are inflated in a round. An answer that its client does not take is dropped when others need its
+ * room.
  *
  * Threads: callbacks run on the server's thread, or on one that does its work while it sleeps
  * (h2_server_run()) and counts as the server's thread. Functions may be called from any thread
@@ -59,7 +61,7 @@ struct h2_server_handler {
      * h2_call_accept() or answers with h2_call_finish() before it returns (CHECKed). */
     void (*on_call)(void *context, struct h2_call *call);
     /* A message of `size` bytes exceeds receive_bytes_max and was or will be discarded. The handler
-     * answers with h2_call_finish(). */
+     * answers with h2_call_refuse_input() or h2_call_finish(). */
     void (*on_too_large)(void *context, struct h2_call *call, uint64_t size);
     /* A connection has ended, after all its calls. `luggage` is what h2_call_luggage() has been set
      * to, and not NULL. May be NULL if it never is. */
@@ -145,6 +147,9 @@ struct h2_call_events {
     bool ends_with_half_close;
     /* A message may come at any time: message_wait_ms begins with its first byte. */
     bool is_patient;
+    /* Faulty input is told as a half-close, so that the messages before it are still answered. Its
+     * status replaces an OK of h2_call_finish(). */
+    bool settles_first;
 };
 
 /* These are valid as long as a reference is held. */
@@ -174,6 +179,14 @@ uint32_t h2_call_neighbours(const struct h2_call *call);
 void h2_call_accept(struct h2_call *call, const struct h2_call_events *events);
 /* Reads one more message. At most one receive is outstanding (CHECKed). Server's thread. */
 void h2_call_receive(struct h2_call *call);
+/* Drops the rest of the input, and ends the call with `status`: see settles_first. Server's thread.
+ */
+void h2_call_refuse_input(struct h2_call *call, const struct h2_status *status);
+/* Sets how many bytes the handler keeps for the call. They count for its connection until the call
+ * is over. Returns false, and changes nothing, beyond a limit of memory. Server's thread. */
+bool h2_call_keep(struct h2_call *call, uint64_t bytes);
+/* True if its connection holds half of what it may. Server's thread. */
+bool h2_call_is_crowded(const struct h2_call *call);
 /* Sends the response headers, unless they were sent. The client then sees the stream as
  * established. */
 void h2_call_send_headers(struct h2_call *call);

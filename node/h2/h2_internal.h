@@ -55,15 +55,16 @@ struct h2_server {
     struct list unread;      /* with decrypted bytes left, by h2_connection.unread_link */
     struct list waiting;     /* for a message, oldest first, by h2_call.waiting_link */
     uint32_t waiting_count;
-    uint8_t *scratch;      /* OUT_BYTES + OUT_FRAME_BYTES: bytes that are being written */
-    struct list lingering; /* answered early, oldest first, by h2_call.linger_link */
-    struct list timed;     /* with a deadline, by h2_call.timed_link */
-    uint64_t timed_ns;     /* earliest deadline, or an earlier time */
-    uint64_t tick_ns;      /* when connections are checked next */
-    uint64_t peak_bytes;   /* peak of the budget since memory was returned to the system */
-    uint64_t goodbye_ns;   /* when connections without calls are cut; 0: not yet */
-    bool is_goaway_sent;   /* to all connections */
-    bool is_stopped;       /* under stop_lock */
+    uint64_t inflated_bytes; /* in this round */
+    uint8_t *scratch;        /* OUT_BYTES + OUT_FRAME_BYTES: bytes that are being written */
+    struct list lingering;   /* answered early, oldest first, by h2_call.linger_link */
+    struct list timed;       /* with a deadline, by h2_call.timed_link */
+    uint64_t timed_ns;       /* earliest deadline, or an earlier time */
+    uint64_t tick_ns;        /* when connections are checked next */
+    uint64_t peak_bytes;     /* peak of the budget since memory was returned to the system */
+    uint64_t goodbye_ns;     /* when connections without calls are cut; 0: not yet */
+    bool is_goaway_sent;     /* to all connections */
+    bool is_stopped;         /* under stop_lock */
     pthread_mutex_t stop_lock;
     pthread_cond_t stopped;
 };
@@ -164,7 +165,10 @@ struct h2_call {
     struct buf backlog;
     uint64_t too_large;    /* size of the message that is being discarded; 0: none */
     uint64_t discard_left; /* bytes left to discard */
-    uint64_t held_bytes;   /* bytes of the budget, without `outgoing` */
+    uint64_t held_bytes;   /* bytes of the budget, without `outgoing` and the next */
+    uint64_t kept_bytes;   /* see h2_call_keep() */
+    uint64_t base_bytes;   /* of held_bytes: the call itself and its metadata */
+    uint64_t unsent_ns;    /* since when a message or the status waits to be sent; 0: none does */
 
     pthread_mutex_t lock; /* guards all below */
     bool is_queued;
@@ -172,6 +176,7 @@ struct h2_call {
     bool is_finishing;
     bool is_closed;
     bool is_turn_over;
+    bool is_input_refused; /* `answer` has why; only the server's thread writes it */
     struct h2_outgoing outgoing;
     struct h2_answer answer;
 };
@@ -193,6 +198,9 @@ bool h2_take(struct h2_connection *connection, uint64_t bytes, bool is_large);
 /* As h2_take(), but never fails. */
 void h2_take_over(struct h2_connection *connection, uint64_t bytes);
 void h2_give(struct h2_connection *connection, uint64_t bytes);
+/* Resets the calls whose client takes no answer, if their deadline has passed or others need their
+ * slots or memory. */
+void h2_reset_stalled(struct h2_connection *connection);
 
 /* ---- listener.c ---- */
 
@@ -258,6 +266,7 @@ void h2_call_pump(struct h2_post *post);
 void h2_call_refuse(struct h2_call *call, const char *http_status, const char *message);
 /* Releases the bytes and gives their share of the budget back. */
 void h2_outgoing_finish(struct h2_connection *connection, struct h2_outgoing *outgoing);
+const struct h2_status *h2_no_memory(const struct h2_call *call);
 void h2_answer_finish(struct h2_answer *answer);
 
 /* ---- text.c ---- */

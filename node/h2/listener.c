@@ -4,6 +4,7 @@
 #include "h2/h2_internal.h"
 
 #include "base/accept.h"
+#include "base/clock.h"
 #include "base/errors.h"
 
 #include <errno.h>
@@ -14,10 +15,8 @@
 #include <unistd.h>
 
 #define ACCEPTS_MAX 64 /* in one round of the thread */
-/* Calls without a message of a connection that may be closed for another one. With more, they reach
- * the limit of such calls. */
-#define WAITING_CALLS_MAX 4
-#define LOOKED_AT_MAX 64
+#define LOOKED_AT_MAX 256
+#define UNTAKEN_NS NS_PER_S
 /* Least number of connections, however low the limit of descriptors is. */
 #define CONNECTIONS_MIN 16u
 
@@ -57,36 +56,39 @@ static uint64_t connections_max(const struct h2_server *server)
     return allowed < most ? allowed : most;
 }
 
-/* True if no call of the connection has a message yet, and it is not being closed already. */
-static bool has_only_waiting_calls(const struct h2_connection *connection)
+/* True if the call waits only for its client: to send the request, or to take the last answer. */
+static bool awaits_client(struct h2_call *call)
 {
-    if (connection->is_doomed || connection->call_count > WAITING_CALLS_MAX) {
-        return false;
-    }
+    pthread_mutex_lock(&call->lock);
+    bool is_untaken = call->is_finishing && call->unsent_ns != 0 &&
+                      call->unsent_ns + UNTAKEN_NS < call->server->now_ns;
+    pthread_mutex_unlock(&call->lock);
+    return call->is_waiting || call->is_answered || is_untaken;
+}
+
+static bool has_no_work(const struct h2_connection *connection)
+{
     LIST_FOR_EACH (link, &connection->calls) {
-        if (!LIST_ENTRY(link, const struct h2_call, link)->is_waiting) {
+        if (!awaits_client(LIST_ENTRY(link, struct h2_call, link))) {
             return false;
         }
     }
-    return true;
+    return !connection->is_doomed;
 }
 
-/* Returns the connection that is idle longest; else one that has only begun a few calls, since that
- * costs its client nothing. NULL: there is none. */
-static struct h2_connection *choose_idle(const struct h2_server *server)
+/* Returns the connection that is idle longest; else one whose calls all wait for its client, since
+ * such calls cost a client nothing. NULL: none was found. */
+static struct h2_connection *choose_idle(struct h2_server *server)
 {
     if (!list_is_empty(&server->idle)) {
         return LIST_ENTRY(server->idle.next, struct h2_connection, idle_link);
     }
-    int looked_at = 0;
-    LIST_FOR_EACH (link, &server->waiting) {
-        struct h2_connection *connection =
-            LIST_ENTRY(link, struct h2_call, waiting_link)->connection;
-        if (has_only_waiting_calls(connection)) {
+    for (int i = 0; i < LOOKED_AT_MAX; i++) {
+        struct list *link = list_pop_front(&server->connections);
+        list_push_back(&server->connections, link); /* the next search goes on behind it */
+        struct h2_connection *connection = LIST_ENTRY(link, struct h2_connection, link);
+        if (has_no_work(connection)) {
             return connection;
-        }
-        if (++looked_at == LOOKED_AT_MAX) {
-            break;
         }
     }
     return NULL;

@@ -2,6 +2,11 @@
 #include "h2/h2_internal.h"
 
 #include "base/check.h"
+#include "base/clock.h"
+
+/* A client has so long to begin taking an answer, and must then keep this rate. */
+#define STALL_NS (10 * NS_PER_S)
+#define SLOWEST_BYTES_S 16384u
 
 bool h2_take(struct h2_connection *connection, uint64_t bytes, bool is_large)
 {
@@ -34,5 +39,69 @@ void h2_give(struct h2_connection *connection, uint64_t bytes)
         uint64_t before = atomic_fetch_sub(&connection->held_bytes, bytes);
         CHECK(before >= bytes);
         budget_give(memory, bytes);
+    }
+}
+
+bool h2_call_keep(struct h2_call *call, uint64_t bytes)
+{
+    if (call->connection == NULL) {
+        return bytes == 0;
+    }
+    if (bytes <= call->kept_bytes) {
+        h2_give(call->connection, call->kept_bytes - bytes);
+    } else if (!h2_take(call->connection, bytes - call->kept_bytes, bytes > LARGE_BYTES)) {
+        return false;
+    }
+    call->kept_bytes = bytes;
+    return true;
+}
+
+bool h2_call_is_crowded(const struct h2_call *call)
+{
+    const struct budget *memory = call->server->options.memory;
+    return memory != NULL && call->connection != NULL &&
+           atomic_load(&call->connection->held_bytes) > memory->limit_bytes / CONNECTION_SHARE / 2;
+}
+
+/* ---- answers that are not taken ---- */
+
+static bool is_short(uint64_t used, uint64_t limit)
+{
+    return used > limit - limit / 4;
+}
+
+/* Requires the call's lock. A slow subscriber stays as long as it harms nobody. */
+static bool is_in_the_way(const struct h2_call *call)
+{
+    const struct h2_server *server = call->server;
+    struct budget *memory = server->options.memory;
+    uint64_t allowed_ns = STALL_NS + call->outgoing.sent * NS_PER_S / SLOWEST_BYTES_S;
+    if (server->now_ns < call->unsent_ns + allowed_ns) {
+        return false;
+    }
+    uint64_t bytes = call->held_bytes + call->kept_bytes + call->outgoing.held_bytes;
+    bool are_slots_short = is_short(atomic_load(&server->call_count), server->options.waiting_max);
+    bool is_memory_short = memory != NULL && is_short(budget_used(memory), memory->limit_bytes);
+    return server->now_ns > call->deadline_ns || (call->is_finishing && are_slots_short) ||
+           (bytes > call->base_bytes && is_memory_short);
+}
+
+void h2_reset_stalled(struct h2_connection *connection)
+{
+    LIST_FOR_EACH (link, &connection->calls) {
+        struct h2_call *call = LIST_ENTRY(link, struct h2_call, link);
+        if (call->unsent_ns == 0 || call->is_answered) {
+            continue;
+        }
+        pthread_mutex_lock(&call->lock);
+        bool is_due = is_in_the_way(call);
+        pthread_mutex_unlock(&call->lock);
+        if (is_due) {
+            /* A status would wait behind the message. Clients report this as RESOURCE_EXHAUSTED. */
+            call->unsent_ns = 0;
+            (void)nghttp2_submit_rst_stream(connection->session, NGHTTP2_FLAG_NONE, call->stream_id,
+                                            NGHTTP2_ENHANCE_YOUR_CALM);
+            h2_connection_mark(connection);
+        }
     }
 }

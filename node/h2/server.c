@@ -55,10 +55,23 @@ static void flush_all(struct h2_server *server)
     }
 }
 
+/* Takes the lock, unless other work waits: that is not for the caller's thread. */
+static bool lock_if_idle(struct h2_server *server)
+{
+    if (pthread_mutex_trylock(&server->lock) != 0) {
+        return false;
+    }
+    bool is_idle = list_is_empty(&server->posts) && list_is_empty(&server->dirty);
+    if (!is_idle) {
+        pthread_mutex_unlock(&server->lock);
+    }
+    return is_idle;
+}
+
 void h2_server_run(struct h2_server *server, struct h2_post *post)
 {
     if (h2_server_is_current(server) || atomic_load(&server->call_count) > LONELY_CALLS_MAX ||
-        pthread_mutex_trylock(&server->lock) != 0) {
+        !lock_if_idle(server)) {
         h2_server_post(server, post);
         return;
     }
@@ -285,6 +298,7 @@ static void wait_for_events(struct h2_server *server)
     pthread_mutex_lock(&server->lock);
     CHECK(count >= 0 || errno == EINTR);
     server->now_ns = h2_now_ns();
+    server->inflated_bytes = 0;
     tell_round(server, true);
     if (server->tls != NULL) {
         tls_port_begin_round(server->tls);

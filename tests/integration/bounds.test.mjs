@@ -3,13 +3,17 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readFileSync, readdirSync } from 'node:fs';
 import { after, afterEach, before, describe, test } from 'node:test';
+import { gzipSync } from 'node:zlib';
 import { Cluster, DAEMON, until } from './lib/cluster.mjs';
-import { FLAG, FrameConnection, TYPE, frameOf, prefix } from './lib/frames.mjs';
+import { FLAG, FrameConnection, TYPE, frameOf, prefix, requestHeaders } from './lib/frames.mjs';
 import { Client, grpc, refusal, refused } from './lib/messenger.mjs';
-import { fieldBytes, frame } from './lib/raw.mjs';
+import { metric } from './lib/prometheus.mjs';
+import { fieldBytes, fieldVarint, frame } from './lib/raw.mjs';
 
 const SEND = '/raftogram.v1.Messenger/SendMessage';
 const SUBSCRIBE = '/raftogram.v1.Messenger/Subscribe';
+const GRPC = { 'content-type': 'application/grpc' };
+const whole = (message) => (stream) => [frameOf(TYPE.data, FLAG.endStream, stream, frame(message))];
 const MiB = 1 << 20;
 // A sanitizer keeps what is freed.
 const whyNoMemory = readFileSync(DAEMON).includes('__asan_init') ? 'memory says nothing under a sanitizer' : false;
@@ -142,6 +146,40 @@ describe('what clients can hold', () => {
     await checkServed(node);
   });
 
+  // Has each connection do `flood`, and returns how much the node has grown when it has read all of it.
+  async function growthBy(count, flood) {
+    const before_ = residentBytes(node);
+    await Promise.all(Array.from({ length: count }, async () => {
+      const connection = await open(node);
+      connection.shutWindows();
+      flood(connection);
+      const [last] = connection.begin(1, '/none/None');
+      await until('its last call', () => connection.ended.has(last));
+    }));
+    return Math.round((residentBytes(node) - before_) / MiB);
+  }
+
+  test('frames of Publish that wait hold no more than they count', { skip: whyNoMemory }, async () => {
+    const packed = Array.from({ length: 20 }, (_, i) => {
+      // A reply goes alone, so the frames behind the second one wait for the shut window.
+      const message = Buffer.concat([fieldBytes(1, 'long'), fieldVarint(6, 1), Buffer.alloc(60000, fieldVarint(15, 0))]);
+      return frame(gzipSync(Buffer.concat([fieldVarint(1, i + 1), fieldBytes(2, message)]))).fill(1, 0, 1);
+    });
+    const headers = requestHeaders('/raftogram.v1.Messenger/Publish', { ...GRPC, 'grpc-encoding': 'gzip' });
+    const grown = await growthBy(3, (connection) => connection.begin(3, '', (stream) => [frameOf(TYPE.data, 0, stream, Buffer.concat(packed))], headers));
+    assert.ok(grown < 64, `${grown} MiB more`);
+  });
+
+  test('metadata of calls count', { skip: whyNoMemory }, async () => {
+    // RFC 7541: a header of 3,967 bytes enters the table, and is then named by one byte.
+    const entered = Buffer.concat([Buffer.of(0x40, 1, 0x61, 127, 0x80, 30), Buffer.alloc(3967, 'x')]);
+    const grown = await growthBy(20, (connection) => {
+      connection.begin(1, '', undefined, Buffer.concat([requestHeaders(SEND), entered]));
+      connection.begin(900, '', undefined, Buffer.concat([requestHeaders(SEND), Buffer.alloc(4, 0x80 | 62)]));
+    });
+    assert.ok(grown < 128, `${grown} MiB more`);
+  });
+
   test('the node\'s thread does not do what clients ask of it', async () => {
     const before_ = threadTicks(node);
     const deep = Buffer.from(`{"channelId":"c","x":[${'1,'.repeat(60000)}1]}`);
@@ -199,6 +237,26 @@ describe('when all slots are taken', () => {
     client.close();
   });
 
+  test('neither health watches nor checks that take no answer keep a probe out', async () => {
+    for (const method of ['Watch', 'Check']) {
+      const greedy = await open(node);
+      greedy.shutWindows();
+      greedy.begin(300, `/grpc.health.v1.Health/${method}`, whole(Buffer.alloc(0)));
+      await until('its refusals', () => greedy.ended.size >= 300 - 256);
+      await checkServed(node);
+    }
+  });
+
+  test('calls that take no answer give their slots back', async () => {
+    await until('the calls of other tests to be over', async () => await metric(node, 'raftogram_grpc_calls') === 0);
+    for (const connection of await Promise.all(Array.from({ length: 4 }, () => open(node)))) {
+      connection.shutWindows();
+      connection.begin(64, '/raftogram.v1.Messenger/ListChannels', whole(Buffer.alloc(0)));
+    }
+    await until('all slots to be taken', async () => await metric(node, 'raftogram_grpc_calls') === 256);
+    await until('room', () => checkServed(node).then(() => true), { every: 200 });
+  });
+
   test('idle connections keep nobody out', { skip: whyNoPrlimit }, async () => {
     const { pid } = node.process.child;
     assert.equal(spawnSync('prlimit', ['--pid', String(pid), '--nofile=256:256']).status, 0);
@@ -211,5 +269,14 @@ describe('when all slots are taken', () => {
     const many = await Promise.all(Array.from({ length: 300 }, () => open(node)));
     many.forEach((connection) => connection.begin(1, SEND));
     for (let i = 0; i < 5; i += 1) await checkServed(node);
+  });
+
+  test('nor do connections whose calls were refused', { skip: whyNoPrlimit }, async () => {
+    for (let i = 0; i < 120; i += 1) {
+      const connection = await open(node);
+      connection.begin(8, '/none/None');
+      await until('the refusals', () => connection.isClosed || connection.ended.size === 8, { every: 1 });
+    }
+    await checkServed(node);
   });
 });

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { after, before, beforeEach, describe, test } from 'node:test';
 import { Cluster, until } from './lib/cluster.mjs';
 import { errorDetails, grpc } from './lib/messenger.mjs';
+import { fieldBytes, fieldVarint, frame as framed, http2Call } from './lib/raw.mjs';
 
 const of = (channelId, text, clientMessageId = '') => ({ channelId, authorId: 'ann', payload: Buffer.from(text), clientMessageId });
 
@@ -107,6 +108,8 @@ describe('Publish', () => {
       [[], { code: 'INVALID_ARGUMENT', reason: 'INVALID_FIELD', item: undefined }],
       [[of('fault', 'x'), of('none', 'y')], { code: 'NOT_FOUND', reason: 'CHANNEL_NOT_FOUND', item: '1' }],
       [Array.from({ length: 1001 }, () => of('fault', '')), { code: 'INVALID_ARGUMENT', reason: 'BATCH_TOO_LARGE', item: undefined }],
+      [[of('fault', 'x'.repeat(2 << 20))], { code: 'INVALID_ARGUMENT', reason: 'BATCH_TOO_LARGE', item: undefined }],
+      [[{ ...of('fault', 'x'), kind: 'EDIT', targetSequence: 99999 }], { code: 'NOT_FOUND', reason: 'TARGET_NOT_FOUND', item: '0' }],
     ];
     let stored = 0;
     for (const [frame, expected] of faults) {
@@ -119,6 +122,15 @@ describe('Publish', () => {
       assert.equal(publisher.acked, 50);
       assert.equal(publisher.results.length, 50);
       assert.deepEqual(await texts('fault'), Array.from({ length: stored }, (_, i) => `good ${i}`));
+    }
+  });
+
+  test('so do bytes that are no frame', async () => {
+    await client.createChannel({ channelId: 'torn' });
+    const good = framed(Buffer.concat([fieldVarint(1, 1), fieldBytes(2, fieldBytes(1, 'torn'))]));
+    for (const bad of [Buffer.of(7, 0, 0, 0, 0), Buffer.of(0, 0, 0, 0, 9, 1)]) {
+      const { bodies, trailers } = await http2Call(leader.grpc, '/raftogram.v1.Messenger/Publish', Buffer.concat([good, bad]));
+      assert.deepEqual([bodies.length, Number(trailers['grpc-status'])], [1, grpc.status.INTERNAL]);
     }
   });
 

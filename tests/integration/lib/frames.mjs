@@ -83,5 +83,8 @@ export class FrameConnection {
     this.socket.write(Buffer.concat(frames));
   }
 
+  // From now on the server may send no byte of any message: SETTINGS_INITIAL_WINDOW_SIZE is 0.
+  shutWindows() { this.socket.write(frameOf(TYPE.settings, 0, 0, Buffer.of(0, 4, 0, 0, 0, 0))); }
+
   close() { this.socket.destroy(); }
 }
