@@ -10,7 +10,6 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <grpc/support/log.h>
-#include <openssl/crypto.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -340,11 +339,10 @@ static void leave_out_lock_checks(void)
     }
 }
 
-/* Stops OpenSSL from freeing its state at exit(). Some of gRPC's threads use OpenSSL and cannot be
- * joined, so they may still run then. Only the first call into OpenSSL can choose this. */
+/* Some of gRPC's threads use OpenSSL and cannot be joined, so they may still run at exit(). */
 __attribute__((constructor)) static void keep_openssl_at_exit(void)
 {
-    (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
+    tls_keep_library_at_exit();
 }
 
 static void prepare_grpc(void)

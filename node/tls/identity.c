@@ -18,6 +18,11 @@ struct tls {
     struct tls_identity *identity;
 };
 
+void tls_keep_library_at_exit(void)
+{
+    (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
+}
+
 /* ---- the context ---- */
 
 static bool use_pair(SSL_CTX *context, const struct tls_material *material)

@@ -28,6 +28,9 @@
 #define TLS_STEPS_MAX 8
 #define TLS_NAME_BYTES_MAX 255
 
+/* Stops OpenSSL from freeing its state at exit(). Must come before any other use of OpenSSL. */
+void tls_keep_library_at_exit(void);
+
 /* ---- the certificate in use ---- */
 
 /* Paths of PEM files. */
