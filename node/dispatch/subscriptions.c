@@ -18,6 +18,7 @@ struct dispatch_subscription {
     struct kept_caller caller;      /* under the lock once it is open */
     struct client *client;          /* whose subscription is counted; may be NULL */
     uint64_t rules_generation;      /* of the rules that allowed it last; reader's thread */
+    atomic_bool is_renewed;         /* it has another principal since then */
     struct dispatch_status refusal; /* known before the node was asked; not OK: refused */
     struct dispatch_subscription_events events;
     Raftogram__V1__SubscribeRequest *query;
@@ -388,10 +389,11 @@ static struct principal *keep_principal(struct dispatch_subscription *subscripti
 static bool may_go_on(struct dispatch_subscription *subscription, uint64_t generation,
                       int64_t now_ms, struct dispatch_status *status)
 {
+    bool is_renewed = atomic_exchange(&subscription->is_renewed, false);
     const struct dispatch_caller caller = {keep_principal(subscription),
                                            subscription->caller.address};
-    bool may = subscription->rules_generation == generation && caller.principal != NULL &&
-               !principal_is_expired(caller.principal, now_ms);
+    bool may = !is_renewed && subscription->rules_generation == generation &&
+               caller.principal != NULL && !principal_is_expired(caller.principal, now_ms);
     if (!may) {
         may =
             dispatch_authorize(subscription->dispatch, &caller, dispatch_method(DISPATCH_SUBSCRIBE),
@@ -434,6 +436,7 @@ void dispatch_subscription_renew(struct dispatch_subscription *subscription,
 {
     pthread_mutex_lock(&subscription->lock);
     access_renew_caller(&subscription->caller, principal);
+    atomic_store(&subscription->is_renewed, true);
     pthread_mutex_unlock(&subscription->lock);
 }
 

@@ -387,6 +387,22 @@ describe('access', () => {
     await ws.close();
   });
 
+  test('who logs in again without the right loses what is open', async () => {
+    const ws = await WsClient.open(follower.http, { headers: bearer(issuer.token('ann', ['read'])) });
+    await ws.call('Subscribe', { channelId: 'a', liveOnly: true });
+    await delay(1500); // the node has looked at it once, which nothing shows
+    await ws.call('Authenticate', { token: issuer.token('ann', []) });
+    assert.equal((await ws.notification('ended')).data.reason, 'FORBIDDEN');
+    await ws.close();
+  });
+
+  test('a method that the WebSocket does not serve is unknown there', async () => {
+    const rows = Object.values(TABLE).flatMap(Object.entries).filter(([, { on }]) => !on.includes('ws'));
+    const ws = await WsClient.open(follower.http, { headers: bearer(tokens.nobody) });
+    for (const [method, { request }] of rows) assert.equal((await ws.refused(method, request)).code, -32601, method);
+    await ws.close();
+  });
+
   test('what is open ends with its token', async () => {
     const skew = 30;
     const token = issuer.token('ann', ['read'], { exp: inSeconds(3 - skew) });
