@@ -178,6 +178,7 @@ void dispatch_submit_in_chain(struct dispatch *dispatch, struct dispatch_call *c
     if (!handler->prepare(work) || !is_allowed(work)) {
         return;
     }
+    work->is_admitted = true;
     if (call->may_forward && call->method->is_mutation && !tell_leader(work)) {
         return;
     }

@@ -143,6 +143,7 @@ struct work {
     /* Set by prepare() of a read, or NULL: answers from memory alone, in dispatch_complete(), and
      * so saves the reader's thread. Returns false if the store has to be asked. */
     bool (*read_memory)(struct work *work);
+    bool is_admitted;  /* its fields are good, and the caller has the right */
     bool is_denied;    /* the caller is not known, or has no right to call */
     uint64_t until_ns; /* a read in several steps gives up then; 0: not begun */
     bool has_item;     /* a refusal is about one message of a batch, */

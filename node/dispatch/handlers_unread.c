@@ -105,6 +105,14 @@ static int add_row(struct work *work, struct unread_rows *rows, struct channel_i
     return 0;
 }
 
+static bool is_listed(const struct work *work, const char *reader_id, struct bytes channel_id)
+{
+    const struct dispatch_caller *caller = &work->call->caller;
+    bool is_own = caller->principal == NULL || strcmp(reader_id, caller->principal->subject) == 0;
+    return access_is_visible(work->dispatch, caller, AUTH_READ, channel_id) &&
+           (is_own || access_is_visible(work->dispatch, caller, AUTH_SEND_AS, channel_id));
+}
+
 /* Adds rows up to the limit. ERR_BUSY: too many messages are still to be counted. */
 static int fill_rows(struct work *work, struct unread_rows *rows, bool *has_more)
 {
@@ -120,8 +128,7 @@ static int fill_rows(struct work *work, struct unread_rows *rows, bool *has_more
                                     limit - rows->count, infos, &count, has_more);
         for (size_t i = 0; i < count && rc == 0; i++) {
             strcpy(after, infos[i].id);
-            if (access_is_visible(work->dispatch, &work->call->caller, AUTH_READ,
-                                  bytes_of_text(infos[i].id))) {
+            if (is_listed(work, request->reader_id, bytes_of_text(infos[i].id))) {
                 /* Rows point to their infos, which must not move: no row is behind its info. */
                 rows->infos[rows->count] = infos[i];
                 rc = add_row(work, rows, &rows->infos[rows->count]);

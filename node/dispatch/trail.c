@@ -91,8 +91,8 @@ void trail_note_call(const struct work *work, const ProtobufCMessage *response)
                        &command) == 0) {
         target = command.key;
     }
-    write_line(work->dispatch, AUDIT_DEED, &call->caller, NULL, call->method->name, target,
-               result_of(work, response));
+    write_line(work->dispatch, work->is_admitted ? AUDIT_DEED : AUDIT_REFUSAL, &call->caller, NULL,
+               call->method->name, target, result_of(work, response));
 }
 
 void trail_note_stream(struct dispatch *dispatch, const struct dispatch_caller *caller,

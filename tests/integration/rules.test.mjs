@@ -29,6 +29,7 @@ describe('rules', () => {
   jwt: {keys_dir: ${issuer.dir}}
   roles:
     reader: {channels: {"*": [${reader}]}}
+    bot: {channels: {"*": [read, send_as], a: [read]}}
     writer: {channels: {a: [send]}}
     admin: {channels: {"*": [read, send, create]}, cluster: [status, operate]}
 audit: {file: ${join(dir, 'audit.log')}}
@@ -149,5 +150,22 @@ raft: {heartbeat_interval: 60ms}
     assert.ok(audit().some((item) => item.method === 'CreateChannel' && item.target === 'a' && item.result === 'OK'));
     assert.ok(audit().some((item) => item.method === 'Reload' && item.result === 'FAILED'));
     assert.doesNotMatch(readFileSync(join(dir, 'audit.log'), 'utf8'), /eyJ/);
+  });
+
+  test('faulty calls of somebody without the right do not fill the audit file', async () => {
+    const client = clientOf(issuer.token('noisy', []));
+    for (let i = 0; i < 30; i += 1) {
+      await Promise.all(Array.from({ length: 100 }, () => refusal(client.call(client.messenger, 'DeleteChannel', { channelId: '' }))));
+    }
+    await clientOf(issuer.token('late', ['admin'])).createChannel({ channelId: 'b' });
+    await until('the line behind them', () => audit().some((item) => item.subject === 'late'));
+    assert.ok(audit().filter((item) => item.subject === 'noisy').length < 3000);
+  });
+
+  test('the read marks of another are listed only where send_as is given', async () => {
+    const client = clientOf(issuer.token('bot', ['bot']));
+    const listed = async (readerId) => (await client.call(client.messenger, 'ListUnread', { readerId })).rows.map((row) => row.channelId);
+    assert.deepEqual(await listed('bot'), ['a', 'b']);
+    assert.deepEqual(await listed('ann'), ['b']);
   });
 });
