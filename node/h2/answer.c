@@ -17,6 +17,7 @@
 #define STREAM_MARK "raftogram-stream"
 /* CALL_BYTES covers smaller messages. */
 #define SMALL_ANSWER_BYTES 2048u
+#define PROGRESS_BYTES_MIN 4096u /* a client that takes less at a time counts as stalled */
 
 /* ---- what to send ---- */
 
@@ -336,6 +337,8 @@ static ssize_t read_message(nghttp2_session *session, int32_t stream_id, uint8_t
             done = call->outgoing;
             memset(&call->outgoing, 0, sizeof(call->outgoing));
             note_sent(call);
+        } else if (used >= PROGRESS_BYTES_MIN) {
+            call->unsent_ns = call->server->now_ns;
         }
         result = (ssize_t)used;
     }

@@ -11,8 +11,13 @@
 /* CALL_BYTES covers messages up to this size. */
 #define SMALL_MESSAGE_BYTES 512u
 #define SMALL_HEADER_BYTES 1024u /* and headers */
-/* Once a round has inflated so much, a message may grow only as ordinary text does. */
+/* The first calls of a connection may be probes with a token: they pass at every bound. */
+#define PROBING_CALLS 2u
+#define PROBE_HEADER_BYTES 4096u
+/* Once a round has inflated so much, and so much of it for one connection, further messages of that
+ * connection may grow only as ordinary text does. */
 #define ROUND_INFLATED_BYTES (16u << 20)
+#define OWN_INFLATED_BYTES (1u << 20)
 #define ORDINARY_RATIO 8u
 
 static void advance(struct h2_call *call);
@@ -170,7 +175,10 @@ static bool hold_headers(struct h2_call *call)
         return true;
     }
     uint64_t bytes = call->metadata.capacity + strlen(call->path);
-    if (!h2_take(call->connection, bytes, bytes > CALL_BYTES)) {
+    bool is_large = call->header_bytes > PROBE_HEADER_BYTES;
+    if (!is_large && call->connection->call_count <= PROBING_CALLS) {
+        h2_take_over(call->connection, bytes);
+    } else if (!h2_take(call->connection, bytes, is_large)) {
         return false;
     }
     call->held_bytes = call->base_bytes += bytes;
@@ -247,7 +255,9 @@ static void give_message(struct h2_call *call, struct bytes message)
     if (!call->events.ends_with_half_close) {
         h2_call_stop_waiting(call);
     }
+    call->given_bytes = message.size > SMALL_MESSAGE_BYTES ? message.size - SMALL_MESSAGE_BYTES : 0;
     call->events.on_message(call, message, call->events.context);
+    call->given_bytes = 0;
 }
 
 static void give_packed(struct h2_call *call, struct bytes packed)
@@ -255,12 +265,15 @@ static void give_packed(struct h2_call *call, struct bytes packed)
     struct h2_server *server = call->server;
     size_t ordinary = ORDINARY_RATIO * packed.size + SMALL_MESSAGE_BYTES;
     bool is_limited = server->inflated_bytes >= ROUND_INFLATED_BYTES &&
+                      call->connection->inflated_bytes >= OWN_INFLATED_BYTES &&
                       ordinary < server->options.receive_bytes_max;
     size_t most = is_limited ? ordinary : server->options.receive_bytes_max;
     struct buf plain;
     buf_init(&plain, most);
     int rc = packed.size > 0 ? gzip_inflate(packed, &plain) : 0;
-    server->inflated_bytes += rc == ERR_FULL ? most : plain.size;
+    size_t inflated = rc == ERR_FULL ? most : plain.size;
+    server->inflated_bytes += inflated;
+    call->connection->inflated_bytes += inflated;
     if (rc == ERR_CORRUPT) {
         refuse_input(call, H2_INTERNAL, "the message cannot be decompressed");
     } else if (rc == ERR_FULL && !is_limited) {

@@ -272,6 +272,7 @@ static void read_some(struct h2_connection *connection)
         return;
     }
     connection->heard_ns = connection->server->now_ns;
+    connection->inflated_bytes = 0;
     connection->pinged_ns = 0; /* any bytes show that it is alive */
     /* On an error, nghttp2 has queued a GOAWAY with the reason. */
     if (nghttp2_session_mem_recv(connection->session, bytes, (size_t)size) < 0) {

@@ -83,8 +83,9 @@ struct h2_connection {
     atomic_uint_fast64_t held_bytes; /* bytes of the budget for its calls */
     struct list turns;               /* calls that wait for a turn, by h2_call.turn_link */
     uint32_t turns_taken;
-    struct list sent;      /* calls that await on_sent, by h2_call.sent_link */
-    uint64_t unsent_bytes; /* bytes of its calls' unsent messages */
+    uint64_t inflated_bytes; /* since its last read */
+    struct list sent;        /* calls that await on_sent, by h2_call.sent_link */
+    uint64_t unsent_bytes;   /* bytes of its calls' unsent messages */
     /* Bytes that the socket did not accept; NULL: none. */
     uint8_t *out;
     size_t out_begin;
@@ -168,7 +169,8 @@ struct h2_call {
     uint64_t held_bytes;   /* bytes of the budget, without `outgoing` and the next */
     uint64_t kept_bytes;   /* see h2_call_keep() */
     uint64_t base_bytes;   /* of held_bytes: the call itself and its metadata */
-    uint64_t unsent_ns;    /* since when a message or the status waits to be sent; 0: none does */
+    uint64_t given_bytes;  /* of held_bytes: the message of the on_message that runs */
+    uint64_t unsent_ns;    /* since when the answer waits without progress; 0: it does not */
 
     pthread_mutex_t lock; /* guards all below */
     bool is_queued;

@@ -16,7 +16,7 @@
 
 #define ACCEPTS_MAX 64 /* in one round of the thread */
 #define LOOKED_AT_MAX 256
-#define UNTAKEN_NS NS_PER_S
+#define UNTAKEN_NS (5 * NS_PER_S)
 /* Least number of connections, however low the limit of descriptors is. */
 #define CONNECTIONS_MIN 16u
 

@@ -4,9 +4,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 
-/* A client has so long to begin taking an answer, and must then keep this rate. */
 #define STALL_NS (10 * NS_PER_S)
-#define SLOWEST_BYTES_S 16384u
 
 bool h2_take(struct h2_connection *connection, uint64_t bytes, bool is_large)
 {
@@ -47,6 +45,12 @@ bool h2_call_keep(struct h2_call *call, uint64_t bytes)
     if (call->connection == NULL) {
         return bytes == 0;
     }
+    /* What is kept of a message takes its place. */
+    uint64_t spare = call->held_bytes - call->base_bytes;
+    uint64_t moved = call->given_bytes < spare ? call->given_bytes : spare;
+    call->given_bytes = 0;
+    call->held_bytes -= moved;
+    call->kept_bytes += moved;
     if (bytes <= call->kept_bytes) {
         h2_give(call->connection, call->kept_bytes - bytes);
     } else if (!h2_take(call->connection, bytes - call->kept_bytes, bytes > LARGE_BYTES)) {
@@ -75,8 +79,7 @@ static bool is_in_the_way(const struct h2_call *call)
 {
     const struct h2_server *server = call->server;
     struct budget *memory = server->options.memory;
-    uint64_t allowed_ns = STALL_NS + call->outgoing.sent * NS_PER_S / SLOWEST_BYTES_S;
-    if (server->now_ns < call->unsent_ns + allowed_ns) {
+    if (server->now_ns < call->unsent_ns + STALL_NS) {
         return false;
     }
     uint64_t bytes = call->held_bytes + call->kept_bytes + call->outgoing.held_bytes;
