@@ -4,16 +4,26 @@
 #include "base/gzip.h"
 #include "http_internal.h"
 
+/* A body comes before its credential is verified. So large ones share a part of the memory. */
+#define BODIES_PART 4
+#define SMALL_BODY_BYTES (16u << 10)
+
 bool body_charge(struct session *session)
 {
     size_t bytes = session->wire.filter.content.capacity;
     if (bytes <= session->body_bytes) {
         return true;
     }
+    size_t others = session->frontend->bodies_bytes - session->body_bytes;
+    if (bytes > SMALL_BODY_BYTES &&
+        others >= memory_part(session->frontend, BODIES_PART, SIZE_MAX)) {
+        return false;
+    }
     if (!memory_take(session->frontend, bytes - session->body_bytes)) {
         memory_note_want(session->frontend);
         return false;
     }
+    session->frontend->bodies_bytes = others + bytes;
     session->body_bytes = bytes;
     return true;
 }
@@ -22,6 +32,7 @@ void body_drop(struct session *session)
 {
     http_filter_drop_content(&session->wire.filter);
     memory_give(session->frontend, session->body_bytes);
+    session->frontend->bodies_bytes -= session->body_bytes;
     session->body_bytes = 0;
 }
 

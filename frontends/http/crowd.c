@@ -8,9 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LOOKED_AT_MAX                                                          \
-    64 /* idle sessions, the longest idle ones, of which one is asked to leave \
-        */
+/* Idle sessions, the longest idle ones, of which one is asked to leave. */
+#define LOOKED_AT_MAX 64
 
 struct crowd_address {
     UT_hash_handle by_bytes;
@@ -71,14 +70,16 @@ static void hang_up(struct session *session)
     lws_set_timeout(session->wsi, PENDING_TIMEOUT_USER_OK, LWS_TO_KILL_ASYNC);
 }
 
-/* Closes an idle session. Returns false if there is none. */
-static bool ask_one_to_leave(struct http_frontend *frontend)
+/* Closes an idle session. Returns false if there is none. One of the reserve may be a probe whose
+ * request is not read yet. */
+static bool ask_one_to_leave(struct http_frontend *frontend, bool spares_reserve)
 {
     struct session *chosen = NULL;
     int looked_at = 0;
     LIST_FOR_EACH (link, &frontend->idle) {
         struct session *session = LIST_ENTRY(link, struct session, crowd.idle_link);
-        if (chosen == NULL || neighbours_of(session) > neighbours_of(chosen)) {
+        bool is_spared = spares_reserve && crowd_is_over(session);
+        if (!is_spared && (chosen == NULL || neighbours_of(session) > neighbours_of(chosen))) {
             chosen = session;
         }
         if (++looked_at == LOOKED_AT_MAX) {
@@ -108,9 +109,9 @@ bool crowd_make_room(struct http_frontend *frontend, int fd)
     if (!is_full(frontend) && !is_short) {
         return true;
     }
-    bool has_room = ask_one_to_leave(frontend);
-    return has_room ||
-           count_staying(frontend) < (size_t)frontend->options.max_connections + CROWD_RESERVE;
+    bool has_reserve =
+        count_staying(frontend) < (size_t)frontend->options.max_connections + CROWD_RESERVE;
+    return ask_one_to_leave(frontend, has_reserve && !is_short) || has_reserve;
 }
 
 void crowd_enter(struct session *session, const struct sockaddr_storage *from)

@@ -73,6 +73,7 @@ struct http_frontend {
     pthread_t thread;
     struct list sessions;
     size_t session_count;
+    size_t bodies_bytes;  /* the sum of their body_bytes */
     size_t leaving_count; /* of sessions: crowd.h */
     size_t short_count;
     struct list idle;                /* sessions, the longest idle first */

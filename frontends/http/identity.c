@@ -69,6 +69,9 @@ static int write_answer(struct responder *responder)
 
 static int answer_late(struct responder *responder)
 {
+    if (CONTAINER_OF(responder, struct session_login, responder)->is_done) {
+        return write_answer(responder);
+    }
     struct answer answer = {0};
     answer_error(&answer, 503, "too many passwords wait to be checked: try again later");
     answer.is_last = true;

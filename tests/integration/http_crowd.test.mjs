@@ -70,6 +70,12 @@ describe('a crowd of clients', () => {
         clients.push(client);
         sockets.push(client.socket);
       }
+      // A probe whose request is still on its way is not made to leave for the next one.
+      const slow = idle(node, 'GET /livez HTTP/1.1\r\n').on('data', (data) => { slow.answer ??= String(data); });
+      await get(node, '/readyz');
+      slow.write('Host: localhost\r\n\r\n');
+      await until('its end', () => slow.isGone);
+      assert.match(slow.answer ?? '', /^HTTP\/1.1 200/);
       for (let i = 0; i < 300; i += 1) sockets.push(idle(node, i % 2 === 0 ? 'GET /' : ''));
       await until('the first to be gone', () => sockets.filter((socket) => socket.isGone).length >= 200);
       await probesAnswer(node);

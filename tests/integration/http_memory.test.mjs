@@ -145,4 +145,23 @@ describe('memory', () => {
       }
     });
   });
+
+  test('bodies that never end get a part of the memory only', async () => {
+    await withNode('limits: {memory: 64MiB}', async (node) => {
+      let refused = 0;
+      const head = `POST /raftogram.v1.Messenger/SendMessage HTTP/1.1\r\nHost: ${node.http}\r\nContent-Type: application/json\r\nContent-Length: 500001\r\n\r\n`;
+      const sockets = Array.from({ length: 50 }, () => connect(Number(node.http.split(':')[1]), '127.0.0.1').on('error', () => {}));
+      for (const socket of sockets) {
+        socket.on('data', (data) => { refused += /no memory left/.test(data); }).write(head + ' '.repeat(500000));
+      }
+      try {
+        await until('refusals', () => refused > 0, { timeout: 9000 });
+        const client = await WsClient.open(node.http);
+        await fill(client, 1);
+        await client.close();
+      } finally {
+        sockets.forEach((socket) => socket.destroy());
+      }
+    });
+  });
 });

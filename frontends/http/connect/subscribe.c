@@ -95,6 +95,7 @@ static void fill(struct connect_feed *stream)
 static int write_stream(struct responder *responder)
 {
     struct connect_feed *stream = CONTAINER_OF(responder, struct connect_feed, responder);
+    feed_note_progress(&stream->feed);
     struct session *session = responder->session;
     if (!stream->has_head) {
         return stream->is_open || stream->is_over ? write_head(stream) : 0;

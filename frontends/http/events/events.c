@@ -118,6 +118,7 @@ static void fill(struct events *events)
 static int write_events(struct responder *responder)
 {
     struct events *events = CONTAINER_OF(responder, struct events, responder);
+    feed_note_progress(&events->feed);
     struct session *session = responder->session;
     if (!events->has_head) {
         return write_head(events);

@@ -284,6 +284,11 @@ void feed_ask_all(struct http_frontend *frontend)
     }
 }
 
+void feed_note_progress(struct feed *feed)
+{
+    feed->current_since_ns = clock_monotonic_ns(clock_system());
+}
+
 void feed_end_stalled(struct http_frontend *frontend, uint64_t now_ns)
 {
     LIST_FOR_EACH (link, &frontend->feeds) {

@@ -69,7 +69,9 @@ void feed_close(struct feed *feed);
 
 /* Has all feeds ask again for pages that there was no memory for. */
 void feed_ask_all(struct http_frontend *frontend);
-/* Hangs up on the clients that have not taken their page for a while. */
+/* The socket takes bytes again. */
+void feed_note_progress(struct feed *feed);
+/* Hangs up on the clients that have taken nothing of their page for a while. */
 void feed_end_stalled(struct http_frontend *frontend, uint64_t now_ns);
 
 #endif

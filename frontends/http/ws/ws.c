@@ -62,6 +62,9 @@ static uint64_t keepalive_due_ns(const struct ws *ws, uint64_t now)
     uint64_t sent_ns = ws->is_heartbeat_due ? now : ws->last_sent_ns;
     uint64_t ping_ns = ws->is_ping_sent ? ws->ping_sent_ns + WS_PONG_WAIT_NS
                                         : ws->last_received_ns + WS_IDLE_PING_NS;
+    if (ping_ns <= now && (ws->is_ping_due || ws->is_paused)) {
+        ping_ns = now + NS_PER_S; /* the socket is full, or is not read from */
+    }
     uint64_t step_ns = least(heartbeat_ns / 20, NS_PER_S / 4) + 1;
     return (least(sent_ns + heartbeat_ns, ping_ns) / step_ns + 1) * step_ns;
 }
@@ -226,6 +229,10 @@ static void take_message(struct ws *ws, struct bytes text)
 
 static bool append_fragment(struct ws *ws, struct bytes fragment)
 {
+    if (!ws_is_known(ws) && !ws->is_login_awaited &&
+        ws->message.size + fragment.size > WS_STRANGER_BYTES_MAX) {
+        return false;
+    }
     if (!memory_take(ws->frontend, fragment.size)) {
         memory_note_want(ws->frontend);
         return false;

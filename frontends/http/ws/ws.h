@@ -36,9 +36,10 @@
 #define WS_CLOSE_WAIT_NS (10 * NS_PER_S) /* wait for the close frame of the client */
 #define WS_IDLE_PING_NS (20 * NS_PER_S)  /* silence of the client before it is pinged */
 #define WS_PONG_WAIT_NS (20 * NS_PER_S)
-#define WS_FAILED_LOGINS_MAX 32         /* of one connection; then it is closed */
-#define WS_LOGIN_WAIT_NS (5 * NS_PER_S) /* for Authenticate, of a client without a credential */
-#define WS_RECEIVE_BYTES (8u << 10)     /* bytes read at once */
+#define WS_STRANGER_BYTES_MAX (32u << 10) /* of an unfinished message before the login */
+#define WS_FAILED_LOGINS_MAX 32           /* of one connection; then it is closed */
+#define WS_LOGIN_WAIT_NS (5 * NS_PER_S)   /* for Authenticate, of a client without a credential */
+#define WS_RECEIVE_BYTES (8u << 10)       /* bytes read at once */
 #define WS_TIMER_MIN_NS (10 * NS_PER_MS)
 #define WS_FRAMES_MAX 32 /* frames written in one turn */
 
