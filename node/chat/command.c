@@ -522,9 +522,9 @@ int command_decode(struct bytes data, struct command *out)
     return 0;
 }
 
-bool command_is_creation(const uint8_t *data, size_t size)
+bool command_is_of_kind(const uint8_t *data, size_t size, enum command_kind kind)
 {
-    return size >= COMMAND_HEADER_BYTES && data[OFFSET_KIND] == COMMAND_CREATE_CHANNEL;
+    return size >= COMMAND_HEADER_BYTES && data[OFFSET_KIND] == kind;
 }
 
 int command_stamp(uint8_t *data, size_t size, int64_t timestamp_ms)

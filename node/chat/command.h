@@ -136,8 +136,8 @@ int command_decode(struct bytes data, struct command *out);
 bool command_is_of_newer_version(struct bytes data);
 /* Returns the format version of an encoded command; 0 for a no-op. */
 unsigned command_format(struct bytes data);
-/* Returns whether an encoded command is a CREATE_CHANNEL. */
-bool command_is_creation(const uint8_t *data, size_t size);
+/* Returns whether an encoded command is of this kind. */
+bool command_is_of_kind(const uint8_t *data, size_t size, enum command_kind kind);
 /* Overwrites the timestamp of an encoded command. Errors: ERR_CORRUPT (too short). */
 int command_stamp(uint8_t *data, size_t size, int64_t timestamp_ms);
 /* The timestamp of an encoded command; 0 when it is too short. */

@@ -3,11 +3,11 @@
  * before it, and none is proposed after one that failed:
  *
  * - Frames are submitted in order and linked by a node_chain, which refuses what comes after a
- *   failure on the node's thread.
+ *   failure on the node's thread. It also covers channels that are deleted under the stream.
  * - That a channel does not exist is known only when the frame is applied. A frame with a channel
  *   that no earlier frame of the stream was stored in is therefore alone on its way. So is one with
  *   a message about another message, which apply may refuse too.
- * - A forwarded frame is alone on its way, because the leader knows nothing of the chain. */
+ * - A follower forwards a chain frame by frame, so the others wait here and not in the node. */
 #include "base/check.h"
 #include "base/errors.h"
 #include "dispatch/dispatch_internal.h"
@@ -270,13 +270,12 @@ static void note_done(struct dispatch_publish *publish, const struct frame *fram
     publish->is_broken = publish->is_broken || frame->state == FRAME_FAILED;
 }
 
-static void submit(struct dispatch_publish *publish, struct frame *frame, bool is_alone,
-                   bool may_forward)
+static void submit(struct dispatch_publish *publish, struct frame *frame, bool is_alone)
 {
     frame->call.method = dispatch_method(DISPATCH_PUBLISH);
     frame->call.caller = publish->caller.caller;
     frame->call.deadline_ns = UINT64_MAX;
-    frame->call.may_forward = may_forward;
+    frame->call.may_forward = publish->may_forward;
     frame->call.done = frame_done;
     frame->call.ready = frame_ready;
     frame->state = FRAME_SUBMITTED;
@@ -311,7 +310,7 @@ static void push(struct dispatch_publish *publish)
         }
         list_remove(&frame->waiting_link);
         learn_channels(publish, frame);
-        submit(publish, frame, is_alone, is_forwarded);
+        submit(publish, frame, is_alone);
     }
 }
 

@@ -64,6 +64,31 @@ void node_admit_command(struct node *node, struct node_request *request)
     node_wait_for_leader(node, request);
 }
 
+/* The time behind a gate does not count: a long chain may pass many of them. */
+void node_admit_released(struct node *node)
+{
+    while (!list_is_empty(&node->requests.released)) {
+        struct node_request *request =
+            LIST_ENTRY(node->requests.released.prev, struct node_request, link);
+        list_remove(&request->link);
+        request->submitted_ns = node->now_ns;
+        if (!request->has_caller_deadline) {
+            request->deadline_ns = node->now_ns + NODE_REQUEST_MAX_NS;
+        }
+        request->may_forward = request->may_forward && !node->drain.is_active;
+        node_admit_command(node, request);
+    }
+}
+
+bool node_stop_in_chain(struct node *node, struct node_request *request)
+{
+    if (node_is_chain_broken(request)) {
+        node_finish_request(node, request, NODE_NOT_LEADER);
+        return true;
+    }
+    return node_chain_hold(request);
+}
+
 static void admit_read(struct node *node, struct node_request *request)
 {
     request->was_leader = node_leads(node);
@@ -125,6 +150,7 @@ void node_admit(struct node *node, struct node_request *request)
         request->came_wall_ms = clock_wall_ms(node->options.clock);
         node->counters.proposals_total++;
         node->counters.proposals_pending++;
+        node_chain_note_admitted(node, request);
         node_admit_command(node, request);
         break;
     case NODE_REQUEST_READ:

@@ -7,11 +7,10 @@
 #define NODE_READ_WAIT_TIMEOUTS 4 /* how long a read waits for a leader, in election timeouts */
 
 void node_admit(struct node *node, struct node_request *request);
-/* True if the request must not be proposed, because one before it in its chain has failed. */
-static inline bool node_is_chain_broken(const struct node_request *request)
-{
-    return request->chain != NULL && request->chain->is_broken;
-}
+/* Admits the commands again that their chains hold no longer. */
+void node_admit_released(struct node *node);
+/* Ends or holds a waiting command that its chain does not let go. Returns whether it did. */
+bool node_stop_in_chain(struct node *node, struct node_request *request);
 /* Admits a command that is in no list, for the first time or again. */
 void node_admit_command(struct node *node, struct node_request *request);
 /* Adds a request that is in no list to `waiting`, in the order of arrival. A request that comes

@@ -8,7 +8,7 @@ void node_requests_init(struct node *node)
     struct node_requests *requests = &node->requests;
     struct list *lists[] = {&requests->waiting,  &requests->pending,   &requests->forwarded,
                             &requests->answered, &requests->transfers, &requests->changes,
-                            &requests->finished};
+                            &requests->released, &requests->finished};
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
         list_init(lists[i]);
     }
@@ -19,6 +19,7 @@ void node_requests_finish(struct node *node)
 {
     CHECK(list_is_empty(&node->requests.pending));
     CHECK(list_is_empty(&node->requests.waiting));
+    CHECK(list_is_empty(&node->requests.released));
 }
 
 void node_begin_completions(struct node *node)
@@ -33,10 +34,7 @@ void node_finish_request(struct node *node, struct node_request *request, enum n
     bool is_unknown = request->is_unsure && outcome != NODE_OK && outcome != NODE_DEADLINE;
     request->outcome = is_unknown ? NODE_COMMIT_UNKNOWN : outcome;
     request->leader = node->leadership.leader;
-    if (request->chain != NULL &&
-        (request->outcome != NODE_OK || request->result.outcome != COMMAND_OK)) {
-        request->chain->is_broken = true;
-    }
+    node_chain_note_finished(node, request);
     node_unwatch_forward(node, request);
     if (request->kind == NODE_REQUEST_COMMAND) {
         node->counters.proposals_pending--;

@@ -100,7 +100,8 @@ void node_drain_turn(struct node *node)
     bool is_handed_over = !leads || node->drain.is_hopeless;
     bool is_idle =
         list_is_empty(&node->requests.pending) && list_is_empty(&node->requests.waiting) &&
-        list_is_empty(&node->requests.forwarded) && list_is_empty(&node->requests.answered);
+        list_is_empty(&node->requests.forwarded) && list_is_empty(&node->requests.answered) &&
+        list_is_empty(&node->requests.released);
     atomic_store(&node->drain.is_said_hopeless, node->drain.is_hopeless);
     atomic_store(&node->drain.is_over, is_handed_over && is_idle);
 }

@@ -60,6 +60,7 @@ void node_fail_all(struct node *node)
     node_finish_requests(node, &node->requests.pending, NODE_COMMIT_UNKNOWN);
     node_finish_requests(node, &node->requests.forwarded, NODE_COMMIT_UNKNOWN);
     node_finish_requests(node, &node->requests.answered, NODE_OK);
+    node_finish_requests(node, &node->requests.released, NODE_DRAINING);
     node_finish_requests(node, &node->reads.waiting, NODE_DRAINING);
     node_finish_requests(node, &node->requests.transfers, NODE_COMMIT_UNKNOWN);
     node_finish_requests(node, &node->requests.changes, NODE_COMMIT_UNKNOWN);

@@ -46,6 +46,7 @@ static bool forward(struct node *node, struct node_request *request)
     node_note_expiry(node, request->expires_ns);
     node->counters.forwards_total++;
     node_watch_forward(node, request);
+    node_chain_note_forwarded(request);
     list_remove(&request->link);
     list_push_back(&node->requests.forwarded, &request->link);
     return true;
@@ -56,6 +57,9 @@ void node_forward_waiting(struct node *node)
     while (!list_is_empty(&node->requests.waiting)) {
         struct node_request *request =
             LIST_ENTRY(node->requests.waiting.next, struct node_request, link);
+        if (node_stop_in_chain(node, request)) {
+            continue;
+        }
         if (!request->may_forward) {
             node_finish_request(node, request, NODE_NOT_LEADER);
         } else if (!node_leader_understands(node, request)) {

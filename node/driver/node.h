@@ -79,9 +79,17 @@ enum node_outcome {
 };
 
 /* Commands of which none is proposed after one that has failed, whether it was refused or its
- * result is not COMMAND_OK. The caller's memory, zeroed; it must outlive its requests. */
+ * result is not COMMAND_OK. The node sees to changes of leader and to channels that are deleted.
+ * After a command that apply may refuse for another reason, the caller awaits its end. The caller's
+ * memory, zeroed; it must outlive its requests. */
 struct node_chain {
-    bool is_broken; /* the node's thread */
+    /* Private to the driver (chains.h). */
+    bool has_begun;
+    raft_index since_index; /* applied when its first command came */
+    bool is_broken;
+    uint64_t broken_order;     /* of the first command that has failed */
+    struct node_request *gate; /* NULL: none */
+    struct list held;          /* commands behind the gate */
 };
 
 /* A request. The memory is the caller's, who leaves it untouched from node_submit() until done().

@@ -6,6 +6,7 @@
 #include "base/random.h"
 #include "driver/admission.h"
 #include "driver/apply.h"
+#include "driver/chains.h"
 #include "driver/changes.h"
 #include "driver/checkpoint.h"
 #include "driver/compact.h"
@@ -67,6 +68,7 @@ struct node {
     struct node_inbox inbox;
     struct node_requests requests;
     struct node_proposals proposals;
+    struct node_deletions deletions;
     struct node_forwarding forwarding;
     struct node_formats formats;
     struct node_watch watch;

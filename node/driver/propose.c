@@ -70,7 +70,7 @@ static void add_default_retention(struct node *node, struct node_request *reques
 }
 
 /* Takes as many commands from `waiting` as fit in one batch, in order. */
-static uint32_t fill_batch(struct node *node, struct list *batch)
+static uint32_t fill_batch(struct node *node, raft_index first, struct list *batch)
 {
     uint32_t count = 0;
     uint64_t bytes = 0;
@@ -79,11 +79,10 @@ static uint32_t fill_batch(struct node *node, struct list *batch)
     while (!list_is_empty(&node->requests.waiting) && count < RAFT_APPEND_ENTRIES_MAX) {
         struct node_request *request =
             LIST_ENTRY(node->requests.waiting.next, struct node_request, link);
-        if (node_is_chain_broken(request)) {
-            node_finish_request(node, request, NODE_NOT_LEADER);
+        if (node_stop_in_chain(node, request)) {
             continue;
         }
-        if (command_is_creation(request->command, request->command_size)) {
+        if (command_is_of_kind(request->command, request->command_size, COMMAND_CREATE_CHANNEL)) {
             add_default_retention(node, request);
         }
         bytes += request->command_size;
@@ -93,6 +92,7 @@ static uint32_t fill_batch(struct node *node, struct list *batch)
         }
         int rc = command_stamp(request->command, request->command_size, wall_ms);
         CHECK(rc == 0);
+        node_chain_note_proposed(node, request, first + count);
         node->entry_scratch[count++] = (struct raft_entry){
             .type = RAFT_ENTRY_COMMAND,
             .data = request->command,
@@ -111,9 +111,9 @@ static void propose_batch(struct node *node)
     raft_index first = wal_last_index(node->wal) + 1;
     struct raft_event event = {.kind = RAFT_EVENT_PROPOSE};
     event.propose.entries = node->entry_scratch;
-    event.propose.count = fill_batch(node, &batch);
+    event.propose.count = fill_batch(node, first, &batch);
     if (event.propose.count == 0) {
-        return; /* all that waited was in broken chains */
+        return; /* all that waited was stopped by its chain */
     }
     int rc = node_step(node, &event);
     CHECK(rc == 0);
@@ -266,6 +266,9 @@ static uint64_t held_until_ns(const struct node *node)
 
 uint64_t node_push_ns(const struct node *node)
 {
+    if (!list_is_empty(&node->requests.released)) {
+        return 0;
+    }
     if (list_is_empty(&node->requests.waiting)) {
         return UINT64_MAX;
     }
@@ -318,6 +321,7 @@ static void push_commands(struct node *node)
 void node_push_requests(struct node *node)
 {
     node_take_ready_reads(node);
+    node_admit_released(node);
     if (!list_is_empty(&node->requests.waiting)) {
         push_commands(node);
     }

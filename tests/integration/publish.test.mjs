@@ -163,6 +163,51 @@ describe('Publish', () => {
     assert.deepEqual(await texts('forward'), Array.from({ length: 100 }, (_, i) => `${i}`));
   });
 
+  // Frames alternate between two channels, 200 at a time, until the stream ends or `isDone()`.
+  async function flow(publisher, channels, isDone = () => false) {
+    while (publisher.status === undefined && !isDone()) {
+      while (publisher.frame - publisher.acked < 200) publisher.send(of(channels[publisher.frame % 2], `${publisher.frame}`, `${publisher.frame}`));
+      await new Promise((done) => setImmediate(done));
+    }
+  }
+  const oddBelow = (count) => Array.from({ length: Math.floor(count / 2) }, (_, i) => `${2 * i + 1}`);
+
+  test('nothing is stored behind a frame whose channel was deleted under the stream', async () => {
+    for (let round = 0; round < 10; round++) {
+      const channels = [`goes-${round}`, `stays-${round}`];
+      for (const channelId of channels) await client.createChannel({ channelId });
+      const publisher = new Publisher(client);
+      await flow(publisher, channels, () => publisher.acked > 10);
+      const deletion = client.call(client.messenger, 'DeleteChannel', { channelId: channels[0] });
+      if (round % 2 === 0) await deletion; // else it is in the log and not applied when frames come
+      await Promise.all([deletion, flow(publisher, channels)]);
+      assert.deepEqual(await publisher.ended(), { code: 'NOT_FOUND', reason: 'CHANNEL_NOT_FOUND', item: '0' });
+      await client.send(of(channels[1], 'end'));
+      assert.deepEqual(await texts(channels[1]), [...oddBelow(publisher.acked), 'end']);
+    }
+  });
+
+  test('a stream that may be forwarded outlives transfers of the leadership', async () => {
+    const channels = ['moves-0', 'moves-1'];
+    for (const channelId of channels) await client.createChannel({ channelId });
+    const publisher = new Publisher(client, { metadata: { 'raftogram-forward': '1' } });
+    let isDone = false;
+    const flowing = flow(publisher, channels, () => isDone);
+    const [other] = cluster.followersOf(leader);
+    try {
+      for (const target of [other, leader, other, leader, other, leader]) {
+        await publisher.isAcked(publisher.frame + 1);
+        await until('the transfer', async () => cluster.client(await cluster.leader()).transfer(target.id));
+      }
+    } finally {
+      isDone = true;
+    }
+    await flowing;
+    publisher.end();
+    assert.equal((await publisher.ended()).code, 'OK');
+    assert.deepEqual(await texts(channels[1]), oddBelow(publisher.frame));
+  });
+
   test('a client that reads no response is bounded, and loses nothing', async () => {
     await client.createChannel({ channelId: 'slow' });
     const publisher = new Publisher(client);

@@ -28,6 +28,7 @@ struct sim_stream {
     unsigned sent; /* on this connection, or acknowledged */
     unsigned under_way;
     unsigned window;
+    bool may_forward;
     bool has_failed;   /* this connection */
     bool is_waiting;   /* for the next one */
     bool is_sending;   /* an event sends the next message */
@@ -143,7 +144,7 @@ static void send_one(struct sim_stream *stream)
     frame->request = (struct node_request){
         .kind = NODE_REQUEST_COMMAND,
         .deadline_ns = UINT64_MAX,
-        .may_forward = stream->window == 1, /* another node does not know the chain */
+        .may_forward = stream->may_forward,
         .may_repeat = true,
         .command = frame->command.data,
         .command_size = (uint32_t)frame->command.size,
@@ -153,7 +154,7 @@ static void send_one(struct sim_stream *stream)
     stream->under_way++;
     if (node_submit(stream->node->node, &frame->request) != 0) {
         frame->request.outcome = NODE_OVERLOADED;
-        stream->chain.is_broken = true;
+        stream->has_failed = true;
         frame_done(&frame->request);
     }
     sim_node_wake(stream->node);
@@ -201,6 +202,7 @@ static void run_connect(struct sim *sim, struct sim_event *event)
     stream->node = sim_any_node(sim);
     stream->life = stream->node->life;
     stream->window = 1 + (unsigned)sim_below(sim, WINDOW_MAX);
+    stream->may_forward = sim_below(sim, 2) == 0;
     stream->has_failed = false;
     stream->sent = stream->acknowledged;
     stream->chain = (struct node_chain){0};
