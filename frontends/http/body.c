@@ -7,6 +7,7 @@
 /* A body comes before its credential is verified. So large ones share a part of the memory. */
 #define BODIES_PART 4
 #define SMALL_BODY_BYTES (16u << 10)
+#define PROBE_BODY_BYTES 256u /* always fits, for Cluster.Status */
 
 bool body_charge(struct session *session)
 {
@@ -19,7 +20,9 @@ bool body_charge(struct session *session)
         others >= memory_part(session->frontend, BODIES_PART, SIZE_MAX)) {
         return false;
     }
-    if (!memory_take(session->frontend, bytes - session->body_bytes)) {
+    if (bytes <= PROBE_BODY_BYTES) {
+        memory_take_over(session->frontend, bytes - session->body_bytes);
+    } else if (!memory_take(session->frontend, bytes - session->body_bytes)) {
         memory_note_want(session->frontend);
         return false;
     }

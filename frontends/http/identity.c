@@ -162,6 +162,9 @@ enum identity identity_find(struct session *session,
     frontend->works++;
     if (!dispatch_login(frontend->dispatch, &credential, &waiting->login)) {
         session_defer(session, &waiting->responder, LOGIN_S);
+        if (crowd_is_over(session)) {
+            crowd_note_idle(session); /* strangers' passwords must not hold the reserve */
+        }
         return IDENTITY_AWAITED;
     }
     *status = waiting->login.status;

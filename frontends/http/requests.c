@@ -62,10 +62,20 @@ static void refuse_method(struct answer *answer)
     answer->allow = "GET, HEAD";
 }
 
+static bool is_status_call(const struct request *request)
+{
+    return dispatch_method_by_path(request->path) == dispatch_method(DISPATCH_STATUS);
+}
+
+static bool has_room_for_call(const struct request *request)
+{
+    return !request->is_over || is_status_call(request);
+}
+
 static bool serve_call(const struct request *request, struct answer *answer)
 {
     struct connect_request call;
-    if (request->is_over) {
+    if (!has_room_for_call(request)) {
         connect_refuse(503, DISPATCH_UNAVAILABLE, "too many connections: try again later", answer);
         return false;
     }
@@ -195,7 +205,7 @@ static bool serve_path(const struct request *request, const struct dispatch_stat
     if (login == NULL && needs_caller(request)) {
         identity = identity_find(request->session, serve_known, &status);
     }
-    bool is_probe = needs_right(route_find(request->path));
+    bool is_probe = needs_right(route_find(request->path)) || is_status_call(request);
     if (identity == IDENTITY_FOUND && needs_caller(request) && !is_probe &&
         !dispatch_take_seat(request->session->frontend->dispatch, &request->session->caller,
                             &request->session->seat, &status)) {
@@ -281,7 +291,8 @@ static size_t body_max(struct wire *wire)
         decode_path(head, &path, &answer)) {
         const struct request request = request_of(session, &path);
         struct connect_request call;
-        if (connect_has_path(request.path) && !request.is_over && !identity_is_missing(session) &&
+        if (connect_has_path(request.path) && has_room_for_call(&request) &&
+            !identity_is_missing(session) &&
             connect_accept(session->frontend, &request, &call, &answer)) {
             bytes_max = session->frontend->options.max_frame_bytes;
         }

@@ -8,7 +8,7 @@
 
 /* Descriptors that a listener leaves alone, of 256 or more. */
 #define ACCEPT_KEPT_BY_PEERS 32u
-#define ACCEPT_KEPT_BY_PROBES 40u /* of HTTP, which serves health checks */
+#define ACCEPT_KEPT_BY_PROBES 40u /* connections that are served health checks only */
 #define ACCEPT_KEPT_BY_CLIENTS 64u
 
 /* As accept4(2), but closes a connection that would use a kept descriptor. Returns EINTR for

@@ -117,7 +117,7 @@ static void leave_connection(struct h2_call *call)
     connection->unsent_bytes -= call->unsent_bytes;
     connection->turns_taken -= call->has_turn;
     call->has_turn = false;
-    if (--connection->call_count == 0 && !connection->is_doomed) {
+    if (--connection->call_count == 0 && connection->place == H2_SEATED) {
         list_push_back(&call->server->idle, &connection->idle_link);
     }
     h2_connection_mark(connection); /* other calls may get a turn */

@@ -92,7 +92,24 @@ static int open_session(struct h2_connection *connection)
 
 /* ---- life ---- */
 
-int h2_connection_create(struct h2_server *server, int fd)
+void h2_connection_move(struct h2_connection *connection, enum h2_place place)
+{
+    struct h2_server *server = connection->server;
+    server->seated_count -= connection->place == H2_SEATED;
+    server->reserved_count -= connection->place == H2_RESERVED;
+    list_remove(&connection->idle_link);
+    list_remove(&connection->reserve_link);
+    connection->place = place;
+    server->seated_count += place == H2_SEATED;
+    server->reserved_count += place == H2_RESERVED;
+    if (place == H2_RESERVED) {
+        list_push_back(&server->reserve, &connection->reserve_link);
+    } else if (place == H2_SEATED && connection->call_count == 0) {
+        list_push_back(&server->idle, &connection->idle_link);
+    }
+}
+
+int h2_connection_create(struct h2_server *server, int fd, enum h2_place place)
 {
     struct h2_connection *connection = calloc(1, sizeof(*connection));
     if (connection == NULL) {
@@ -121,8 +138,10 @@ int h2_connection_create(struct h2_server *server, int fd)
     list_init(&connection->sent);
     list_init(&connection->dirty_link);
     list_init(&connection->unread_link);
+    list_init(&connection->idle_link);
+    list_init(&connection->reserve_link);
     list_push_back(&server->connections, &connection->link);
-    list_push_back(&server->idle, &connection->idle_link);
+    h2_connection_move(connection, place);
     atomic_fetch_add(&server->connection_count, 1);
     connection->born_ns = connection->heard_ns = connection->progress_ns = h2_now_ns();
     /* The settings are sent after the client's first bytes. */
@@ -167,7 +186,7 @@ void h2_connection_destroy(struct h2_connection *connection)
     close(connection->fd);
     list_remove(&connection->link);
     list_remove(&connection->unread_link);
-    list_remove(&connection->idle_link);
+    h2_connection_move(connection, H2_NOWHERE);
     list_remove(&connection->dirty_link);
     drop_out(connection);
     free(connection);
@@ -182,7 +201,7 @@ void h2_connection_doom(struct h2_connection *connection)
     connection->is_doomed = true;
     list_remove(&connection->unread_link);
     list_remove(&connection->dirty_link);
-    list_remove(&connection->idle_link); /* it is being closed already */
+    h2_connection_move(connection, H2_NOWHERE);
     list_push_back(&connection->server->doomed, &connection->dirty_link);
 }
 

@@ -173,6 +173,10 @@ bool h2_call_is_local(const struct h2_call *call);
 void **h2_call_luggage(struct h2_call *call);
 /* Returns the number of open calls of its connection, including itself. Server's thread. */
 uint32_t h2_call_neighbours(const struct h2_call *call);
+/* If all of connections_max are at work, a few more connections are a reserve for probes, for some
+ * seconds each. Returns false if the call's connection is one of them and there is still no room:
+ * the handler then serves only probes. In on_call only. */
+bool h2_call_leave_reserve(struct h2_call *call);
 
 /* Starts the call's events. In on_call only (CHECKed). No message is read before
  * h2_call_receive(). */

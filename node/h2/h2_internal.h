@@ -28,6 +28,12 @@
 
 struct h2_connection;
 
+enum h2_place {
+    H2_NOWHERE,  /* a connection that is being made or closed */
+    H2_SEATED,   /* one of connections_max */
+    H2_RESERVED, /* beyond them, for a moment */
+};
+
 struct h2_server {
     struct h2_server_options options;
     struct h2_server_handler handler;
@@ -49,12 +55,15 @@ struct h2_server {
     uint64_t now_ns;         /* time of the current round */
     struct list posts;       /* posts from its own thread, by h2_post.link */
     struct list connections; /* by h2_connection.link */
-    struct list idle;        /* without calls, longest idle first, by h2_connection.idle_link */
+    struct list idle;        /* seated, without calls, longest idle first, by idle_link */
+    struct list reserve;     /* oldest first, by h2_connection.reserve_link */
     struct list dirty;       /* with something to write, by h2_connection.dirty_link */
     struct list doomed;      /* to be closed, by h2_connection.dirty_link */
     struct list unread;      /* with decrypted bytes left, by h2_connection.unread_link */
     struct list waiting;     /* for a message, oldest first, by h2_call.waiting_link */
     uint32_t waiting_count;
+    uint32_t seated_count;
+    uint32_t reserved_count;
     uint64_t inflated_bytes; /* in this round */
     uint8_t *scratch;        /* OUT_BYTES + OUT_FRAME_BYTES: bytes that are being written */
     struct list lingering;   /* answered early, oldest first, by h2_call.linger_link */
@@ -75,6 +84,8 @@ struct h2_connection {
     struct list idle_link;
     struct list dirty_link;
     struct list unread_link;
+    struct list reserve_link;
+    enum h2_place place;
     int fd;
     struct tls_connection *tls; /* NULL: plain */
     nghttp2_session *session;
@@ -94,6 +105,7 @@ struct h2_connection {
     bool is_doomed;
     bool is_greeted; /* the client's first frame arrived */
     bool is_leaving; /* is closed after everything is written */
+    bool is_warned;  /* by GOAWAY, that its time in the reserve is over */
     uint64_t born_ns;
     uint64_t heard_ns;    /* when the last bytes arrived */
     uint64_t progress_ns; /* when bytes were last sent, or none were waiting */
@@ -210,11 +222,14 @@ void h2_reset_stalled(struct h2_connection *connection);
 int h2_listen(struct h2_server *server, struct listen_fault *fault);
 /* Accepts the connections that wait at the listening sockets. */
 void h2_accept(struct h2_server *server);
+/* Seats or closes the connections whose time in the reserve is over. */
+void h2_tick_reserve(struct h2_server *server);
 
 /* ---- connection.c ---- */
 
 /* Takes ownership of `fd`, also on error. Errors: ERR_NOMEM, ERR_IO. */
-int h2_connection_create(struct h2_server *server, int fd);
+int h2_connection_create(struct h2_server *server, int fd, enum h2_place place);
+void h2_connection_move(struct h2_connection *connection, enum h2_place place);
 void h2_connection_ready(struct h2_connection *connection, uint32_t events);
 /* Handles the bytes that were decrypted and not read. */
 void h2_connection_read_on(struct h2_connection *connection);

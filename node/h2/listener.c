@@ -1,6 +1,7 @@
 /* Listens on exactly the configured address and accepts connections up to a limit. At the limit, a
  * new connection replaces the one that is idle longest, so that idle connections cannot lock others
- * out. */
+ * out. If none is idle, it enters the reserve: a few further connections, for probes, of which the
+ * oldest makes room for the next. */
 #include "h2/h2_internal.h"
 
 #include "base/accept.h"
@@ -12,13 +13,15 @@
 #include <netinet/tcp.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #define ACCEPTS_MAX 64 /* in one round of the thread */
 #define LOOKED_AT_MAX 256
 #define UNTAKEN_NS (5 * NS_PER_S)
 /* Least number of connections, however low the limit of descriptors is. */
 #define CONNECTIONS_MIN 16u
+#define RESERVE_MAX 32u
+#define RESERVE_SHORT_MAX 4u      /* when descriptors run short: HTTP's probes need the others */
+#define RESERVE_NS (3 * NS_PER_S) /* from the begin of a connection: its time for a probe */
 
 static int port_of(int fd)
 {
@@ -73,7 +76,7 @@ static bool has_no_work(const struct h2_connection *connection)
             return false;
         }
     }
-    return !connection->is_doomed;
+    return true;
 }
 
 /* Returns the connection that is idle longest; else one whose calls all wait for its client, since
@@ -87,49 +90,106 @@ static struct h2_connection *choose_idle(struct h2_server *server)
         struct list *link = list_pop_front(&server->connections);
         list_push_back(&server->connections, link); /* the next search goes on behind it */
         struct h2_connection *connection = LIST_ENTRY(link, struct h2_connection, link);
-        if (has_no_work(connection)) {
+        if (connection->place == H2_SEATED && has_no_work(connection)) {
             return connection;
         }
     }
     return NULL;
 }
 
-/* Returns false if all connections are in use. */
-static bool make_room(struct h2_server *server)
+static void dismiss(struct h2_connection *connection)
 {
-    if (atomic_load(&server->connection_count) < connections_max(server)) {
-        return true;
+    if (connection->is_greeted) {
+        (void)nghttp2_session_terminate_session(connection->session, NGHTTP2_NO_ERROR);
+        h2_connection_flush(connection);
+    }
+    h2_connection_doom(connection);
+}
+
+static bool is_young(const struct h2_connection *connection)
+{
+    return connection->server->now_ns < connection->born_ns + RESERVE_NS;
+}
+
+static void make_room_in_reserve(struct h2_server *server, uint32_t count_max)
+{
+    if (server->reserved_count >= count_max) {
+        dismiss(LIST_ENTRY(server->reserve.next, struct h2_connection, reserve_link));
+    }
+}
+
+/* Returns where a new connection goes, and makes room there. */
+static enum h2_place make_room(struct h2_server *server, int fd)
+{
+    if (accept_is_short(fd, ACCEPT_KEPT_BY_CLIENTS)) {
+        make_room_in_reserve(server, RESERVE_SHORT_MAX);
+        return H2_RESERVED;
+    }
+    if (server->seated_count < connections_max(server)) {
+        return H2_SEATED;
     }
     struct h2_connection *longest = choose_idle(server);
     if (longest == NULL) {
-        return false;
+        make_room_in_reserve(server, RESERVE_MAX);
+        return H2_RESERVED;
     }
-    if (longest->is_greeted) {
-        (void)nghttp2_session_terminate_session(longest->session, NGHTTP2_NO_ERROR);
-        h2_connection_flush(longest);
+    if (is_young(longest)) { /* it may be a probe whose call is on its way */
+        make_room_in_reserve(server, RESERVE_MAX);
+        h2_connection_move(longest, H2_RESERVED);
+    } else {
+        dismiss(longest);
     }
-    h2_connection_doom(longest);
-    return true;
+    return H2_SEATED;
+}
+
+/* Returns false if the connection stays in the reserve. */
+static bool take_seat(struct h2_connection *connection)
+{
+    const struct h2_server *server = connection->server;
+    if (connection->place == H2_RESERVED && server->seated_count < connections_max(server) &&
+        !accept_is_short(connection->fd, ACCEPT_KEPT_BY_CLIENTS)) {
+        h2_connection_move(connection, H2_SEATED);
+    }
+    return connection->place != H2_RESERVED;
+}
+
+bool h2_call_leave_reserve(struct h2_call *call)
+{
+    return take_seat(call->connection);
+}
+
+void h2_tick_reserve(struct h2_server *server)
+{
+    struct list *link = server->reserve.next;
+    while (link != &server->reserve) {
+        struct h2_connection *connection = LIST_ENTRY(link, struct h2_connection, reserve_link);
+        link = link->next;
+        if (is_young(connection) || take_seat(connection)) {
+            continue;
+        }
+        if (connection->is_warned || !connection->is_greeted) {
+            dismiss(connection);
+        } else {
+            connection->is_warned = true;
+            h2_connection_goaway(connection);
+        }
+    }
 }
 
 static void accept_from(struct h2_server *server, int listener)
 {
     for (int i = 0; i < ACCEPTS_MAX; i++) {
         int fd = accept_keeping(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC,
-                                ACCEPT_KEPT_BY_CLIENTS);
+                                ACCEPT_KEPT_BY_PROBES);
         if (fd < 0) {
             if (errno == EINTR) {
                 continue;
             }
             return;
         }
-        if (!make_room(server)) {
-            close(fd);
-            continue;
-        }
         const int on = 1;
         (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-        (void)h2_connection_create(server, fd);
+        (void)h2_connection_create(server, fd, make_room(server, fd));
     }
 }
 

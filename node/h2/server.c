@@ -167,6 +167,7 @@ static void tick(struct h2_server *server, uint64_t now_ns)
     }
     server->tick_ns = now_ns + TICK_NS;
     give_memory_back(server);
+    h2_tick_reserve(server);
     LIST_FOR_EACH (link, &server->connections) {
         h2_connection_tick(LIST_ENTRY(link, struct h2_connection, link), now_ns);
     }
@@ -355,6 +356,7 @@ static void init_lists(struct h2_server *server)
     list_init(&server->posts);
     list_init(&server->connections);
     list_init(&server->idle);
+    list_init(&server->reserve);
     list_init(&server->dirty);
     list_init(&server->doomed);
     list_init(&server->unread);

@@ -280,3 +280,51 @@ describe('when all slots are taken', () => {
     await checkServed(node);
   });
 });
+
+describe('when all connections are at work', () => {
+  const CHECK = '/grpc.health.v1.Health/Check';
+  let cluster;
+  let node;
+
+  before(async () => {
+    cluster = await Cluster.start({ size: 1, extra: 'limits: {max_connections: 32}' });
+    node = await cluster.leader();
+    await checkServed(node);
+  });
+  afterEach(closeAll);
+  after(async () => cluster?.destroy());
+
+  async function subscribers(count) {
+    const subscriptions = (expected) => until('the subscriptions', async () => await metric(node, 'raftogram_subscriptions') === expected, { every: 1 });
+    await subscriptions(0);
+    for (let i = 1; i <= count; i += 1) {
+      (await open(node)).begin(1, SUBSCRIBE, whole(fieldBytes(1, 'bounds')));
+      await subscriptions(i);
+    }
+    return [...connections];
+  }
+
+  test('probes are answered, others are told OVERLOADED, and no subscriber has to leave', async (t) => {
+    const seated = await subscribers(32);
+    for (let i = 0; i < 100; i += 1) (await open(node)).begin(1, '/grpc.health.v1.Health/Watch', whole(Buffer.alloc(0)));
+    const client = new Client(node.grpc);
+    t.after(() => client.close());
+    assert.equal((await client.check()).status, 'SERVING');
+    assert.equal((await client.status()).role, 'leader');
+    assert.deepEqual(await refusal(client.send({ channelId: 'bounds' })), { code: 'RESOURCE_EXHAUSTED', reason: 'OVERLOADED' });
+    await until('the reserve to be empty', () => connections.slice(32).every((connection) => connection.isClosed));
+    assert.equal((await client.check()).status, 'SERVING');
+    assert.ok(seated.every((connection) => !connection.isClosed && connection.ended.size === 0));
+    seated[0].close();
+    await until('room', () => client.send({ channelId: 'bounds' }).then(() => true));
+  });
+
+  test('probes do not close each other for the last place', async () => {
+    await subscribers(31);
+    const probes = await Promise.all(Array.from({ length: 5 }, () => open(node)));
+    await checkServed(node);
+    probes.forEach((probe) => probe.begin(1, CHECK, whole(Buffer.alloc(0))));
+    await until('their ends', () => probes.every((probe) => probe.isClosed || probe.ended.size === 1));
+    assert.deepEqual(probes.map((probe) => probe.ended.size), [1, 1, 1, 1, 1]);
+  });
+});

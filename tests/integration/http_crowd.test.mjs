@@ -5,6 +5,7 @@ import { spawnSync } from 'node:child_process';
 import { connect } from 'node:net';
 import { describe, test } from 'node:test';
 import { Cluster, until } from './lib/cluster.mjs';
+import { call } from './lib/http.mjs';
 import { WsClient } from './lib/websocket.mjs';
 
 const PROBES = ['/livez', '/readyz', '/health', '/status', '/debug/status', '/metrics'];
@@ -29,6 +30,7 @@ function idle(node, text = '') {
 async function probesAnswer(node, times = 5) {
   for (let i = 0; i < times; i += 1) {
     for (const path of PROBES) assert.equal((await get(node, path)).status, 200, path);
+    assert.equal((await call(node, 'Cluster/Status', {}, { connection: 'close' })).status, 200);
   }
 }
 
@@ -90,6 +92,18 @@ describe('a crowd of clients', () => {
       await until('the rest of them to be hung up on', () => sockets.slice(100).every((socket) => socket.isGone));
       clients[0].socket.terminate();
       await until('room', async () => (await get(node, '/')).status === 200);
+    });
+  });
+
+  test('WebSockets that have all file descriptors keep no probe of gRPC out', { skip: whyNoPrlimit }, async () => {
+    await withNode('', async (node, sockets, cluster) => {
+      assert.equal(spawnSync('prlimit', ['--pid', String(node.process.child.pid), '--nofile=256:256']).status, 0);
+      await assert.rejects(async () => { for (;;) sockets.push((await WsClient.open(node.http)).socket); });
+      const idlers = Array.from({ length: 100 }, () => idle({ http: node.grpc }));
+      sockets.push(...idlers);
+      await until('most to be turned away', () => idlers.filter((socket) => socket.isGone).length >= 96);
+      assert.equal((await cluster.client(node).check()).status, 'SERVING');
+      await probesAnswer(node);
     });
   });
 
