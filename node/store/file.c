@@ -268,11 +268,14 @@ static int check_overflow(struct walk *walk, uint64_t page, uint32_t size, enum 
         return rc;
     }
     if (load_u64(header) != page || load_u16(header + 10) != PAGE_OVERFLOW ||
-        load_u32(header + 12) != count) {
+        load_u32(header + 12) < count) {
         return damaged(walk, "an overflow page is malformed");
     }
-    if (kind != TREE_FREE) {
-        return 0;
+    /* A value that has shrunk in place keeps its pages. */
+    uint64_t spare = load_u32(header + 12) - count;
+    rc = spare > 0 ? claim(walk, page + count, spare) : 0;
+    if (rc != 0 || kind != TREE_FREE) {
+        return rc;
     }
     uint8_t *list = malloc(size);
     if (list == NULL) {
@@ -533,9 +536,10 @@ int store_file_find_mapping(int fd, struct store_mapping *out)
     while (rc == ERR_NOT_FOUND && fgets(line, sizeof(line), maps) != NULL) {
         uint64_t begin, end, offset, inode;
         unsigned major_number, minor_number;
-        if (sscanf(line, "%" SCNx64 "-%" SCNx64 " %*s %" SCNx64 " %x:%x %" SCNu64, &begin, &end,
-                   &offset, &major_number, &minor_number, &inode) == 6 &&
-            offset == 0 && inode == stat.st_ino) {
+        char sharing; /* a library may have the same inode number; devices differ on overlayfs */
+        if (sscanf(line, "%" SCNx64 "-%" SCNx64 " %*3c%c %" SCNx64 " %x:%x %" SCNu64, &begin, &end,
+                   &sharing, &offset, &major_number, &minor_number, &inode) == 7 &&
+            sharing == 's' && offset == 0 && inode == stat.st_ino) {
             *out = (struct store_mapping){.begin = (uintptr_t)begin, .end = (uintptr_t)end};
             rc = 0;
         }

@@ -686,6 +686,42 @@ static void test_flipped_bits_are_noticed_or_harmless(void **state)
     assert_true(seen[CHILD_CORRUPT] > 100);
 }
 
+/* LMDB shrinks a value in its pages if they are of the same transaction, as it does with its lists
+ * of free pages. */
+static void test_value_with_spare_pages_is_no_damage(void **state)
+{
+    struct fixture *fixture = *state;
+    static uint8_t bytes[200000];
+    MDB_env *env;
+    MDB_txn *txn;
+    MDB_dbi dbi;
+    MDB_val key = {1, bytes};
+    assert_int_equal(mdb_env_create(&env), 0);
+    assert_int_equal(mdb_env_set_maxdbs(env, 1), 0);
+    assert_int_equal(mdb_env_open(env, fixture->dir, 0, 0600), 0);
+    assert_int_equal(mdb_txn_begin(env, NULL, 0, &txn), 0);
+    assert_int_equal(mdb_dbi_open(txn, "values", MDB_CREATE, &dbi), 0);
+    assert_int_equal(mdb_put(txn, dbi, &key, &(MDB_val){sizeof(bytes), bytes}, 0), 0);
+    assert_int_equal(mdb_put(txn, dbi, &key, &(MDB_val){sizeof(bytes) / 2, bytes}, 0), 0);
+    assert_int_equal(mdb_txn_commit(txn), 0);
+    mdb_env_close(env);
+
+    enum store_file_kind kind;
+    char error[256] = "";
+    int rc = store_file_check(fixture->file, true, &kind, error, sizeof(error));
+    assert_string_equal(error, "");
+    assert_int_equal(rc, 0);
+}
+
+/* A library on another file system may have the inode number of the store. */
+static void test_private_mapping_is_not_taken_for_the_store(void **state)
+{
+    int fd = open("/proc/self/exe", O_RDONLY | O_CLOEXEC);
+    struct store_mapping mapping;
+    assert_int_equal(store_file_find_mapping(fd, &mapping), ERR_NOT_FOUND);
+    close(fd);
+}
+
 static void test_untrusted_file_never_faults(void **state)
 {
     int seen[5] = {0};
@@ -953,6 +989,8 @@ int main(void)
         TEST(test_row_lost_while_running_is_found_by_the_scrub),
         TEST(test_exchanged_row_is_found_by_the_scrub),
         TEST(test_flipped_bits_are_noticed_or_harmless),
+        TEST(test_value_with_spare_pages_is_no_damage),
+        TEST(test_private_mapping_is_not_taken_for_the_store),
         TEST(test_untrusted_file_never_faults),
         TEST(test_truncated_file_is_an_error_at_open),
         TEST(test_garbage_is_an_error_and_a_blank_file_is_new),
