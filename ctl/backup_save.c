@@ -18,6 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define BACKUP_PATH "/raftogram.v1.Cluster/Backup"
@@ -198,22 +199,44 @@ static int refuse_file(const char *path, int error)
     return EXIT_REFUSED;
 }
 
-/* One save at a time writes beside the name; a partial file of a killed one is taken over. */
+/* Opens the partial file and locks it: one save at a time writes beside the name. */
+static int lock_partial(struct save *save, int open_flags)
+{
+    save->fd = open(save->partial, open_flags | O_CREAT | O_RDWR | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (save->fd < 0) {
+        return refuse_file(save->partial, errno);
+    }
+    struct stat opened;
+    struct stat named;
+    if (flock(save->fd, LOCK_EX | LOCK_NB) != 0 || fstat(save->fd, &opened) != 0 ||
+        lstat(save->partial, &named) != 0 || opened.st_ino != named.st_ino) {
+        complain("%s: another raftogramctl writes it", save->partial);
+        return EXIT_REFUSED;
+    }
+    return 0;
+}
+
+/* A partial file that is there is replaced, not reused: somebody else may be able to read it. */
 static int open_partial(struct save *save)
 {
+    struct stat target;
+    if (lstat(save->path, &target) == 0 && !S_ISREG(target.st_mode)) {
+        complain("%s is no regular file: name another, or - for stdout", save->path);
+        return EXIT_REFUSED;
+    }
     int length = snprintf(save->partial, sizeof(save->partial), "%s" PARTIAL_SUFFIX, save->path);
     if (length >= (int)sizeof(save->partial)) {
         return refuse_file(save->path, ENAMETOOLONG);
     }
-    save->fd = open(save->partial, O_CREAT | O_RDWR | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (save->fd < 0) {
+    int code = lock_partial(save, 0);
+    if (code != 0) {
+        return code;
+    }
+    if (unlink(save->partial) != 0) {
         return refuse_file(save->partial, errno);
     }
-    if (flock(save->fd, LOCK_EX | LOCK_NB) != 0) {
-        complain("%s: another raftogramctl writes it", save->partial);
-        return EXIT_REFUSED;
-    }
-    return ftruncate(save->fd, 0) == 0 ? 0 : refuse_file(save->partial, errno);
+    close(save->fd);
+    return lock_partial(save, O_EXCL);
 }
 
 struct reading {

@@ -226,7 +226,10 @@ static int export(struct backup_file *backup, char *error, size_t error_size)
 {
     struct store *store;
     struct store_read *read;
-    int rc = backup_open_store(backup, &store, error, error_size);
+    int rc = backup_check_chunks(backup, NULL, error, error_size);
+    if (rc == 0) {
+        rc = backup_open_store(backup, &store, error, error_size);
+    }
     if (rc != 0) {
         return rc;
     }

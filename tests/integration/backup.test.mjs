@@ -163,6 +163,23 @@ describe('a cluster with a backup', () => {
     assert.equal((await ctl('backup', 'burn', file)).code, 2);
   });
 
+  test('exports no row of a file with a flipped bit', async () => {
+    const bytes = readFileSync(file);
+    bytes[bytes.indexOf('a "value"')] ^= 1; // keys are exported last
+    writeFileSync(join(dir, 'flipped'), bytes);
+    const { code, stdout } = await ctl('backup', 'export', join(dir, 'flipped'));
+    assert.deepEqual([code, stdout.length], [1, 0]);
+  });
+
+  test('neither replaces a pipe nor writes into a file that another has put there', async () => {
+    const [pipe, planted] = ['pipe', 'planted'].map((name) => join(dir, name));
+    spawnSync('mkfifo', [pipe]);
+    assert.match((await ctl('backup', 'save', pipe, '-addr', addresses())).stderr, /no regular file/);
+    writeFileSync(`${planted}.partial`, '', { mode: 0o644 });
+    await save(planted, cluster.nodes[0]);
+    assert.equal(statSync(planted).mode & 0o777, 0o600);
+  });
+
   test('gives the same contents on stdout, to any gRPC client, and from every node', async () => {
     const [node, other, third] = cluster.nodes;
     const piped = join(dir, 'piped.backup');
