@@ -33,7 +33,7 @@ static int look(void *context)
     return stream_is_over(context) ? ERR_CLOSED : 0;
 }
 
-static void set_status(int rc, struct dispatch_status *status)
+static void set_status(const struct dispatch_stream *stream, int rc, struct dispatch_status *status)
 {
     if (rc == ERR_NO_SPACE) {
         dispatch_status_set(
@@ -42,6 +42,9 @@ static void set_status(int rc, struct dispatch_status *status)
     } else if (rc == ERR_TIMEOUT) {
         dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
                             "this node does not write its store: ask another node");
+    } else if (rc == ERR_CLOSED && !stream_is_over(stream)) {
+        dispatch_status_set(status, DISPATCH_DEADLINE_EXCEEDED, NULL,
+                            "the backup was ended because its client stopped reading");
     } else if (rc == ERR_CLOSED) {
         dispatch_status_set(status, DISPATCH_UNAVAILABLE, "DRAINING",
                             "the backup was ended: ask another node");
@@ -115,7 +118,7 @@ static void run(struct dispatch_stream *stream, const ProtobufCMessage *request,
         backup_source_close(&source);
     }
     if (rc != 0) {
-        set_status(rc, status);
+        set_status(stream, rc, status);
         log_warn("backup", "a backup ended early", LOG_STR("reason", status->message));
     }
 }

@@ -299,7 +299,8 @@ struct dispatch *stream_dispatch(const struct dispatch_stream *stream);
 uint64_t stream_deadline_ns(const struct dispatch_stream *stream);
 /* True when nobody wants the answers any more, or the node is shutting down. */
 bool stream_is_over(const struct dispatch_stream *stream);
-/* Waits until the next answer is asked for, and delivers it. False: the stream is over. */
+/* Waits until the next answer is asked for, and delivers it. False: the stream is over, or its
+ * client has asked for none in two minutes. */
 bool stream_answer(struct dispatch_stream *stream, const ProtobufCMessage *answer);
 /* Waits for a linearizable read. Afterwards chat_applied() covers everything that was acknowledged
  * before. False: `status` says why not. */

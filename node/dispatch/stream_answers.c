@@ -7,6 +7,8 @@
 #include <time.h>
 
 #define LOOK_NS (100 * NS_PER_MS) /* between two looks whether the node is shutting down */
+/* A client that takes no answer for so long loses its stream, and what the stream holds. */
+#define UNTAKEN_NS (120 * NS_PER_S)
 
 struct dispatch *stream_dispatch(const struct dispatch_stream *stream)
 {
@@ -45,8 +47,10 @@ static void wait_a_little(struct dispatch_stream *stream)
 
 bool stream_answer(struct dispatch_stream *stream, const ProtobufCMessage *answer)
 {
+    uint64_t until_ns = clock_monotonic_ns(clock_system()) + UNTAKEN_NS;
     pthread_mutex_lock(&stream->lock);
-    while (!stream->is_wanted && !stream->is_closed && !is_ending(stream)) {
+    while (!stream->is_wanted && !stream->is_closed && !is_ending(stream) &&
+           clock_monotonic_ns(clock_system()) < until_ns) {
         wait_a_little(stream);
     }
     bool is_wanted = stream->is_wanted && !stream->is_closed;

@@ -69,6 +69,13 @@ static int flush(struct backup_source *source, uint64_t index)
     return rc;
 }
 
+static bool has_room(const struct backup_place *place, uint64_t bytes)
+{
+    struct statvfs disk;
+    return statvfs(place->dir->path, &disk) != 0 ||
+           (uint64_t)disk.f_bavail * disk.f_frsize >= bytes + ROOM_KEPT_BYTES;
+}
+
 static int write_chunk(void *context, struct bytes data)
 {
     struct backup_source *source = context;
@@ -88,21 +95,13 @@ static int write_chunk(void *context, struct bytes data)
     source->unsynced_bytes += data.size;
     if (rc == 0 && source->unsynced_bytes >= SYNC_BYTES) {
         source->unsynced_bytes = 0;
-        rc = fs->ops->sync(fs, source->file);
+        /* The log and the store grow meanwhile. */
+        rc = has_room(source->place, 0) ? fs->ops->sync(fs, source->file) : ERR_NO_SPACE;
     }
     if (rc == 0 && elapsed_ns < COPY_RESTS_NS) {
         pace(source);
     }
     return rc;
-}
-
-static bool has_room(const struct backup_place *place, struct store *store)
-{
-    struct store_stats stats;
-    struct statvfs disk;
-    store->ops->get_stats(store, &stats);
-    return statvfs(place->dir->path, &disk) != 0 ||
-           (uint64_t)disk.f_bavail * disk.f_frsize >= stats.bytes_used + ROOM_KEPT_BYTES;
 }
 
 static void close_file(struct backup_source *source)
@@ -140,7 +139,9 @@ static int copy(struct backup_source *source, const char *path)
     struct chat *chat = source->place->chat;
     struct chat_backing *backing = chat_hold_store(chat);
     struct store *store = chat_backing_store(backing);
-    int rc = has_room(source->place, store) ? 0 : ERR_NO_SPACE;
+    struct store_stats stats;
+    store->ops->get_stats(store, &stats);
+    int rc = has_room(source->place, stats.bytes_used) ? 0 : ERR_NO_SPACE;
     if (rc == 0) {
         rc = copy_once(source, store, path, true);
     }
