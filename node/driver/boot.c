@@ -399,7 +399,7 @@ static void add_remedy(const struct boot_options *options, int rc, char *error, 
                                              "other nodes fill an empty one";
     switch (rc) {
     case ERR_NO_SPACE:
-        remedy = "make room on its disk";
+        remedy = "make room on its disk, or raise limits.store_size";
         break;
     case ERR_ACCESS:
         remedy = "make it readable and writable for this user";
