@@ -108,9 +108,12 @@ static uint64_t sweep(struct daemon *daemon, uint64_t now_ns, bool is_idle, int 
         return UINT64_MAX;
     }
     uint64_t pause_ns = is_idle ? SWEEP_INTERVAL_NS : SWEEP_BUSY_INTERVAL_NS;
-    daemon->sweep_ns = clock_monotonic_ns(clock_system()) + (rc != 0        ? STORE_RETRY_NS
-                                                             : awaited != 0 ? 0
-                                                                            : pause_ns);
+    if (rc != 0) {
+        pause_ns = STORE_RETRY_NS;
+    } else if (awaited != 0) {
+        pause_ns = 0;
+    }
+    daemon->sweep_ns = clock_monotonic_ns(clock_system()) + pause_ns;
     return daemon->sweep_ns;
 }
 
