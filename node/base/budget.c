@@ -46,3 +46,8 @@ uint64_t budget_used(const struct budget *budget)
 {
     return atomic_load_explicit(&budget->used_bytes, memory_order_relaxed);
 }
+
+bool budget_is_short(const struct budget *budget)
+{
+    return budget_used(budget) > budget->limit_bytes / 4 * 3;
+}

@@ -30,5 +30,7 @@ void budget_take_over(struct budget *budget, uint64_t bytes);
 /* Gives back what was taken, in any portions. More than was taken is a bug (CHECKed). */
 void budget_give(struct budget *budget, uint64_t bytes);
 uint64_t budget_used(const struct budget *budget);
+/* True if over three quarters are used: what stalled clients hold is then taken from them. */
+bool budget_is_short(const struct budget *budget);
 
 #endif

@@ -69,11 +69,6 @@ bool h2_call_is_crowded(const struct h2_call *call)
 
 /* ---- answers that are not taken ---- */
 
-static bool is_short(uint64_t used, uint64_t limit)
-{
-    return used > limit - limit / 4;
-}
-
 /* Requires the call's lock. A slow subscriber stays as long as it harms nobody. */
 static bool is_in_the_way(const struct h2_call *call)
 {
@@ -83,8 +78,8 @@ static bool is_in_the_way(const struct h2_call *call)
         return false;
     }
     uint64_t bytes = call->held_bytes + call->kept_bytes + call->outgoing.held_bytes;
-    bool are_slots_short = is_short(atomic_load(&server->call_count), server->options.waiting_max);
-    bool is_memory_short = memory != NULL && is_short(budget_used(memory), memory->limit_bytes);
+    bool are_slots_short = atomic_load(&server->call_count) > server->options.waiting_max / 4 * 3;
+    bool is_memory_short = memory != NULL && budget_is_short(memory);
     return server->now_ns > call->deadline_ns || (call->is_finishing && are_slots_short) ||
            (bytes > call->base_bytes && is_memory_short);
 }

@@ -44,8 +44,7 @@ static bool is_late(const struct ws *ws, uint64_t now_ns)
 static void relieve(struct http_frontend *frontend)
 {
     uint64_t now_ns = clock_monotonic_ns(clock_system());
-    struct budget *memory = frontend->options.memory;
-    if (budget_used(memory) > memory->limit_bytes / 4 * 3) { /* else it is calls that are short */
+    if (budget_is_short(frontend->options.memory)) { /* else it is calls that are short */
         feed_end_stalled(frontend, now_ns);
     }
     LIST_FOR_EACH (link, &frontend->sockets) {
