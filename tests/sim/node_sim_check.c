@@ -977,6 +977,10 @@ static void check_leader(struct sim_node *node, struct node_check *own,
     *leader = node->id;
     own->was_leader = true;
     own->leader_term = status->term;
+    /* An only voter may hear of a commit and be elected in one turn. */
+    if (status->commit_index <= node->sim->check->committed) {
+        own->first_commit = status->commit_index;
+    }
     check_votes(node, status->term);
     check_completeness(node, status->term);
 }
