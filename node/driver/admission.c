@@ -26,18 +26,7 @@ void node_wait_for_leader(struct node *node, struct node_request *request)
 {
     request->expires_ns = wait_until(node, request, NODE_LEADER_WAIT_NS);
     node_note_expiry(node, request->expires_ns);
-    struct list *position = node->requests.waiting.prev;
-    const struct list *first = node->requests.waiting.next;
-    if (first != &node->requests.waiting &&
-        LIST_ENTRY(first, struct node_request, link)->order > request->order) {
-        position =
-            &node->requests.waiting; /* many requests may come back at once, the last one first */
-    }
-    while (position != &node->requests.waiting &&
-           LIST_ENTRY(position, struct node_request, link)->order > request->order) {
-        position = position->prev;
-    }
-    list_insert_after(&request->link, position);
+    node_insert_in_order(&node->requests.waiting, request);
 }
 
 bool node_is_name_due(const struct node *node)
@@ -69,7 +58,7 @@ void node_admit_released(struct node *node)
 {
     while (!list_is_empty(&node->requests.released)) {
         struct node_request *request =
-            LIST_ENTRY(node->requests.released.prev, struct node_request, link);
+            LIST_ENTRY(node->requests.released.next, struct node_request, link);
         list_remove(&request->link);
         request->submitted_ns = node->now_ns;
         if (!request->has_caller_deadline) {

@@ -72,6 +72,26 @@ static bool may_miss_channel(struct node *node, const struct node_request *reque
     return false;
 }
 
+static uint64_t order_of(struct list *link)
+{
+    return LIST_ENTRY(link, struct node_request, link)->order;
+}
+
+void node_insert_in_order(struct list *requests, struct node_request *request)
+{
+    struct list *front = requests;
+    struct list *back = requests->prev;
+    while (back != requests && order_of(back) > request->order) {
+        if (order_of(front->next) > request->order) {
+            back = front;
+            break;
+        }
+        front = front->next;
+        back = back->prev;
+    }
+    list_insert_after(&request->link, back);
+}
+
 void node_chain_note_admitted(const struct node *node, struct node_request *request)
 {
     struct node_chain *chain = request->chain;
@@ -90,15 +110,29 @@ bool node_chain_hold(struct node_request *request)
         return false;
     }
     list_remove(&request->link);
-    list_push_back(&chain->held, &request->link);
+    node_insert_in_order(&chain->held, request);
     return true;
+}
+
+/* Releases one command, not all: each may hold the others again. */
+static void pass_gate_on(struct node *node, struct node_chain *chain)
+{
+    struct list *link = list_pop_front(&chain->held);
+    chain->gate = NULL;
+    if (link != NULL) {
+        chain->gate = LIST_ENTRY(link, struct node_request, link);
+        list_push_back(&node->requests.released, link);
+    }
 }
 
 void node_chain_note_proposed(struct node *node, struct node_request *request, raft_index index)
 {
     note_deletions(node, request, index);
-    if (request->chain != NULL && may_miss_channel(node, request)) {
-        request->chain->gate = request;
+    struct node_chain *chain = request->chain;
+    if (chain != NULL && may_miss_channel(node, request)) {
+        chain->gate = request;
+    } else if (chain != NULL && chain->gate == request) {
+        pass_gate_on(node, chain);
     }
 }
 
@@ -121,7 +155,6 @@ void node_chain_note_finished(struct node *node, struct node_request *request)
         chain->broken_order = request->order;
     }
     if (chain->gate == request) {
-        chain->gate = NULL;
-        list_splice_back(&node->requests.released, &chain->held);
+        pass_gate_on(node, chain);
     }
 }

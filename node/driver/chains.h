@@ -2,7 +2,8 @@
  *
  * A command that may fail after it has left is its chain's gate: later ones are held until it has
  * ended. That is one that is forwarded, or one for a channel that may have been deleted. Other
- * chains and requests do not wait. */
+ * chains and requests do not wait. The first held command then moves to requests.released and is
+ * the gate, until it has ended or is proposed without doubt. */
 #ifndef RAFTOGRAM_DRIVER_CHAINS_H
 #define RAFTOGRAM_DRIVER_CHAINS_H
 
@@ -25,6 +26,9 @@ static inline bool node_is_chain_broken(const struct node_request *request)
     return chain != NULL && chain->is_broken && request->order >= chain->broken_order;
 }
 
+/* Inserts into a list that is in the order of arrival. Quick near both ends. */
+void node_insert_in_order(struct list *requests, struct node_request *request);
+
 /* All of these accept a command without a chain. */
 
 /* The command has arrived. */
@@ -34,7 +38,7 @@ bool node_chain_hold(struct node_request *request);
 /* The command is about to be proposed at `index`. */
 void node_chain_note_proposed(struct node *node, struct node_request *request, raft_index index);
 void node_chain_note_forwarded(struct node_request *request);
-/* The request has its outcome. What was held behind it moves to requests.released. */
+/* The request has its outcome. */
 void node_chain_note_finished(struct node *node, struct node_request *request);
 
 #endif

@@ -74,16 +74,13 @@ bool node_members_understand(struct node *node, unsigned format)
     return members_understand(node, format, &lagging);
 }
 
-void node_refuse_too_new(struct node *node)
+bool node_refuse_too_new(struct node *node, struct node_request *request)
 {
-    struct list *link = node->requests.waiting.next;
-    while (link != &node->requests.waiting) {
-        struct node_request *request = LIST_ENTRY(link, struct node_request, link);
-        link = link->next;
-        if (!members_understand(node, format_of(request), &request->lagging)) {
-            node_finish_request(node, request, NODE_FORMAT_TOO_NEW);
-        }
+    if (members_understand(node, format_of(request), &request->lagging)) {
+        return false;
     }
+    node_finish_request(node, request, NODE_FORMAT_TOO_NEW);
+    return true;
 }
 
 bool node_leader_understands(const struct node *node, const struct node_request *request)

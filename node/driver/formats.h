@@ -21,8 +21,8 @@ void node_forget_member_format(struct node *node, raft_member member);
 void node_note_format(struct node *node, struct bytes command);
 /* Returns whether all members are known to understand commands of the format. */
 bool node_members_understand(struct node *node, unsigned format);
-/* Ends the waiting commands that not all members are known to understand. */
-void node_refuse_too_new(struct node *node);
+/* Ends a command that not all members are known to understand. Returns whether it did. */
+bool node_refuse_too_new(struct node *node, struct node_request *request);
 /* Returns whether the leader is known to understand the command. */
 bool node_leader_understands(const struct node *node, const struct node_request *request);
 

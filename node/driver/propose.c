@@ -79,7 +79,7 @@ static uint32_t fill_batch(struct node *node, raft_index first, struct list *bat
     while (!list_is_empty(&node->requests.waiting) && count < RAFT_APPEND_ENTRIES_MAX) {
         struct node_request *request =
             LIST_ENTRY(node->requests.waiting.next, struct node_request, link);
-        if (node_stop_in_chain(node, request)) {
+        if (node_stop_in_chain(node, request) || node_refuse_too_new(node, request)) {
             continue;
         }
         if (command_is_of_kind(request->command, request->command_size, COMMAND_CREATE_CHANNEL)) {
@@ -100,6 +100,7 @@ static uint32_t fill_batch(struct node *node, raft_index first, struct list *bat
         };
         list_remove(&request->link);
         list_push_back(batch, &request->link);
+        node_admit_released(node);
     }
     return count;
 }
@@ -113,7 +114,7 @@ static void propose_batch(struct node *node)
     event.propose.entries = node->entry_scratch;
     event.propose.count = fill_batch(node, first, &batch);
     if (event.propose.count == 0) {
-        return; /* all that waited was stopped by its chain */
+        return; /* all that waited was refused or held */
     }
     int rc = node_step(node, &event);
     CHECK(rc == 0);
@@ -138,10 +139,6 @@ static void propose_batch(struct node *node)
 
 static void propose(struct node *node)
 {
-    node_refuse_too_new(node);
-    if (list_is_empty(&node->requests.waiting)) {
-        return;
-    }
     if (chat_is_full(node->chat)) {
         node_finish_requests(node, &node->requests.waiting,
                              atomic_load(&node->inbox.is_store_full) ? NODE_DISK_FULL

@@ -62,6 +62,6 @@ if(NOT RAFTOGRAM_SANITIZE)
                    node_segment_name_not_durable node_snapshot_without_its_config
                    node_snapshot_without_its_term node_subscription_skips
                    node_unknown_called_refused node_vote_not_written node_ack_while_writing node_chain_goes_on
-                   node_members_former_life_taken_for_own node_members_learner_never_told)
+                   node_chain_without_gate node_members_former_life_taken_for_own node_members_learner_never_told)
   set_tests_properties(node_sim_mutants PROPERTIES TIMEOUT 600 LABELS mutants)
 endif()
