@@ -160,6 +160,13 @@ static bool admit(struct call *call)
         call_fail(call, &status);
         return false;
     }
+    if (!is_probe(call) && !h2_call_leave_reserve(call->stream)) {
+        struct dispatch_status status;
+        dispatch_status_set(&status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
+                            "too many connections: try again later");
+        call_fail(call, &status);
+        return false;
+    }
     pthread_mutex_lock(&frontend->lock);
     call->count = find_room(call);
     if (call->count != NULL) {
@@ -358,12 +365,7 @@ void call_start(struct grpc_frontend *frontend, struct h2_call *stream,
     h2_call_accept(stream, &events);
     memcpy(call->address, h2_call_address(stream), sizeof(call->address));
     call->caller.address = call->address;
-    if (!is_probe(call) && !h2_call_leave_reserve(stream)) {
-        struct dispatch_status status;
-        dispatch_status_set(&status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
-                            "too many connections: try again later");
-        call_fail(call, &status);
-    } else if (kind->is_open || !dispatch_wants_login(frontend->dispatch)) {
+    if (kind->is_open || !dispatch_wants_login(frontend->dispatch)) {
         begin(call);
     } else {
         call_ref(call);

@@ -296,7 +296,8 @@ int session_answer(struct session *session, struct answer *answer)
     if (buf_failed(&answer->body) || buf_failed(&answer->policy)) {
         answer_error(answer, 503, "out of memory: try again later");
     }
-    answer->is_last = answer->is_last || http_filter_is_last(&session->wire.filter) ||
+    answer->is_last = answer->is_last || crowd_is_over(session) ||
+                      http_filter_is_last(&session->wire.filter) ||
                       (answer->is_stream && session->wire.filter.head.minor == 0);
     if (!answer->is_stream) {
         dismiss_responder(session);

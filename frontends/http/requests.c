@@ -239,7 +239,6 @@ static int serve(struct session *session, const struct dispatch_status *login)
                decode_path(head, &path, &answer)) {
         const struct request request = request_of(session, &path);
         is_deferred = serve_path(&request, login, &answer);
-        answer.is_last = answer.is_last || request.is_over;
     }
     buf_finish(&path);
     if (is_deferred) {

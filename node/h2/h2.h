@@ -175,7 +175,7 @@ void **h2_call_luggage(struct h2_call *call);
 uint32_t h2_call_neighbours(const struct h2_call *call);
 /* If all of connections_max are at work, a few more connections are a reserve for probes, for some
  * seconds each. Returns false if the call's connection is one of them and there is still no room:
- * the handler then serves only probes. In on_call only. */
+ * the handler then serves only probes. While the call is open. Server's thread. */
 bool h2_call_leave_reserve(struct h2_call *call);
 
 /* Starts the call's events. In on_call only (CHECKed). No message is read before

@@ -111,18 +111,37 @@ static bool is_young(const struct h2_connection *connection)
     return connection->server->now_ns < connection->born_ns + RESERVE_NS;
 }
 
-static void make_room_in_reserve(struct h2_server *server, uint32_t count_max)
+static void make_room_in_reserve(struct h2_server *server)
 {
-    if (server->reserved_count >= count_max) {
+    if (server->reserved_count >= RESERVE_MAX) {
         dismiss(LIST_ENTRY(server->reserve.next, struct h2_connection, reserve_link));
+    }
+}
+
+/* True for a descriptor that is kept for probes. */
+static bool is_short(int fd)
+{
+    return accept_is_short(fd, ACCEPT_KEPT_BY_CLIENTS);
+}
+
+static void make_room_among_short(struct h2_server *server)
+{
+    uint32_t count = 0;
+    for (struct list *link = server->reserve.prev; link != &server->reserve; link = link->prev) {
+        struct h2_connection *connection = LIST_ENTRY(link, struct h2_connection, reserve_link);
+        if (is_short(connection->fd) && ++count == RESERVE_SHORT_MAX) {
+            dismiss(connection);
+            return;
+        }
     }
 }
 
 /* Returns where a new connection goes, and makes room there. */
 static enum h2_place make_room(struct h2_server *server, int fd)
 {
-    if (accept_is_short(fd, ACCEPT_KEPT_BY_CLIENTS)) {
-        make_room_in_reserve(server, RESERVE_SHORT_MAX);
+    if (is_short(fd)) {
+        make_room_among_short(server);
+        make_room_in_reserve(server);
         return H2_RESERVED;
     }
     if (server->seated_count < connections_max(server)) {
@@ -130,11 +149,11 @@ static enum h2_place make_room(struct h2_server *server, int fd)
     }
     struct h2_connection *longest = choose_idle(server);
     if (longest == NULL) {
-        make_room_in_reserve(server, RESERVE_MAX);
+        make_room_in_reserve(server);
         return H2_RESERVED;
     }
     if (is_young(longest)) { /* it may be a probe whose call is on its way */
-        make_room_in_reserve(server, RESERVE_MAX);
+        make_room_in_reserve(server);
         h2_connection_move(longest, H2_RESERVED);
     } else {
         dismiss(longest);
@@ -147,7 +166,7 @@ static bool take_seat(struct h2_connection *connection)
 {
     const struct h2_server *server = connection->server;
     if (connection->place == H2_RESERVED && server->seated_count < connections_max(server) &&
-        !accept_is_short(connection->fd, ACCEPT_KEPT_BY_CLIENTS)) {
+        !is_short(connection->fd)) {
         h2_connection_move(connection, H2_SEATED);
     }
     return connection->place != H2_RESERVED;
@@ -155,7 +174,16 @@ static bool take_seat(struct h2_connection *connection)
 
 bool h2_call_leave_reserve(struct h2_call *call)
 {
-    return take_seat(call->connection);
+    struct h2_connection *connection = call->connection;
+    if (take_seat(connection)) {
+        return true;
+    }
+    struct h2_connection *idle = is_short(connection->fd) ? NULL : choose_idle(call->server);
+    if (idle != NULL) {
+        h2_connection_move(idle, H2_RESERVED);
+        h2_connection_move(connection, H2_SEATED);
+    }
+    return idle != NULL;
 }
 
 void h2_tick_reserve(struct h2_server *server)
@@ -190,6 +218,9 @@ static void accept_from(struct h2_server *server, int listener)
         const int on = 1;
         (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
         (void)h2_connection_create(server, fd, make_room(server, fd));
+        if (is_short(fd)) {
+            return; /* dismissed connections have their descriptors until the end of the round */
+        }
     }
 }
 

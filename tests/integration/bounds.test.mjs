@@ -319,6 +319,17 @@ describe('when all connections are at work', () => {
     await until('room', () => client.send({ channelId: 'bounds' }).then(() => true));
   });
 
+  test('a client that idle connections have pushed aside gets its place back', async (t) => {
+    await subscribers(0);
+    const client = new Client(node.grpc);
+    t.after(() => client.close());
+    await client.send({ channelId: 'bounds' });
+    for (let i = 0; i < 36; i += 1) await open(node);
+    connections.at(-1).begin(1, CHECK, whole(Buffer.alloc(0)));
+    await until('all to be accepted', () => connections.at(-1).ended.size === 1);
+    await client.send({ channelId: 'bounds' });
+  });
+
   test('probes do not close each other for the last place', async () => {
     await subscribers(31);
     const probes = await Promise.all(Array.from({ length: 5 }, () => open(node)));

@@ -2,10 +2,14 @@
 // whoever sits there idle makes room for the others.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { Cluster, until } from './lib/cluster.mjs';
 import { call } from './lib/http.mjs';
+import { Issuer, authSection } from './lib/tokens.mjs';
 import { WsClient } from './lib/websocket.mjs';
 
 const PROBES = ['/livez', '/readyz', '/health', '/status', '/debug/status', '/metrics'];
@@ -34,8 +38,8 @@ async function probesAnswer(node, times = 5) {
   }
 }
 
-async function withNode(extra, action) {
-  const cluster = await Cluster.start({ size: 1, extra });
+async function withNode(extra, action, metadata) {
+  const cluster = await Cluster.start({ size: 1, extra, metadata });
   const sockets = [];
   try {
     const [node] = cluster.nodes;
@@ -93,6 +97,21 @@ describe('a crowd of clients', () => {
       clients[0].socket.terminate();
       await until('room', async () => (await get(node, '/')).status === 200);
     });
+  });
+
+  test('passwords that wait to be checked keep no probe out', async (t) => {
+    const dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
+    t.after(() => rmSync(dir, { recursive: true }));
+    const issuer = new Issuer(dir);
+    writeFileSync(`${dir}/users`, `ops:$argon2id$v=19$m=65536,t=8,p=1$c2FsdHNhbHRzYWx0$${'A'.repeat(43)}:admin\n`, { mode: 0o600 });
+    await withNode(`limits: {max_connections: 16}\n${authSection(issuer, `  users_file: ${dir}/users\n`)}`, async (node, sockets) => {
+      for (let i = 0; i < 120; i += 1) {
+        const request = `GET /status HTTP/1.1\r\nHost: localhost\r\nAuthorization: Basic ${btoa('ops:wrong')}\r\n\r\n`;
+        sockets.push(idle(node, request));
+        await new Promise((done) => sockets.at(-1).write('', done));
+        assert.equal((await get(node, '/livez')).status, 200);
+      }
+    }, { authorization: `Bearer ${issuer.token('admin', ['admin'])}` });
   });
 
   test('WebSockets that have all file descriptors keep no probe of gRPC out', { skip: whyNoPrlimit }, async () => {
