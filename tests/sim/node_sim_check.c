@@ -100,7 +100,7 @@ struct node_check {
     size_t terms_capacity;
     raft_index last;
     raft_index commit;
-    raft_index first_commit; /* what its store had at the start */
+    raft_index first_commit; /* what its store had at the start, or it knew when elected */
     bool was_leader;
     raft_term leader_term;
     raft_index durable_applied;
