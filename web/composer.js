@@ -140,7 +140,7 @@ export class Composer {
   }
 
   submit() {
-    const text = this.#field.value.replace(/\s+$/u, '');
+    const text = this.#field.value.trimEnd();
     if (this.#button.disabled || text === '') return;
     const { verb, sequence = 0, original } = this.#about ?? {};
     if (verb === 'edit') {

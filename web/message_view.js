@@ -10,7 +10,9 @@ const GROUP_MS = 5 * 60 * 1000; // consecutive messages of one author within thi
 const QUOTED_MAX = 120; // characters of a quoted message
 const NAMED_MAX = 5; // people named beside a reaction
 const TEXT_MAX = 4000; // UTF-16 units shown of a long message until it is expanded
-const ONLY_SIGNS = /^(?:\p{Extended_Pictographic}[\p{Emoji_Modifier}\u200d\ufe0f\p{Extended_Pictographic}]*\s?|\p{Regional_Indicator}{2}\s?){1,6}$/u;
+const SIGN_PART = String.raw`[\p{Emoji_Modifier}\u200d\ufe0f\p{Extended_Pictographic}]`;
+// The lookahead keeps a run of signs whole. Without it, a text that does not match is tried in every division.
+const ONLY_SIGNS = new RegExp(String.raw`^(?:(?:\p{Extended_Pictographic}${SIGN_PART}*(?!${SIGN_PART})|\p{Regional_Indicator}{2})\s?){1,6}$`, 'u');
 
 function textOf(message) {
   if (typeof message.text === 'string') return message.text;

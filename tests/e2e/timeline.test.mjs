@@ -1,0 +1,51 @@
+// The open channel on a real node, with unusual texts and histories.
+import assert from 'node:assert/strict';
+import { after, afterEach, before, test } from 'node:test';
+import { WebSocket } from 'ws';
+import { Cluster } from '../integration/lib/cluster.mjs';
+import { connect } from '../../web/raftogram.js';
+import { assertNoComplaints, launch, visit } from './lib/browser.mjs';
+import { waitForText } from './lib/people.mjs';
+
+let browser;
+let cluster;
+let client;
+let page;
+
+before(async () => {
+  browser = await launch();
+  cluster = await Cluster.start({ size: 1 });
+  client = connect(`http://${cluster.nodes[0].http}`, { WebSocket });
+});
+after(async () => {
+  client?.close();
+  await browser?.close();
+  await cluster?.destroy();
+});
+afterEach(async () => {
+  if (!page) return;
+  await page.context().close();
+  assertNoComplaints(page);
+});
+
+const times = (length, make) => Array.from({ length }, (_, i) => make(i));
+
+// Stores messages, and creates their channel if it is missing.
+async function store(channelId, messages) {
+  await client.call('CreateChannel', { channelId }, { retry: true });
+  await client.call('SendMessages', { messages: messages.map((message) => ({ channelId, authorId: 'ann', ...message })) }, { retry: true });
+}
+
+async function open(place) {
+  page = await visit(browser, `http://${cluster.nodes[0].http}/#${place}`, { name: 'ann' });
+  await page.locator('#timeline[aria-busy="false"]').waitFor();
+}
+
+test('texts of almost only signs do not stop the page', async () => {
+  await store('signs', [{ text: '👩‍👩‍👧 ❤️🇫🇷👍🏽' }]);
+  await open('signs');
+  // With backtracking these take minutes.
+  await store('signs', [...times(280, () => ({ text: `${'©'.repeat(58)}x` })), { text: 'the end' }]);
+  await waitForText(page, 'the end');
+  assert.equal(await page.locator('#messages .is-large').count(), 1);
+});
