@@ -8,6 +8,7 @@ import { cut } from './text.js';
 
 const GROUP_MS = 5 * 60 * 1000; // consecutive messages of one author within this time are grouped
 const QUOTED_MAX = 120; // characters of a quoted message
+const EXCERPT_MAX = 1000; // UTF-16 units that an excerpt is made of: one character may have any number
 const NAMED_MAX = 5; // people named beside a reaction
 const TEXT_MAX = 4000; // UTF-16 units shown of a long message until it is expanded
 const SIGN_PART = String.raw`[\p{Emoji_Modifier}\u200d\ufe0f\p{Extended_Pictographic}]`;
@@ -39,9 +40,13 @@ export function linkChannels() {
   }
 }
 
+// Limits the combining marks of a character to 30, as Unicode's stream-safe format does. Their layout takes
+// quadratic time.
+const withFewMarks = (text) => text.replace(/([\p{M}\p{Cf}]{30})[\p{M}\p{Cf}]+/gu, '$1');
+
 // The nodes of a text as the person `me` sees it.
 export function textNodes(text, me, options = {}) {
-  return markedNodes(text, { ...options, refer: (found) => reference(found, me) });
+  return markedNodes(withFewMarks(text), { ...options, refer: (found) => reference(found, me) });
 }
 
 function contentOf(message, me) {
@@ -73,16 +78,20 @@ function tombstone(erased) {
   return content;
 }
 
-// A text in one line, without the marks of markdown.js.
-export const inOneLine = (text) => text.replace(/```[\w+#.-]*|[`*]+|~~/gu, '').replace(/\s+/gu, ' ').trim();
+// Returns the beginning of a text in one line, without the marks of markdown.js.
+export function excerptOf(text, charactersMax = QUOTED_MAX) {
+  const begin = text.length > EXCERPT_MAX ? cut(text, { unitsMax: EXCERPT_MAX }) : text;
+  const line = withFewMarks(begin.replace(/```[\w+#.-]*|[`*]+|~~/gu, '')).replace(/\s+/gu, ' ').trim();
+  const excerpt = cut(line, { charactersMax });
+  return begin === text && excerpt === line ? excerpt : `${excerpt}…`;
+}
 
 // What a reply is about: a link to it, with its beginning.
 function quoteOf({ link, view }) {
-  const text = view && !view.isDeleted ? inOneLine(textOf(view.message) ?? 'data') : '';
-  const excerpt = !view ? 'an earlier message' : view.isDeleted ? 'a deleted message' : cut(text, { charactersMax: QUOTED_MAX });
+  const excerpt = !view ? 'an earlier message' : view.isDeleted ? 'a deleted message' : excerptOf(textOf(view.message) ?? 'data');
   return make('a', { class: 'quote', href: link },
     view ? make('bdi', { class: 'quote-author' }, view.message.authorId || 'Somebody') : null, ' ',
-    make('bdi', {}, excerpt, excerpt.length < text.length ? '…' : ''));
+    make('bdi', {}, excerpt));
 }
 
 function reactionsOf(reactions, me) {

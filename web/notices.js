@@ -1,10 +1,9 @@
 // Notifications of the browser, when the user asks for them, and channels that are muted.
 import { byId } from './dom.js';
 import { plural } from './format.js';
-import { inOneLine } from './message_view.js';
+import { excerptOf } from './message_view.js';
 import { isMentioned } from './references.js';
 import { isPlain } from './story.js';
-import { cut } from './text.js';
 
 const READ_MAX = 50; // newest messages among which the one to show is looked for
 const TEXT_MAX = 200; // characters
@@ -79,7 +78,7 @@ export class Notices {
     const { authorId, text = '' } = mention ?? news[0] ?? {};
     const channel = `#${name || channelId}`;
     const title = mention ? `${authorId || 'Somebody'} mentions you in ${channel}` : channel;
-    const words = cut(inOneLine(text), { charactersMax: TEXT_MAX });
+    const words = excerptOf(text, TEXT_MAX);
     this.#notify(title, { body: words ? `${authorId || 'Somebody'}: ${words}` : plural(unread, 'new message'), tag: channelId });
   }
 

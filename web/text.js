@@ -17,7 +17,7 @@ export function cut(text, { charactersMax = Infinity, unitsMax = Infinity, bytes
   let end = 0;
   let count = 0;
   let bytes = 0;
-  for (const character of characters(text)) {
+  for (const character of characters(text.slice(0, unitsMax + 2))) { // the next code point may continue a character
     count += 1;
     bytes += encoder.encode(character).length;
     if (count > charactersMax || end + character.length > unitsMax || bytes > bytesMax) break;

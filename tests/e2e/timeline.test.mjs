@@ -49,3 +49,19 @@ test('texts of almost only signs do not stop the page', async () => {
   await waitForText(page, 'the end');
   assert.equal(await page.locator('#messages .is-large').count(), 1);
 });
+
+test('a character with thousands of marks is never laid out', async () => {
+  await store('marks', [{ text: 'first' }]);
+  await open('marks');
+  await page.evaluate(() => {
+    window.longest = 0;
+    new MutationObserver(() => {
+      for (const run of document.body.textContent.match(/\p{M}+/gu) ?? []) window.longest = Math.max(window.longest, run.length);
+    }).observe(document.body, { subtree: true, childList: true });
+  });
+  await store('marks', [{ text: `a${'\u0301\u0316'.repeat(16000)}` }, { text: 'a reply', targetSequence: 2 }]);
+  await waitForText(page, 'a reply');
+  await page.locator('[data-sequence="2"]').press('r');
+  await page.getByRole('button', { name: /^Show all of it/ }).click();
+  assert.equal(await page.evaluate(() => window.longest), 30);
+});
