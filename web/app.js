@@ -252,6 +252,7 @@ client.on('hello', (hello) => {
   memory.nodes = client.nodes.map(({ url }) => url);
 });
 client.on('clusterChanged', async ({ current }) => {
+  if (current) memory.clusterId = current; // `hello` comes only after a login
   memory.forgetPlaces();
   memory.hasClusterChanged = true;
   await outbox.failOthers(current);

@@ -57,6 +57,12 @@ ${more}`,
     return page;
   }
 
+  async function logIn(page, subject) {
+    await page.getByLabel('Token').fill(issuer.token(subject, ['admin']));
+    await page.getByRole('button', { name: 'Log in' }).click();
+    await page.locator('#my-name', { hasText: subject }).waitFor();
+  }
+
   before(async () => {
     browser = await launch('--ignore-certificate-errors'); // stands for the CA's import
     server = createServer((request, response) => {
@@ -101,6 +107,18 @@ ${more}`,
     assert.deepEqual(await findings(page, 'dialog[open]'), []);
     await page.getByRole('button', { name: 'Log out', exact: true }).click();
     await field.waitFor();
+  });
+
+  test('another cluster is remembered before the login, so the page reloads once', async () => {
+    const page = await visit();
+    await page.getByLabel('Token').waitFor();
+    await page.addInitScript(() => { sessionStorage.loads = Number(sessionStorage.loads ?? 0) + 1; });
+    await page.evaluate(() => localStorage.setItem('raftogram.clusterId', '"wiped"'));
+    await page.reload({ waitUntil: 'commit' });
+    await page.waitForFunction(() => sessionStorage.loads >= 2);
+    assert.notEqual(await page.evaluate(() => localStorage.getItem('raftogram.clusterId')), '"wiped"');
+    await logIn(page, 'ann');
+    assert.equal(await page.evaluate(() => sessionStorage.loads), '2');
   });
 
   test('over TLS, the page sees all nodes, and goes on with another one when its own dies', async () => {
