@@ -29,9 +29,10 @@ import { references } from './references.js';
 import { Suggestions } from './suggestions.js';
 import { Timeline } from './timeline.js';
 
-const login = new Login({ onChange: () => loginChanged() });
+const login = new Login({ onChange: () => loginChanged(), onLogout: () => memory.forgetSubject() });
 const client = connect([window.location, ...memory.nodes], { clusterId: memory.clusterId, getToken: login.getToken });
-client.on('identity', (identity) => login.learn(identity));
+client.on('identity', identified);
+client.on('hello', ({ wantsToken }) => { if (!wantsToken) identified({ subject: '' }); });
 const isNarrow = window.matchMedia('(max-width: 760px)');
 const clusterState = new ClusterState({ client, onChange: () => clusterChanged() });
 
@@ -111,6 +112,21 @@ const composer = new Composer({
 });
 new MessageActions({ timeline, composer, change }); // eslint-disable-line no-new
 const panel = new ClusterPanel({ client, getToken: login.getToken });
+
+// Takes a node's word on who the user is. For another subject the channel is opened again, with that
+// subject's draft and position.
+function identified(identity) {
+  const isOther = identity.subject !== memory.subject;
+  if (isOther) {
+    timeline.close();
+    marks.forget();
+    memory.subject = identity.subject;
+  }
+  login.learn(identity);
+  outbox.identified();
+  outbox.loaded.then(showClusterNews);
+  if (isOther) queueMicrotask(showChannel); // after personChanged()
+}
 
 // What no role allows is not offered.
 function loginChanged() {
@@ -251,7 +267,10 @@ client.on('hello', (hello) => {
   if (hello.clusterId) memory.clusterId = hello.clusterId;
   memory.nodes = client.nodes.map(({ url }) => url);
 });
+
+let isReloading = false;
 client.on('clusterChanged', async ({ current }) => {
+  isReloading = true;
   if (current) memory.clusterId = current; // `hello` comes only after a login
   memory.forgetPlaces();
   memory.hasClusterChanged = true;
@@ -262,7 +281,7 @@ client.on('clusterChanged', async ({ current }) => {
 // Shows where the messages are that the other cluster never received: the list may lack those
 // channels.
 function showClusterNews() {
-  if (!memory.hasClusterChanged) return;
+  if (!memory.hasClusterChanged || isReloading) return;
   memory.hasClusterChanged = false;
   const links = [...outbox.failed].flatMap(([channelId, count], i) => [
     i === 0 ? '' : ', ', `${plural(count, 'message')} in `,
@@ -426,6 +445,5 @@ async function keepFiles() {
 window.addEventListener('load', keepFiles);
 themeChanged();
 clusterChanged();
-outbox.loaded.then(showClusterNews);
 showChannel();
 channelsChanged();

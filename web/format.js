@@ -90,6 +90,7 @@ export function explain(error) {
     case 'DISK_FULL': return 'the disk of the cluster is full';
     case 'CORRUPT': return 'what the disk has of it is damaged';
     case 'CLUSTER_CHANGED': return 'the cluster is another one now';
+    case 'OTHER_NAME': return 'it was written under another name, before the login';
     default: return error.message || 'it failed';
   }
 }

@@ -47,6 +47,7 @@ function rank(pattern, name) {
 
 export class Login {
   #onChange;
+  #onLogout;
   #identity = null; // {subject, roles, expiresUnixMs, grants}; null: nobody asks, or not logged in yet
   #asked = null; // the promise of a token that the user is asked for
   #dialog;
@@ -56,7 +57,8 @@ export class Login {
     id: 'login-token', type: 'password', required: '', autocomplete: 'off', spellcheck: 'false', 'aria-describedby': 'login-why',
   });
 
-  constructor({ onChange }) {
+  constructor({ onChange, onLogout }) {
+    this.#onLogout = onLogout;
     this.#onChange = onChange;
     this.#dialog = make('dialog', { id: 'login-dialog', 'aria-labelledby': 'login-title' },
       make('form', { method: 'dialog' },
@@ -129,6 +131,7 @@ export class Login {
       dialog.remove();
       if (dialog.returnValue !== 'leave') return;
       keep('');
+      this.#onLogout();
       window.location.reload();
     });
     document.body.append(dialog);

@@ -3,16 +3,30 @@
 // (sessionStorage), so that two tabs can be in two places, and to the next new tab second.
 // Everything is bounded. What a full or forbidden storage does not take is remembered as long as
 // the page is open. What waits to be sent has a store of its own, outbox_store.js.
+// Where users log in, each subject has its own drafts, positions and muted channels.
 
 const PREFIX = 'raftogram.';
 const POSITIONS_MAX = 2000; // channels whose read position is kept
 const BASELINES_MAX = 5000; // channels that were never opened
 const OWN_MAX = 100; // messages of a channel
 const NODES_MAX = 16;
+const STORAGES = ['localStorage', 'sessionStorage'];
+const OF_CLUSTER = ['read', 'baselines', 'own', 'places', 'channel']; // keys that are meaningless in another one
 
 const unstored = new Map(); // storage/key -> value
 
-function read(storage, key, fallback) {
+let subject = readKey('sessionStorage', 'subject', '');
+
+// The key of a subject's value is "@subject/name".
+const scoped = (name) => (subject ? `@${encodeURIComponent(subject)}/${name}` : name);
+const nameOf = (key) => key.replace(/^@[^/]*\//, '');
+const isDraft = (name) => name.startsWith('draft.');
+const isPersonal = (name) => isDraft(name) || name === 'muted' || OF_CLUSTER.includes(name);
+
+const read = (storage, name, fallback) => readKey(storage, isPersonal(name) ? scoped(name) : name, fallback);
+const write = (storage, name, value) => writeKey(storage, isPersonal(name) ? scoped(name) : name, value);
+
+function readKey(storage, key, fallback) {
   const place = `${storage}/${key}`;
   if (unstored.has(place)) return unstored.get(place) ?? fallback;
   try {
@@ -24,7 +38,7 @@ function read(storage, key, fallback) {
 }
 
 // Returns whether it is kept after the page is closed.
-function write(storage, key, value) {
+function writeKey(storage, key, value) {
   const place = `${storage}/${key}`;
   try {
     if (value === undefined) globalThis[storage].removeItem(PREFIX + key);
@@ -34,6 +48,28 @@ function write(storage, key, value) {
   } catch {
     unstored.set(place, value);
     return value === undefined;
+  }
+}
+
+const below = (prefix, keys) => [...keys].filter((key) => key.startsWith(prefix)).map((key) => key.slice(prefix.length));
+
+function keysIn(storage) {
+  const keys = below(`${storage}/`, unstored.keys());
+  try {
+    return [...keys, ...below(PREFIX, Object.keys(globalThis[storage]))];
+  } catch {
+    return keys;
+  }
+}
+
+// Moves what was kept without a login to the subject. The subject's own values stay; two drafts are joined.
+function adopt(storage) {
+  for (const name of keysIn(storage).filter(isPersonal)) {
+    const found = readKey(storage, name);
+    if (found === undefined) continue;
+    let value = read(storage, name) ?? (isDraft(name) ? read('localStorage', name, found) : found);
+    if (isDraft(name) && !value.includes(found)) value += `\n${found}`;
+    if (write(storage, name, value)) writeKey(storage, name, undefined);
   }
 }
 
@@ -83,16 +119,28 @@ globalThis.addEventListener('storage', ({ key }) => {
 
 // The draft of a tab that ends is left to the next one, unless another tab has left one there.
 globalThis.addEventListener('pagehide', () => {
-  try {
-    for (const key of Object.keys(sessionStorage)) {
-      if (key.startsWith(`${PREFIX}draft.`) && localStorage.getItem(key) === null) localStorage.setItem(key, sessionStorage.getItem(key));
-    }
-  } catch {
-    // forbidden or full: the page has said so
+  for (const key of keysIn('sessionStorage')) {
+    if (isDraft(nameOf(key)) && !readKey('localStorage', key)) writeKey('localStorage', key, readKey('sessionStorage', key));
   }
 });
 
 export const memory = {
+  // Who last logged in in this tab; '': no login. It is known before a node answers.
+  get subject() { return subject; },
+
+  set subject(next) {
+    subject = next;
+    write('sessionStorage', 'subject', next || undefined);
+    parsed.clear();
+    loosely.clear();
+    if (next) STORAGES.forEach(adopt);
+  },
+
+  // Takes effect with the next page: what this one still writes belongs to the subject.
+  forgetSubject() { write('sessionStorage', 'subject', undefined); },
+
+  scoped,
+
   get name() { return read('localStorage', 'name', ''); },
 
   set name(name) { write('localStorage', 'name', name); },
@@ -117,7 +165,9 @@ export const memory = {
     return id;
   },
 
-  isOwn(message) { return message.clientMessageId?.startsWith(`${this.browserId}-`) ?? false; },
+  isOwn({ clientMessageId = '', authorId }) {
+    return clientMessageId.startsWith(`${this.browserId}-`) && (!subject || authorId === subject);
+  },
 
   // The tab's own first: where it was is of that one, whatever another tab has found since.
   get clusterId() { return read('sessionStorage', 'clusterId', null) ?? read('localStorage', 'clusterId', ''); },
@@ -138,9 +188,8 @@ export const memory = {
   forgetPlaces() {
     parsed.clear();
     loosely.clear();
-    for (const key of ['read', 'baselines', 'own', 'places', 'channel']) {
-      write('localStorage', key, undefined);
-      write('sessionStorage', key, undefined);
+    for (const storage of STORAGES) {
+      for (const key of keysIn(storage)) if (OF_CLUSTER.includes(nameOf(key))) writeKey(storage, key, undefined);
     }
   },
 
@@ -240,7 +289,7 @@ export const memory = {
   },
 
   setPlaceIn(channelId, place) {
-    for (const storage of ['sessionStorage', 'localStorage']) {
+    for (const storage of STORAGES) {
       write(storage, 'places', put(read(storage, 'places', {}), channelId, place));
     }
   },
@@ -261,6 +310,6 @@ export const memory = {
 
   // Returns whether there are drafts that are lost with the page.
   get hasUnstoredDrafts() {
-    return [...unstored].some(([place, value]) => value !== undefined && place.startsWith('localStorage/draft.'));
+    return below('localStorage/', unstored.keys()).some((key) => isDraft(nameOf(key)) && readKey('localStorage', key));
   },
 };

@@ -1,7 +1,8 @@
 // The messages that are being sent. Each is kept until it is stored or its author discards it, over
 // reloads and in every tab. It keeps its client message id, so it is stored once however often it
 // is sent. Each channel sends one message at a time, in the order of writing. A message that cannot
-// be sent blocks the later ones until its author decides.
+// be sent blocks the later ones until its author decides. Where users log in, each subject sees and
+// sends only its own messages; those of others stay in the store.
 import { isPassing, newClientMessageId } from './raftogram.js';
 import { explain } from './format.js';
 import { OutboxStore } from './outbox_store.js';
@@ -32,6 +33,7 @@ export class Outbox {
   #turnTimer = null;
   #channelId = null;
   #isLoaded = false; // what was kept is among the entries: nothing is sent before
+  #isIdentified = false; // a node has confirmed memory.subject: nothing is sent before
 
   // onChange() is called after every change of what `entriesIn` and the counts tell.
   constructor({ client, memory, isShown, onStored, onChange }) {
@@ -57,10 +59,10 @@ export class Outbox {
     window.addEventListener('pageshow', ({ persisted }) => { if (persisted) this.#reload(); });
   }
 
-  get isFull() { return this.#unsent.length >= ENTRIES_MAX; }
+  get isFull() { return this.#own.filter(({ state }) => state !== 'sent').length >= ENTRIES_MAX; }
 
   // Messages that are sent without an action of the user.
-  get waitingCount() { return this.#entries.filter(({ state }) => state === 'sending').length; }
+  get waitingCount() { return this.#own.filter(({ state }) => state === 'sending').length; }
 
   // Messages that would be lost with this page.
   get unstoredCount() { return this.#unsent.filter(({ isRefused }) => isRefused).length; }
@@ -68,7 +70,7 @@ export class Outbox {
   // Number of failed messages, by channel.
   get failed() {
     const counts = new Map();
-    for (const { state, channelId } of this.#entries) {
+    for (const { state, channelId } of this.#own) {
       if (state === 'failed') counts.set(channelId, (counts.get(channelId) ?? 0) + 1);
     }
     return counts;
@@ -78,7 +80,7 @@ export class Outbox {
   // `isHeld` (behind one that failed).
   entriesIn(channelId) {
     let isHeld = false;
-    return this.#entries.filter((entry) => entry.channelId === channelId).map((entry) => {
+    return this.#own.filter((entry) => entry.channelId === channelId).map((entry) => {
       const shown = { ...entry, isHeld: isHeld && entry.state === 'sending' };
       isHeld ||= entry.state === 'failed';
       return shown;
@@ -96,23 +98,34 @@ export class Outbox {
       createdMs: Date.now(),
       clusterId: this.#client.clusterId || this.#memory.clusterId,
       channelId,
+      subject: this.#memory.subject,
       authorId,
       text,
       targetSequence, // of the message that it replies to; 0: none
       state: 'sending',
       note: '',
     });
-    this.#lease.take(channelId); // before other tabs see the message
+    this.#lease.take(this.#memory.scoped(channelId)); // before other tabs see the message
     this.#keep(entry);
     this.#flush(entry.channelId);
     this.#onChange();
     return true;
   }
 
+  // Allows sending for memory.subject, and stops the calls that were made for another user.
+  identified() {
+    this.#isIdentified = true;
+    for (const entry of this.#entries) if (this.#hasOtherName(entry)) entry.controller?.abort();
+    this.#flushAll();
+    this.#onChange();
+  }
+
   retry(clientMessageId) {
     const entry = this.#find(clientMessageId);
     if (!entry) return;
-    // Sends it to this cluster, as its author confirmed.
+    // Sends it to this cluster and under this login, as its author confirmed.
+    const { subject } = this.#memory;
+    if (subject) Object.assign(entry, { subject, authorId: subject });
     Object.assign(entry, { state: 'sending', note: '', problem: '', clusterId: this.#client.clusterId });
     this.#keep(entry);
     this.#wake(entry.channelId);
@@ -153,6 +166,15 @@ export class Outbox {
     this.#onChange();
   }
 
+  // The entries of the subject and those written without a login; all where the cluster has no logins.
+  get #own() {
+    const { subject } = this.#memory;
+    if (this.#isIdentified && !subject) return this.#entries;
+    return this.#entries.filter((entry) => entry.subject === subject || entry.subject === '');
+  }
+
+  #hasOtherName({ authorId }) { return this.#memory.subject !== '' && authorId !== this.#memory.subject; }
+
   get #unsent() { return this.#entries.filter(({ state }) => state !== 'sent'); }
 
   #find(clientMessageId) { return this.#entries.find((entry) => entry.clientMessageId === clientMessageId); }
@@ -167,6 +189,8 @@ export class Outbox {
   // the call in flight).
   #adopt(stored, { isKept = false } = {}) {
     const entry = { ...stored, isKept, isRefused: false, problem: '', controller: null };
+    // Earlier versions kept no subject. It was the author, unless the user chose that name.
+    entry.subject ??= entry.authorId === this.#memory.name ? '' : entry.authorId;
     this.#entries.push(entry);
     this.#inOrder();
     return entry;
@@ -259,16 +283,17 @@ export class Outbox {
   }
 
   #next(channelId) {
-    if (!this.#isLoaded) return undefined;
-    const entry = this.#entries.find((other) => other.channelId === channelId && other.state !== 'sent');
+    if (!this.#isLoaded || !this.#isIdentified) return undefined;
+    const entry = this.#own.find((other) => other.channelId === channelId && other.state !== 'sent');
     return entry?.state === 'sending' ? entry : undefined;
   }
 
   async #flush(channelId) {
     if (this.#sending.has(channelId)) return;
     this.#sending.set(channelId, null);
+    const leased = this.#memory.scoped(channelId); // a tab of another subject does not send these
     for (let attempt = 0, entry; (entry = this.#next(channelId));) {
-      if (!this.#lease.take(channelId)) {
+      if (!this.#lease.take(leased)) {
         this.#turnTimer ??= setTimeout(() => {
           this.#turnTimer = null;
           this.#flushAll();
@@ -283,7 +308,7 @@ export class Outbox {
       }
     }
     this.#sending.delete(channelId);
-    this.#lease.release(channelId);
+    this.#lease.release(leased);
   }
 
   // Waits until the next attempt, or until something has changed.
@@ -305,8 +330,9 @@ export class Outbox {
       this.#keep(entry);
     }
     if (entry.clusterId && !clusterId) return false; // not before a node has reported its cluster
-    if (entry.clusterId && entry.clusterId !== clusterId) {
-      this.#fail(entry, { reason: 'CLUSTER_CHANGED' });
+    const isOfOtherCluster = entry.clusterId && entry.clusterId !== clusterId;
+    if (isOfOtherCluster || this.#hasOtherName(entry)) {
+      this.#fail(entry, { reason: isOfOtherCluster ? 'CLUSTER_CHANGED' : 'OTHER_NAME' });
       this.#onChange();
       return true;
     }

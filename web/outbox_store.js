@@ -8,6 +8,7 @@ const NEWS = 'raftogram.outbox'; // the BroadcastChannel
 const OLD_PREFIX = 'raftogram.outbox.'; // keys in localStorage, where earlier versions kept them
 const TEXTS = ['clientMessageId', 'channelId', 'authorId', 'text', 'clusterId', 'state', 'note'];
 const NUMBERS = ['order', 'createdMs', 'targetSequence'];
+const OPTIONAL = ['subject']; // not in rows of earlier versions
 
 const isWhole = (entry) => TEXTS.every((field) => typeof entry?.[field] === 'string') &&
   NUMBERS.every((field) => Number.isFinite(entry[field]));
@@ -65,7 +66,7 @@ export class OutboxStore {
   // Resolves to whether it is kept; not when the storage is full or forbidden. An earlier state of the
   // entry then stays. `isUpdate`: only if it is there.
   async put(entry, { isUpdate = false } = {}) {
-    const row = Object.fromEntries([...TEXTS, ...NUMBERS].map((field) => [field, entry[field]]));
+    const row = Object.fromEntries([...TEXTS, ...NUMBERS, ...OPTIONAL].map((field) => [field, entry[field]]));
     try {
       const found = isUpdate ? await this.#update(row) : await this.#run('readwrite', (rows) => rows.put(row));
       if (!found) return false;

@@ -59,7 +59,7 @@ export class Person {
   }
 
   #show() {
-    const name = this.#login?.subject ?? this.#memory.name;
+    const name = this.#memory.subject || this.#memory.name;
     if (name !== this.#name && this.#isShown) queueMicrotask(this.#onChange);
     this.#isShown = true;
     this.#name = name;

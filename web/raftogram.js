@@ -220,7 +220,8 @@ class Subscription {
 //                   open, waiting or closed
 //   hello           the node's greeting, on every new connection
 //   leader          {role, leaderId, hasQuorum}, at hello and whenever it changes
-//   identity        {subject, roles, expiresUnixMs, grants}: who the node says that this client is
+//   identity        {subject, roles, expiresUnixMs, grants}: who the node says that this client is.
+//                   It comes before waiting calls are sent, so a handler can abort those of another user
 //   clusterChanged  {previous, current}; what was remembered of sequences is worthless now
 //   notification    {method, params}, one that this client does not know
 export class Client {
@@ -596,8 +597,8 @@ export class Client {
 
   #authenticated({ result, error }) {
     if (result) {
-      if (this.#state !== 'open') this.#enter();
-      if (this.#state === 'open') this.#emit('identity', result);
+      this.#emit('identity', result);
+      if (this.#state === 'connecting') this.#enter();
     } else if (error.code === Status.UNAUTHENTICATED) {
       this.#token = '';
       this.#askForToken(error.data?.reason ?? 'TOKEN_INVALID');

@@ -33,6 +33,9 @@ export class ReadMarks {
     this.#timer ??= setTimeout(() => this.#send(), SEND_MS);
   }
 
+  // Drops the marks that are not sent yet, because another user reads from now on.
+  forget() { this.#due.clear(); }
+
   #send() {
     clearTimeout(this.#timer);
     this.#timer = null;

@@ -11,6 +11,7 @@ import { grpc } from '../integration/lib/messenger.mjs';
 import { inSeconds, Issuer } from '../integration/lib/tokens.mjs';
 import { findings } from './lib/axe.mjs';
 import { launch, say } from './lib/browser.mjs';
+import { waitForText } from './lib/people.mjs';
 
 const SKEW_S = 30;
 
@@ -43,17 +44,17 @@ describe('logging in', () => {
   jwt: {keys_dir: ${issuer.dir}}
   roles:
     member: {channels: {general: [read, send], news: [read]}}
-    admin: {channels: {"*": [read, send, create]}, cluster: [status]}
+    admin: {channels: {"*": [read, send, send_as, create]}, cluster: [status]}
 ${more}`,
       metadata: { authorization: `Bearer ${issuer.token('root', ['admin'])}` },
     });
   }
 
-  async function visit() {
+  async function visit(channelId = 'general') {
     const page = await (await browser.newContext()).newPage();
     pages.push(page);
     page.setDefaultTimeout(60000); // the machine may be busy
-    await page.goto(`${scheme}://${cluster.nodes[0].http}/#general`);
+    await page.goto(`${scheme}://${cluster.nodes[0].http}/#${channelId}`);
     return page;
   }
 
@@ -62,6 +63,19 @@ ${more}`,
     await page.getByRole('button', { name: 'Log in' }).click();
     await page.locator('#my-name', { hasText: subject }).waitFor();
   }
+
+  async function logOut(page) {
+    await page.locator('#name-button').click();
+    await page.getByRole('button', { name: 'Log out', exact: true }).click();
+  }
+
+  async function visitNew(channelId) {
+    await cluster.client(cluster.nodes[0]).createChannel({ channelId });
+    return visit(channelId);
+  }
+
+  const stored = async (channelId) => (await cluster.client(cluster.nodes[0]).all(channelId))
+    .map(({ authorId, payload }) => `${authorId}: ${payload}`);
 
   before(async () => {
     browser = await launch('--ignore-certificate-errors'); // stands for the CA's import
@@ -119,6 +133,63 @@ ${more}`,
     assert.notEqual(await page.evaluate(() => localStorage.getItem('raftogram.clusterId')), '"wiped"');
     await logIn(page, 'ann');
     assert.equal(await page.evaluate(() => sessionStorage.loads), '2');
+  });
+
+  const expire = (page) => page.evaluate(() => window.socket.onclose({ code: 4401 }));
+
+  for (const [how, leave] of [['logout', logOut], ['expiry', expire]]) {
+    test(`after ${how} the next user inherits nothing, and the first one loses nothing`, async () => {
+      const page = await visitNew(how);
+      await logIn(page, 'ann');
+      await say(page, 'sent');
+      await waitForText(page, 'sent');
+      await page.evaluate(() => { // this connection loses what is sent from now on
+        const { send } = WebSocket.prototype;
+        WebSocket.prototype.send = function lossy(frame) {
+          window.socket ??= this;
+          if (this !== window.socket) send.call(this, frame);
+        };
+      });
+      await say(page, 'waiting');
+      await page.fill('#composer-text', 'a draft');
+      await leave(page);
+      await logIn(page, 'bob');
+      assert.equal(await page.inputValue('#composer-text'), '');
+      assert.equal(await page.locator('#outbox > li').count(), 0);
+      await say(page, 'his own');
+      await waitForText(page, 'his own');
+      assert.equal(await page.locator('#messages > li.is-own').count(), 1);
+      await logOut(page);
+      await logIn(page, 'ann');
+      await waitForText(page, 'waiting');
+      assert.equal(await page.inputValue('#composer-text'), 'a draft');
+      assert.deepEqual(await stored(how), ['ann: sent', 'bob: his own', 'ann: waiting']);
+    });
+  }
+
+  test('what an earlier version kept without a subject is not lost', async () => {
+    const page = await visitNew('earlier');
+    await page.getByLabel('Token').waitFor();
+    await page.evaluate(() => {
+      localStorage.setItem('raftogram.name', '"chosen"');
+      localStorage.setItem('raftogram.draft.earlier', '"a draft"');
+      localStorage.setItem('raftogram.read', '{"#elsewhere": 7}');
+      ['bob', 'ann', 'chosen'].forEach((authorId, order) => localStorage.setItem(`raftogram.outbox.${authorId}`, JSON.stringify({
+        clientMessageId: authorId, channelId: 'earlier', authorId, text: `by ${authorId}`, clusterId: '', state: 'sending', note: '', order, createdMs: 1,
+      })));
+    });
+    const mark = () => page.evaluate(async () => (await import('./memory.js')).memory.markIn('elsewhere'));
+    await page.reload();
+    await logIn(page, 'ann');
+    await page.getByText('it was written under another name').waitFor();
+    await page.getByRole('button', { name: 'Retry' }).click();
+    await waitForText(page, 'by chosen');
+    assert.deepEqual([await page.inputValue('#composer-text'), await mark()], ['a draft', 7]);
+    await logOut(page);
+    await logIn(page, 'bob');
+    await waitForText(page, 'by bob');
+    assert.deepEqual([await page.inputValue('#composer-text'), await mark()], ['', 0]);
+    assert.deepEqual(await stored('earlier'), ['ann: by ann', 'ann: by chosen', 'bob: by bob']);
   });
 
   test('over TLS, the page sees all nodes, and goes on with another one when its own dies', async () => {
