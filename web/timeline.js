@@ -357,11 +357,14 @@ export class Timeline {
     this.#isLoading.newer = true;
     const visit = this.#visit;
     const last = this.#last;
+    const latest = this.#latest;
     const messages = await this.#readAfter(visit, last, STEP,
       (error) => this.#fail('newer', error, this.scheduleSettle));
     if (this.#visit !== visit) return;
     this.#isLoading.newer = false;
     if (!messages) return;
+    // All up to `latest` is gone: retention or a purge has removed it.
+    if (messages.length === 0 && this.#last === last) this.#range = { first: this.#range.first || 1, last: latest };
     if (this.#isAtBottom) this.#append(messages);
     else this.#keepingPlace(() => this.#append(messages));
     this.scheduleSettle();

@@ -65,3 +65,23 @@ test('a character with thousands of marks is never laid out', async () => {
   await page.getByRole('button', { name: /^Show all of it/ }).click();
   assert.equal(await page.evaluate(() => window.longest), 30);
 });
+
+test('a channel whose messages are all purged is not read again and again', async () => {
+  await store('purged', times(5, () => ({ text: 'old' })));
+  await client.call('PurgeChannel', { channelId: 'purged', upToSequence: '5' });
+  await open('purged');
+  const reads = await page.evaluate(async () => {
+    let count = 0;
+    const { send } = WebSocket.prototype;
+    WebSocket.prototype.send = function counted(frame) {
+      if (frame.includes('ReadHistory')) count += 1;
+      send.call(this, frame);
+    };
+    for (let frames = 0; frames < 30; frames += 1) await new Promise(requestAnimationFrame);
+    return count;
+  });
+  assert.ok(reads <= 1, `${reads} reads`);
+  await page.getByText('No message yet.').waitFor();
+  await store('purged', [{ text: 'new' }]);
+  await waitForText(page, 'new');
+});
