@@ -251,6 +251,7 @@ export class Client {
   #hello = null;
   #leader = null;
   #token = '';
+  #tokensTried = 0; // since the last stable connection
 
   constructor(addresses, options = {}) {
     this.#options = { ...DEFAULTS, ...options };
@@ -469,11 +470,15 @@ export class Client {
     socket.close(code);
   }
 
+  #resetBackoffIfStable() {
+    if (this.#openedAt === 0 || now() - this.#openedAt < this.#options.stableMs) return;
+    this.#attempt = 0;
+    this.#tokensTried = 0;
+  }
+
   #lost({ avoid }) {
     if (this.#state === 'closed') return;
-    const wasStable = this.#openedAt > 0 &&
-      now() - this.#openedAt >= this.#options.stableMs;
-    if (wasStable) this.#attempt = 0;
+    this.#resetBackoffIfStable();
     const wasOpen = this.#openedAt > 0;
     this.#openedAt = 0;
     this.#state = 'waiting'; // handlers called below may make calls
@@ -608,8 +613,12 @@ export class Client {
   }
 
   // Who has to look for a token may take longer than a node waits: the connection ends meanwhile.
+  // Each further token is tried after a longer pause, of which the time in getToken() is a part.
   async #askForToken(reason) {
-    const { getToken } = this.#options;
+    const { getToken, backoffMinMs, backoffMaxMs, random } = this.#options;
+    this.#resetBackoffIfStable();
+    const dueAt = this.#tokensTried === 0
+      ? 0 : now() + jitteredBackoff(this.#tokensTried, backoffMinMs, backoffMaxMs, random);
     const tokenUrl = this.#hello?.tokenUrl ?? '';
     this.#state = 'login';
     this.#openedAt = 0;
@@ -627,8 +636,12 @@ export class Client {
       this.#token = '';
     }
     if (this.#state !== 'login') return;
-    if (this.#token) this.#open();
-    else this.#lost({ avoid: false });
+    if (!this.#token) {
+      this.#lost({ avoid: false });
+      return;
+    }
+    this.#tokensTried += 1;
+    this.#retryTimer = setTimeout(() => this.#open(), Math.max(0, dueAt - now()));
   }
 
   async #renewToken() {

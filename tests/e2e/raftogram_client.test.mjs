@@ -699,6 +699,21 @@ test('a frame that is no JSON costs the connection, not the client', async () =>
   await until('the next connection', () => client.state === 'open');
 });
 
+test('refused tokens are tried with growing pauses', async () => {
+  const network = new Network();
+  network.hello.wantsToken = true;
+  const { client } = setup('ws://a/ws', { network, getToken: () => 'token', backoffMinMs: 20, backoffMaxMs: 5000, random: () => 1 });
+  const since = performance.now();
+  for (let n = 2; n < 6; n += 1) {
+    await network.socket(n);
+    network.last.fail(await network.request('Authenticate'), Status.UNAUTHENTICATED, 'TOKEN_INVALID');
+  }
+  await network.socket(6);
+  assert.ok(performance.now() - since >= 500, 'the pauses are 40, 80, 160 and 320 ms');
+  network.last.answer(await network.request('Authenticate'), { subject: 'ann' });
+  assert.equal(client.state, 'open');
+});
+
 test('client message ids differ', () => {
   assert.equal(new Set(Array.from({ length: 1000 }, newClientMessageId)).size, 1000);
 });
