@@ -142,6 +142,8 @@ function isFinal(error) {
   ].includes(error.code) || error.code < 0;
 }
 
+const frameOf = ({ id, method, params }) => JSON.stringify({ jsonrpc: '2.0', id, method, params });
+
 function jitteredBackoff(attempt, minMs, maxMs, random) {
   const ceiling = Math.min(maxMs, minMs * 2 ** Math.min(attempt, 30));
   return ceiling * (0.5 + random() / 2);
@@ -306,7 +308,7 @@ export class Client {
     }
   }
 
-  async #repeat({ method, params, timeoutMs, retry, signal, tried }) {
+  async #repeat({ method, params, revise, timeoutMs, retry, signal, tried = {} }) {
     const repeatable = isRepeatable(method, params);
     const deadline = now() + timeoutMs;
     let clusterId = '';
@@ -318,7 +320,7 @@ export class Client {
         ? Math.min(remainingMs, this.#options.attemptTimeoutMs) : remainingMs;
       try {
         return await new Promise((resolve, reject) => {
-          const call = { method, params, repeatable, isMovable, resolve, reject, timeoutMs: tryMs };
+          const call = { method, params, revise, repeatable, isMovable, resolve, reject, timeoutMs: tryMs };
           this.#enqueue(call);
           tried.id = call.id;
         });
@@ -343,11 +345,12 @@ export class Client {
   // to {sequence, deduplicated, clientMessageId} once a majority has it on disk. It keeps trying
   // for timeoutMs, or until `signal`. To try again after that, pass the same clientMessageId. When
   // many are made at once, the later ones wait for the first and go to the node in batches.
+  // No later send overtakes a batch. A send that goes by itself may be overtaken when it is repeated.
   async send(message, { timeoutMs = this.#options.sendTimeoutMs, signal } = {}) {
     const params = { ...message };
     params.clientMessageId ||= newClientMessageId();
     if (params.payload instanceof Uint8Array) params.payload = base64FromBytes(params.payload);
-    const isAlone = this.#sendsAlone < SENDS_ALONE && this.#waitingSends.size === 0;
+    const isAlone = this.#sendsAlone < SENDS_ALONE && this.#waitingSends.size === 0 && !this.#isBatchSent;
     const result = isAlone || !this.#canBatch
       ? await this.#sendAlone(params, { timeoutMs, signal })
       : await this.#sendLater(params, { timeoutMs, signal });
@@ -723,9 +726,10 @@ export class Client {
   #sendLater(message, { timeoutMs, signal }) {
     return new Promise((resolve, reject) => {
       const deadline = now() + timeoutMs;
-      const send = { message, deadline, units: JSON.stringify(message).length, wasSent: false };
+      const send = { message, deadline, signal, units: JSON.stringify(message).length, wasSent: false };
       const cancel = () => send.reject(this.#cancelledError());
       const end = (settle) => (value) => {
+        send.isEnded = true;
         clearTimeout(send.timer);
         signal?.removeEventListener('abort', cancel);
         if (this.#waitingSends.delete(send)) this.#queueBytes -= send.units;
@@ -773,12 +777,18 @@ export class Client {
     });
   }
 
-  async #sendBatch(batch) {
+  // Sends that were aborted or timed out are left out whenever the batch is transmitted.
+  async #sendBatch(sends) {
+    let batch = sends; // as last transmitted
+    const revise = () => {
+      batch = batch.filter((send) => !send.isEnded);
+      return batch.length > 0 ? { messages: batch.map((send) => send.message) } : null;
+    };
     const timeoutMs = Math.max(...batch.map((send) => send.deadline)) - now();
     if (batch.length > 1 && this.#canBatch) {
       try {
-        const messages = batch.map((send) => send.message);
-        const { results } = await this.call('SendMessages', { messages }, { timeoutMs, retry: true });
+        const { results } = await this.#repeat(
+          { method: 'SendMessages', params: revise(), revise, timeoutMs, retry: true });
         batch.forEach((send, i) => send.resolve(results[i]));
         return;
       } catch (error) {
@@ -790,8 +800,9 @@ export class Client {
         }
       }
     }
+    revise();
     await Promise.all(batch.map((send) => this.call('SendMessage', send.message, {
-      timeoutMs: send.deadline - now(), retry: true,
+      timeoutMs: send.deadline - now(), retry: true, signal: send.signal,
     }).then(send.resolve, send.reject)));
   }
 
@@ -799,6 +810,7 @@ export class Client {
 
   // call: {method, params, repeatable, resolve, reject, timeoutMs, isBound?, isMovable?}; a bound
   // one ends with the connection, unanswered; a movable one leaves a node whose disk is damaged.
+  // An optional revise() returns the params for each transmission, never larger ones; null cancels the call.
   #enqueue(call) {
     if (this.#state === 'closed') {
       call.reject(this.#closedError());
@@ -807,7 +819,7 @@ export class Client {
     call.id = this.#nextId;
     this.#nextId += 1;
     const { id, method, params } = call;
-    call.frame = JSON.stringify({ jsonrpc: '2.0', id, method, params });
+    call.frame = frameOf({ id, method, params });
     const { callsMax, queueBytesMax } = this.#options;
     if (this.#calls.size >= callsMax || this.#queueBytes + call.frame.length > queueBytesMax) {
       call.reject(this.#queueFullError());
@@ -855,10 +867,15 @@ export class Client {
         Status.INVALID_ARGUMENT, 'FRAME_TOO_LARGE'));
       return;
     }
+    const params = call.revise?.();
+    if (params === null) {
+      this.#take(call.id).reject(this.#cancelledError());
+      return;
+    }
     call.isSent = true;
     call.wasSent = true;
     call.sentAt = Date.now();
-    this.#socket.send(call.frame);
+    this.#socket.send(params ? frameOf({ ...call, params }) : call.frame);
   }
 
   #answered({ id, result, error }) {

@@ -783,3 +783,46 @@ test('a send that waits for a batch ends by its own signal, time and the end of 
   await assert.rejects(left, { reason: 'CLOSED' });
   assert.equal(network.last.calls('SendMessages').length, 0);
 });
+
+// A batch of a, b and c is in flight and nothing else; b has been aborted since.
+async function batchInFlight() {
+  const { network, client } = await opened();
+  const alone = sendMany(client, 16);
+  const controller = new AbortController();
+  const sends = ['a', 'b', 'c'].map((text) => client.send({ channelId: 'general', text }, text === 'b' ? { signal: controller.signal } : {})
+    .then(({ sequence }) => sequence, ({ reason }) => reason));
+  network.last.calls('SendMessage').forEach((call) => network.last.answer(call, { sequence: '1' }));
+  await Promise.all(alone);
+  const batch = await network.request('SendMessages');
+  controller.abort();
+  return { network, client, sends, batch };
+}
+
+test('a later send does not overtake a batch that is repeated', async () => {
+  const { network, client, batch } = await batchInFlight();
+  network.last.fail(batch, Status.UNAVAILABLE, 'NO_QUORUM');
+  client.send({ channelId: 'general', text: 'later' }).catch(() => {});
+  const again = await network.request('SendMessages', 2);
+  assert.equal(network.last.calls('SendMessage').length, 16);
+  network.last.answer(again, { results: [{}, {}] });
+  assert.equal((await network.request('SendMessage', 17)).params.text, 'later');
+});
+
+for (const cause of ['an error', 'a lost connection']) {
+  test(`an aborted send is left out when its batch is repeated after ${cause}`, async () => {
+    const { network, sends, batch } = await batchInFlight();
+    if (cause === 'an error') network.last.fail(batch, Status.UNAVAILABLE, 'NO_QUORUM');
+    else network.last.drop();
+    const again = await until('the repeat', () => network.sockets.flatMap((socket) => socket.calls('SendMessages'))[1]);
+    assert.deepEqual(again.params.messages.map(({ text }) => text), ['a', 'c']);
+    network.last.answer(again, { results: [{ sequence: '17' }, { sequence: '18' }] });
+    assert.deepEqual(await Promise.all(sends), ['17', 'CANCELLED', '18']);
+  });
+}
+
+test('an aborted send is left out when its batch is taken apart', async () => {
+  const { network, batch } = await batchInFlight();
+  network.last.fail(batch, -32601, 'METHOD_NOT_FOUND');
+  await network.request('SendMessage', 18);
+  assert.deepEqual(network.last.calls('SendMessage').slice(16).map(({ params }) => params.text), ['a', 'c']);
+});
