@@ -48,6 +48,7 @@ export class Timeline {
   #range = { first: 0, last: 0 }; // the sequences of the window, with those that are not shown
   #story = new Story();
   #isStoryWhole = false; // the window began at the channel's end: all that came after it is known
+  #reads = 0; // pages being read
   #quotes = new Map(); // sequence -> message, or null while it is read
   #erased = new Map(); // sequence -> text of a message that was deleted in this page
   #marked = 0; // the message that a link has led to
@@ -257,6 +258,7 @@ export class Timeline {
   // when it is not, and after `onError`, which is told what no other try would change.
   async #read(visit, cursor, onError) {
     for (;;) {
+      this.#reads += 1;
       try {
         const page = await this.#client.call('ReadHistory',
           { channelId: this.#channelId, encoding: 'text', ...cursor }, { retry: true });
@@ -271,6 +273,8 @@ export class Timeline {
         }
         await new Promise((done) => { setTimeout(done, RETRY_MS); });
         if (this.#visit !== visit) return undefined;
+      } finally {
+        this.#reads -= 1;
       }
     }
   }
@@ -286,12 +290,15 @@ export class Timeline {
   // What is about these messages may come much later in the channel. It is worth one try only.
   async #readRelated(visit, messages) {
     const targets = messages.filter((message) => isPlain(message) && !message.isDeleted).map(({ sequence }) => sequence);
-    for (let i = 0; i < targets.length; i += RELATED_MAX) {
+    for (let i = 0; i < targets.length;) {
       try {
-        const { messages: related } = await this.#client.call('ReadRelated',
+        const { messages: related, hasMore } = await this.#client.call('ReadRelated',
           { channelId: this.#channelId, targetSequences: targets.slice(i, i + RELATED_MAX) });
         if (this.#visit !== visit) return;
         for (const message of related) this.#story.take({ ...message, text: decoder.decode(payloadBytes(message)) });
+        // A full answer may end within a target, which then comes first in the next call. There is no cursor
+        // within a target, so one that fills an answer alone stays incomplete.
+        i = hasMore ? Math.max(i + 1, targets.indexOf(related.at(-1).targetSequence)) : i + RELATED_MAX;
       } catch {
         return;
       }
@@ -405,6 +412,7 @@ export class Timeline {
     } else {
       this.#takeAll(messages);
     }
+    this.#trimStory();
     this.scheduleSettle();
   }
 
@@ -477,6 +485,12 @@ export class Timeline {
       if (this.#isAtBottom) this.#fill(item);
       else this.#keepingPlace(() => this.#fill(item));
     }
+  }
+
+  // Bounds the story; what it forgets is read again with its message. A page that is being read relies on it.
+  #trimStory() {
+    const isShown = (sequence) => this.#quotes.has(sequence) || this.#items.some((item) => item.sequence === sequence);
+    if (this.#reads === 0 && this.#story.trim(isShown)) this.#isStoryWhole = false;
   }
 
   #arrange(index) {
@@ -590,6 +604,7 @@ export class Timeline {
     if (this.#isAtBottom) this.#region.scrollTop = this.#region.scrollHeight;
     this.#settledTop = this.#region.scrollTop;
     setText(this.#edge, this.#edgeText());
+    this.#trimStory();
     if (this.#region.scrollTop < NEAR_PX) this.#loadOlder();
     if (this.#distanceToBottom < NEAR_PX) this.#loadNewer();
     this.#markRead();

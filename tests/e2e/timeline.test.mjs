@@ -85,3 +85,38 @@ test('a channel whose messages are all purged is not read again and again', asyn
   await store('purged', [{ text: 'new' }]);
   await waitForText(page, 'new');
 });
+
+test('an edit is found behind a thousand reactions to another message', async () => {
+  await store('related', times(300, (i) => ({ text: `m${i}` })));
+  await store('related', times(1000, (i) => ({ kind: 'REACTION', targetSequence: 1, text: '👍', authorId: `fan${i}` })));
+  await store('related', [{ kind: 'EDIT', targetSequence: 2, text: 'new' }]);
+  await open('related/2');
+  assert.equal(await page.locator('[data-sequence="2"] .text').textContent(), 'new edited');
+});
+
+for (const [what, targetOf] of [['one', () => 400], ['many', (i) => 1 + i]]) {
+  test(`17 MiB of edits of ${what} of the messages do not stay in memory`, async () => {
+    await store(what, times(400, (i) => ({ text: `m${i}` })));
+    await open(what);
+    const devtools = await page.context().newCDPSession(page);
+    const heapMiB = async () => {
+      await devtools.send('HeapProfiler.collectGarbage');
+      return (await devtools.send('Runtime.getHeapUsage')).usedSize / 2 ** 20;
+    };
+    const begin = await heapMiB();
+    await store(what, [{ kind: 'EDIT', targetSequence: 320, text: 'early' }]);
+    for (let i = 0; i < 300; i += 10) {
+      await store(what, times(10, (k) => ({ kind: 'EDIT', targetSequence: targetOf(i + k), text: `${i + k} ${'word '.repeat(12000)}` })));
+    }
+    await store(what, [{ kind: 'EDIT', targetSequence: 400, text: 'the end' }]);
+    await waitForText(page, 'the end');
+    const grown = await heapMiB() - begin;
+    assert.ok(grown < 8, `${grown} MiB`);
+    await page.waitForFunction(() => {
+      if (document.querySelector('[data-sequence="320"]')) return true;
+      document.querySelector('#timeline').scrollTop = 0;
+      return false;
+    });
+    assert.equal(await page.locator('[data-sequence="320"] .text').textContent(), 'early edited');
+  });
+}
