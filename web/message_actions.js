@@ -122,7 +122,7 @@ export class MessageActions {
     else if (action === 'delete') this.#delete(element, sequence, view);
     else if (action === 'copy') copyBy(button, this.#timeline.linkTo(sequence));
     else if (action === 'versions') this.#showVersions(view);
-    else if (action === 'restore') this.#composer.insert(element.dataset.erased ?? '');
+    else if (action === 'restore') this.#composer.insert(this.#timeline.erasedText(sequence));
   }
 
   #delete(element, sequence, view) {

@@ -50,7 +50,7 @@ export class Timeline {
   #isStoryWhole = false; // the window began at the channel's end: all that came after it is known
   #reads = 0; // pages being read
   #quotes = new Map(); // sequence -> message, or null while it is read
-  #erased = new Map(); // sequence -> text of a message that was deleted in this page
+  #erased = new Map(); // link -> text of a message that was deleted in this page
   #marked = 0; // the message that a link has led to
   #latest = 0; // the channel's last sequence, as far as known
   #unreadStart = 0; // the first message that was new when the channel was opened
@@ -209,7 +209,9 @@ export class Timeline {
   }
 
   // Keeps the text of a message that is being deleted here, so that its author can have it back.
-  keepErased(sequence, text) { this.#erased.set(sequence, text); }
+  keepErased(sequence, text) { this.#erased.set(this.linkTo(sequence), text); }
+
+  erasedText(sequence) { return this.#erased.get(this.linkTo(sequence)) ?? ''; }
 
   // The newest message that the user can edit: {sequence, text}.
   get lastOwn() {
@@ -222,6 +224,7 @@ export class Timeline {
 
   // After a change of the user's name: another person is here, and has other messages.
   personChanged() {
+    this.#erased.clear();
     if (this.#channelId === null) return;
     this.open(this.#channelId, this.#memory.readIn(this.#channelId));
   }
@@ -448,7 +451,7 @@ export class Timeline {
       may: { answer: canSend, edit: isByMe && canSend, delete: (isByMe && canSend) || this.#allows('moderate') },
       me: this.#person.name,
       quote: Number(message.targetSequence ?? 0) > 0 ? this.#quoteOf(Number(message.targetSequence)) : null,
-      erased: this.#erased.get(sequence),
+      erased: this.erasedText(sequence),
     });
     element.classList.toggle('is-marked', sequence === this.#marked);
   }

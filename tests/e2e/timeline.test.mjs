@@ -120,3 +120,15 @@ for (const [what, targetOf] of [['one', () => 400], ['many', (i) => 1 + i]]) {
     assert.equal(await page.locator('[data-sequence="320"] .text').textContent(), 'early edited');
   });
 }
+
+test('a deleted text can be written again, in its channel only', async () => {
+  await store('erased', [{ text: 'regretted' }]);
+  await store('other', [{ text: 'gone' }, { kind: 'DELETE', targetSequence: 1 }, { text: 'elsewhere' }]);
+  await open('erased');
+  await page.locator('[data-sequence="1"]').press('Delete');
+  await page.getByText('Write it again').click();
+  assert.equal(await page.inputValue('#composer-text'), 'regretted');
+  await page.getByRole('link', { name: 'other' }).click();
+  await waitForText(page, 'elsewhere');
+  assert.equal(await page.getByText('Write it again').count(), 0);
+});
