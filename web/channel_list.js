@@ -80,7 +80,8 @@ export class ChannelList {
   }
 
   #matches(text) {
-    const here = this.#channels.sorted.filter((channel) => channel.sought.includes(text));
+    const found = new Set(this.#search.found.map(({ channelId }) => channelId));
+    const here = this.#channels.sorted.filter(({ channelId, sought }) => sought.includes(text) || found.has(channelId));
     const beyond = this.#search.found.filter(({ channelId }) => !this.#channels.get(channelId));
     return beyond.length === 0 ? here : [...here, ...beyond].sort(compareChannels);
   }

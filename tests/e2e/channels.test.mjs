@@ -188,3 +188,13 @@ test('own messages among those of others, and of another tab, are not unread', a
   await waitForText(two, 'theirs again');
   await one.getByRole('link', { name: 'beta 2 unread messages' }).waitFor();
 });
+
+test('a listed channel without a name is found by the words of its id', async () => {
+  many(10);
+  scene.cluster.create('release-planning');
+  const page = await scene.person(0, { name: 'ann' });
+  await listed(page, 11);
+  await page.fill('#filter-text', 'release planning');
+  await page.getByText('Searching…').waitFor({ state: 'hidden' });
+  assert.deepEqual(await rows(page).locator('.channel-name').allTextContents(), ['release-planning']);
+});
