@@ -842,7 +842,7 @@ export class Client {
   #leaveIfMute(call) {
     const { answerPatienceMs, attemptTimeoutMs } = this.#options;
     const patienceMs = Math.min(answerPatienceMs, attemptTimeoutMs * 0.9);
-    const isMute = call.isSent && Date.now() - call.sentAt >= patienceMs;
+    const isMute = call.isSent && now() - call.sentAt >= patienceMs;
     if (isMute && this.#state === 'open' && this.#nodes.length > 1) this.#lost({ avoid: true });
   }
 
@@ -874,7 +874,7 @@ export class Client {
     }
     call.isSent = true;
     call.wasSent = true;
-    call.sentAt = Date.now();
+    call.sentAt = now();
     this.#socket.send(params ? frameOf({ ...call, params }) : call.frame);
   }
 

@@ -558,6 +558,13 @@ test('a node that leaves calls unanswered is left for another', async () => {
   await network.request('SendMessage', 2); // the same send, there
 });
 
+test('a clock set forward does not make a node seem mute', async () => {
+  const { network, client } = await opened(['ws://a/ws', 'ws://b/ws']);
+  const answer = client.call('Status', {}, { timeoutMs: 20 });
+  await withClockAt(3600e3, () => assert.rejects(answer, { reason: 'TIMEOUT' }));
+  assert.equal(network.sockets[0].isClosed, false);
+});
+
 test('a call that the caller gives up early says nothing about its node', async () => {
   const network = new Network();
   const { client } = await opened(['ws://a/ws', 'ws://b/ws'], { network });
