@@ -4,7 +4,7 @@
 // channel_settings.js with the channel. people.js shows who
 // is there, read_marks.js and notices.js what is new. cluster_state.js and cluster_panel.js show the cluster and its nodes.
 // memory.js keeps what the browser remembers.
-import { connect, newClientMessageId } from './raftogram.js';
+import { connect } from './raftogram.js';
 import { ChannelDialog } from './channel_dialog.js';
 import { ChannelList } from './channel_list.js';
 import { ChannelSettings } from './channel_settings.js';
@@ -71,6 +71,7 @@ const outbox = new Outbox({
   isShown: (channelId, sequence) => timeline.channelId === channelId && sequence <= timeline.latest,
   onChange: () => outboxChanged(),
   onStored: (channelId) => channels.recount(channelId),
+  onRefused: ({ kind }, error) => { if (kind) changeFailed(kind, error); },
 });
 const outboxView = new OutboxView({ outbox, clusterState });
 const channels = new Channels({
@@ -313,23 +314,21 @@ function send({ channelId, text, targetSequence }) {
   return true;
 }
 
-// Sends an edit, a deletion or a reaction. It is tried for half a minute.
-async function change({ kind, text, targetSequence }) {
+// Sends an edit, a deletion or a reaction.
+function change({ kind, text, targetSequence }) {
   if (!person.name) {
     person.ask(() => change({ kind, text, targetSequence }));
     return;
   }
-  const { channelId } = timeline;
-  const clientMessageId = `${memory.browserId}-${newClientMessageId()}`;
   byId('change-error').hidden = true;
-  try {
-    await client.send({ channelId, authorId: person.name, kind, targetSequence, text, clientMessageId });
-  } catch (error) {
-    const what = { EDIT: 'The edit', DELETE: 'The deletion', REACTION: 'The reaction' }[kind];
-    setText(byId('change-error-text'), `${what} was not stored: ${explain(error)}.`);
-    byId('change-error').hidden = false;
-    if (kind === 'EDIT' && timeline.channelId === channelId) composer.edit({ sequence: targetSequence, text });
-  }
+  outbox.add({ channelId: timeline.channelId, authorId: person.name, kind, text, targetSequence });
+}
+
+// Reports it above the messages, because the user may be far from the outbox.
+function changeFailed(kind, error) {
+  const what = { EDIT: 'The edit', DELETE: 'The deletion', REACTION: 'The reaction' }[kind];
+  setText(byId('change-error-text'), `${what} was not stored: ${explain(error)}.`);
+  byId('change-error').hidden = false;
 }
 
 // Another name reads and writes from now on.

@@ -180,13 +180,19 @@ export function arrange(element, message, previous, isUnreadStart) {
   element.prepend(...dividers);
 }
 
-// An entry of the outbox: {authorId, text, createdMs, clientMessageId}. How far it got follows by
+const CHANGES = { EDIT: 'Edit of', DELETE: 'Deletion of', REACTION: 'Reaction to' };
+
+// An entry of the outbox: {authorId, kind, text, createdMs, clientMessageId}. How far it got follows by
 // showStatus().
 export function outboxElement(entry) {
   const element = messageElement({ authorId: entry.authorId, timestampUnixMs: entry.createdMs });
   element.classList.add('is-own');
   element.dataset.clientMessageId = entry.clientMessageId;
-  element.querySelector('.message-body').append(contentOf({ text: entry.text }, entry.authorId), make('div', { class: 'message-status' }));
+  const href = `#${encodeURIComponent(entry.channelId)}/${entry.targetSequence}`;
+  element.querySelector('.message-body').append(
+    entry.kind ? make('a', { class: 'quote', href }, `${CHANGES[entry.kind]} message ${entry.targetSequence}`) : '',
+    entry.kind === 'DELETE' ? '' : contentOf({ text: entry.text }, entry.authorId),
+    make('div', { class: 'message-status' }));
   return element;
 }
 

@@ -3,6 +3,7 @@
 // is sent. Each channel sends one message at a time, in the order of writing. A message that cannot
 // be sent blocks the later ones until its author decides. Where users log in, each subject sees and
 // sends only its own messages; those of others stay in the store.
+// Edits, deletions and reactions are messages too: their entries have a `kind`.
 import { isPassing, newClientMessageId } from './raftogram.js';
 import { explain } from './format.js';
 import { OutboxStore } from './outbox_store.js';
@@ -20,12 +21,16 @@ const LASTING = new Set(['DISK_FULL', 'PAYLOAD_TOO_LARGE', 'FRAME_TOO_LARGE']);
 
 const needsWriter = (error) => (!isPassing(error) && error.reason !== 'CLOSED') || LASTING.has(error.reason);
 
+// Returns whether there is nothing left to do and no text to lose.
+const isMoot = ({ kind }, { reason }) => reason === 'TARGET_NOT_FOUND' && ['DELETE', 'REACTION'].includes(kind);
+
 export class Outbox {
   #client;
   #memory;
   #store;
   #lease = new SenderLease();
   #onStored;
+  #onRefused; // (entry, error): a node has refused it
   #onChange;
   #isShown; // (channelId, sequence): has the open channel's subscription passed it?
   #entries = []; // in the order of writing; see #adopt
@@ -36,11 +41,12 @@ export class Outbox {
   #isIdentified = false; // a node has confirmed memory.subject: nothing is sent before
 
   // onChange() is called after every change of what `entriesIn` and the counts tell.
-  constructor({ client, memory, isShown, onStored, onChange }) {
+  constructor({ client, memory, isShown, onStored, onRefused, onChange }) {
     this.#client = client;
     this.#memory = memory;
     this.#isShown = isShown;
     this.#onStored = onStored;
+    this.#onRefused = onRefused;
     this.#onChange = onChange;
     this.#store = new OutboxStore({
       onPut: (stored) => this.#putElsewhere(stored),
@@ -77,11 +83,13 @@ export class Outbox {
   }
 
   // Each has the fields that outbox_store.js keeps and `problem` (why the last try failed) and
-  // `isHeld` (behind one that failed).
+  // `isHeld` (behind one that failed) and `canRetry`.
   entriesIn(channelId) {
     let isHeld = false;
     return this.#own.filter((entry) => entry.channelId === channelId).map((entry) => {
-      const shown = { ...entry, isHeld: isHeld && entry.state === 'sending' };
+      // In another cluster the target's sequence is that of another message.
+      const canRetry = !entry.kind || entry.clusterId === this.#client.clusterId;
+      const shown = { ...entry, canRetry, isHeld: isHeld && entry.state === 'sending' };
       isHeld ||= entry.state === 'failed';
       return shown;
     });
@@ -90,7 +98,7 @@ export class Outbox {
   isSendingIn(channelId) { return this.#entries.some((entry) => entry.channelId === channelId && entry.controller); }
 
   // Adds a message and returns its entry; false if the outbox is full.
-  add({ channelId, authorId, text, targetSequence = 0 }) {
+  add({ channelId, authorId, kind, text, targetSequence = 0 }) {
     if (this.isFull) return false;
     const entry = this.#adopt({
       clientMessageId: `${this.#memory.browserId}-${newClientMessageId()}`,
@@ -100,8 +108,9 @@ export class Outbox {
       channelId,
       subject: this.#memory.subject,
       authorId,
+      kind,
       text,
-      targetSequence, // of the message that it replies to; 0: none
+      targetSequence, // of the message that it is about; 0: none
       state: 'sending',
       note: '',
     });
@@ -336,8 +345,8 @@ export class Outbox {
       this.#onChange();
       return true;
     }
-    const { channelId, authorId, text, clientMessageId, targetSequence } = entry;
-    const about = targetSequence ? { targetSequence } : {};
+    const { channelId, authorId, kind, text, clientMessageId, targetSequence } = entry;
+    const about = targetSequence ? { kind, targetSequence } : {};
     entry.controller = new AbortController();
     const { signal } = entry.controller;
     try {
@@ -348,16 +357,18 @@ export class Outbox {
     } catch (error) {
       entry.controller = null;
       if (!this.#entries.includes(entry) || entry.state !== 'sending') return true;
-      if (needsWriter(error)) this.#fail(entry, error);
+      if (needsWriter(error)) this.#onRefused(entry, error);
+      if (isMoot(entry, error)) this.#drop(entry);
+      else if (needsWriter(error)) this.#fail(entry, error);
       else entry.problem = explain(error);
       this.#onChange();
-      return entry.state !== 'sending';
+      return needsWriter(error);
     }
   }
 
   #stored(entry, sequence) {
     this.#memory.addOwn(entry.channelId, [sequence]);
-    const isAwaited = entry.channelId === this.#channelId && !this.#isShown(entry.channelId, sequence);
+    const isAwaited = !entry.kind && entry.channelId === this.#channelId && !this.#isShown(entry.channelId, sequence);
     if (isAwaited && this.#entries.includes(entry)) {
       // It stays until the subscription delivers it, so that it does not flicker.
       entry.state = 'sent';

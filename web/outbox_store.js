@@ -8,10 +8,15 @@ const NEWS = 'raftogram.outbox'; // the BroadcastChannel
 const OLD_PREFIX = 'raftogram.outbox.'; // keys in localStorage, where earlier versions kept them
 const TEXTS = ['clientMessageId', 'channelId', 'authorId', 'text', 'clusterId', 'state', 'note'];
 const NUMBERS = ['order', 'createdMs', 'targetSequence'];
-const OPTIONAL = ['subject']; // not in rows of earlier versions
+const OPTIONAL = ['subject', 'kind']; // not in rows of earlier versions
 
 const isWhole = (entry) => TEXTS.every((field) => typeof entry?.[field] === 'string') &&
   NUMBERS.every((field) => Number.isFinite(entry[field]));
+
+// A row with a kind has its text in `change`. A tab of an earlier version then ignores it, and does not send
+// it as a reply.
+const toRow = ({ text, ...rest }) => (rest.kind ? { ...rest, change: text } : { ...rest, text });
+const fromRow = ({ change, ...rest } = {}) => ({ text: change, ...rest });
 
 function parse(text) {
   try {
@@ -49,7 +54,7 @@ export class OutboxStore {
     if (!this.#news) return;
     this.#news.onmessage = ({ data }) => {
       if (data.removed) onRemove(data.removed);
-      else if (isWhole(data.put)) onPut(data.put);
+      else if (isWhole(fromRow(data.put))) onPut(fromRow(data.put));
     };
   }
 
@@ -57,7 +62,7 @@ export class OutboxStore {
   async load() {
     await this.#moveOld().catch(() => {});
     try {
-      return (await this.#run('readonly', (rows) => rows.getAll())).filter(isWhole);
+      return (await this.#run('readonly', (rows) => rows.getAll())).map(fromRow).filter(isWhole);
     } catch {
       return [];
     }
@@ -66,7 +71,7 @@ export class OutboxStore {
   // Resolves to whether it is kept; not when the storage is full or forbidden. An earlier state of the
   // entry then stays. `isUpdate`: only if it is there.
   async put(entry, { isUpdate = false } = {}) {
-    const row = Object.fromEntries([...TEXTS, ...NUMBERS, ...OPTIONAL].map((field) => [field, entry[field]]));
+    const row = toRow(Object.fromEntries([...TEXTS, ...NUMBERS, ...OPTIONAL].map((field) => [field, entry[field]])));
     try {
       const found = isUpdate ? await this.#update(row) : await this.#run('readwrite', (rows) => rows.put(row));
       if (!found) return false;

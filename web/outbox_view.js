@@ -1,4 +1,5 @@
-// Shows the messages of the open channel that are being sent, below the stored ones.
+// Shows the messages of the open channel that are being sent, below the stored ones. An edit, a deletion or a
+// reaction is shown only while it waits or has failed.
 import { byId } from './dom.js';
 import { outboxElement, showStatus } from './message_view.js';
 
@@ -23,7 +24,8 @@ export class OutboxView {
 
   // Changes only what differs, so that a button keeps the focus.
   render() {
-    const entries = this.#channelId === null ? [] : this.#outbox.entriesIn(this.#channelId);
+    const entries = this.#channelId === null ? [] : this.#outbox.entriesIn(this.#channelId)
+      .filter((entry) => !entry.kind || this.#statusOf(entry).verbs.length > 0);
     const ids = new Set(entries.map(({ clientMessageId }) => clientMessageId));
     for (const [id, { element }] of this.#rows) {
       if (ids.has(id)) continue;
@@ -49,9 +51,9 @@ export class OutboxView {
     return row;
   }
 
-  #statusOf({ state, note, isHeld, problem }) {
+  #statusOf({ state, note, isHeld, canRetry, problem }) {
     if (state === 'sent') return { note: 'Sent', verbs: [] };
-    if (state === 'failed') return { note: `${note}.`, verbs: ['Retry', 'Discard'] };
+    if (state === 'failed') return { note: `${note}.`, verbs: canRetry ? ['Retry', 'Discard'] : ['Discard'] };
     const outage = OUTAGES[this.#clusterState.shown];
     let waiting = '';
     if (isHeld) waiting = 'Waiting for the message before it';

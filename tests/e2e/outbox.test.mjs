@@ -370,3 +370,47 @@ test('a full outbox takes no more and says so; what is written stays in the box'
   await field.press('Enter');
   await waitForText(page, 'one too many');
 });
+
+// A page at which an edit, a reaction and a deletion wait for a quorum, in that order.
+async function personWithChanges() {
+  scene.fill('general', 2, { authorId: 'ann' });
+  const page = await scene.person(0, { name: 'ann', hash: '#general' });
+  await waitForText(page, 'message 2');
+  scene.cluster.setQuorum(false);
+  await page.locator('[data-sequence="1"]').press('e');
+  await say(page, 'better');
+  await page.locator('[data-sequence="1"]').press('+');
+  await page.keyboard.press('Enter');
+  await page.locator('[data-sequence="2"]').press('Delete');
+  assert.equal((await kept(page)).length, 3);
+  return page;
+}
+
+test('edits, reactions and deletions outlive a reload, and are sent in order', async () => {
+  const page = await personWithChanges();
+  await page.reload();
+  await page.locator('#outbox').getByText('Deletion of message 2').waitFor();
+  assert.deepEqual(await waiting(page), ['better', '👍']);
+  scene.cluster.setQuorum(true);
+  await waitForText(page, 'This message was deleted.');
+  await emptyOutbox(page);
+  assert.deepEqual(scene.cluster.channels.get('general').messages.slice(2).map(({ kind, targetSequence, text }) => [kind, targetSequence, text]),
+    [['EDIT', 1, 'better'], ['REACTION', 1, '👍'], ['DELETE', 2, '']]);
+});
+
+test('of changes whose target is gone, only an edit waits for its writer', async () => {
+  const page = await personWithChanges();
+  scene.cluster.refuseSends = { code: 5, reason: 'TARGET_NOT_FOUND' };
+  scene.cluster.setQuorum(true);
+  await page.getByText('The edit was not stored').waitFor();
+  await page.locator('#outbox > li', { hasText: 'better' }).getByRole('button', { name: 'Discard' }).click();
+  await until('nothing to be kept', async () => (await kept(page)).length === 0);
+});
+
+test('changes cannot be sent to another cluster, where their targets are other messages', async () => {
+  const page = await personWithChanges();
+  scene.cluster.clusterId = 'another';
+  for (const node of scene.cluster.nodes) for (const socket of node.sockets) socket.terminate();
+  await page.getByText('What waited to be sent was not sent: 3 messages').waitFor();
+  assert.deepEqual(await page.locator('#outbox button').allTextContents(), ['Discard', 'Discard', 'Discard']);
+});

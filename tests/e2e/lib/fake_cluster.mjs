@@ -41,13 +41,13 @@ export class FakeCluster {
     return this.channels.get(channelId);
   }
 
-  store({ channelId, authorId = '', text, payload, clientMessageId = '', timestampUnixMs }) {
+  store({ channelId, authorId = '', text, payload, clientMessageId = '', timestampUnixMs, kind, targetSequence }) {
     const channel = this.channels.get(channelId);
     if (clientMessageId && channel.ids.has(clientMessageId)) {
       return { sequence: String(channel.ids.get(clientMessageId)), deduplicated: true };
     }
     const message = {
-      sequence: String(channel.messages.length + 1), authorId, clientMessageId,
+      sequence: String(channel.messages.length + 1), authorId, clientMessageId, kind, targetSequence,
       timestampUnixMs: String(timestampUnixMs ?? Date.now()),
       ...(text === undefined ? { payload: payload ?? '' } : { text }),
     };
