@@ -254,6 +254,8 @@ export class Client {
   #leader = null;
   #token = '';
   #tokensTried = 0; // since the last stable connection
+  #renewedAt = -Infinity;
+  #renewTimer = null;
 
   constructor(addresses, options = {}) {
     this.#options = { ...DEFAULTS, ...options };
@@ -461,6 +463,7 @@ export class Client {
 
   // The close event of a dead peer may take minutes, so the socket is abandoned.
   #detach(code) {
+    clearTimeout(this.#renewTimer);
     clearTimeout(this.#watchTimer);
     clearTimeout(this.#quorumTimer);
     const socket = this.#socket;
@@ -567,7 +570,7 @@ export class Client {
     else if (method === 'leader') this.#led(params);
     else if (method === 'messages') this.#delivered(params);
     else if (method === 'ended') this.#ended(params);
-    else if (method === 'tokenExpiring') this.#renewToken();
+    else if (method === 'tokenExpiring') this.#planRenewal();
     else if (method === 'presence') this.#noticed(params, 'onPresence');
     else if (method === 'signal') this.#noticed(params, 'onSignal');
     else if (method !== 'heartbeat') this.#emit('notification', { method, params });
@@ -647,7 +650,15 @@ export class Client {
     this.#retryTimer = setTimeout(() => this.#open(), Math.max(0, dueAt - now()));
   }
 
+  // If the new token also ends within a minute, the node reports that again at once.
+  #planRenewal() {
+    const pauseMs = Math.max(0, this.#renewedAt + this.#options.backoffMaxMs - now());
+    clearTimeout(this.#renewTimer);
+    this.#renewTimer = setTimeout(() => this.#renewToken(), pauseMs);
+  }
+
   async #renewToken() {
+    this.#renewedAt = now();
     const socket = this.#socket;
     let token = '';
     try {

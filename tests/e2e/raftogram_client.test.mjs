@@ -721,6 +721,16 @@ test('refused tokens are tried with growing pauses', async () => {
   assert.equal(client.state, 'open');
 });
 
+test('a token that stays close to its end is renewed with pauses', async () => {
+  const { network } = await opened('ws://a/ws', { getToken: () => 'cached', backoffMaxMs: 100 });
+  const since = performance.now();
+  for (let n = 1; n <= 4; n += 1) {
+    network.last.notify('tokenExpiring', {});
+    network.last.answer(await network.request('Authenticate', n), { subject: 'ann' });
+  }
+  assert.ok(performance.now() - since >= 250, 'three pauses of 100 ms');
+});
+
 test('client message ids differ', () => {
   assert.equal(new Set(Array.from({ length: 1000 }, newClientMessageId)).size, 1000);
 });
