@@ -28,8 +28,7 @@
 #define ATTEMPT_MS_MIN 1000
 #define DISCOVER_MS_MAX 1000
 #define DIAGNOSE_MS_MAX 500
-/* Limits the look-up of names within the time in which all nodes are asked: most of it if there is
- * no other node to ask, half of it if there is one, and this long if one answer may be enough. */
+/* Limits the look-up of names if another node is asked already, whose answer may be enough. */
 #define LOOK_UP_MS_MAX 200
 #define TAIL_LOOK_UP_MS_MAX 3000
 #define RECONNECT_BACKOFF_MS 200
@@ -536,40 +535,46 @@ void cluster_learn_members(struct cluster *cluster, const Raftogram__V1__StatusR
     }
 }
 
-static void start_status(struct cluster *cluster, size_t index, struct crowd *crowd,
-                         struct exchange *exchange, uint64_t deadline_ns, uint64_t named_ns)
+static void start_status(struct rpc_channel *channel, struct crowd *crowd,
+                         struct exchange *exchange, uint64_t deadline_ns)
 {
-    *exchange = (struct exchange){0};
-    struct rpc_channel *channel = open_channel(cluster, index, named_ns, &exchange->answer);
     exchange_start(exchange, crowd, channel, STATUS_PATH, (struct bytes){"", 0},
                    &raftogram__v1__status_response__descriptor, deadline_ns);
 }
 
-/* Starts those from `first` on: at once where the address is known, then the others. */
-static void start_all(struct cluster *cluster, size_t first, bool is_one_enough,
-                      struct crowd *crowd, struct exchange *exchanges, uint64_t deadline_ns)
+/* Starts those from `first` on: at once where the address is known, then the others. If all answers
+ * are wanted, look-ups have a time of their own. Returns the deadline, later by that time. */
+static uint64_t start_all(struct cluster *cluster, size_t first, bool is_one_enough,
+                          struct crowd *crowd, struct exchange *exchanges, uint64_t deadline_ns)
 {
     bool is_started[CLUSTER_ADDRESSES_MAX] = {false};
     size_t count = cluster->endpoint_count;
     bool has_started = first > 0;
     for (size_t i = first; i < count; i++) {
+        exchanges[i] = (struct exchange){0};
         is_started[i] = is_known(&cluster->endpoints[i]);
         if (is_started[i]) {
-            start_status(cluster, i, crowd, &exchanges[i], deadline_ns, 0);
+            struct rpc_channel *channel = open_channel(cluster, i, 0, &exchanges[i].answer);
+            start_status(channel, crowd, &exchanges[i], deadline_ns);
             has_started = true;
         }
     }
     uint64_t now = now_ns();
     uint64_t left_ns = deadline_ns > now ? deadline_ns - now : 0;
-    uint64_t wait_ns = has_started ? left_ns / 2 : left_ns - left_ns / 8;
-    if (is_one_enough && has_started && wait_ns > LOOK_UP_MS_MAX * NS_PER_MS) {
-        wait_ns = LOOK_UP_MS_MAX * NS_PER_MS;
+    uint64_t wait_ns = left_ns - left_ns / 8;
+    if (is_one_enough && has_started) {
+        wait_ns =
+            left_ns / 2 < LOOK_UP_MS_MAX * NS_PER_MS ? left_ns / 2 : LOOK_UP_MS_MAX * NS_PER_MS;
     }
     for (size_t i = first; i < count; i++) {
         if (!is_started[i]) {
-            start_status(cluster, i, crowd, &exchanges[i], deadline_ns, now + wait_ns);
+            struct rpc_channel *channel =
+                open_channel(cluster, i, now + wait_ns, &exchanges[i].answer);
+            deadline_ns = is_one_enough ? deadline_ns : now_ns() + left_ns;
+            start_status(channel, crowd, &exchanges[i], deadline_ns);
         }
     }
+    return deadline_ns;
 }
 
 static bool is_leader(const Raftogram__V1__StatusResponse *status)
@@ -605,7 +610,7 @@ static size_t ask_all(struct cluster *cluster, uint64_t timeout_ms, bool is_lead
     /* The members are asked as soon as one answer names them: an address that keeps silent may take
      * all the time, and would leave them none. */
     while (count < cluster->endpoint_count || over < count) {
-        start_all(cluster, count, is_leader_enough, &crowd, exchanges, deadline_ns);
+        deadline_ns = start_all(cluster, count, is_leader_enough, &crowd, exchanges, deadline_ns);
         count = cluster->endpoint_count;
         over = crowd_wait(&crowd, over + 1);
         if (learn_so_far(cluster, exchanges, count) && is_leader_enough) {

@@ -140,6 +140,7 @@ if (process.env.RAFTOGRAM_NAMES_INSIDE === undefined) {
       const leader = await cluster.leader();
       const status = await ctl('-addr', `${leader.id}.slow.example:${portOf(leader.grpc)}`, 'status');
       assert.equal(status.code, 0, status.stderr);
+      assert.doesNotMatch(status.stdout, /unreachable/);
       await cluster.destroy();
       dns.delay = 0;
     });
