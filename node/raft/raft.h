@@ -54,7 +54,7 @@ typedef int raft_member;     /* 0 .. CLUSTER_MEMBERS_MAX - 1 */
  * microsecond: a thousand times faster than elections can follow one another. While the node leads
  * or has a leader it does not grow beyond this; a node that was cut off or stopped for long has
  * missed more, and may take more. */
-#define RAFT_TERM_CREDIT (UINT64_C(1) << 32)
+#define RAFT_TERM_CREDIT (UINT64_C(1) << 22)
 #define RAFT_TERM_CREDIT_NS 1000
 
 /* The members of a set, in ascending order. */

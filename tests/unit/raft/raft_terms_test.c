@@ -38,9 +38,15 @@ static const enum raft_message_kind kinds[] = {
 static void test_an_implausible_term_is_refused_in_every_kind_of_message(void **state)
 {
     static const raft_term implausible[] = {
-        2 + RAFT_TERM_CREDIT + 1, RAFT_TERM_MAX,      RAFT_TERM_MAX + 1,
-        (raft_term)1 << 53,       (raft_term)1 << 62, ((raft_term)1 << 62) + 1,
-        UINT64_MAX - 1,           UINT64_MAX,
+        1000000000,
+        2 + RAFT_TERM_CREDIT + 1,
+        RAFT_TERM_MAX,
+        RAFT_TERM_MAX + 1,
+        (raft_term)1 << 53,
+        (raft_term)1 << 62,
+        ((raft_term)1 << 62) + 1,
+        UINT64_MAX - 1,
+        UINT64_MAX,
     };
     struct solo *solo = make_solo(3, terms, 2);
     solo_hellos(solo);
