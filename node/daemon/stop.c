@@ -175,7 +175,9 @@ void daemon_go_on_stopping(struct daemon *daemon, uint64_t now_ns)
         }
         break;
     case PHASE_REFUSING:
-        if (!is_busy(daemon, now_ns)) {
+        /* Without a leader to name, an orderly end tells each call why it is refused. */
+        if (!is_busy(daemon, now_ns) ||
+            (elapsed_ns > REFUSE_MAX_NS && node_is_hopeless(daemon->node))) {
             close_frontends(daemon);
         } else if (elapsed_ns > REFUSE_MAX_NS) {
             begin_to_leave(daemon, now_ns);
