@@ -60,11 +60,11 @@ void rpc_accept_sort(int port, void (*take_plain)(void *context, int fd), void *
     pthread_mutex_unlock(&sorters_lock);
 }
 
-static uint16_t port_of(int listener)
+static uint16_t port_of(int fd)
 {
     struct sockaddr_storage address = {0};
     socklen_t size = sizeof(address);
-    if (getsockname(listener, (struct sockaddr *)&address, &size) != 0) {
+    if (getsockname(fd, (struct sockaddr *)&address, &size) != 0) {
         return 0;
     }
     if (address.ss_family == AF_INET) {
@@ -134,6 +134,22 @@ static bool is_plain(int fd)
            first != HANDSHAKE_RECORD;
 }
 
+/* Descriptors that the peers' port may have of those that clients leave alone: enough for all
+ * members, and a flood of that port keeps no probe out. */
+#define SHORT_OF_PEERS_MAX 10
+
+static bool takes_from_probes(int fd, uint16_t port)
+{
+    unsigned count = 0;
+    for (int other = fd; other >= 0 && accept_is_short(other, ACCEPT_KEPT_BY_CLIENTS); other--) {
+        count += port_of(other) == port;
+    }
+    for (int other = fd + 1; count > 0 && other < fd + (int)ACCEPT_KEPT_BY_CLIENTS; other++) {
+        count += port_of(other) == port;
+    }
+    return count > SHORT_OF_PEERS_MAX;
+}
+
 int accept4(int listener, __SOCKADDR_ARG address, socklen_t *restrict size, int flags)
 {
     if (address.__sockaddr__ == NULL) {
@@ -148,6 +164,10 @@ int accept4(int listener, __SOCKADDR_ARG address, socklen_t *restrict size, int 
     pthread_mutex_unlock(&sorters_lock);
     for (;;) {
         int fd = accept_keeping(listener, address.__sockaddr__, size, flags, kept);
+        if (fd >= 0 && takes_from_probes(fd, port)) {
+            close(fd);
+            continue;
+        }
         if (fd < 0 || sorter.take_plain == NULL) {
             return fd;
         }

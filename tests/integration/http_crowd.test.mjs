@@ -126,6 +126,16 @@ describe('a crowd of clients', () => {
     });
   });
 
+  test('nor does a crowd on the port of the peers', { skip: whyNoPrlimit }, async () => {
+    await withNode('', async (node, sockets, cluster) => {
+      assert.equal(spawnSync('prlimit', ['--pid', String(node.process.child.pid), '--nofile=256:256']).status, 0);
+      for (let i = 0; i < 400; i += 1) sockets.push(idle({ http: node.raft }));
+      await until('the last to be turned away', () => sockets.at(-1).isGone);
+      assert.equal((await cluster.client(node).check()).status, 'SERVING');
+      await probesAnswer(node);
+    });
+  });
+
   test('few file descriptors keep no probe out, whoever has them', { skip: whyNoPrlimit }, async () => {
     await withNode('', async (node, sockets, cluster) => {
       const { pid } = node.process.child;
