@@ -181,6 +181,8 @@ describe('WebSocket', () => {
       for (const params of ['', ',"params":{}', ',"params":[]', ',"params":null']) {
         const answer = await client.answerTo(`{"jsonrpc":"2.0","id":3,"method":"Status"${params}}`);
         assert.equal(typeof answer.result?.nodeId, 'string', params);
+        const list = await client.answerTo(`{"jsonrpc":"2.0","id":3,"method":"ListChannels"${params}}`);
+        assert.notEqual(list.error?.code, -32602, params);
       }
     });
 
