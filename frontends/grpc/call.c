@@ -105,14 +105,14 @@ bool grpc_frontend_is_too_large(const struct grpc_frontend *frontend,
 void grpc_frontend_refuse_large(void *context, struct h2_call *stream, uint64_t size)
 {
     const struct grpc_frontend *frontend = context;
-    const int code =
-        size <= TOLD_BYTES_MAX ? DISPATCH_INVALID_ARGUMENT : DISPATCH_RESOURCE_EXHAUSTED;
     struct dispatch_status status;
     if (is_batch(dispatch_method_by_path(h2_call_path(stream)))) {
-        dispatch_status_set(&status, code, DISPATCH_BATCH_TOO_LARGE,
+        dispatch_status_set(&status, DISPATCH_INVALID_ARGUMENT, DISPATCH_BATCH_TOO_LARGE,
                             "the batch has %llu bytes; at most %u are allowed in protobuf",
                             (unsigned long long)size, DISPATCH_BATCH_BYTES_MAX);
     } else {
+        const int code =
+            size <= TOLD_BYTES_MAX ? DISPATCH_INVALID_ARGUMENT : DISPATCH_RESOURCE_EXHAUSTED;
         dispatch_status_set(&status, code, "PAYLOAD_TOO_LARGE",
                             "the request has %llu bytes; limits.max_payload_bytes allows %u",
                             (unsigned long long)size, frontend->request_bytes_max);

@@ -109,6 +109,7 @@ describe('Publish', () => {
       [[of('fault', 'x'), of('none', 'y')], { code: 'NOT_FOUND', reason: 'CHANNEL_NOT_FOUND', item: '1' }],
       [Array.from({ length: 1001 }, () => of('fault', '')), { code: 'INVALID_ARGUMENT', reason: 'BATCH_TOO_LARGE', item: undefined }],
       [[of('fault', 'x'.repeat(2 << 20))], { code: 'INVALID_ARGUMENT', reason: 'BATCH_TOO_LARGE', item: undefined }],
+      [[of('fault', 'x'.repeat(17 << 20))], { code: 'INVALID_ARGUMENT', reason: 'BATCH_TOO_LARGE', item: undefined }],
       [[{ ...of('fault', 'x'), kind: 'EDIT', targetSequence: 99999 }], { code: 'NOT_FOUND', reason: 'TARGET_NOT_FOUND', item: '0' }],
     ];
     let stored = 0;
