@@ -325,9 +325,7 @@ static void run_request(struct ws_reply *reply, const struct jsonrpc_request *re
         ws_reply_error(reply, JSONRPC_METHOD_NOT_FOUND, "no such method", NULL);
         return;
     }
-    bool needs_params =
-        is_unsubscribe || (method->input->n_fields > 0 && method->id != DISPATCH_LIST_CHANNELS &&
-                           method->id != DISPATCH_LIST_KEYS);
+    bool needs_params = is_unsubscribe || (method->input->n_fields > 0 && !method->is_listing);
     if (request->is_unnamed && (needs_params || !request->is_empty)) {
         refuse_params(reply, NULL, "invalid params: give them by name, in an object");
         return;
