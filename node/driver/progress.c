@@ -1,4 +1,4 @@
-/* Detects a node that lags behind and applies nothing. */
+/* Detects a node that lags behind and applies nothing, and members that are recovering. */
 #include "base/log.h"
 #include "driver/node_internal.h"
 
@@ -17,7 +17,6 @@ void node_note_heard(struct node *node, raft_member from, const struct raft_mess
     }
 }
 
-/* Returns the reason, as far as this node knows it. */
 raft_index node_known_commit(const struct node *node)
 {
     bool is_more = node->leadership.leader != node->self &&
@@ -25,6 +24,7 @@ raft_index node_known_commit(const struct node *node)
     return is_more ? node->progress.heard_commit : node->core.commit_index;
 }
 
+/* Returns the reason, as far as this node knows it. */
 static const char *why_still(const struct node *node)
 {
     if (node->log_room.is_full) {
@@ -62,5 +62,34 @@ void node_look_for_progress(struct node *node)
     } else {
         log_info("node", "this node applies entries again",
                  LOG_U64("applied_index", node->applied_index));
+    }
+}
+
+static void log_recovery(const struct node *node, raft_member member, bool is_over)
+{
+    bool is_self = member == node->self;
+    if (is_over) {
+        log_info("node", is_self ? "this node has recovered" : "a member has recovered",
+                 LOG_STR("member", node_name(node, member)));
+        return;
+    }
+    log_warn("node", is_self ? "this node is recovering" : "a member is recovering",
+             LOG_STR("member", node_name(node, member)),
+             LOG_STR("reason", "its data_dir is new, damaged or an old copy: it does not count for "
+                               "a quorum until it has all entries"));
+}
+
+void node_look_for_recovery(struct node *node, const struct raft_status *status)
+{
+    uint32_t watched = status->role == RAFT_LEADER ? UINT32_MAX : 1u << node->self;
+    watched &= status->config.is_founded ? status->voters : 0;
+    node->progress.recovering &= watched;
+    RAFT_FOR_EACH (i, watched) {
+        bool is_whole = i == node->self ? status->is_whole : status->members[i].is_whole;
+        bool is_known = i == node->self || status->members[i].is_connected;
+        if (is_known && is_whole == raft_has(node->progress.recovering, i)) {
+            node->progress.recovering ^= 1u << i;
+            log_recovery(node, i, is_whole);
+        }
     }
 }

@@ -1,4 +1,4 @@
-/* Detects a node that lags behind and applies nothing. */
+/* Detects a node that lags behind and applies nothing, and members that are recovering. */
 #ifndef RAFTOGRAM_DRIVER_PROGRESS_H
 #define RAFTOGRAM_DRIVER_PROGRESS_H
 
@@ -16,6 +16,7 @@ struct node_progress {
     raft_index still_index;  /* applied_index at still_since_ns */
     uint64_t still_since_ns; /* 0: everything known to be committed is applied */
     bool is_still;
+    uint32_t recovering; /* members that were logged as recovering, a bit each */
 };
 
 void node_progress_init(struct node *node);
@@ -26,5 +27,8 @@ void node_note_heard(struct node *node, raft_member from, const struct raft_mess
 raft_index node_known_commit(const struct node *node);
 /* Detects that nothing is applied. Called every turn, after node_apply(). */
 void node_look_for_progress(struct node *node);
+/* Logs when this node, or a follower of this leader, stops and begins to count, whatever the cause:
+ * a wiped or damaged data_dir, or any old copy of it. */
+void node_look_for_recovery(struct node *node, const struct raft_status *status);
 
 #endif

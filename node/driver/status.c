@@ -67,6 +67,7 @@ void node_publish_status(struct node *node)
     memcpy(status.who, node->members.who, sizeof(status.who));
     status.is_config_other = node->members.is_config_other;
     raft_get_status(node->raft, node->now_ns, &status.raft);
+    node_look_for_recovery(node, &status.raft);
     /* The log has the id before its entry is known to be committed. */
     memcpy(status.cluster_id,
            status.raft.config.is_founded ? status.raft.config.cluster_id

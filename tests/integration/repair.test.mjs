@@ -115,6 +115,24 @@ describe('a follower that lost something while it was down', () => {
     assert.ok(victim.process.isRunning);
   });
 
+  for (const [what, isCopied] of [['the same old copy again', true], ['an empty data_dir', false]]) {
+    test(`is recovering with ${what}, and both sides say so`, async () => {
+      await write(50);
+      let marks;
+      await restart(() => {
+        marks = cluster.followersOf(victim).map((node) => [node, node.process.stderr.length]);
+        rmSync(victim.dataDir, { recursive: true });
+        if (isCopied) cpSync(join(cluster.dir, 'copy'), victim.dataDir, { recursive: true });
+      });
+      await victim.process.logged(/"warn".*this node is recovering/);
+      await victim.process.logged(/this node has recovered/);
+      const said = new RegExp(`"warn".*a member is recovering.*${victim.id}[^]*a member has recovered`);
+      await until('the leader says so', () => marks.some(([node, at]) => said.test(node.process.stderr.slice(at))));
+      await healed(cluster, victim);
+      assert.equal(await allOf(cluster, victim), total);
+    });
+  }
+
   for (const [what, damage, line] of [
     ['a flipped bit in its identity', () => flipBit(join(victim.dataDir, 'identity'), 31), /identity is written again.*damaged/],
     ['an empty identity', () => writeFileSync(join(victim.dataDir, 'identity'), ''), /identity is written again.*damaged/],
