@@ -1,16 +1,15 @@
 // Bytes that are changed on the way from node to node: TCP's own sum does not see them, since a proxy computes it anew.
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
-import net from 'node:net';
 import { after, before, describe, test } from 'node:test';
-import { Cluster, delay, freePorts, until } from './lib/cluster.mjs';
+import { Cluster, delay, until } from './lib/cluster.mjs';
 import { always } from './lib/faults.mjs';
+import { putProxiesBetween } from './lib/proxies.mjs';
 
 describe('a network that changes bytes', () => {
   let cluster;
   let isGarbling = false;
   let garbled = 0;
-  const servers = [];
+  let closeProxies;
 
   // One bit in some of what goes from a to b, behind the frame's header.
   function garble(data) {
@@ -20,39 +19,16 @@ describe('a network that changes bytes', () => {
     return data;
   }
 
-  async function proxy(to) {
-    const [port] = await freePorts(1);
-    const [host, toPort] = to.raft.split(':');
-    const server = net.createServer((left) => {
-      const right = net.connect(Number(toPort), host);
-      left.on('data', (data) => right.write(garble(data)));
-      right.on('data', (data) => left.write(data));
-      for (const socket of [left, right]) {
-        socket.setNoDelay();
-        socket.on('error', () => {});
-        socket.on('close', () => { left.destroy(); right.destroy(); });
-      }
-    });
-    servers.push(server);
-    await new Promise((done) => server.listen(port, '127.0.0.1', done));
-    return `127.0.0.1:${port}`;
-  }
-
   before(async () => {
     cluster = await Cluster.create({ size: 3 });
-    for (const node of cluster.nodes) {
-      const seen = await Promise.all(cluster.nodes.map(async (peer) => ({ ...peer, raft: peer === node ? peer.raft : await proxy(peer) })));
-      const text = cluster.config(node);
-      const peers = seen.map((peer) => `    - {node_id: ${peer.id}, raft_addr: "${peer.raft}", grpc_addr: "${peer.grpc}", http_addr: "${peer.http}"}`).join('\n');
-      writeFileSync(node.configPath, text.replace(/( {2}peers:\n)( {4}- .*\n?)+/, `$1${peers}\n`));
-    }
+    closeProxies = await putProxiesBetween(cluster, (left, right) => left.on('data', (data) => right.write(garble(data))));
     cluster.startAll();
     await cluster.client(await cluster.leader()).createChannel({ channelId: 'c' });
   });
   after(async () => {
     isGarbling = false;
     await cluster.destroy();
-    servers.forEach((server) => server.close());
+    closeProxies();
   });
 
   test('neither changes what is stored nor leaves a node behind', async () => {
