@@ -46,6 +46,7 @@ struct rpc_loop {
     size_t post_count;
     size_t post_capacity;
     uint64_t post_sequence;
+    uint64_t posts_run_ns;     /* when posts began to run last */
     uint64_t planned_until_ns; /* when the thread next checks the posts, unless it is woken */
     /* The thread may be waiting. Set under the lock and cleared without it: if a poster sees it
      * cleared, the thread will check the posts. */
@@ -212,7 +213,8 @@ static void run_posts(struct rpc_loop *loop)
 {
     pthread_mutex_lock(&loop->lock);
     uint64_t sequence_end = loop->post_sequence;
-    uint64_t now_ns = loop->is_stopping ? UINT64_MAX : clock_monotonic_ns(clock_system());
+    loop->posts_run_ns = clock_monotonic_ns(clock_system());
+    uint64_t now_ns = loop->is_stopping ? UINT64_MAX : loop->posts_run_ns;
     while (loop->post_count > 0 && loop->posts[0].deadline_ns <= now_ns &&
            loop->posts[0].sequence < sequence_end) {
         struct post post = heap_pop(loop);
@@ -257,7 +259,9 @@ static bool plan_sleep(struct rpc_loop *loop, uint64_t *until_ns)
     if (loop->is_stopping) {
         *until_ns = loop->post_count > 0 ? 0 : UINT64_MAX;
     } else if (loop->post_count > 0) {
-        *until_ns = loop->posts[0].deadline_ns;
+        /* gRPC would round a time that has just passed up to the next millisecond. */
+        uint64_t first_ns = loop->posts[0].deadline_ns;
+        *until_ns = first_ns <= loop->posts_run_ns ? 0 : first_ns;
     }
     if (*until_ns > loop->turn_ns) {
         *until_ns = loop->turn_ns;
@@ -503,6 +507,8 @@ int rpc_loop_post(struct rpc_loop *loop, uint64_t deadline_ns, void (*fn)(void *
     struct post post = {deadline_ns, 0, fn, context, is_sharing ? loop : NULL};
     pthread_mutex_lock(&host->lock);
     post.sequence = host->post_sequence;
+    /* Behind what was due before, so that a function that posts itself starves no timer. */
+    post.deadline_ns = deadline_ns > host->posts_run_ns ? deadline_ns : host->posts_run_ns;
     int rc = ERR_CLOSED;
     if (!host->is_stopping && !loop->is_stopping) {
         rc = heap_push(host, post);

@@ -42,6 +42,21 @@ static void test_posts_run_in_order(void **state)
     }
 }
 
+static void post_until_a_job_ran(void *context)
+{
+    if (ran == 0) { /* only this thread changes it */
+        (void)rpc_loop_post(loop, 0, post_until_a_job_ran, NULL);
+    }
+}
+
+static void test_a_function_that_posts_itself_starves_no_timer(void **state)
+{
+    static struct job job;
+    assert_int_equal(rpc_loop_post(loop, 0, post_until_a_job_ran, NULL), 0);
+    assert_int_equal(rpc_loop_post(loop, now_ns() + NS_PER_MS, run_job, &job), 0);
+    AWAIT(ran == 1);
+}
+
 static void test_posts_run_by_deadline_and_not_before(void **state)
 {
     uint64_t start_ns = now_ns();
@@ -164,6 +179,8 @@ static void test_no_turn_runs_after_it_was_taken_back(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_a_function_that_posts_itself_starves_no_timer, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(test_posts_run_in_order, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_turn_that_is_asked_for_in_the_past_is_not_late,
                                         setup, teardown),
