@@ -10,7 +10,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/resource.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #define LOG_NS_MIN NS_PER_S
@@ -23,12 +22,6 @@ static struct {
     uint64_t turned_away;
     uint64_t logged_ns;
 } doorman = {.lock = PTHREAD_MUTEX_INITIALIZER, .spare = -1};
-
-/* Not by its name: that may be ours (rpc/accept.c). */
-static int take(int listener, struct sockaddr *address, socklen_t *size, int flags)
-{
-    return (int)syscall(SYS_accept4, listener, address, size, flags);
-}
 
 static int open_spare(void)
 {
@@ -55,7 +48,7 @@ static int turn_away(int listener)
     if (doorman.spare >= 0) {
         close(doorman.spare);
     }
-    int fd = take(listener, NULL, NULL, SOCK_CLOEXEC);
+    int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
     int error = fd >= 0 ? EINTR : EAGAIN;
     if (fd >= 0) {
         close(fd);
@@ -99,7 +92,7 @@ int accept_keeping(int listener, struct sockaddr *address, socklen_t *size, int 
         doorman.spare = open_spare();
     }
     pthread_mutex_unlock(&doorman.lock);
-    int fd = take(listener, address, size, flags);
+    int fd = accept4(listener, address, size, flags);
     if (fd >= 0) {
         return taken(fd, kept);
     }

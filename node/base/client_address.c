@@ -28,3 +28,10 @@ bool client_address_write(const struct sockaddr_storage *from, char out[CLIENT_A
     return is_four ? ntohl(four.sin_addr.s_addr) >> 24 == IN_LOOPBACKNET
                    : IN6_IS_ADDR_LOOPBACK(&six.sin6_addr);
 }
+
+uint16_t client_address_port(const struct sockaddr_storage *from)
+{
+    return from->ss_family == AF_INET6
+               ? ntohs(((const struct sockaddr_in6 *)(const void *)from)->sin6_port)
+               : ntohs(((const struct sockaddr_in *)(const void *)from)->sin_port);
+}

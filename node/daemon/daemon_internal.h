@@ -99,8 +99,8 @@ struct daemon {
     struct boot boot;
     struct node *node;
     struct peer *peer;
-    /* The peers' loop. Its thread also runs the node's turns, so that no thread is woken between
-     * a peer's message, the log and the acknowledgement. Nothing that clients send runs on it. */
+    /* The peers' loop. Its thread also runs the node's turns, so that one thread decodes a peer's
+     * message, writes the log and acknowledges. Nothing that clients send runs on it. */
     struct rpc_loop *rpc_loop;
     uint64_t hurry_until_ns; /* these three: the loop's thread */
     bool is_hurrying;

@@ -394,6 +394,16 @@ static void settle_turn(struct h2_call *call)
     call->is_turn_over = false;
 }
 
+/* A client may never take the status. Until the call is reset, it keeps no memory outside the
+ * budget, and no connection. */
+static void end_trust(struct h2_call *call)
+{
+    call->is_trusted = false;
+    call->connection->trusted_count--;
+    buf_finish(&call->partial);
+    buf_finish(&call->backlog);
+}
+
 void h2_call_pump(struct h2_post *post)
 {
     struct h2_call *call = CONTAINER_OF(post, struct h2_call, pump);
@@ -401,6 +411,9 @@ void h2_call_pump(struct h2_post *post)
     call->is_queued = false;
     if (!call->is_closed && !call->is_answered) {
         settle_turn(call);
+        if (call->is_finishing && call->is_trusted) {
+            end_trust(call);
+        }
         if (call->unsent_ns == 0 && (call->outgoing.is_set || call->is_finishing)) {
             call->unsent_ns = call->server->now_ns;
         }

@@ -14,6 +14,7 @@
 /* The first calls of a connection may be probes with a token: they pass at every bound. */
 #define PROBING_CALLS 2u
 #define PROBE_HEADER_BYTES 4096u
+#define HELLO_BYTES 2048u /* so does the first message of a member */
 /* Once a round has inflated so much, and so much of it for one connection, further messages of that
  * connection may grow only as ordinary text does. */
 #define ROUND_INFLATED_BYTES (16u << 20)
@@ -84,7 +85,7 @@ void h2_call_stop_waiting(struct h2_call *call)
 static void start_waiting(struct h2_call *call)
 {
     struct h2_server *server = call->server;
-    if (call->is_waiting) {
+    if (call->is_waiting || call->is_trusted) {
         return;
     }
     call->is_waiting = true;
@@ -115,6 +116,7 @@ static void leave_connection(struct h2_call *call)
     list_remove(&call->sent_link);
     list_remove(&call->link);
     connection->unsent_bytes -= call->unsent_bytes;
+    connection->trusted_count -= call->is_trusted;
     connection->turns_taken -= call->has_turn;
     call->has_turn = false;
     if (--connection->call_count == 0 && connection->place == H2_SEATED) {
@@ -197,7 +199,7 @@ void h2_call_begin(struct h2_call *call)
 {
     const struct h2_server *server = call->server;
     const struct tls_connection *tls = call->connection->tls;
-    if (tls != NULL && tls_is_plain(tls)) {
+    if (tls != NULL && tls_is_plain(tls) && !server->options.is_for_peers) {
         h2_call_end(call, H2_FAILED_PRECONDITION, "this port speaks TLS");
     } else if (call->header_bytes > server->options.metadata_bytes_max) {
         h2_call_end(call, H2_RESOURCE_EXHAUSTED, "the request's metadata are too large");
@@ -236,7 +238,14 @@ void h2_call_accept(struct h2_call *call, const struct h2_call_events *events)
 
 static bool hold(struct h2_call *call, uint64_t bytes, bool is_large)
 {
-    if (!h2_take(call->connection, bytes, is_large)) {
+    if (call->is_trusted) {
+        return true;
+    }
+    bool is_stranger = call->server->options.is_for_peers;
+    if (is_stranger && call->held_bytes - call->base_bytes + bytes <= HELLO_BYTES) {
+        h2_take_over(call->connection, bytes);
+    } else if ((is_stranger && !h2_stranger_may_hold(call->connection, bytes)) ||
+               !h2_take(call->connection, bytes, is_large)) {
         h2_call_refuse_input(call, h2_no_memory(call));
         return false;
     }
@@ -263,11 +272,12 @@ static void give_message(struct h2_call *call, struct bytes message)
 static void give_packed(struct h2_call *call, struct bytes packed)
 {
     struct h2_server *server = call->server;
+    size_t allowed = server->options.inflated_bytes_max != 0 ? server->options.inflated_bytes_max
+                                                             : server->options.receive_bytes_max;
     size_t ordinary = ORDINARY_RATIO * packed.size + SMALL_MESSAGE_BYTES;
     bool is_limited = server->inflated_bytes >= ROUND_INFLATED_BYTES &&
-                      call->connection->inflated_bytes >= OWN_INFLATED_BYTES &&
-                      ordinary < server->options.receive_bytes_max;
-    size_t most = is_limited ? ordinary : server->options.receive_bytes_max;
+                      call->connection->inflated_bytes >= OWN_INFLATED_BYTES && ordinary < allowed;
+    size_t most = is_limited ? ordinary : allowed;
     struct buf plain;
     buf_init(&plain, most);
     int rc = packed.size > 0 ? gzip_inflate(packed, &plain) : 0;
@@ -465,6 +475,7 @@ static void parse_backlog(struct h2_call *call)
     size_t taken = parse(call, backlog.data, backlog.size);
     call->is_feeding = false;
     consume(call, taken);
+    h2_connection_mark(call->connection); /* the client may wait for this window */
     buf_append(&call->backlog, backlog.data + taken, backlog.size - taken);
     buf_finish(&backlog);
     if (buf_failed(&call->backlog)) {
@@ -508,6 +519,10 @@ void h2_call_half_close(struct h2_call *call)
 void h2_call_linger(struct h2_call *call)
 {
     h2_call_stop_waiting(call);
+    if (call->server->options.is_for_peers) {
+        h2_call_reset(call);
+        return;
+    }
     call->linger_ns = call->server->now_ns;
     list_push_back(&call->server->lingering, &call->linger_link);
 }
@@ -570,6 +585,11 @@ bool h2_call_is_encrypted(const struct h2_call *call)
 const struct tls_client *h2_call_client(const struct h2_call *call)
 {
     return h2_call_is_encrypted(call) ? tls_connection_client(call->connection->tls) : NULL;
+}
+
+const struct tls_connection *h2_call_tls(const struct h2_call *call)
+{
+    return h2_call_is_encrypted(call) ? call->connection->tls : NULL;
 }
 
 uint32_t h2_call_neighbours(const struct h2_call *call)

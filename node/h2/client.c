@@ -1,18 +1,20 @@
 /* Where the client of a call is. */
 #include "h2_internal.h"
 
-#include <sys/socket.h>
+#include <stdio.h>
+#include <string.h>
 
 const char *h2_call_address(const struct h2_call *call)
 {
-    struct h2_connection *connection = call->connection;
-    struct sockaddr_storage from = {0};
-    socklen_t size = sizeof(from);
-    if (connection->address[0] == '\0' &&
-        getpeername(connection->fd, (struct sockaddr *)&from, &size) == 0) {
-        connection->is_local = client_address_write(&from, connection->address);
-    }
-    return connection->address;
+    return call->connection->address;
+}
+
+void h2_call_endpoint(const struct h2_call *call, char out[H2_ENDPOINT_BYTES_MAX])
+{
+    const struct h2_connection *connection = call->connection;
+    bool is_ipv6 = strchr(connection->address, ':') != NULL;
+    snprintf(out, H2_ENDPOINT_BYTES_MAX, is_ipv6 ? "ipv6:[%s]:%u" : "ipv4:%s:%u",
+             connection->address, connection->port);
 }
 
 void **h2_call_luggage(struct h2_call *call)
@@ -22,6 +24,5 @@ void **h2_call_luggage(struct h2_call *call)
 
 bool h2_call_is_local(const struct h2_call *call)
 {
-    (void)h2_call_address(call);
     return call->connection->is_local;
 }

@@ -13,7 +13,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define READ_BYTES_MAX 65536 /* at a time, so that no connection delays the others */
+#define READ_BYTES_MAX 65536           /* at a time, so that no connection delays the others */
+#define STRANGER_READ_BYTES_MAX 4096   /* the same, beside the streams of members */
+#define TRUSTED_WINDOW_BYTES (4 << 20) /* for links with a long round trip */
 #define STREAM_WINDOW_BYTES (256 << 10)
 #define CONNECTION_WINDOW_BYTES (1 << 20)
 /* Time limit for a connection's first frame, for its answer to a ping, and for progress of its
@@ -109,7 +111,25 @@ void h2_connection_move(struct h2_connection *connection, enum h2_place place)
     }
 }
 
-int h2_connection_create(struct h2_server *server, int fd, enum h2_place place)
+void h2_call_trust(struct h2_call *call)
+{
+    struct h2_connection *connection = call->connection;
+    if (call->is_trusted || connection->is_doomed) {
+        return;
+    }
+    call->is_trusted = true;
+    connection->trusted_count++;
+    h2_call_stop_waiting(call);
+    /* Without memory the windows stay as they are. */
+    (void)nghttp2_session_set_local_window_size(connection->session, NGHTTP2_FLAG_NONE, 0,
+                                                TRUSTED_WINDOW_BYTES);
+    (void)nghttp2_session_set_local_window_size(connection->session, NGHTTP2_FLAG_NONE,
+                                                call->stream_id, TRUSTED_WINDOW_BYTES);
+    h2_connection_mark(connection);
+}
+
+int h2_connection_create(struct h2_server *server, int fd, const struct sockaddr_storage *from,
+                         enum h2_place place)
 {
     struct h2_connection *connection = calloc(1, sizeof(*connection));
     if (connection == NULL) {
@@ -118,6 +138,8 @@ int h2_connection_create(struct h2_server *server, int fd, enum h2_place place)
     }
     connection->server = server;
     connection->fd = fd;
+    connection->is_local = client_address_write(from, connection->address);
+    connection->port = client_address_port(from);
     int rc = open_session(connection);
     if (rc != 0) {
         goto free_connection;
@@ -177,6 +199,7 @@ void h2_connection_destroy(struct h2_connection *connection)
     if (connection->luggage != NULL) {
         server->handler.on_disconnect(server->handler.context, connection->luggage);
     }
+    h2_give(connection, connection->frame_bytes);
     CHECK(connection->held_bytes == 0);
     nghttp2_session_del(connection->session);
     if (connection->tls != NULL) {
@@ -224,14 +247,15 @@ void h2_connection_tick(struct h2_connection *connection, uint64_t now_ns)
     const struct h2_server_options *options = &connection->server->options;
     uint64_t greeting_ns = is_shaking_hands(connection) ? HANDSHAKE_NS : PATIENCE_NS;
     bool is_silent = !connection->is_greeted && now_ns > connection->born_ns + greeting_ns;
-    bool is_dead = connection->pinged_ns != 0 && now_ns > connection->pinged_ns + PATIENCE_NS;
+    uint64_t keepalive_ns = options->keepalive_ms * NS_PER_MS;
+    uint64_t answer_ns = options->is_for_peers ? keepalive_ns : PATIENCE_NS;
+    bool is_dead = connection->pinged_ns != 0 && now_ns > connection->pinged_ns + answer_ns;
     bool is_stuck = connection->out != NULL && now_ns > connection->progress_ns + PATIENCE_NS;
     if (is_silent || is_dead || is_stuck) {
         h2_connection_doom(connection);
         return;
     }
     h2_reset_stalled(connection);
-    uint64_t keepalive_ns = options->keepalive_ms * NS_PER_MS;
     if (keepalive_ns > 0 && connection->pinged_ns == 0 && connection->is_greeted &&
         now_ns > connection->heard_ns + keepalive_ns) {
         connection->pinged_ns = now_ns;
@@ -279,10 +303,24 @@ static ssize_t receive(struct h2_connection *connection, uint8_t *bytes, size_t 
     return filled > 0 ? (ssize_t)filled : count;
 }
 
+/* A node that hears nothing pings. On a slow link its ping waits behind its data, and it would give
+ * the connection up. So it hears something while its bytes arrive. */
+static void give_sign(struct h2_connection *connection)
+{
+    const struct h2_server *server = connection->server;
+    uint64_t interval_ns = server->options.keepalive_ms * NS_PER_MS / 4;
+    if (server->options.is_for_peers && interval_ns > 0 && connection->out == NULL &&
+        server->now_ns > connection->progress_ns + interval_ns) {
+        (void)nghttp2_submit_window_update(connection->session, NGHTTP2_FLAG_NONE, 0, 1);
+    }
+}
+
 static void read_some(struct h2_connection *connection)
 {
     uint8_t bytes[READ_BYTES_MAX];
-    ssize_t size = receive(connection, bytes, sizeof(bytes));
+    bool is_stranger = connection->server->options.is_for_peers && connection->trusted_count == 0;
+    ssize_t size =
+        receive(connection, bytes, is_stranger ? STRANGER_READ_BYTES_MAX : sizeof(bytes));
     if (size < 0 && (errno == EAGAIN || errno == EINTR)) {
         return;
     }
@@ -299,6 +337,7 @@ static void read_some(struct h2_connection *connection)
         h2_connection_doom(connection);
         return;
     }
+    give_sign(connection);
     h2_connection_mark(connection);
 }
 
@@ -465,7 +504,12 @@ void h2_connection_flush(struct h2_connection *connection)
         h2_connection_doom(connection);
         return;
     }
-    if ((connection->out != NULL && !send_rest(connection)) || !write_frames(connection)) {
+    bool is_clear = (connection->out == NULL || send_rest(connection)) && write_frames(connection);
+    if (!h2_hold_frames(connection)) {
+        h2_connection_doom(connection);
+        return;
+    }
+    if (!is_clear) {
         if (!connection->is_doomed) {
             poll_out(connection, true);
         }

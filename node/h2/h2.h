@@ -1,5 +1,5 @@
-/* A gRPC server over HTTP/2 (nghttp2), for clients. It has its own thread, so that the work for
- * clients never runs on the node's thread: parsing, decompression and writing happen here. It
+/* A gRPC server over HTTP/2 (nghttp2): one for clients, one for other nodes. Each has its own
+ * thread, so that parsing, handshakes, decompression and writing never run on the node's thread. It
  * carries bytes. The caller interprets them.
  *
  * Bounds: streams and held bytes of a connection, connections, bytes of all connections (`memory`),
@@ -13,7 +13,7 @@
  * h2_server_stop(), then h2_server_destroy().
  *
  * Reading order: server.c, listener.c, connection.c, client.c, ping.c, request.c, call.c, answer.c;
- * then their ground: thread.c, memory.c, text.c. */
+ * then their ground: thread.c, memory.c, strangers.c, text.c. */
 #ifndef RAFTOGRAM_H2_H2_H
 #define RAFTOGRAM_H2_H2_H
 
@@ -71,10 +71,13 @@ struct h2_server_handler {
     void *context;
 };
 
+#define H2_STRANGERS_MAX 64 /* connections of the peers' port without a trusted call */
+
 struct h2_server_options {
-    const char *address;        /* host:port; port 0 picks one, see h2_server_port() */
-    struct tls *tls;            /* NULL: plain; outlives the server */
-    uint32_t receive_bytes_max; /* of a message, also after decompression */
+    const char *address;         /* host:port; port 0 picks one, see h2_server_port() */
+    struct tls *tls;             /* NULL: plain; outlives the server */
+    uint32_t receive_bytes_max;  /* of a message, also after decompression */
+    uint32_t inflated_bytes_max; /* a tighter limit for a compressed message; 0: none */
     /* Larger messages up to this size are read and discarded before their call is answered, since
      * some clients read no answer while they write. Beyond it, calls are answered at once. */
     uint32_t discard_bytes_max;
@@ -87,6 +90,10 @@ struct h2_server_options {
     uint32_t ping_interval_min_ms;     /* clients may ping this often, with or without calls */
     struct budget *memory;             /* NULL: unlimited */
     const struct h2_status *no_memory; /* status of a call without memory; outlives the server */
+    /* The port of the other nodes. It may use the descriptors that are kept for them, leaves plain
+     * calls beside TLS to the handler, ends a call with its answer, wants the answer to a ping
+     * within keepalive_ms, and reads little at a time until h2_call_trust(). */
+    bool is_for_peers;
 };
 
 /* Listens on exactly `address` and starts the thread. Calls may arrive before it returns.
@@ -163,8 +170,14 @@ bool h2_call_is_encrypted(const struct h2_call *call);
 /* What the certificate of its connection says of the client; NULL: there is none. Valid while the
  * call is open. Server's thread. */
 const struct tls_client *h2_call_client(const struct h2_call *call);
-/* The client's address without a port, in CLIENT_ADDRESS_BYTES_MAX bytes; "" if the client is gone
- * already. Valid while the call is open. Server's thread. */
+/* The TLS of its connection; NULL: it is not encrypted. Valid as the above. */
+const struct tls_connection *h2_call_tls(const struct h2_call *call);
+/* Writes the client's address and port as gRPC does: "ipv4:HOST:PORT" or "ipv6:[HOST]:PORT".
+ * While the call is open. Server's thread. */
+#define H2_ENDPOINT_BYTES_MAX (CLIENT_ADDRESS_BYTES_MAX + 16)
+void h2_call_endpoint(const struct h2_call *call, char out[H2_ENDPOINT_BYTES_MAX]);
+/* The client's address without a port, in CLIENT_ADDRESS_BYTES_MAX bytes.
+ * Valid while the call is open. Server's thread. */
 const char *h2_call_address(const struct h2_call *call);
 /* True if the client is on this machine. Server's thread. */
 bool h2_call_is_local(const struct h2_call *call);
@@ -181,6 +194,10 @@ bool h2_call_leave_reserve(struct h2_call *call);
 /* Starts the call's events. In on_call only (CHECKed). No message is read before
  * h2_call_receive(). */
 void h2_call_accept(struct h2_call *call, const struct h2_call_events *events);
+/* Takes the call's messages out of `memory` and message_wait_ms, widens its window, and keeps its
+ * connection, also beyond connections_max, until the call is finished. The handler bounds the
+ * number of such calls. While the call is open. Server's thread. */
+void h2_call_trust(struct h2_call *call);
 /* Reads one more message. At most one receive is outstanding (CHECKed). Server's thread. */
 void h2_call_receive(struct h2_call *call);
 /* Drops the rest of the input, and ends the call with `status`: see settles_first. Server's thread.

@@ -64,6 +64,8 @@ struct h2_server {
     uint32_t waiting_count;
     uint32_t seated_count;
     uint32_t reserved_count;
+    uint8_t visits[4096]; /* new connections until visits_until_ns, by a hash of the address */
+    uint64_t visits_until_ns;
     uint64_t inflated_bytes; /* in this round */
     uint8_t *scratch;        /* OUT_BYTES + OUT_FRAME_BYTES: bytes that are being written */
     struct list lingering;   /* answered early, oldest first, by h2_call.linger_link */
@@ -91,6 +93,8 @@ struct h2_connection {
     nghttp2_session *session;
     struct list calls; /* by h2_call.link */
     uint32_t call_count;
+    uint32_t trusted_count;          /* of its calls */
+    uint64_t frame_bytes;            /* of held_bytes: see h2_hold_frames() */
     atomic_uint_fast64_t held_bytes; /* bytes of the budget for its calls */
     struct list turns;               /* calls that wait for a turn, by h2_call.turn_link */
     uint32_t turns_taken;
@@ -112,7 +116,8 @@ struct h2_connection {
     uint64_t pinged_ns;   /* time of the unanswered ping; 0: none */
     uint64_t ping_ns;     /* time of the client's last ping */
     unsigned ping_strikes;
-    char address[CLIENT_ADDRESS_BYTES_MAX]; /* of the client; "" until somebody asks */
+    char address[CLIENT_ADDRESS_BYTES_MAX]; /* of the client */
+    uint16_t port;
     bool is_local;
     void *luggage; /* of the handler */
 };
@@ -154,6 +159,7 @@ struct h2_call {
     struct list sent_link;
     struct h2_call_events events;
     bool is_accepted;
+    bool is_trusted;
     bool is_waiting;
     bool is_receiving;
     bool is_half_closed;
@@ -212,9 +218,21 @@ bool h2_take(struct h2_connection *connection, uint64_t bytes, bool is_large);
 /* As h2_take(), but never fails. */
 void h2_take_over(struct h2_connection *connection, uint64_t bytes);
 void h2_give(struct h2_connection *connection, uint64_t bytes);
+/* Accounts for the frames that wait in nghttp2 beyond those of the calls: a client can provoke them
+ * and not read (CVE-2019-9514). Returns false if they are too many. */
+bool h2_hold_frames(struct h2_connection *connection);
 /* Resets the calls whose client takes no answer, if their deadline has passed or others need their
  * slots or memory. */
 void h2_reset_stalled(struct h2_connection *connection);
+
+/* ---- strangers.c: the peers' port only ---- */
+
+/* Counts a new connection. False: its address begins too many handshakes. */
+bool h2_stranger_may_enter(struct h2_server *server, const struct sockaddr_storage *from);
+/* Returns the connection that makes room for `fd`, if `most` have no trusted call; else NULL. */
+struct h2_connection *h2_stranger_to_replace(const struct h2_server *server, int fd, uint64_t most);
+/* False if `bytes` more would exceed the share of the connection's address. */
+bool h2_stranger_may_hold(const struct h2_connection *connection, uint64_t bytes);
 
 /* ---- listener.c ---- */
 
@@ -228,7 +246,8 @@ void h2_tick_reserve(struct h2_server *server);
 /* ---- connection.c ---- */
 
 /* Takes ownership of `fd`, also on error. Errors: ERR_NOMEM, ERR_IO. */
-int h2_connection_create(struct h2_server *server, int fd, enum h2_place place);
+int h2_connection_create(struct h2_server *server, int fd, const struct sockaddr_storage *from,
+                         enum h2_place place);
 void h2_connection_move(struct h2_connection *connection, enum h2_place place);
 void h2_connection_ready(struct h2_connection *connection, uint32_t events);
 /* Handles the bytes that were decrypted and not read. */

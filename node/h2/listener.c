@@ -1,7 +1,7 @@
 /* Listens on exactly the configured address and accepts connections up to a limit. At the limit, a
  * new connection replaces the one that is idle longest, so that idle connections cannot lock others
  * out. If none is idle, it enters the reserve: a few further connections, for probes, of which the
- * oldest makes room for the next. */
+ * oldest makes room for the next. The peers' port follows strangers.c instead. */
 #include "h2/h2_internal.h"
 
 #include "base/accept.h"
@@ -13,8 +13,10 @@
 #include <netinet/tcp.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
-#define ACCEPTS_MAX 64 /* in one round of the thread */
+#define ACCEPTS_MAX 64     /* in one round of the thread */
+#define PEER_ACCEPTS_MAX 2 /* a member needs some rounds before it is trusted */
 #define LOOKED_AT_MAX 256
 #define UNTAKEN_NS (5 * NS_PER_S)
 /* Least number of connections, however low the limit of descriptors is. */
@@ -30,9 +32,7 @@ static int port_of(int fd)
     if (getsockname(fd, (struct sockaddr *)&local, &size) != 0) {
         return 0;
     }
-    return local.ss_family == AF_INET6
-               ? ntohs(((const struct sockaddr_in6 *)(const void *)&local)->sin6_port)
-               : ntohs(((const struct sockaddr_in *)(const void *)&local)->sin_port);
+    return client_address_port(&local);
 }
 
 int h2_listen(struct h2_server *server, struct listen_fault *fault)
@@ -45,7 +45,8 @@ int h2_listen(struct h2_server *server, struct listen_fault *fault)
     return rc;
 }
 
-/* Half of the descriptors for clients. The HTTP frontend has the other half. */
+/* Half of the descriptors for clients. The HTTP frontend has the other half. Strangers on the
+ * peers' port get an eighth. */
 static uint64_t connections_max(const struct h2_server *server)
 {
     struct rlimit limit;
@@ -54,7 +55,8 @@ static uint64_t connections_max(const struct h2_server *server)
         return most;
     }
     uint64_t kept = 2 * (uint64_t)ACCEPT_KEPT_BY_CLIENTS;
-    uint64_t allowed = limit.rlim_cur > kept ? (limit.rlim_cur - kept) / 2 : 0;
+    uint64_t share = server->options.is_for_peers ? 8 : 2;
+    uint64_t allowed = limit.rlim_cur > kept ? (limit.rlim_cur - kept) / share : 0;
     allowed = allowed < CONNECTIONS_MIN ? CONNECTIONS_MIN : allowed;
     return allowed < most ? allowed : most;
 }
@@ -139,6 +141,14 @@ static void make_room_among_short(struct h2_server *server)
 /* Returns where a new connection goes, and makes room there. */
 static enum h2_place make_room(struct h2_server *server, int fd)
 {
+    if (server->options.is_for_peers) {
+        struct h2_connection *stranger =
+            h2_stranger_to_replace(server, fd, connections_max(server));
+        if (stranger != NULL) {
+            dismiss(stranger);
+        }
+        return H2_SEATED;
+    }
     if (is_short(fd)) {
         make_room_among_short(server);
         make_room_in_reserve(server);
@@ -206,18 +216,28 @@ void h2_tick_reserve(struct h2_server *server)
 
 static void accept_from(struct h2_server *server, int listener)
 {
-    for (int i = 0; i < ACCEPTS_MAX; i++) {
-        int fd = accept_keeping(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC,
-                                ACCEPT_KEPT_BY_PROBES);
+    bool is_for_peers = server->options.is_for_peers;
+    int room = is_for_peers ? PEER_ACCEPTS_MAX : ACCEPTS_MAX;
+    for (int i = 0; i < ACCEPTS_MAX && room > 0; i++) {
+        struct sockaddr_storage from = {0};
+        socklen_t size = sizeof(from);
+        int fd =
+            accept_keeping(listener, (struct sockaddr *)&from, &size, SOCK_NONBLOCK | SOCK_CLOEXEC,
+                           is_for_peers ? ACCEPT_KEPT_BY_PEERS : ACCEPT_KEPT_BY_PROBES);
         if (fd < 0) {
             if (errno == EINTR) {
                 continue;
             }
             return;
         }
+        if (is_for_peers && !h2_stranger_may_enter(server, &from)) {
+            close(fd);
+            continue;
+        }
+        room--;
         const int on = 1;
         (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-        (void)h2_connection_create(server, fd, make_room(server, fd));
+        (void)h2_connection_create(server, fd, &from, make_room(server, fd));
         if (is_short(fd)) {
             return; /* dismissed connections have their descriptors until the end of the round */
         }

@@ -5,6 +5,10 @@
 #include "base/clock.h"
 
 #define STALL_NS (10 * NS_PER_S)
+#define FRAME_BYTES 192u /* of a control frame in nghttp2's queue */
+#define FRAMES_FREE 64u
+#define FRAMES_OF_CALL 3u /* headers, trailers, a window */
+#define FRAMES_MAX 8192u
 
 bool h2_take(struct h2_connection *connection, uint64_t bytes, bool is_large)
 {
@@ -38,6 +42,23 @@ void h2_give(struct h2_connection *connection, uint64_t bytes)
         CHECK(before >= bytes);
         budget_give(memory, bytes);
     }
+}
+
+bool h2_hold_frames(struct h2_connection *connection)
+{
+    uint64_t queued = nghttp2_session_get_outbound_queue_size(connection->session);
+    uint64_t covered = FRAMES_FREE + FRAMES_OF_CALL * (uint64_t)connection->call_count;
+    h2_give(connection, connection->frame_bytes);
+    connection->frame_bytes = 0;
+    if (queued <= covered) {
+        return true;
+    }
+    uint64_t bytes = (queued - covered) * FRAME_BYTES;
+    if (queued - covered > FRAMES_MAX || !h2_take(connection, bytes, true)) {
+        return false;
+    }
+    connection->frame_bytes = bytes;
+    return true;
 }
 
 bool h2_call_keep(struct h2_call *call, uint64_t bytes)
@@ -80,7 +101,8 @@ static bool is_in_the_way(const struct h2_call *call)
     uint64_t bytes = call->held_bytes + call->kept_bytes + call->outgoing.held_bytes;
     bool are_slots_short = atomic_load(&server->call_count) > server->options.waiting_max / 4 * 3;
     bool is_memory_short = memory != NULL && budget_is_short(memory);
-    return server->now_ns > call->deadline_ns || (call->is_finishing && are_slots_short) ||
+    return server->now_ns > call->deadline_ns ||
+           (call->is_finishing && (are_slots_short || server->options.is_for_peers)) ||
            (bytes > call->base_bytes && is_memory_short);
 }
 

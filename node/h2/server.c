@@ -186,7 +186,7 @@ static uint64_t next_ns(const struct h2_server *server)
             LIST_ENTRY(server->waiting.next, const struct h2_call, waiting_link);
         until_ns = earlier(until_ns, call->begin_ns + server->options.message_wait_ms * NS_PER_MS);
     }
-    if (atomic_load(&server->is_closing)) {
+    if (atomic_load(&server->is_closing) && !server->is_stopped) {
         until_ns = earlier(until_ns, atomic_load(&server->stop_ns));
         if (server->goodbye_ns != 0) {
             until_ns = earlier(until_ns, server->goodbye_ns);
@@ -296,6 +296,9 @@ static void wait_for_events(struct h2_server *server)
     }
     pthread_mutex_unlock(&server->lock);
     int count = epoll_wait(server->epoll_fd, events, EVENTS_MAX, timeout_ms);
+    if (count < 0 && errno == EINTR) { /* after SIGCONT: read before the time limits are checked */
+        count = epoll_wait(server->epoll_fd, events, EVENTS_MAX, 0);
+    }
     pthread_mutex_lock(&server->lock);
     CHECK(count >= 0 || errno == EINTR);
     server->now_ns = h2_now_ns();
@@ -411,7 +414,8 @@ int h2_server_create(const struct h2_server_options *options,
     int rc = server->epoll_fd < 0 ? ERR_IO : 0;
     rc = server->scratch == NULL ? ERR_NOMEM : rc;
     if (rc == 0 && options->tls != NULL) {
-        rc = tls_port_create(options->tls, TLS_HTTP2, &server->tls);
+        rc = tls_port_create(options->tls, options->is_for_peers ? TLS_NODES : TLS_HTTP2,
+                             &server->tls);
     }
     if (rc == 0) {
         rc = h2_listen(server, fault);
@@ -434,7 +438,7 @@ int h2_server_create(const struct h2_server_options *options,
         rc = ERR_NOMEM;
         goto finish_mailbox;
     }
-    (void)pthread_setname_np(server->thread, "grpc");
+    (void)pthread_setname_np(server->thread, options->is_for_peers ? "peers" : "grpc");
     return 0;
 finish_mailbox:
     mailbox_finish(&server->mailbox);

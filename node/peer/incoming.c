@@ -24,6 +24,12 @@ void peer_incoming_begin(struct peer_incoming *incoming, struct peer *peer, stru
     rpc_call_receive(call);
 }
 
+void peer_incoming_trust(struct peer_incoming *incoming)
+{
+    atomic_store(&incoming->has_greeted, true);
+    rpc_call_trust(incoming->call);
+}
+
 void peer_incoming_end(struct peer_incoming *incoming)
 {
     struct peer *peer = incoming->peer;

@@ -11,8 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Streams of all peers, streams that replace them, and unary calls. */
-#define CALLS_MAX 128
 #define METADATA_BYTES_MAX (16u << 10)
 #define KEEPALIVE_MS_MIN 1000
 #define PING_INTERVAL_MS_MIN 300
@@ -214,8 +212,7 @@ static void check_streams(struct peer *peer, uint64_t now_ns)
     }
 }
 
-/* Ends calls whose first message is late, since each takes one of CALLS_MAX, and checks all
- * streams. */
+/* Ends calls whose first message is late, and checks all streams. */
 static void sweep(void *context)
 {
     struct peer *peer = context;
@@ -283,11 +280,9 @@ static int listen_on(struct peer *peer, const char *address, struct listen_fault
         .address = address,
         .receive_bytes_max = PEER_BATCH_BYTES_MAX,
         .metadata_bytes_max = METADATA_BYTES_MAX,
-        .calls_max = CALLS_MAX,
         .keepalive_ms = keepalive_ms(peer),
         .ping_interval_min_ms = PING_INTERVAL_MS_MIN,
         .fault = fault,
-        .is_for_peers = true,
         .tls = peer->tls,
     };
     const struct rpc_server_handler handler = {.on_call = on_call, .context = peer};

@@ -199,6 +199,8 @@ struct peer_incoming {
 /* Begins the call with one reference, which peer_incoming_end() drops. */
 void peer_incoming_begin(struct peer_incoming *incoming, struct peer *peer, struct rpc_call *call,
                          const struct rpc_call_events *events);
+/* Its first message has shown that it is a member's one stream, or one snapshot. Loop's thread. */
+void peer_incoming_trust(struct peer_incoming *incoming);
 /* Called by on_closed. The call is not used afterwards. */
 void peer_incoming_end(struct peer_incoming *incoming);
 void peer_incoming_ref(struct peer_incoming *incoming);

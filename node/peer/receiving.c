@@ -124,7 +124,7 @@ static void take_place(struct peer_receiving *receiving, raft_member from)
         older->is_over = true;
         peer_call_refuse(older->incoming.call, GRPC_STATUS_ABORTED, "replaced by a newer stream");
     }
-    atomic_store(&receiving->incoming.has_greeted, true);
+    peer_incoming_trust(&receiving->incoming);
 }
 
 static void take_offer(struct peer_receiving *receiving, Phalanx__SnapshotPart *part)

@@ -176,7 +176,7 @@ static void greet(struct peer_stream *stream, raft_member from, const struct pee
     peer_get_cluster_id(peer, ours);
     stream->may_lack_id = !cluster_id_is_set(ours);
     note_cluster_id(stream, header);
-    atomic_store(&stream->incoming.has_greeted, true);
+    peer_incoming_trust(&stream->incoming);
     log_limit_reset(&side->refusals);
     log_news(stream, "stream from peer began");
     post_hello(stream, header);

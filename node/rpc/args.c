@@ -1,4 +1,4 @@
-/* The channel arguments that servers and channels have in common. */
+/* The arguments of channels. */
 #include "base/check.h"
 #include "base/unconst.h"
 #include "rpc/rpc_internal.h"

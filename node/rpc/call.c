@@ -1,345 +1,312 @@
-/* One incoming call. Any thread may start operations, under the call's lock. They complete on the
- * loop's thread, where all callbacks run without the lock. The call is over when RECV_CLOSE and all
- * other operations have completed. */
+/* One incoming call. The port's thread notes what happens to it, and the loop's thread tells the
+ * handler, without the lock. Answers go straight to the port. */
 #include "base/check.h"
 #include "base/errors.h"
-#include "base/list.h"
+#include "base/references.h"
+#include "base/table_hash.h"
 #include "rpc/rpc_internal.h"
+#include "rpc/server_internal.h"
 
-#include <grpc/support/alloc.h>
-#include <pthread.h>
-#include <stdatomic.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* The status and, if there is one, the last message, kept until they are sent. */
-struct answer {
-    grpc_byte_buffer *message;
-    grpc_status_code code;
-    grpc_slice text;
-    bool has_text;
-    grpc_metadata trailers[RPC_STATUS_METADATA_MAX];
-    size_t trailer_count;
+/* A trusted call is read before its handler asks, so that a message wakes each thread once. */
+#define AHEAD_BYTES_MAX (2u << 20)
+#define EVENTS_MAX 128 /* of one call between two turns */
+
+struct message {
+    struct list link;
+    size_t size;
+    uint8_t data[];
 };
 
 struct rpc_call {
-    struct rpc_server *server;
-    grpc_call_details details;
-    grpc_metadata_array metadata;
-    char *path;
-    uint64_t deadline_ns;
-    struct rpc_call_events events; /* set once, on the loop's thread */
     atomic_uint references;
-    struct rpc_tag arrived;
-    struct rpc_tag closed;
-    struct rpc_tag received;
-    struct rpc_tag headers_sent;
-    struct rpc_tag sent;
-    struct rpc_tag answered;
-    int cancelled;
-    pthread_mutex_t lock; /* guards all below, and operations on `grpc` */
-    grpc_call *grpc;      /* NULL when the call is over */
-    char *peer;
-    grpc_byte_buffer *incoming;
-    grpc_byte_buffer *outgoing;
-    struct tls_names *names; /* of the other node's certificate; NULL: none was verified */
-    struct answer answer;
-    unsigned pending;      /* operations that have not completed */
-    size_t gathered_bytes; /* received since the window was last given back at once */
+    struct rpc_server *server; /* until is_closed has been told */
+    struct h2_call *h2;        /* a reference */
+    struct rpc_proof proof;
+    char peer[H2_ENDPOINT_BYTES_MAX];
+    struct rpc_due due;
+    struct h2_post read;
+    /* Loop's thread. */
+    struct rpc_call_events events;
+    bool is_announced;
     bool is_accepted;
-    bool is_receiving;
-    bool is_half_closed;
-    bool are_headers_sent;
-    bool is_sending;
-    bool is_finishing; /* the answer is known: sent, or waiting for an outstanding send */
-    bool is_closed;    /* RECV_CLOSE completed: no operation may be started */
+
+    pthread_mutex_t lock; /* guards all below */
+    struct list messages; /* read, and not yet given to the handler */
+    size_t message_bytes;
+    bool is_due;       /* waits for the loop's thread, is being told, or is over */
+    bool is_reading;   /* the port was asked for a message, or has no more */
+    bool is_receiving; /* the handler has asked for one */
+    bool is_trusted;
+    bool has_half_close; /* to tell */
+    bool has_sent;
+    bool is_finishing;
+    bool is_closed;
+    bool is_cancelled;
 };
-
-static void start(struct rpc_call *call, const grpc_op *ops, size_t count, struct rpc_tag *tag)
-{
-    call->pending++;
-    RPC_TSAN_RELEASE(tag);
-    grpc_call_error error = grpc_call_start_batch(call->grpc, ops, count, tag, NULL);
-    CHECK(error == GRPC_CALL_OK);
-}
-
-/* Adds SEND_INITIAL_METADATA unless it was sent. Returns how many operations were added. */
-static size_t put_headers(struct rpc_call *call, grpc_op *op)
-{
-    if (call->are_headers_sent) {
-        return 0;
-    }
-    call->are_headers_sent = true;
-    op->op = GRPC_OP_SEND_INITIAL_METADATA;
-    return 1;
-}
-
-static bool is_ended(const struct rpc_call *call)
-{
-    return call->is_closed || call->is_finishing;
-}
-
-/* ---- the end ---- */
-
-static void free_call(struct rpc_call *call)
-{
-    grpc_call_details_destroy(&call->details);
-    rpc_metadata_unref(call->metadata.metadata, call->metadata.count);
-    grpc_metadata_array_destroy(&call->metadata);
-    gpr_free(call->path);
-    gpr_free(call->peer);
-    free(call->names);
-    if (call->outgoing != NULL) {
-        grpc_byte_buffer_destroy(call->outgoing);
-    }
-    if (call->answer.message != NULL) {
-        grpc_byte_buffer_destroy(call->answer.message);
-    }
-    if (call->answer.has_text) {
-        grpc_slice_unref(call->answer.text);
-    }
-    rpc_metadata_unref(call->answer.trailers, call->answer.trailer_count);
-    pthread_mutex_destroy(&call->lock);
-    free(call);
-}
-
-bool rpc_call_verify(struct rpc_call *call, char reason[TLS_REASON_BYTES_MAX])
-{
-    struct tls_names *names = calloc(1, sizeof(*names));
-    if (names == NULL) {
-        snprintf(reason, TLS_REASON_BYTES_MAX, "out of memory");
-        return false;
-    }
-    bool is_good =
-        rpc_verify_node(call->grpc, rpc_server_tls(call->server), TLS_AS_CLIENT, names, reason);
-    if (is_good) {
-        call->names = names;
-    } else {
-        free(names);
-    }
-    return is_good;
-}
-
-bool rpc_call_is_plain(const struct rpc_call *call)
-{
-    return rpc_is_plain(call->grpc);
-}
-
-const struct tls_names *rpc_call_names(const struct rpc_call *call)
-{
-    return call->names;
-}
 
 void rpc_call_ref(struct rpc_call *call)
 {
     atomic_fetch_add_explicit(&call->references, 1, memory_order_relaxed);
 }
 
+static void drop_messages(struct rpc_call *call)
+{
+    struct list *link;
+    while ((link = list_pop_front(&call->messages)) != NULL) {
+        free(LIST_ENTRY(link, struct message, link));
+    }
+    call->message_bytes = 0;
+}
+
 void rpc_call_unref(struct rpc_call *call)
 {
-    if (atomic_fetch_sub_explicit(&call->references, 1, memory_order_acq_rel) == 1) {
-        free_call(call);
+    if (references_drop(&call->references)) {
+        drop_messages(call);
+        h2_call_unref(call->h2);
+        pthread_mutex_destroy(&call->lock);
+        free(call);
     }
 }
 
-/* Called after each completion. Ends the call after the last one. */
-static void settle(struct rpc_call *call)
+/* ---- what is due; all require the lock ---- */
+
+enum event { EVENT_NONE, EVENT_SENT, EVENT_MESSAGE, EVENT_HALF_CLOSE, EVENT_CLOSED };
+
+static enum event next_event(const struct rpc_call *call)
 {
-    pthread_mutex_lock(&call->lock);
-    bool is_over = call->is_closed && call->pending == 0;
-    bool is_accepted = call->is_accepted;
+    if (!call->is_finishing) {
+        if (call->has_sent) {
+            return EVENT_SENT;
+        }
+        if (call->is_receiving && !list_is_empty(&call->messages)) {
+            return EVENT_MESSAGE;
+        }
+        if (call->is_receiving && call->has_half_close) {
+            return EVENT_HALF_CLOSE;
+        }
+    }
+    return call->is_closed ? EVENT_CLOSED : EVENT_NONE;
+}
+
+/* Returns true if the caller has to hand the call over. */
+static bool becomes_due(struct rpc_call *call)
+{
+    bool is_new = !call->is_due && next_event(call) != EVENT_NONE;
+    call->is_due |= is_new;
+    return is_new;
+}
+
+/* The woken thread finds the lock free. Only for the two threads, which the server waits for. */
+static void hand_over_and_unlock(struct rpc_call *call)
+{
+    bool is_new = becomes_due(call);
+    bool is_trusted = call->is_trusted;
     pthread_mutex_unlock(&call->lock);
-    if (!is_over) {
-        return;
+    if (is_new) {
+        rpc_handover_add(&call->server->handover, &call->due, is_trusted);
     }
-    if (is_accepted) {
-        call->events.on_closed(call, call->cancelled != 0, call->events.context);
-    }
-    pthread_mutex_lock(&call->lock);
-    grpc_call *grpc = call->grpc;
-    call->grpc = NULL;
-    pthread_mutex_unlock(&call->lock);
-    grpc_call_unref(grpc);
-    rpc_server_call_over(call->server);
-    rpc_call_unref(call);
 }
 
-/* ---- completions ---- */
-
-static void on_closed(struct rpc_tag *tag, bool is_ok)
+static bool wants_to_read(const struct rpc_call *call)
 {
-    struct rpc_call *call = CONTAINER_OF(tag, struct rpc_call, closed);
-    pthread_mutex_lock(&call->lock);
-    call->pending--;
-    call->is_closed = true;
-    pthread_mutex_unlock(&call->lock);
-    settle(call);
+    if (call->is_closed || call->is_finishing) {
+        return false;
+    }
+    return call->is_trusted ? call->message_bytes < AHEAD_BYTES_MAX
+                            : call->is_receiving && call->message_bytes == 0;
 }
 
-static void deliver(struct rpc_call *call, grpc_byte_buffer *buffer)
+static void ask_port(struct rpc_call *call)
 {
-    struct rpc_message message;
-    int rc = rpc_message_init(&message, buffer, rpc_server_receive_bytes_max(call->server));
-    if (rc != 0) {
-        const struct rpc_status status = rpc_message_status(rc);
-        rpc_call_finish(call, NULL, &status);
-        return;
+    if (!call->is_reading && wants_to_read(call) && call->message_bytes < AHEAD_BYTES_MAX / 2) {
+        call->is_reading = true;
+        rpc_call_ref(call);
+        h2_server_post(call->server->h2, &call->read);
     }
-    call->events.on_message(call, message.bytes, call->events.context);
-    rpc_message_finish(&message);
 }
 
-static void on_received(struct rpc_tag *tag, bool is_ok)
-{
-    struct rpc_call *call = CONTAINER_OF(tag, struct rpc_call, received);
-    pthread_mutex_lock(&call->lock);
-    call->pending--;
-    call->is_receiving = false;
-    grpc_byte_buffer *buffer = call->incoming;
-    call->incoming = NULL;
-    call->gathered_bytes += buffer != NULL ? grpc_byte_buffer_length(buffer) : 0;
-    bool is_wanted = !is_ended(call);
-    /* Without a message, the client half-closed or the call failed. on_closed reports a failure. */
-    bool is_half_close = buffer == NULL && !grpc_call_failed_before_recv_message(call->grpc);
-    call->is_half_closed |= buffer == NULL;
-    pthread_mutex_unlock(&call->lock);
-    if (is_wanted && buffer != NULL) {
-        deliver(call, buffer);
-    } else if (is_wanted && is_half_close) {
-        call->events.on_half_close(call, call->events.context);
-    }
-    if (buffer != NULL) {
-        grpc_byte_buffer_destroy(buffer);
-    }
-    settle(call);
-}
+/* ---- the loop's thread ---- */
 
-static void on_headers_sent(struct rpc_tag *tag, bool is_ok)
+static void announce(struct rpc_call *call)
 {
-    struct rpc_call *call = CONTAINER_OF(tag, struct rpc_call, headers_sent);
-    pthread_mutex_lock(&call->lock);
-    call->pending--;
-    pthread_mutex_unlock(&call->lock);
-    settle(call);
-}
-
-/* Requires the lock and no outstanding send. */
-static void start_answer(struct rpc_call *call)
-{
-    grpc_op ops[3];
-    memset(ops, 0, sizeof(ops));
-    size_t count = put_headers(call, &ops[0]);
-    if (call->answer.message != NULL) {
-        ops[count].op = GRPC_OP_SEND_MESSAGE;
-        ops[count++].data.send_message.send_message = call->answer.message;
-    }
-    ops[count].op = GRPC_OP_SEND_STATUS_FROM_SERVER;
-    ops[count].data.send_status_from_server.status = call->answer.code;
-    ops[count].data.send_status_from_server.trailing_metadata = call->answer.trailers;
-    ops[count].data.send_status_from_server.trailing_metadata_count = call->answer.trailer_count;
-    if (call->answer.has_text) {
-        ops[count].data.send_status_from_server.status_details = &call->answer.text;
-    }
-    count++;
-    start(call, ops, count, &call->answered);
-}
-
-static void on_sent(struct rpc_tag *tag, bool is_ok)
-{
-    struct rpc_call *call = CONTAINER_OF(tag, struct rpc_call, sent);
-    pthread_mutex_lock(&call->lock);
-    call->pending--;
-    call->is_sending = false;
-    grpc_byte_buffer *buffer = call->outgoing;
-    call->outgoing = NULL;
-    if (call->is_finishing && !call->is_closed) {
-        start_answer(call);
-    }
-    bool is_wanted = is_ok && !is_ended(call);
-    pthread_mutex_unlock(&call->lock);
-    grpc_byte_buffer_destroy(buffer);
-    if (is_wanted && call->events.on_sent != NULL) {
-        call->events.on_sent(call, call->events.context);
-    }
-    settle(call);
-}
-
-static void on_answered(struct rpc_tag *tag, bool is_ok)
-{
-    struct rpc_call *call = CONTAINER_OF(tag, struct rpc_call, answered);
-    pthread_mutex_lock(&call->lock);
-    call->pending--;
-    pthread_mutex_unlock(&call->lock);
-    settle(call);
-}
-
-/* ---- arrival ---- */
-
-static void open_call(struct rpc_call *call)
-{
-    call->path = grpc_slice_to_c_string(call->details.method);
-    call->deadline_ns = rpc_timespec_ns(call->details.deadline);
-    /* The values belong to gRPC's call. References let them outlive it. */
-    for (size_t i = 0; i < call->metadata.count; i++) {
-        grpc_slice_ref(call->metadata.metadata[i].key);
-        grpc_slice_ref(call->metadata.metadata[i].value);
-    }
-    grpc_op op;
-    memset(&op, 0, sizeof(op));
-    op.op = GRPC_OP_RECV_CLOSE_ON_SERVER;
-    op.data.recv_close_on_server.cancelled = &call->cancelled;
-    pthread_mutex_lock(&call->lock);
-    start(call, &op, 1, &call->closed);
-    pthread_mutex_unlock(&call->lock);
-}
-
-static void on_arrived(struct rpc_tag *tag, bool is_ok)
-{
-    struct rpc_call *call = CONTAINER_OF(tag, struct rpc_call, arrived);
-    struct rpc_server *server = call->server;
-    if (!is_ok) {
-        call->metadata.count = 0;
-        free_call(call);
-        rpc_server_slot_taken(server, false);
-        return;
-    }
-    bool is_welcome = rpc_server_slot_taken(server, true);
-    open_call(call);
-    if (!is_welcome) {
-        rpc_call_finish(call, NULL, rpc_server_busy(server));
-        return;
-    }
-    rpc_server_handle(server, call);
-    /* Nothing can have completed meanwhile, since completions run on this thread. */
+    call->is_announced = true;
+    call->server->handler.on_call(call->server->handler.context, call);
     pthread_mutex_lock(&call->lock);
     CHECK(call->is_accepted || call->is_finishing);
     pthread_mutex_unlock(&call->lock);
 }
 
-int rpc_call_request(struct rpc_server *server)
+/* The caller frees `*message`. After EVENT_NONE the call is not due any more. */
+static enum event take_event(struct rpc_call *call, struct message **message)
+{
+    pthread_mutex_lock(&call->lock);
+    enum event event = next_event(call);
+    call->is_due = event != EVENT_NONE;
+    call->has_sent = false;
+    if (event == EVENT_MESSAGE) {
+        struct list *link = list_pop_front(&call->messages);
+        *message = LIST_ENTRY(link, struct message, link);
+        call->message_bytes -= sizeof(**message) + (*message)->size;
+        call->is_receiving = false;
+    } else if (event == EVENT_HALF_CLOSE) {
+        call->has_half_close = false;
+        call->is_receiving = false;
+    }
+    pthread_mutex_unlock(&call->lock);
+    return event;
+}
+
+/* Returns false if there is no more to tell. The call may be freed then. */
+static bool tell_one(struct rpc_call *call)
+{
+    const struct rpc_call_events *events = &call->events;
+    struct message *message = NULL;
+    switch (take_event(call, &message)) {
+    case EVENT_SENT:
+        if (events->on_sent != NULL) {
+            events->on_sent(call, events->context);
+        }
+        return true;
+    case EVENT_MESSAGE:
+        events->on_message(call, (struct bytes){message->data, message->size}, events->context);
+        free(message);
+        return true;
+    case EVENT_HALF_CLOSE:
+        events->on_half_close(call, events->context);
+        return true;
+    case EVENT_CLOSED:
+        if (call->is_accepted) {
+            events->on_closed(call, call->is_cancelled, events->context);
+        }
+        rpc_call_unref(call);
+        break;
+    case EVENT_NONE:
+        break;
+    }
+    return false;
+}
+
+static void tell(struct rpc_due *due)
+{
+    struct rpc_call *call = CONTAINER_OF(due, struct rpc_call, due);
+    if (!call->is_announced) {
+        announce(call);
+    }
+    for (int i = 0; i < EVENTS_MAX; i++) {
+        if (!tell_one(call)) {
+            return;
+        }
+    }
+    pthread_mutex_lock(&call->lock);
+    call->is_due = false;
+    hand_over_and_unlock(call);
+}
+
+/* ---- the port's thread ---- */
+
+/* Requires the lock, and that the port has no receive outstanding. */
+static void read_on_and_unlock(struct rpc_call *call)
+{
+    bool is_wanted = wants_to_read(call);
+    bool is_trusted = call->is_trusted;
+    call->is_reading = is_wanted;
+    hand_over_and_unlock(call);
+    if (is_wanted && is_trusted) {
+        h2_call_trust(call->h2);
+    }
+    if (is_wanted) {
+        h2_call_receive(call->h2);
+    }
+}
+
+static void on_read(struct h2_post *post)
+{
+    struct rpc_call *call = CONTAINER_OF(post, struct rpc_call, read);
+    pthread_mutex_lock(&call->lock);
+    read_on_and_unlock(call);
+    rpc_call_unref(call);
+}
+
+static void on_message(struct h2_call *h2, struct bytes bytes, void *context)
+{
+    struct rpc_call *call = context;
+    struct message *message = malloc(sizeof(*message) + bytes.size);
+    if (message == NULL) {
+        const struct rpc_status status = rpc_message_status(ERR_NOMEM);
+        rpc_call_finish(call, NULL, &status);
+        return;
+    }
+    message->size = bytes.size;
+    memcpy(message->data, bytes.data, bytes.size);
+    pthread_mutex_lock(&call->lock);
+    list_push_back(&call->messages, &message->link);
+    call->message_bytes += sizeof(*message) + bytes.size;
+    read_on_and_unlock(call);
+}
+
+static void on_half_close(struct h2_call *h2, void *context)
+{
+    struct rpc_call *call = context;
+    pthread_mutex_lock(&call->lock);
+    call->has_half_close = true;
+    hand_over_and_unlock(call);
+}
+
+static void on_sent(struct h2_call *h2, void *context)
+{
+    struct rpc_call *call = context;
+    pthread_mutex_lock(&call->lock);
+    call->has_sent = true;
+    hand_over_and_unlock(call);
+}
+
+static void on_closed(struct h2_call *h2, bool is_cancelled, void *context)
+{
+    struct rpc_call *call = context;
+    if (rpc_handover_take_back(&call->server->handover, &call->due)) {
+        rpc_call_unref(call);
+        return;
+    }
+    pthread_mutex_lock(&call->lock);
+    call->is_closed = true;
+    call->is_cancelled = is_cancelled || !call->is_finishing;
+    if (!call->is_trusted) {
+        drop_messages(call); /* the port's budget covers them no longer */
+        call->has_half_close = false;
+    }
+    hand_over_and_unlock(call);
+}
+
+int rpc_call_begin(struct rpc_server *server, struct h2_call *h2, const struct rpc_proof *proof)
 {
     struct rpc_call *call = calloc(1, sizeof(*call));
     if (call == NULL) {
         return ERR_NOMEM;
     }
+    atomic_init(&call->references, 1); /* until on_closed was told */
     call->server = server;
-    atomic_init(&call->references, 1);
-    call->arrived.fn = on_arrived;
-    call->closed.fn = on_closed;
-    call->received.fn = on_received;
-    call->headers_sent.fn = on_headers_sent;
-    call->sent.fn = on_sent;
-    call->answered.fn = on_answered;
+    call->h2 = h2;
+    h2_call_ref(h2);
+    call->proof = *proof;
+    h2_call_endpoint(h2, call->peer);
+    call->due.run = tell;
+    call->due.address_hash = table_hash(h2_call_address(h2), strlen(h2_call_address(h2)));
+    call->read.run = on_read;
     pthread_mutex_init(&call->lock, NULL);
-    grpc_call_details_init(&call->details);
-    grpc_metadata_array_init(&call->metadata);
-    grpc_completion_queue *queue = rpc_loop_queue(rpc_server_loop(server));
-    RPC_TSAN_RELEASE(&call->arrived);
-    grpc_call_error error =
-        grpc_server_request_call(rpc_server_grpc(server), &call->grpc, &call->details,
-                                 &call->metadata, queue, queue, &call->arrived);
-    CHECK(error == GRPC_CALL_OK);
+    list_init(&call->messages);
+    const struct h2_call_events events = {
+        .on_message = on_message,
+        .on_half_close = on_half_close,
+        .on_sent = on_sent,
+        .on_closed = on_closed,
+        .context = call,
+    };
+    h2_call_accept(h2, &events);
+    call->is_due = true;
+    rpc_handover_add(&server->handover, &call->due, false);
     return 0;
 }
 
@@ -347,166 +314,92 @@ int rpc_call_request(struct rpc_server *server)
 
 const char *rpc_call_path(const struct rpc_call *call)
 {
-    return call->path;
+    return h2_call_path(call->h2);
 }
 
-const char *rpc_call_peer(struct rpc_call *call)
+const char *rpc_call_peer(const struct rpc_call *call)
 {
-    pthread_mutex_lock(&call->lock);
-    if (call->peer == NULL && call->grpc != NULL) {
-        call->peer = rpc_peer_text(call->grpc);
-    }
-    const char *peer = call->peer != NULL ? call->peer : "";
-    pthread_mutex_unlock(&call->lock);
-    return peer;
+    return call->peer;
 }
 
 uint64_t rpc_call_deadline_ns(const struct rpc_call *call)
 {
-    return call->deadline_ns;
+    return h2_call_deadline_ns(call->h2);
 }
 
 struct bytes rpc_call_metadata(const struct rpc_call *call, const char *key)
 {
-    return rpc_metadata_find(&call->metadata, key);
+    return h2_call_metadata(call->h2, key);
+}
+
+bool rpc_call_verify(const struct rpc_call *call, char reason[TLS_REASON_BYTES_MAX])
+{
+    memcpy(reason, call->proof.reason, TLS_REASON_BYTES_MAX);
+    return call->proof.is_good;
+}
+
+bool rpc_call_is_plain(const struct rpc_call *call)
+{
+    return call->proof.is_plain;
+}
+
+const struct tls_names *rpc_call_names(const struct rpc_call *call)
+{
+    return call->proof.is_good ? &call->proof.names : NULL;
 }
 
 void rpc_call_accept(struct rpc_call *call, const struct rpc_call_events *events)
 {
-    CHECK(rpc_loop_is_current(rpc_server_loop(call->server)));
-    pthread_mutex_lock(&call->lock);
+    CHECK(rpc_loop_is_current(call->server->handover.loop));
     CHECK(!call->is_accepted);
     call->events = *events;
     call->is_accepted = true;
+}
+
+void rpc_call_trust(struct rpc_call *call)
+{
+    pthread_mutex_lock(&call->lock);
+    call->is_trusted = true;
+    ask_port(call);
     pthread_mutex_unlock(&call->lock);
 }
 
 void rpc_call_receive(struct rpc_call *call)
 {
     pthread_mutex_lock(&call->lock);
-    CHECK(call->is_accepted);
-    CHECK(!call->is_receiving);
-    if (!is_ended(call) && !call->is_half_closed) {
-        grpc_op op;
-        memset(&op, 0, sizeof(op));
-        op.op = GRPC_OP_RECV_MESSAGE;
-        op.data.recv_message.recv_message = &call->incoming;
-        call->is_receiving = true;
-        if (call->gathered_bytes >= RPC_WINDOW_GATHER_BYTES) {
-            call->gathered_bytes = 0;
-        }
-        /* Only if nothing else of this call is on its way, which would wait too. */
-        rpc_window_gather(call->gathered_bytes > 0 && call->pending == 1);
-        start(call, &op, 1, &call->received);
-        rpc_window_gather(false);
+    CHECK(!call->is_receiving || call->is_finishing || call->is_closed);
+    call->is_receiving = true;
+    ask_port(call);
+    if (becomes_due(call)) {
+        rpc_handover_add(&call->server->handover, &call->due, call->is_trusted);
     }
     pthread_mutex_unlock(&call->lock);
 }
 
 void rpc_call_send_headers(struct rpc_call *call)
 {
-    grpc_metadata mark;
-    memset(&mark, 0, sizeof(mark));
-    mark.key = grpc_slice_from_static_string(RPC_HEADERS_MARK);
-    mark.value = grpc_slice_from_static_string("open");
-    grpc_op op;
-    memset(&op, 0, sizeof(op));
-    pthread_mutex_lock(&call->lock);
-    if (!is_ended(call) && put_headers(call, &op) > 0) {
-        op.data.send_initial_metadata.metadata = &mark;
-        op.data.send_initial_metadata.count = 1;
-        start(call, &op, 1, &call->headers_sent);
-    }
-    pthread_mutex_unlock(&call->lock);
-}
-
-/* Takes ownership of `buffer`. */
-static int send_buffer(struct rpc_call *call, grpc_byte_buffer *buffer)
-{
-    pthread_mutex_lock(&call->lock);
-    CHECK(!call->is_sending || is_ended(call));
-    bool is_open = !is_ended(call);
-    if (is_open) {
-        grpc_op ops[2];
-        memset(ops, 0, sizeof(ops));
-        size_t count = put_headers(call, &ops[0]);
-        ops[count].op = GRPC_OP_SEND_MESSAGE;
-        ops[count++].data.send_message.send_message = buffer;
-        call->outgoing = buffer;
-        call->is_sending = true;
-        start(call, ops, count, &call->sent);
-    }
-    pthread_mutex_unlock(&call->lock);
-    if (!is_open) {
-        grpc_byte_buffer_destroy(buffer);
-        return ERR_CLOSED;
-    }
-    return 0;
+    h2_call_send_headers(call->h2);
 }
 
 int rpc_call_send(struct rpc_call *call, struct bytes message)
 {
-    return send_buffer(call, rpc_buffer_of_bytes(message));
-}
-
-int rpc_call_send_slice(struct rpc_call *call, grpc_slice slice)
-{
-    return send_buffer(call, grpc_raw_byte_buffer_create(&slice, 1));
-}
-
-static void fill_answer(struct answer *answer, const struct bytes *message,
-                        const struct rpc_status *status)
-{
-    CHECK(status->trailer_count <= RPC_STATUS_METADATA_MAX);
-    answer->code = (grpc_status_code)status->code;
-    if (message != NULL) {
-        answer->message = rpc_buffer_of_bytes(*message);
-    }
-    if (status->message != NULL) {
-        answer->text = grpc_slice_from_copied_string(status->message);
-        answer->has_text = true;
-    }
-    for (size_t i = 0; i < status->trailer_count; i++) {
-        bool is_legal = rpc_metadata_copy(&status->trailers[i], &answer->trailers[i]);
-        CHECK(is_legal);
-        answer->trailer_count++;
-    }
-}
-
-static void answer_on_loop(void *context)
-{
-    struct rpc_call *call = context;
-    pthread_mutex_lock(&call->lock);
-    call->pending--;
-    if (!call->is_closed) {
-        start_answer(call);
-    }
-    pthread_mutex_unlock(&call->lock);
-    settle(call);
-}
-
-/* The loop's thread starts the answers, many at a time. If another thread starts an operation, gRPC
- * hands work between the threads and wakes the loop for each. Requires the lock. */
-static void pass_answer(struct rpc_call *call)
-{
-    struct rpc_loop *loop = rpc_server_loop(call->server);
-    if (!rpc_loop_is_current(loop) && rpc_loop_post(loop, 0, answer_on_loop, call) == 0) {
-        call->pending++;
-        return;
-    }
-    start_answer(call);
+    return h2_call_send(call->h2, message);
 }
 
 void rpc_call_finish(struct rpc_call *call, const struct bytes *message,
                      const struct rpc_status *status)
 {
-    pthread_mutex_lock(&call->lock);
-    if (!is_ended(call)) {
-        call->is_finishing = true;
-        fill_answer(&call->answer, message, status);
-        if (!call->is_sending) {
-            pass_answer(call);
-        }
+    _Static_assert(RPC_STATUS_METADATA_MAX <= H2_TRAILERS_MAX, "all trailers fit");
+    CHECK(status->trailer_count <= RPC_STATUS_METADATA_MAX);
+    struct h2_status answer = {
+        .code = status->code, .message = status->message, .trailer_count = status->trailer_count};
+    for (size_t i = 0; i < status->trailer_count; i++) {
+        answer.trailers[i] =
+            (struct h2_metadata){status->trailers[i].key, status->trailers[i].value};
     }
+    pthread_mutex_lock(&call->lock);
+    call->is_finishing = true;
+    drop_messages(call);
     pthread_mutex_unlock(&call->lock);
+    h2_call_finish(call->h2, message, &answer);
 }

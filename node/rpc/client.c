@@ -78,7 +78,7 @@ void rpc_client_release(struct rpc_client_call *call)
 bool rpc_client_verify(struct rpc_client_call *call, struct tls_nodes *nodes, struct tls_names *out)
 {
     char reason[TLS_REASON_BYTES_MAX];
-    return rpc_verify_node(call->grpc, nodes, TLS_AS_SERVER, out, reason);
+    return rpc_verify_node(call->grpc, nodes, out, reason);
 }
 
 /* Reads the message of an OK answer. Without a readable message, the result is an error. */

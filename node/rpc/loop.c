@@ -30,8 +30,8 @@ struct post {
 };
 
 /* gRPC's poller reads one ready connection in each pass. After a long turn, such as one with a slow
- * fsync, messages wait at all connections. They are read before the next turn. Otherwise a leader
- * would receive no answers during two turns and step down. */
+ * fsync, window updates and answers to pings wait at all dialled connections. They are read before
+ * the next turn, so that no stream stalls or times out. */
 #define LONG_TURN_NS (5 * NS_PER_MS)
 #define PASSES_AFTER_LONG_TURN 32
 
@@ -78,21 +78,6 @@ gpr_timespec rpc_timespec(uint64_t monotonic_ns)
         return gpr_inf_future(GPR_CLOCK_MONOTONIC);
     }
     return gpr_time_from_nanos((int64_t)monotonic_ns, GPR_CLOCK_MONOTONIC);
-}
-
-uint64_t rpc_timespec_ns(gpr_timespec time)
-{
-    if (gpr_time_cmp(time, gpr_inf_future(time.clock_type)) == 0) {
-        return UINT64_MAX;
-    }
-    gpr_timespec monotonic = gpr_convert_clock_type(time, GPR_CLOCK_MONOTONIC);
-    if (monotonic.tv_sec < 0) {
-        return 0;
-    }
-    if ((uint64_t)monotonic.tv_sec >= INT64_MAX / NS_PER_S) {
-        return UINT64_MAX;
-    }
-    return (uint64_t)monotonic.tv_sec * NS_PER_S + (uint64_t)monotonic.tv_nsec;
 }
 
 static const struct rpc_loop *thread_of(const struct rpc_loop *loop)

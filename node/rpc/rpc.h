@@ -1,6 +1,6 @@
-/* gRPC over the C core: a loop (completion queue and its thread), servers with unary and streaming
- * calls, and client channels with unary calls and streams. It carries bytes. The caller interprets
- * them.
+/* gRPC for nodes and tools: a loop (the C core's completion queue and its thread), client channels
+ * of the C core with unary calls and streams, and a server for other nodes, whose calls are handled
+ * on a loop. It carries bytes. The caller interprets them.
  *
  * Threads: callbacks run on the loop's thread. Other functions may be called from any thread. No
  * callback runs inside a function of this module, unless its comment says so.
@@ -56,6 +56,12 @@ uint64_t rpc_loop_turn_delay_ns(const struct rpc_loop *loop);
 
 /* ---- server ---- */
 
+/* A server reads, decrypts and checks on a thread of its own (h2/h2.h). A call is a stranger's
+ * until rpc_call_trust(). Strangers share a bound of memory, must send a message within 10 s, and
+ * lose their connections to newer ones. */
+#define RPC_STRANGERS_BYTES_MAX \
+    (80u << 20) /* a quarter for an address, an eighth for a connection */
+
 struct rpc_server;
 struct rpc_call; /* one incoming call; reference counted */
 
@@ -73,8 +79,7 @@ struct rpc_status {
     size_t trailer_count; /* binary values under keys that end in -bin */
 };
 
-/* The most that a compressed message may become. Nodes compress nothing, and inflating takes time
- * of the loop's thread. */
+/* The most that a compressed message may become. Nodes compress nothing. */
 #define RPC_INFLATED_BYTES_MAX (128u << 10)
 
 struct rpc_server_handler {
@@ -85,15 +90,12 @@ struct rpc_server_handler {
 };
 
 struct rpc_server_options {
-    const char *address;         /* host:port; port 0 picks one, see rpc_server_port() */
-    uint32_t receive_bytes_max;  /* larger messages end their call with RESOURCE_EXHAUSTED */
-    uint32_t metadata_bytes_max; /* of all request headers */
-    uint32_t calls_max; /* concurrent calls of all connections; more are answered with `busy` */
-    const struct rpc_status *busy; /* outlives the server; NULL: a plain RESOURCE_EXHAUSTED */
+    const char *address;           /* host:port; port 0 picks one, see rpc_server_port() */
+    uint32_t receive_bytes_max;    /* larger messages end their call with RESOURCE_EXHAUSTED */
+    uint32_t metadata_bytes_max;   /* of all request headers */
     uint32_t keepalive_ms;         /* interval of the server's pings; 0: none */
     uint32_t ping_interval_min_ms; /* clients may ping this often, with or without calls */
     struct listen_fault *fault;    /* NULL, or receives why listening failed */
-    bool is_for_peers; /* for other nodes: may use descriptors that are reserved for them */
     /* NULL: plain. Otherwise TLS and plain connections are served, and the handler asks
      * rpc_call_verify() about each call. Outlives the server. */
     struct tls_nodes *tls;
@@ -105,11 +107,8 @@ struct rpc_server_options {
 int rpc_server_create(struct rpc_loop *loop, const struct rpc_server_options *options,
                       const struct rpc_server_handler *handler, struct rpc_server **out);
 int rpc_server_port(const struct rpc_server *server);
-/* Refuses new calls and sends GOAWAY. Running calls continue. */
+/* Refuses new connections and sends GOAWAY. Running calls continue. */
 void rpc_server_close(struct rpc_server *server);
-/* Shuts down the sending side of all connections (a FIN) before the process ends. The clients'
- * calls end with UNAVAILABLE, while rpc_server_close() would cancel calls that arrive meanwhile. */
-void rpc_server_hang_up(const struct rpc_server *server);
 /* Closes, waits up to grace_ms for running calls, cancels the rest, waits for them. Blocks; not
  * from the loop's thread. */
 void rpc_server_stop(struct rpc_server *server, uint32_t grace_ms);
@@ -133,17 +132,17 @@ struct rpc_call_events {
 
 /* These are valid until on_closed or as long as a reference is held. */
 const char *rpc_call_path(const struct rpc_call *call);
-/* Empty if first requested after the end. */
-const char *rpc_call_peer(struct rpc_call *call);
+/* "ipv4:HOST:PORT" or "ipv6:[HOST]:PORT". */
+const char *rpc_call_peer(const struct rpc_call *call);
 /* Monotonic; UINT64_MAX when the client set none. */
 uint64_t rpc_call_deadline_ns(const struct rpc_call *call);
 /* Returns the first value of `key`; data NULL if absent. */
 struct bytes rpc_call_metadata(const struct rpc_call *call, const char *key);
 
-/* Verifies the certificate of the other node. Returns false with a reason, also for a plain
- * connection. In on_call only, and only if the server has TLS. */
-bool rpc_call_verify(struct rpc_call *call, char reason[TLS_REASON_BYTES_MAX]);
-/* True if its connection is not encrypted. In on_call only. */
+/* Returns whether the other node's certificate was good when the call began. If not, also for a
+ * plain connection, gives the reason. */
+bool rpc_call_verify(const struct rpc_call *call, char reason[TLS_REASON_BYTES_MAX]);
+/* True if its connection is not encrypted. */
 bool rpc_call_is_plain(const struct rpc_call *call);
 /* What the verified certificate is for; NULL: there is none. */
 const struct tls_names *rpc_call_names(const struct rpc_call *call);
@@ -151,6 +150,9 @@ const struct tls_names *rpc_call_names(const struct rpc_call *call);
 /* Starts the call's events. In on_call only (CHECKed). No message is read before
  * rpc_call_receive(). */
 void rpc_call_accept(struct rpc_call *call, const struct rpc_call_events *events);
+/* Says that the call is a member's: it is served first, is read ahead, and strangers cannot take
+ * its connection or memory. The handler bounds the number of such calls. */
+void rpc_call_trust(struct rpc_call *call);
 /* Reads one more message. At most one receive is outstanding (CHECKed). Does nothing after the
  * half-close. */
 void rpc_call_receive(struct rpc_call *call);
@@ -158,10 +160,8 @@ void rpc_call_receive(struct rpc_call *call);
  * established. */
 void rpc_call_send_headers(struct rpc_call *call);
 /* Sends one message. The next may be sent after on_sent (CHECKed). Copies `message`.
- * Errors: ERR_CLOSED (the call is over). */
+ * Errors: ERR_CLOSED (the call is over), ERR_FULL (it was ended for its memory), ERR_NOMEM. */
 int rpc_call_send(struct rpc_call *call, struct bytes message);
-/* As rpc_call_send() with a shared slice, to which it takes a reference. */
-int rpc_call_send_slice(struct rpc_call *call, grpc_slice slice);
 /* Ends the call. Later functions do nothing, and the only event left is on_closed. If several
  * threads finish the call, the first wins. `message` (may be NULL) is the unary answer, sent in one
  * batch. The status follows an outstanding send. Any thread. Copies everything. */

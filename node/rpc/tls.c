@@ -1,6 +1,5 @@
-/* TLS between nodes for gRPC's C core. gRPC shakes hands and encrypts. Which certificates are good
- * is decided by tls/nodes.h: at once where this node dialled, and at each call where another one
- * did, so that a refused node gets the reason as a status. */
+/* TLS to the nodes that this one dials. gRPC's C core shakes hands and encrypts. Which certificates
+ * are good is decided by tls/nodes.h. */
 #include "base/check.h"
 #include "rpc/rpc_internal.h"
 #include "tls/nodes.h"
@@ -8,41 +7,11 @@
 #include <grpc/grpc_security.h>
 #include <grpc/support/alloc.h>
 #include <grpc/support/string_util.h>
-#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 
-/* ---- servers ---- */
-
-/* gRPC asks before each handshake. */
-static grpc_ssl_certificate_config_reload_status
-give_files(void *context, grpc_ssl_server_certificate_config **out)
-{
-    struct rpc_tls_port *port = context;
-    const struct tls_node_files *files = tls_nodes_acquire(port->nodes);
-    bool is_new = files->generation != port->generation;
-    if (is_new) {
-        const grpc_ssl_pem_key_cert_pair pair = {.private_key = files->key,
-                                                 .cert_chain = files->cert};
-        *out = grpc_ssl_server_certificate_config_create(files->ca, &pair, 1);
-        port->generation = files->generation;
-    }
-    tls_nodes_release(files);
-    return is_new ? GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_NEW
-                  : GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_UNCHANGED;
-}
-
-grpc_server_credentials *rpc_server_credentials(struct rpc_tls_port *port)
-{
-    if (port == NULL) {
-        return grpc_insecure_server_credentials_create();
-    }
-    return grpc_ssl_server_credentials_create_with_options(
-        grpc_ssl_server_credentials_create_options_using_config_fetcher(
-            GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_BUT_DONT_VERIFY, give_files, port));
-}
+/* ---- calls ---- */
 
 static struct bytes find_property(const grpc_auth_context *context, const char *name)
 {
@@ -52,17 +21,8 @@ static struct bytes find_property(const grpc_auth_context *context, const char *
                             : (struct bytes){NULL, 0};
 }
 
-bool rpc_is_plain(grpc_call *call)
-{
-    grpc_auth_context *context = grpc_call_auth_context(call);
-    bool has_certificate =
-        context != NULL && find_property(context, GRPC_X509_PEM_CERT_PROPERTY_NAME).data != NULL;
-    grpc_auth_context_release(context);
-    return !has_certificate;
-}
-
-bool rpc_verify_node(grpc_call *call, struct tls_nodes *nodes, enum tls_use use,
-                     struct tls_names *out, char reason[TLS_REASON_BYTES_MAX])
+bool rpc_verify_node(grpc_call *call, struct tls_nodes *nodes, struct tls_names *out,
+                     char reason[TLS_REASON_BYTES_MAX])
 {
     grpc_auth_context *context = grpc_call_auth_context(call);
     struct bytes cert = {NULL, 0};
@@ -72,36 +32,13 @@ bool rpc_verify_node(grpc_call *call, struct tls_nodes *nodes, enum tls_use use,
     }
     if (cert.data != NULL) {
         struct bytes chain = find_property(context, GRPC_X509_PEM_CERT_CHAIN_PROPERTY_NAME);
-        is_good = tls_nodes_verify(nodes, cert, chain, use, NULL, out, reason);
+        is_good = tls_nodes_verify(nodes, cert, chain, TLS_AS_SERVER, NULL, out, reason);
     } else {
         *out = (struct tls_names){.text = ""};
         snprintf(reason, TLS_REASON_BYTES_MAX, "expected TLS; came a plain connection");
     }
     grpc_auth_context_release(context);
     return is_good;
-}
-
-char *rpc_peer_text(grpc_call *call)
-{
-    char *text = grpc_call_get_peer(call);
-    struct sockaddr_storage from;
-    socklen_t size = sizeof(from);
-    char host[NI_MAXHOST];
-    char port[NI_MAXSERV];
-    int fd;
-    if (text == NULL || sscanf(text, "fd:%d", &fd) != 1 ||
-        getpeername(fd, (struct sockaddr *)&from, &size) != 0 ||
-        getnameinfo((struct sockaddr *)&from, size, host, sizeof(host), port, sizeof(port),
-                    NI_NUMERICHOST | NI_NUMERICSERV) != 0) {
-        return text;
-    }
-    static const char mapped[] = "::ffff:"; /* IPv4 on a socket of both */
-    bool is_mapped = strncmp(host, mapped, sizeof(mapped) - 1) == 0;
-    bool is_ipv6 = from.ss_family == AF_INET6 && !is_mapped;
-    gpr_free(text);
-    (void)gpr_asprintf(&text, is_ipv6 ? "ipv6:[%s]:%s" : "ipv4:%s:%s",
-                       host + (is_mapped ? sizeof(mapped) - 1 : 0), port);
-    return text;
 }
 
 /* ---- channels ---- */

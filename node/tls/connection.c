@@ -99,8 +99,10 @@ static void warn(struct tls_connection *connection, const char *reason)
         (void)getnameinfo((struct sockaddr *)&from, size, address, sizeof(address), NULL, 0,
                           NI_NUMERICHOST);
     }
-    log_warn("tls", "a client's handshake failed", LOG_STR("reason", reason),
-             LOG_STR("address", address), LOG_U64("suppressed", suppressed));
+    bool is_node = connection->port->protocol == TLS_NODES;
+    log_warn(
+        "tls", is_node ? "a handshake on the peers' port failed" : "a client's handshake failed",
+        LOG_STR("reason", reason), LOG_STR("address", address), LOG_U64("suppressed", suppressed));
 }
 
 /* ---- handshakes ---- */
@@ -246,8 +248,10 @@ static ssize_t greet(struct tls_connection *connection)
     if (first == HANDSHAKE_RECORD) {
         return begin_handshake(connection) == 0 ? 1 : -1;
     }
-    warn(connection, "it does not speak TLS");
-    if (connection->port->protocol == TLS_HTTP2) {
+    if (connection->port->protocol != TLS_NODES) {
+        warn(connection, "it does not speak TLS");
+    }
+    if (connection->port->protocol != TLS_HTTP1) {
         connection->state = TLS_PLAIN;
     } else {
         refuse_plain_http(connection);
@@ -405,4 +409,9 @@ bool tls_is_plain(const struct tls_connection *connection)
 const struct tls_client *tls_connection_client(const struct tls_connection *connection)
 {
     return connection->has_client ? &connection->client : NULL;
+}
+
+const SSL *tls_connection_ssl(const struct tls_connection *connection)
+{
+    return connection->ssl;
 }

@@ -21,8 +21,7 @@
 
 #define CHAIN_BYTES_MAX (64u << 10) /* of a certificate that another node shows */
 #define VERIFY_DEPTH 5
-/* Verifying costs two signatures, on the node's thread: what was decided is remembered for a
- * while, so that a stranger's many calls on one connection cost little. */
+/* Verifying costs two signatures, so what was decided is remembered for a while. */
 #define DECISIONS_MAX 16
 #define DECISION_S 60
 
@@ -39,10 +38,12 @@ struct tls_node_identity {
     struct tls_material material;
     struct tls_node_files files;
     X509_STORE *trusted;
+    struct tls_identity *server; /* until tls_nodes_commit() */
     char ca_name[128];
 };
 
 struct tls_nodes {
+    struct tls *server;
     pthread_mutex_t lock;
     struct tls_node_identity *identity;
     uint64_t generation;
@@ -93,6 +94,12 @@ static int create_identity(const struct tls_files *files, bool is_reload,
         rc = ERR_INVALID;
         goto discard;
     }
+    identity->server = tls_identity_for_nodes(&identity->material);
+    if (identity->server == NULL) {
+        snprintf(error, error_size, "%s: cannot be used: %s", files->cert_file, tls_failure());
+        rc = ERR_INVALID;
+        goto discard;
+    }
     identity->files = (struct tls_node_files){
         .cert = buf_text(&identity->material.cert_pem),
         .key = buf_text(&identity->material.key_pem),
@@ -111,6 +118,7 @@ void tls_nodes_discard(struct tls_node_identity *identity)
 {
     if (identity != NULL && references_drop(&identity->references)) {
         X509_STORE_free(identity->trusted);
+        tls_discard(identity->server);
         tls_material_finish(&identity->material);
         free(identity);
     }
@@ -124,6 +132,8 @@ int tls_nodes_prepare(const struct tls_files *files, struct tls_node_identity **
 
 void tls_nodes_commit(struct tls_nodes *nodes, struct tls_node_identity *identity)
 {
+    tls_commit(nodes->server, identity->server);
+    identity->server = NULL;
     pthread_mutex_lock(&nodes->lock);
     struct tls_node_identity *before = nodes->identity;
     nodes->identity = identity;
@@ -142,11 +152,14 @@ int tls_nodes_create(const struct tls_files *files, struct tls_nodes **out, char
         return rc;
     }
     struct tls_nodes *nodes = calloc(1, sizeof(*nodes));
-    if (nodes == NULL) {
+    struct tls *server = nodes != NULL ? tls_create_empty() : NULL;
+    if (server == NULL) {
+        free(nodes);
         tls_nodes_discard(identity);
         snprintf(error, error_size, "%s: out of memory", files->cert_file);
         return ERR_NOMEM;
     }
+    nodes->server = server;
     pthread_mutex_init(&nodes->lock, NULL);
     tls_nodes_commit(nodes, identity);
     *out = nodes;
@@ -157,9 +170,15 @@ void tls_nodes_destroy(struct tls_nodes *nodes)
 {
     if (nodes != NULL) {
         tls_nodes_discard(nodes->identity);
+        tls_destroy(nodes->server);
         pthread_mutex_destroy(&nodes->lock);
         free(nodes);
     }
+}
+
+struct tls *tls_nodes_server(struct tls_nodes *nodes)
+{
+    return nodes->server;
 }
 
 static struct tls_node_identity *acquire(struct tls_nodes *nodes)
@@ -355,6 +374,31 @@ bool tls_nodes_verify(struct tls_nodes *nodes, struct bytes cert, struct bytes c
     }
     tls_nodes_discard(identity);
     return decision.is_good;
+}
+
+bool tls_nodes_verify_caller(struct tls_nodes *nodes, const struct tls_connection *connection,
+                             struct tls_names *out, char reason[TLS_REASON_BYTES_MAX])
+{
+    const SSL *ssl = tls_connection_ssl(connection);
+    const X509 *cert = SSL_get0_peer_certificate(ssl);
+    const STACK_OF(X509) *chain = SSL_get_peer_cert_chain(ssl);
+    BIO *bio = BIO_new(BIO_s_mem());
+    if (bio == NULL || cert == NULL || PEM_write_bio_X509(bio, cert) != 1) {
+        BIO_free(bio);
+        snprintf(reason, TLS_REASON_BYTES_MAX, "its certificate cannot be read: %s", tls_failure());
+        return false;
+    }
+    size_t cert_size = BIO_ctrl_pending(bio);
+    for (int i = 0; i < sk_X509_num(chain) && i < TLS_CHAIN_MAX; i++) {
+        (void)PEM_write_bio_X509(bio, sk_X509_value(chain, i)); /* a gap fails the verification */
+    }
+    char *text;
+    size_t size = (size_t)BIO_get_mem_data(bio, &text);
+    bool is_good = tls_nodes_verify(nodes, (struct bytes){text, cert_size},
+                                    (struct bytes){text + cert_size, size - cert_size},
+                                    TLS_AS_CLIENT, NULL, out, reason);
+    BIO_free(bio);
+    return is_good;
 }
 
 bool tls_names_have(const struct tls_names *names, const char *name,

@@ -1,5 +1,5 @@
-/* TLS between nodes: what this node shows to the others, and whom it believes. gRPC's C core does
- * the encryption (rpc/tls.c); here is the decision. Any thread may call.
+/* TLS between nodes: what this node shows to the others, and whom it believes. Where this node
+ * dials, gRPC's C core does the encryption (rpc/tls.c). Any thread may call.
  *
  * The other node's certificate must be signed by a CA of ca_file, be valid now and for the use
  * (serverAuth or clientAuth), and have the other node's name as a DNS name. A refusal says what was
@@ -34,6 +34,9 @@ int tls_nodes_prepare(const struct tls_files *files, struct tls_node_identity **
 void tls_nodes_commit(struct tls_nodes *nodes, struct tls_node_identity *identity);
 void tls_nodes_discard(struct tls_node_identity *identity);
 int64_t tls_nodes_expires_ms(struct tls_nodes *nodes);
+/* The certificate for a port of TLS_NODES. It follows reloads, and lives as long as `nodes`. Such a
+ * port completes a handshake with any certificate: tls_nodes_verify_caller() decides. */
+struct tls *tls_nodes_server(struct tls_nodes *nodes);
 
 const struct tls_node_files *tls_nodes_acquire(struct tls_nodes *nodes);
 void tls_nodes_release(const struct tls_node_files *files);
@@ -55,6 +58,9 @@ enum tls_use {
 bool tls_nodes_verify(struct tls_nodes *nodes, struct bytes cert, struct bytes chain,
                       enum tls_use use, const char *expected, struct tls_names *out,
                       char reason[TLS_REASON_BYTES_MAX]);
+/* The same for the node that has dialled `connection`, which is open. On the thread of its port. */
+bool tls_nodes_verify_caller(struct tls_nodes *nodes, const struct tls_connection *connection,
+                             struct tls_names *out, char reason[TLS_REASON_BYTES_MAX]);
 /* Returns whether the certificate is for `name`, else false with a reason. */
 bool tls_names_have(const struct tls_names *names, const char *name,
                     char reason[TLS_REASON_BYTES_MAX]);

@@ -64,6 +64,7 @@ int64_t tls_expires_ms(struct tls *tls);
 enum tls_protocol {
     TLS_HTTP1, /* ALPN http/1.1 */
     TLS_HTTP2, /* ALPN h2 */
+    TLS_NODES, /* the same, of other nodes: the caller may serve plain ones */
 };
 
 struct tls_port;

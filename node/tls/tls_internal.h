@@ -48,8 +48,17 @@ struct tls_identity {
     int64_t expires_ms;
 };
 
+/* Returns one for the peers' port, or NULL with tls_failure(). It demands a certificate, but does
+ * not verify it: tls_nodes_verify_caller() does, so that a refused node gets the reason. */
+struct tls_identity *tls_identity_for_nodes(const struct tls_material *material);
+/* Returns a `struct tls` that awaits tls_commit(), or NULL if out of memory. */
+struct tls *tls_create_empty(void);
 /* Returns a connection's state with the certificate in use, or NULL if out of memory. `protocol` is
  * what the client has to agree to, and outlives the state. */
 SSL *tls_new_ssl(struct tls *tls, enum tls_protocol *protocol);
+
+/* ---- connection.c ---- */
+
+const SSL *tls_connection_ssl(const struct tls_connection *connection);
 
 #endif

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { Cluster } from './lib/cluster.mjs';
+import { FLAG, FrameConnection, TYPE, frameOf } from './lib/frames.mjs';
 import { grpc } from './lib/messenger.mjs';
 import { fieldBytes, fieldVarint, frame, http2Call } from './lib/raw.mjs';
 
@@ -28,6 +29,20 @@ describe('messages that are large to decode', () => {
     assert.ok(peakBytes() - peak < 40 * MiB, `${(peakBytes() - peak) / MiB} MiB`);
     assert.equal(Number(answer.trailers['grpc-status']), code);
   };
+
+  for (const port of ['grpc', 'raft']) {
+    test(`requests that are each reset, from a client that does not read, on the ${port} port`, async (t) => {
+      const peak = peakBytes();
+      const connection = await FrameConnection.open(node[port], { isDeaf: true });
+      t.after(() => connection.close());
+      const faulty = (number) => frameOf(TYPE.headers, FLAG.endHeaders, 2 * number + 1, Buffer.of(0x83));
+      for (let first = 0; first < 2e6 && !connection.isClosed; first += 1e4) {
+        const frames = Buffer.concat(Array.from({ length: 1e4 }, (_, i) => faulty(first + i)));
+        await new Promise((done) => connection.socket.write(frames, () => setImmediate(done)));
+      }
+      assert.ok(connection.isClosed, `still served, with ${(peakBytes() - peak) / MiB} MiB more`);
+    });
+  }
 
   test('a batch of half a million empty messages', () => expectRefused(
     INVALID_ARGUMENT, node.grpc, '/raftogram.v1.Messenger/SendMessages', frame(Buffer.alloc(MiB, fieldBytes(1, '')))));

@@ -25,7 +25,7 @@ MAY_INCLUDE = {
     "backup": {"base", "storage", "store"},
     "chat": {"base", "store"},
     "json": {"base", "proto"},
-    "rpc": {"base", "tls"},
+    "rpc": {"base", "tls", "h2"},
     "h2": {"base", "tls"},
     "config": {"base", "auth"},
     "peer": {"base", "rpc", "json", "raft", "tls", "proto"},

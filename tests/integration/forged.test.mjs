@@ -1,12 +1,19 @@
 // A forger on the Raft port, who knows what can be known, in the place of a node that is down: nobody
 // is unseated, nothing is committed that is not everywhere, and every node can be started again.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import http2 from 'node:http2';
 import { after, before, describe, test } from 'node:test';
 import grpc from '@grpc/grpc-js';
 import loader from '@grpc/proto-loader';
 import { join } from 'node:path';
 import { Cluster, until } from './lib/cluster.mjs';
+import { prefix } from './lib/frames.mjs';
 import { ROOT } from './lib/paths.mjs';
+import { frame } from './lib/raw.mjs';
+
+const MiB = 1 << 20;
 
 const { Consensus } = grpc.loadPackageDefinition(loader.loadSync('phalanx/consensus.proto', {
   includeDirs: [join(ROOT, 'proto')], keepCase: true, longs: String, enums: String, defaults: true,
@@ -159,6 +166,26 @@ describe('a forger on the Raft port', () => {
       const fresh = warnings(node).length - count;
       assert.ok(fresh <= 40, `${fresh} lines: ${warnings(node).slice(-5).join('\n')}`);
     }
+  });
+
+  test('replaced streams whose window is shut keep no half-received batch, and are reset', async (t) => {
+    const [node] = nodes;
+    const residentBytes = () => Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${node.process.child.pid}/status`, 'utf8'))[1]) * 1024;
+    const atFirst = residentBytes();
+    const greeting = frame(Consensus.service.Stream.requestSerialize(headerTo(node)));
+    const half = Buffer.concat([prefix(16 * MiB), Buffer.alloc(15 * MiB)]);
+    const streams = [];
+    for (let i = 0; i < 20; i += 1) {
+      const session = http2.connect(`http://${node.raft}`, { settings: { initialWindowSize: 0 }, maxSessionMemory: 100 });
+      t.after(() => session.destroy());
+      const stream = session.on('error', () => {}).request({ ':method': 'POST', ':path': Consensus.service.Stream.path, 'content-type': 'application/grpc' });
+      streams.push(stream.on('error', () => {}).resume());
+      stream.write(greeting);
+      await once(stream, 'response');
+      await new Promise((done) => stream.write(half, done));
+    }
+    assert.ok(residentBytes() < atFirst + 150 * MiB, `${(residentBytes() - atFirst) / MiB} MiB more`);
+    await until('the first is reset', () => streams[0].closed);
   });
 
   test('an entry that this version cannot apply is not stored', async () => {

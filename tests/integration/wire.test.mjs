@@ -158,14 +158,13 @@ describe('malformed gRPC calls', () => {
     assert.equal((await client.check()).status, 'SERVING');
   });
 
-  // gRPC's own server, which hands on a message with a wrong flag as an empty one.
   test('a malformed call at the peers\' port changes nothing, and one that is cut off is refused', async () => {
     const path = '/phalanx.Consensus/RequestVote';
     const { term } = await client.status();
     for (const flag of [2, 255]) await http2Call(node.raft, path, flagged(flag, fieldBytes(2, 'x')));
-    for (const bytes of [frame(create('x')).subarray(0, 6), Buffer.alloc(0)]) {
+    for (const [bytes, status] of [[frame(create('x')).subarray(0, 6), 'INTERNAL'], [Buffer.alloc(0), 'INVALID_ARGUMENT']]) {
       const answer = await http2Call(node.raft, path, bytes);
-      assert.equal(answer.trailers['grpc-status'], String(grpc.status.INVALID_ARGUMENT), bytes.toString('hex'));
+      assert.equal(answer.trailers['grpc-status'], String(grpc.status[status]), bytes.toString('hex'));
     }
     const status = await client.status();
     assert.deepEqual([status.term, status.role], [term, 'leader']);

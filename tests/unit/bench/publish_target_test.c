@@ -142,7 +142,6 @@ static void start_messenger(struct fake_messenger *messenger)
         .address = "127.0.0.1:0",
         .receive_bytes_max = 1 << 20,
         .metadata_bytes_max = 8192,
-        .calls_max = 100,
         .ping_interval_min_ms = 1000,
     };
     const struct rpc_server_handler handler = {on_call, messenger};

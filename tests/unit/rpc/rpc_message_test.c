@@ -153,7 +153,7 @@ static void test_gzip_request_is_understood_and_a_bomb_refused(void **state)
     start_gzip_echo(&run, &fixture, RPC_INFLATED_BYTES_MAX + 1);
     run_wait(&run);
     assert_int_equal(run.code, GRPC_STATUS_RESOURCE_EXHAUSTED);
-    assert_string_equal(run.text, "message is too large");
+    assert_string_equal(run.text, "the message is too large when decompressed");
     fixture_finish(&fixture);
 }
 

@@ -77,33 +77,44 @@ static void test_what_is_written_is_bound_and_nothing_else(void **state)
     expect_kinds("[::]:0", true, true);
 }
 
-static void test_calls_beyond_the_maximum_are_refused(void **state)
+static bool is_loop_held; /* under the watch */
+
+static void hold_loop(void *context)
+{
+    pthread_mutex_lock(&watch_lock);
+    while (is_loop_held) {
+        (void)watch_wait(now_ns() + NS_PER_S);
+    }
+    pthread_mutex_unlock(&watch_lock);
+}
+
+static int call_briefly(struct fixture *fixture)
+{
+    struct run run = {0};
+    struct rpc_client_options options = plain_options("/echo");
+    options.deadline_ns = now_ns() + 2 * NS_PER_MS;
+    const struct rpc_client_events events = run_events(&run);
+    assert_int_equal(rpc_unary(fixture->channel, &options, bytes_of_text("x"), &events, &run.call),
+                     0);
+    run_wait(&run);
+    return run.code;
+}
+
+static void test_calls_do_not_pile_up_before_a_loop_that_hangs(void **state)
 {
     struct fixture fixture;
-    struct run held[3];
     struct run run;
-    struct rpc_server_options options = default_server;
-    options.calls_max = 3;
-    fixture_init(&fixture, &options);
-    for (int i = 0; i < 3; i++) {
-        run_start_stream(&held[i], fixture.channel, "/upload");
-        AWAIT(fixture.accepted == i + 1);
+    fixture_init(&fixture, &default_server);
+    CHANGE(is_loop_held = true);
+    assert_int_equal(rpc_loop_post(fixture.server_loop, 0, hold_loop, NULL), 0);
+    for (int i = 0; i < 200; i++) {
+        assert_int_equal(call_briefly(&fixture), GRPC_STATUS_DEADLINE_EXCEEDED);
     }
+    CHANGE(is_loop_held = false);
     run_unary(&run, fixture.channel, "/echo", bytes_of_text("x"));
-    assert_int_equal(run.code, GRPC_STATUS_RESOURCE_EXHAUSTED);
-    for (int i = 0; i < 3; i++) {
-        rpc_stream_close_send(held[i].call);
-        run_wait(&held[i]);
-        assert_int_equal(held[i].code, GRPC_STATUS_OK);
-    }
-    AWAIT(fixture.closed == 3);
-    /* The count goes down just after on_closed. */
-    uint64_t until_ns = now_ns() + AWAIT_SECONDS * NS_PER_S;
-    do {
-        run_unary(&run, fixture.channel, "/echo", bytes_of_text("x"));
-    } while (run.code != GRPC_STATUS_OK && now_ns() < until_ns);
     assert_int_equal(run.code, GRPC_STATUS_OK);
     fixture_finish(&fixture);
+    assert_in_range(fixture.accepted, 1, 100);
 }
 
 static void test_stop_cancels_what_outlives_the_grace(void **state)
@@ -208,7 +219,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_an_address_that_cannot_be_bound_is_told_as_what_it_is),
         cmocka_unit_test(test_what_is_written_is_bound_and_nothing_else),
-        cmocka_unit_test(test_calls_beyond_the_maximum_are_refused),
+        cmocka_unit_test(test_calls_do_not_pile_up_before_a_loop_that_hangs),
         cmocka_unit_test(test_stop_cancels_what_outlives_the_grace),
         cmocka_unit_test(test_closed_server_lets_running_calls_finish),
         cmocka_unit_test(test_stop_without_calls_does_not_wait_out_the_grace),

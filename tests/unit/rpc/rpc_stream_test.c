@@ -175,24 +175,6 @@ static void test_finish_follows_an_outstanding_send(void **state)
     fixture_finish(&fixture);
 }
 
-static void test_shared_slice_is_sent_and_kept(void **state)
-{
-    struct fixture fixture;
-    struct run run;
-    fixture_init(&fixture, &default_server);
-    run_start_stream(&run, fixture.channel, "/hold");
-    AWAIT(fixture.held != NULL);
-    grpc_slice slice = grpc_slice_from_copied_string("a frame that two readers may share");
-    assert_int_equal(rpc_call_send_slice(fixture.held, slice), 0);
-    AWAIT(run.messages == 1);
-    assert_int_equal(grpc_slice_str_cmp(slice, "a frame that two readers may share"), 0);
-    grpc_slice_unref(slice);
-    finish_with(fixture.held, GRPC_STATUS_OK, NULL);
-    run_wait(&run);
-    assert_int_equal(run.message_bytes, 34);
-    fixture_finish(&fixture);
-}
-
 static void test_oversize_stream_message_ends_the_call(void **state)
 {
     struct fixture fixture;
@@ -253,7 +235,6 @@ int main(void)
         cmocka_unit_test(test_headers_arrive_before_any_message),
         cmocka_unit_test(test_refused_stream_has_no_headers),
         cmocka_unit_test(test_finish_follows_an_outstanding_send),
-        cmocka_unit_test(test_shared_slice_is_sent_and_kept),
         cmocka_unit_test(test_oversize_stream_message_ends_the_call),
         cmocka_unit_test(test_send_may_race_with_cancel),
     };

@@ -244,7 +244,6 @@ static const struct rpc_server_options default_server = {
     .address = "127.0.0.1:0",
     .receive_bytes_max = MESSAGE_MAX,
     .metadata_bytes_max = 16384,
-    .calls_max = 2000,
     .ping_interval_min_ms = 1000,
 };
 
