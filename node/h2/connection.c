@@ -98,12 +98,10 @@ void h2_connection_move(struct h2_connection *connection, enum h2_place place)
 {
     struct h2_server *server = connection->server;
     server->seated_count -= connection->place == H2_SEATED;
-    server->reserved_count -= connection->place == H2_RESERVED;
     list_remove(&connection->idle_link);
     list_remove(&connection->reserve_link);
     connection->place = place;
     server->seated_count += place == H2_SEATED;
-    server->reserved_count += place == H2_RESERVED;
     if (place == H2_RESERVED) {
         list_push_back(&server->reserve, &connection->reserve_link);
     } else if (place == H2_SEATED && connection->call_count == 0) {

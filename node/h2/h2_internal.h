@@ -63,7 +63,6 @@ struct h2_server {
     struct list waiting;     /* for a message, oldest first, by h2_call.waiting_link */
     uint32_t waiting_count;
     uint32_t seated_count;
-    uint32_t reserved_count;
     uint8_t visits[4096]; /* new connections until visits_until_ns, by a hash of the address */
     uint64_t visits_until_ns;
     uint64_t inflated_bytes; /* in this round */
@@ -224,6 +223,14 @@ bool h2_hold_frames(struct h2_connection *connection);
 /* Resets the calls whose client takes no answer, if their deadline has passed or others need their
  * slots or memory. */
 void h2_reset_stalled(struct h2_connection *connection);
+
+/* ---- client.c ---- */
+
+bool h2_is_same_address(const struct h2_connection *a, const struct h2_connection *b);
+/* Returns the first connection of the address that has most; NULL if `count` is 0. The time is
+ * quadratic in `count`. */
+struct h2_connection *h2_first_of_largest_crowd(struct h2_connection *const *connections,
+                                                size_t count);
 
 /* ---- strangers.c: the peers' port only ---- */
 

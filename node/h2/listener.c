@@ -1,7 +1,8 @@
 /* Listens on exactly the configured address and accepts connections up to a limit. At the limit, a
  * new connection replaces the one that is idle longest, so that idle connections cannot lock others
- * out. If none is idle, it enters the reserve: a few further connections, for probes, of which the
- * oldest makes room for the next. The peers' port follows strangers.c instead. */
+ * out. If none is idle, it enters the reserve: a few further connections, for probes. There the
+ * oldest of the address that has most makes room for the next. The peers' port follows strangers.c
+ * instead. */
 #include "h2/h2_internal.h"
 
 #include "base/accept.h"
@@ -113,29 +114,32 @@ static bool is_young(const struct h2_connection *connection)
     return connection->server->now_ns < connection->born_ns + RESERVE_NS;
 }
 
-static void make_room_in_reserve(struct h2_server *server)
-{
-    if (server->reserved_count >= RESERVE_MAX) {
-        dismiss(LIST_ENTRY(server->reserve.next, struct h2_connection, reserve_link));
-    }
-}
-
 /* True for a descriptor that is kept for probes. */
 static bool is_short(int fd)
 {
     return accept_is_short(fd, ACCEPT_KEPT_BY_CLIENTS);
 }
 
-static void make_room_among_short(struct h2_server *server)
+/* Dismisses a connection if the reserve has `most`. With `is_of_short`, only those on descriptors
+ * for probes count. */
+static void trim_reserve(struct h2_server *server, size_t most, bool is_of_short)
 {
-    uint32_t count = 0;
-    for (struct list *link = server->reserve.prev; link != &server->reserve; link = link->prev) {
+    struct h2_connection *reserved[RESERVE_MAX]; /* oldest first */
+    size_t count = 0;
+    LIST_FOR_EACH (link, &server->reserve) {
         struct h2_connection *connection = LIST_ENTRY(link, struct h2_connection, reserve_link);
-        if (is_short(connection->fd) && ++count == RESERVE_SHORT_MAX) {
-            dismiss(connection);
-            return;
+        if (count < RESERVE_MAX && (!is_of_short || is_short(connection->fd))) {
+            reserved[count++] = connection;
         }
     }
+    if (count >= most) {
+        dismiss(h2_first_of_largest_crowd(reserved, count));
+    }
+}
+
+static void make_room_in_reserve(struct h2_server *server)
+{
+    trim_reserve(server, RESERVE_MAX, false);
 }
 
 /* Returns where a new connection goes, and makes room there. */
@@ -150,7 +154,7 @@ static enum h2_place make_room(struct h2_server *server, int fd)
         return H2_SEATED;
     }
     if (is_short(fd)) {
-        make_room_among_short(server);
+        trim_reserve(server, RESERVE_SHORT_MAX, true);
         make_room_in_reserve(server);
         return H2_RESERVED;
     }

@@ -12,11 +12,6 @@
 #define HANDSHAKES_MAX 50 /* of an address in a second; a node begins a few */
 #define ADDRESS_SHARE 4u  /* one address uses at most this part of the memory */
 
-static bool is_same_host(const struct h2_connection *a, const struct h2_connection *b)
-{
-    return strcmp(a->address, b->address) == 0;
-}
-
 bool h2_stranger_may_enter(struct h2_server *server, const struct sockaddr_storage *from)
 {
     if (server->tls == NULL) {
@@ -49,19 +44,7 @@ struct h2_connection *h2_stranger_to_replace(const struct h2_server *server, int
     if (count < (is_short ? SHORT_MAX : most) && count < H2_STRANGERS_MAX) {
         return NULL;
     }
-    struct h2_connection *chosen = NULL;
-    size_t largest = 0;
-    for (size_t i = 0; i + largest < count; i++) {
-        size_t crowd = 0;
-        for (size_t j = i; j < count; j++) {
-            crowd += is_same_host(strangers[i], strangers[j]);
-        }
-        if (crowd > largest) {
-            largest = crowd;
-            chosen = strangers[i];
-        }
-    }
-    return chosen;
+    return h2_first_of_largest_crowd(strangers, count);
 }
 
 bool h2_stranger_may_hold(const struct h2_connection *connection, uint64_t bytes)
@@ -69,7 +52,7 @@ bool h2_stranger_may_hold(const struct h2_connection *connection, uint64_t bytes
     const struct h2_server *server = connection->server;
     LIST_FOR_EACH (link, &server->connections) {
         const struct h2_connection *other = LIST_ENTRY(link, struct h2_connection, link);
-        bytes += is_same_host(connection, other) ? atomic_load(&other->held_bytes) : 0;
+        bytes += h2_is_same_address(connection, other) ? atomic_load(&other->held_bytes) : 0;
     }
     return server->options.memory == NULL ||
            bytes <= server->options.memory->limit_bytes / ADDRESS_SHARE;

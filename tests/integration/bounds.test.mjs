@@ -330,6 +330,16 @@ describe('when all connections are at work', () => {
     await client.send({ channelId: 'bounds' });
   });
 
+  test("a crowd from one address does not push another's slow probe out", async () => {
+    await subscribers(32);
+    const probe = await open(node, { localAddress: '127.0.1.1' });
+    const crowd = await Promise.all(Array.from({ length: 40 }, () => open(node)));
+    await until('the reserve to overflow', () => crowd.some((connection) => connection.isClosed), { every: 1 });
+    probe.begin(1, CHECK, whole(Buffer.alloc(0)));
+    await until('its end', () => probe.isClosed || probe.ended.size === 1);
+    assert.equal(probe.ended.size, 1);
+  });
+
   test('probes do not close each other for the last place', async () => {
     await subscribers(31);
     const probes = await Promise.all(Array.from({ length: 5 }, () => open(node)));

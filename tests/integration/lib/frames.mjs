@@ -32,10 +32,10 @@ export function prefix(size, flag = 0) {
 
 export class FrameConnection {
   // It reads, and lets the server send what it likes, unless `isDeaf`.
-  static async open(address, { isDeaf = false } = {}) {
+  static async open(address, { isDeaf = false, localAddress } = {}) {
     const connection = new FrameConnection();
     const [host, port] = address.split(':');
-    connection.socket = connect(Number(port), host);
+    connection.socket = connect({ port: Number(port), host, localAddress });
     connection.nextStream = 1;
     connection.ended = new Set(); // streams that the server has ended
     connection.isClosed = false;
