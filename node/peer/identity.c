@@ -11,6 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define SHOWN_ID_DIGITS 8
+
 struct bytes peer_node_id(const struct peer *peer, raft_member member)
 {
     return bytes_of_text(peer->members[member].node_id);
@@ -108,6 +110,14 @@ static struct peer_shown show_cluster(const uint8_t *cluster_id)
     return shown;
 }
 
+/* A refusal goes to whoever asked, and the whole id would let them pass for a member. */
+static struct peer_shown show_own_cluster(const uint8_t *cluster_id)
+{
+    struct peer_shown shown = show_cluster(cluster_id);
+    memcpy(shown.text + SHOWN_ID_DIGITS, "...", sizeof("..."));
+    return shown;
+}
+
 /* Before a cluster is founded, all nodes must hold the same. */
 static void check_restored(struct peer *peer, const struct peer_header *header,
                            struct peer_refusal *refusal)
@@ -170,7 +180,7 @@ static void check_cluster(struct peer *peer, const struct peer_header *header, r
                     "%s belongs to cluster %s, %s to cluster %s: one of their data_dirs is from "
                     "another cluster",
                     peer_show(header->from_node_id).text, show_cluster(header->cluster_id).text,
-                    peer->members[peer->self].node_id, show_cluster(ours).text);
+                    peer->members[peer->self].node_id, show_own_cluster(ours).text);
     }
 }
 

@@ -168,6 +168,15 @@ describe('a forger on the Raft port', () => {
     }
   });
 
+  test('a refusal does not give the id away', async () => {
+    const [node] = nodes;
+    const forgery = new Forgery(node).send(headerTo(node, { cluster_id: Buffer.alloc(16, 7) }));
+    const { error } = await forgery.ended;
+    await forgery.close();
+    assert.match(error.details, /is from another cluster/);
+    assert.ok(!error.details.includes(clusterId.toString('hex').slice(0, 12)), error.details);
+  });
+
   test('replaced streams whose window is shut keep no half-received batch, and are reset', async (t) => {
     const [node] = nodes;
     const residentBytes = () => Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${node.process.child.pid}/status`, 'utf8'))[1]) * 1024;

@@ -61,7 +61,7 @@ static void test_a_hello_that_does_not_fit_is_refused_with_the_reason(void **sta
     memcpy(header.cluster_id, cluster_b, sizeof(cluster_b));
     expect_refused(&cluster, &header, code,
                    "node2 belongs to cluster bb020000000000000000000000000000, node1 to cluster "
-                   "aa010000000000000000000000000000");
+                   "aa010000...:");
     header = hello_of(&cluster, 1, 0);
     char words[128];
     snprintf(words, sizeof(words),
