@@ -147,6 +147,21 @@ void node_compare_checkpoint(struct node *node, raft_member from, const struct c
     }
 }
 
+void node_note_contradiction(struct node *node, raft_member from, raft_term term)
+{
+    struct node_contradiction *series = &node->checkpoints.contradiction;
+    uint64_t timeout_ns = node->options.election_timeout_ns;
+    if (series->leader != from || series->term != term ||
+        node->now_ns > series->last_ns + timeout_ns || node->leadership.leader != RAFT_NO_MEMBER) {
+        *series =
+            (struct node_contradiction){.leader = from, .term = term, .first_ns = node->now_ns};
+    }
+    series->last_ns = node->now_ns;
+    if (node->now_ns >= series->first_ns + NODE_CONTRADICTION_TIMEOUTS * timeout_ns) {
+        set_outvoted(node, node->core.commit_index);
+    }
+}
+
 bool node_is_outvoted(const struct node *node)
 {
     return node->checkpoints.is_outvoted;

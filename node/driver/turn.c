@@ -130,6 +130,9 @@ static void handle_raft_message(struct node *node, raft_member from, struct raft
     }
     if (rc == 0) {
         rc = node_step(node, &event);
+        if (rc != 0 && raft_is_contradicted(node->raft, &event.message)) {
+            node_note_contradiction(node, from, message->term);
+        }
     }
     if (rc != 0) {
         warn_of_message(node, from, message, rc);

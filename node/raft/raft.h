@@ -405,6 +405,9 @@ int raft_step(struct raft *raft, const struct raft_event *event,
 
 /* Whether a correct peer can be in this term by now: see RAFT_TERM_CREDIT. */
 bool raft_is_term_plausible(const struct raft *raft, raft_term term, uint64_t now_ns);
+/* Whether an AppendEntries of this term or a later one is well-formed, but names another term for
+ * an entry that is committed here. raft_step() refuses it: the sender or this node is wrong. */
+bool raft_is_contradicted(const struct raft *raft, const struct raft_message *message);
 
 enum raft_propose_answer {
     RAFT_PROPOSE_NOW,

@@ -295,6 +295,12 @@ static bool contradicts_committed(const struct raft *raft, const struct raft_mes
     return false;
 }
 
+bool raft_is_contradicted(const struct raft *raft, const struct raft_message *message)
+{
+    return message->kind == RAFT_APPEND_REQUEST && message->term >= raft->term &&
+           is_request_valid(raft, message) && contradicts_committed(raft, message);
+}
+
 static bool is_matching(const struct raft *raft, raft_index index, raft_term term)
 {
     return index <= raft->commit_index ||

@@ -8,7 +8,7 @@ import { after, before, describe, test } from 'node:test';
 import grpc from '@grpc/grpc-js';
 import loader from '@grpc/proto-loader';
 import { join } from 'node:path';
-import { Cluster, until } from './lib/cluster.mjs';
+import { Cluster, delay, until } from './lib/cluster.mjs';
 import { prefix } from './lib/frames.mjs';
 import { ROOT } from './lib/paths.mjs';
 import { frame } from './lib/raw.mjs';
@@ -197,6 +197,18 @@ describe('a forger on the Raft port', () => {
     await until('the first is reset', () => streams[0].closed);
   });
 
+  test('a node that has a leader keeps its data, however long it is contradicted', async () => {
+    const [node] = cluster.followersOf(await cluster.leader()).filter((one) => one !== dead);
+    const term = String(BigInt((await cluster.status(node)).term) + 1n);
+    const forgery = new Forgery(node).send(headerTo(node));
+    for (let i = 0; i < 120; i += 1) {
+      forgery.send(headerTo(node, { messages: [append(node, term, { prev_log_index: '3', prev_log_term: term })] }));
+      await delay(50); // for twelve election timeouts
+    }
+    await forgery.close();
+    assert.doesNotMatch(node.process.stderr, /differs from that of most nodes/);
+  });
+
   test('an entry that this version cannot apply is not stored', async () => {
     for (const node of nodes) {
       const { term, lastIndex } = await cluster.status(node);
@@ -226,5 +238,37 @@ describe('a forger on the Raft port', () => {
       const messages = await cluster.client(node).all('c');
       assert.equal(messages.length, 10);
     }
+  });
+
+  test('a node that was made to commit what the others do not have is outvoted, and heals', async () => {
+    const [node] = nodes;
+    const others = cluster.nodes.filter((one) => one !== node);
+    for (const other of others) await cluster.kill(other.index);
+    await until('no leader', async () => (await cluster.status(node)).leaderId === '');
+    const { term, lastIndex } = await cluster.status(node);
+    const [next, higher] = [String(BigInt(lastIndex) + 1n), String(BigInt(term) + 100n)];
+    const forge = async (to, message, isDone) => {
+      const forgery = new Forgery(to).send(headerTo(to)).send(headerTo(to, { messages: [message] }));
+      await until('its effect', async () => isDone(await cluster.status(to)));
+      await forgery.close();
+    };
+    await forge(node, append(node, higher, {
+      prev_log_index: lastIndex, prev_log_term: term, leader_commit: next, entries: [{ index: next, term: higher }],
+    }), (status) => status.appliedIndex === next);
+    node.process.signal('SIGSTOP');
+    // The others go on in a later term, so that the node cannot win an election.
+    const [voter] = others.filter((one) => one !== dead);
+    cluster.startNode(voter.index);
+    await until('it answers', () => cluster.status(voter));
+    await forge(voter, append(voter, higher), (status) => status.term === higher);
+    cluster.startNode(dead.index);
+    await cluster.client(voter).send({ channelId: 'c', clientMessageId: 'later' }, { metadata: { 'raftogram-forward': '1' } });
+
+    node.process.signal('SIGCONT');
+    await node.process.logged(/differs from that of most nodes/);
+    assert.equal((await node.process.exited).code, 1);
+    cluster.startNode(node.index);
+    await cluster.ready(node);
+    assert.equal((await cluster.client(node).all('c')).length, 11);
   });
 });
