@@ -133,6 +133,7 @@ void peer_directory_accept(struct peer *peer, struct rpc_call *call)
         .on_half_close = on_half_close,
         .on_closed = on_question_closed,
         .context = question,
+        .is_unary = true,
     };
     peer_incoming_begin(&question->incoming, peer, call, &events);
 }

@@ -228,6 +228,7 @@ void peer_query_accept(struct peer *peer, struct rpc_call *call, enum raft_messa
         .on_half_close = on_half_close,
         .on_closed = on_closed,
         .context = query,
+        .is_unary = true,
     };
     peer_incoming_begin(&query->incoming, peer, call, &events);
 }

@@ -40,6 +40,7 @@ struct rpc_call {
     bool is_reading;   /* the port was asked for a message, or has no more */
     bool is_receiving; /* the handler has asked for one */
     bool is_trusted;
+    bool is_unary;
     bool has_half_close; /* to tell */
     bool has_sent;
     bool is_finishing;
@@ -81,7 +82,8 @@ static enum event next_event(const struct rpc_call *call)
         if (call->has_sent) {
             return EVENT_SENT;
         }
-        if (call->is_receiving && !list_is_empty(&call->messages)) {
+        bool is_whole = !call->is_unary || call->has_half_close;
+        if (call->is_receiving && is_whole && !list_is_empty(&call->messages)) {
             return EVENT_MESSAGE;
         }
         if (call->is_receiving && call->has_half_close) {
@@ -116,7 +118,7 @@ static bool wants_to_read(const struct rpc_call *call)
         return false;
     }
     return call->is_trusted ? call->message_bytes < AHEAD_BYTES_MAX
-                            : call->is_receiving && call->message_bytes == 0;
+                            : call->is_receiving && (call->is_unary || call->message_bytes == 0);
 }
 
 static void ask_port(struct rpc_call *call)
@@ -232,7 +234,16 @@ static void on_read(struct h2_post *post)
 
 static void on_message(struct h2_call *h2, struct bytes bytes, void *context)
 {
+    static const struct rpc_status second = {.code = GRPC_STATUS_INTERNAL,
+                                             .message = "a unary call has one request message"};
     struct rpc_call *call = context;
+    pthread_mutex_lock(&call->lock);
+    bool is_second = call->is_unary && call->message_bytes > 0;
+    pthread_mutex_unlock(&call->lock);
+    if (is_second) {
+        rpc_call_finish(call, NULL, &second);
+        return;
+    }
     struct message *message = malloc(sizeof(*message) + bytes.size);
     if (message == NULL) {
         const struct rpc_status status = rpc_message_status(ERR_NOMEM);
@@ -354,6 +365,9 @@ void rpc_call_accept(struct rpc_call *call, const struct rpc_call_events *events
     CHECK(!call->is_accepted);
     call->events = *events;
     call->is_accepted = true;
+    pthread_mutex_lock(&call->lock);
+    call->is_unary = events->is_unary;
+    pthread_mutex_unlock(&call->lock);
 }
 
 void rpc_call_trust(struct rpc_call *call)

@@ -128,6 +128,8 @@ struct rpc_call_events {
      * still be dropped. */
     void (*on_closed)(struct rpc_call *call, bool is_cancelled, void *context);
     void *context;
+    /* The message is given only after the half-close. A second one ends the call with INTERNAL. */
+    bool is_unary;
 };
 
 /* These are valid until on_closed or as long as a reference is held. */

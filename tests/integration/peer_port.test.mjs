@@ -63,6 +63,14 @@ describe("strangers on the peers' port", () => {
     });
   }
 
+  test('a unary call is not executed if anything follows its message', async () => {
+    for (const method of ['Members', 'RequestVote', 'AppendEntries']) {
+      for (const tail of [prefix(0), prefix(0, 2), Buffer.of(2, 0)]) {
+        assert.equal(await statusOf(method, Buffer.concat([prefix(0), tail])), grpc.status.INTERNAL);
+      }
+    }
+  });
+
   test('a message that announces 2 GiB is refused before it is read', async () => {
     assert.equal(await begin(Buffer.concat([prefix(2 ** 31), Buffer.alloc(20 * MiB)])), grpc.status.RESOURCE_EXHAUSTED);
   });
