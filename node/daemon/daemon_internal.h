@@ -18,6 +18,7 @@
 
 #include <pthread.h>
 #include <semaphore.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -157,7 +158,7 @@ struct daemon {
     struct daemon_watch watch;
     bool is_debugging; /* by SIGUSR1 */
     uint64_t signals_ignored;
-    uint64_t ignored_line_ns;
+    uint64_t ignored_line_ns[NSIG]; /* time of the last line about each signal */
 };
 
 /* The frontends that this program was built with, with NULL after the last. daemon->instances

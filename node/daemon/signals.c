@@ -11,11 +11,11 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#define IGNORED_LINE_NS NS_PER_S /* between two lines about ignored signals */
+#define IGNORED_LINE_NS NS_PER_S /* between two lines about one ignored signal */
 
 static const int ignored_signals[] = {
-    SIGHUP, SIGUSR1, SIGUSR2,   SIGALRM, SIGVTALRM, SIGPROF,
-    SIGIO,  SIGPWR,  SIGSTKFLT, SIGXCPU, SIGXFSZ,
+    SIGHUP,  SIGQUIT, SIGUSR1, SIGUSR2,   SIGALRM, SIGVTALRM,
+    SIGPROF, SIGIO,   SIGPWR,  SIGSTKFLT, SIGXCPU, SIGXFSZ,
 };
 
 static void fill_set(sigset_t *set)
@@ -60,10 +60,11 @@ static void tell_ignored(struct daemon *daemon, const struct signalfd_siginfo *i
 {
     uint64_t now_ns = clock_monotonic_ns(clock_system());
     daemon->signals_ignored++;
-    if (daemon->ignored_line_ns != 0 && now_ns < daemon->ignored_line_ns + IGNORED_LINE_NS) {
+    uint64_t *line_ns = &daemon->ignored_line_ns[info->ssi_signo];
+    if (*line_ns != 0 && now_ns < *line_ns + IGNORED_LINE_NS) {
         return;
     }
-    daemon->ignored_line_ns = now_ns;
+    *line_ns = now_ns;
     const char *name = sigabbrev_np((int)info->ssi_signo);
     log_info("daemon", "a signal is ignored", LOG_STR("signal", name != NULL ? name : "RT"),
              LOG_U64("number", info->ssi_signo), LOG_U64("sender_pid", info->ssi_pid),

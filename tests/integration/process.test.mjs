@@ -143,13 +143,14 @@ describe('signals', () => {
 
   test('none but SIGTERM, SIGINT and those of a crash end the node', async () => {
     const [node] = cluster.nodes;
-    const numbers = [1, 10, 12, 13, 14, 16, 17, 18, 23, 24, 25, 26, 27, 28, 29, 30, ...Array.from({ length: 31 }, (_, i) => 34 + i)];
+    const numbers = [1, 3, 10, 12, 13, 14, 16, 17, 18, 23, 24, 25, 26, 27, 28, 29, 30, ...Array.from({ length: 31 }, (_, i) => 34 + i)];
     for (const number of numbers) {
       const { status, stderr } = spawnSync('bash', ['-c', `kill -${number} ${node.process.child.pid}`], { encoding: 'utf8' });
       assert.equal(status, 0, stderr);
       await cluster.health(node);
     }
     await node.process.logged(/files were reloaded/);
+    for (const name of ['QUIT', 'USR2', 'ALRM']) await node.process.logged(new RegExp(`a signal is ignored.*"${name}"`));
     assert.ok(node.process.isRunning);
     await cluster.client(node).createChannel({ channelId: 'c' });
   });
