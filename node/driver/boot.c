@@ -160,7 +160,8 @@ static int mend_log(struct boot *boot, const struct boot_options *options,
     return replace_log(boot, options, report->has_hard_state, error, error_size);
 }
 
-static bool has_store_file(struct boot *boot, const char *name)
+/* Errors: ERR_NOT_FOUND, and those of the file system. */
+static int get_store_file_size(struct boot *boot, const char *name, uint64_t *size)
 {
     struct fs *fs = boot->dir.fs;
     char path[PATH_MAX + 32];
@@ -168,14 +169,16 @@ static bool has_store_file(struct boot *boot, const char *name)
     struct fs_file *file;
     int rc = fs->ops->open(fs, path, FS_OPEN_READ, &file);
     if (rc == 0) {
+        rc = fs->ops->size(fs, file, size);
         fs->ops->close(fs, file);
     }
-    return rc != ERR_NOT_FOUND;
+    return rc;
 }
 
 static bool is_outvoted(struct boot *boot)
 {
-    return has_store_file(boot, STORE_OUTVOTED_FILE);
+    uint64_t size;
+    return get_store_file_size(boot, STORE_OUTVOTED_FILE, &size) != ERR_NOT_FOUND;
 }
 
 /* Handles a store that cannot be used. `error` says why. */
@@ -324,8 +327,10 @@ static int settle_incarnation(struct boot *boot, uint64_t fresh)
  * cut. */
 static void say_if_store_is_missing(struct boot *boot)
 {
-    if (!has_store_file(boot, SNAPSHOT_DATA_NAME) && wal_last_index(boot->wal) > 0) {
-        log_warn("boot", "the store is missing: creating an empty one",
+    uint64_t size;
+    int rc = get_store_file_size(boot, SNAPSHOT_DATA_NAME, &size);
+    if ((rc == ERR_NOT_FOUND || (rc == 0 && size == 0)) && wal_last_index(boot->wal) > 0) {
+        log_warn("boot", "the store is missing or has no bytes: creating an empty one",
                  LOG_STR("dir", boot->dir.store_path),
                  LOG_U64("log_begins_at", wal_first_index(boot->wal)));
     }

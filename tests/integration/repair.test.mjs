@@ -138,6 +138,7 @@ describe('a follower that lost something while it was down', () => {
     ['an empty identity', () => writeFileSync(join(victim.dataDir, 'identity'), ''), /identity is written again.*damaged/],
     ['no identity', () => rmSync(join(victim.dataDir, 'identity')), /identity is written again.*missing/],
     ['no store', () => rmSync(join(victim.dataDir, 'store'), { recursive: true }), /the store is missing/],
+    ['an emptied store', () => writeFileSync(join(victim.dataDir, 'store', 'data.mdb'), ''), /the store is missing or has no bytes/],
     ['no mark that there was a log', () => rmSync(join(victim.dataDir, 'log', 'begun')), /files of the log were missing.*begun/],
     ['no spare segment', () => rmSync(join(victim.dataDir, 'log', 'spare')), /files of the log were missing.*spare/],
   ]) {
