@@ -319,6 +319,10 @@ static int run_send(struct cluster *cluster, const struct arguments *arguments)
     }
     struct buf payload;
     int code = input_read(&payload, "a message");
+    if (code == 0 && payload.size == 0) {
+        complain("stdin is empty: nothing was sent");
+        code = EXIT_USAGE;
+    }
     if (code == 0) {
         code = send_message(cluster, arguments, buf_bytes(&payload));
     }

@@ -424,11 +424,12 @@ describe('each verb against a cluster', () => {
     await succeed(['create', 'bytes', '-addr', leader.grpc]);
     const all = Buffer.from(Array.from({ length: 256 }, (_, i) => i));
     const big = Buffer.alloc(60000, 'x');
-    for (const input of [all, big, Buffer.alloc(0), Buffer.from('line\n')]) {
+    for (const input of [all, big, Buffer.from('line\n')]) {
       await succeed(['send', 'bytes', '-', '-addr', leader.grpc], { input });
     }
+    await fail(2, ['send', 'bytes', '-', '-addr', leader.grpc], /stdin is empty/, { input: '' });
     const { messages } = await client.history({ channelId: 'bytes' });
-    assert.deepEqual(messages.map((m) => m.payload), [all, big, Buffer.alloc(0), Buffer.from('line\n')]);
+    assert.deepEqual(messages.map((m) => m.payload), [all, big, Buffer.from('line\n')]);
     const { objects } = await succeed(['history', 'bytes', '-addr', follower.grpc, '-o', 'json']);
     assert.deepEqual(objects.map((m) => Buffer.from(m.payload, 'base64')), messages.map((m) => m.payload));
     await fail(1, ['send', 'bytes', '-', '-addr', leader.grpc], /PAYLOAD_TOO_LARGE/, { input: Buffer.alloc(70000) });
