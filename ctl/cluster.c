@@ -43,6 +43,7 @@ struct endpoint {
 struct cluster {
     struct rpc_loop *loop;
     uint64_t timeout_ms;
+    uint64_t look_up_until_ns;        /* timeout_ms after the start */
     const struct rpc_client_tls *tls; /* NULL: plain */
     char *authorization;              /* NULL: no token */
     struct endpoint endpoints[CLUSTER_ADDRESSES_MAX];
@@ -94,6 +95,7 @@ int cluster_create(char *const *addresses, size_t count, uint64_t timeout_ms,
         return ERR_NOMEM;
     }
     cluster->timeout_ms = timeout_ms;
+    cluster->look_up_until_ns = now_ns() + timeout_ms * NS_PER_MS;
     cluster->tls = tls;
     if (token != NULL && asprintf(&cluster->authorization, "Bearer %s", token) < 0) {
         free(cluster);
@@ -543,7 +545,7 @@ static void start_status(struct rpc_channel *channel, struct crowd *crowd,
 }
 
 /* Starts those from `first` on: at once where the address is known, then the others. If all answers
- * are wanted, look-ups have a time of their own. Returns the deadline, later by that time. */
+ * are wanted, look-ups may take all of -timeout. Returns the deadline, later by their time. */
 static uint64_t start_all(struct cluster *cluster, size_t first, bool is_one_enough,
                           struct crowd *crowd, struct exchange *exchanges, uint64_t deadline_ns)
 {
@@ -565,6 +567,9 @@ static uint64_t start_all(struct cluster *cluster, size_t first, bool is_one_eno
     if (is_one_enough && has_started) {
         wait_ns =
             left_ns / 2 < LOOK_UP_MS_MAX * NS_PER_MS ? left_ns / 2 : LOOK_UP_MS_MAX * NS_PER_MS;
+    }
+    if (!is_one_enough && cluster->look_up_until_ns > now + wait_ns) {
+        wait_ns = cluster->look_up_until_ns - now;
     }
     for (size_t i = first; i < count; i++) {
         if (!is_started[i]) {
@@ -826,13 +831,14 @@ bool cluster_lacks_quorum(struct cluster *cluster)
 {
     struct node_answer answers[CLUSTER_ADDRESSES_MAX];
     size_t count = ask_all(cluster, DIAGNOSE_MS_MAX, true, answers);
-    bool is_leader_there = cluster_find_leader(answers, count) != NULL;
+    bool has_quorum = false;
     bool is_any_there = false;
     for (size_t i = 0; i < count; i++) {
         is_any_there = is_any_there || answers[i].status != NULL;
+        has_quorum = has_quorum || (answers[i].status != NULL && answers[i].status->has_quorum);
     }
     cluster_free_answers(answers, count);
-    return is_any_there && !is_leader_there;
+    return is_any_there && !has_quorum;
 }
 
 static bool says_no_quorum(const struct answer *answer)

@@ -86,8 +86,7 @@ int cluster_call(struct cluster *cluster, const struct cluster_call *call, Proto
 /* Writes the beginning of a complaint: "channel "general": ". */
 #define CLUSTER_SUBJECT_BYTES_MAX 320
 void cluster_describe(const char *what, const char *name, char out[CLUSTER_SUBJECT_BYTES_MAX]);
-/* Asks all nodes for half a second. Returns true when a node answers and none leads with a quorum.
- */
+/* Asks all nodes for half a second. Returns true when a node answers and none has a quorum. */
 bool cluster_lacks_quorum(struct cluster *cluster);
 #define NO_QUORUM_TEXT "NO QUORUM: "
 

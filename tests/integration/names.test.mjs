@@ -141,8 +141,26 @@ if (process.env.RAFTOGRAM_NAMES_INSIDE === undefined) {
       const status = await ctl('-addr', `${leader.id}.slow.example:${portOf(leader.grpc)}`, 'status');
       assert.equal(status.code, 0, status.stderr);
       assert.doesNotMatch(status.stdout, /unreachable/);
+      dns.delay = 2500; // longer than status waits for an answer
+      const patient = await ctl('-addr', `${leader.id}.slow.example:${portOf(leader.grpc)}`, '-timeout', '30s', 'status');
+      assert.equal(patient.code, 0, patient.stderr);
+      assert.doesNotMatch(patient.stdout, /unreachable/);
       await cluster.destroy();
       dns.delay = 0;
+    });
+
+    test('a leader whose name is not found yet is no lack of a quorum', async () => {
+      for (const id of ['node1', 'node2', 'node3']) dns.records[`${id}.late.example`] = '127.0.0.1';
+      const cluster = await createNamed('late.example', 'raft: {election_timeout: 2s}');
+      cluster.startAll();
+      const [follower] = cluster.followersOf(await cluster.leader());
+      await cluster.ready(follower);
+      dns.isSilent = true;
+      const put = await ctl('-addr', follower.grpc, '-timeout', '1s', 'put', 'a', 'b');
+      dns.isSilent = false;
+      assert.equal(put.code, 3);
+      assert.doesNotMatch(put.stderr, /NO QUORUM/);
+      await cluster.destroy();
     });
 
     test('a node joins by names, of which the first does not exist and the second is slow', async () => {
