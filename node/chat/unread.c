@@ -230,8 +230,20 @@ static int note_message(struct unread *unread, uint64_t channel_number,
     return rc;
 }
 
-/* Reads one page of messages after the position into the blocks. */
-static int read_page(struct unread *unread, const struct channel_info *channel, uint64_t after)
+static size_t cost_of(const struct message_page *page)
+{
+    size_t size_bytes = 0;
+    for (size_t i = 0; i < page->count; i++) {
+        size_bytes += message_page_bytes(page->messages[i]);
+    }
+    size_t by_count = page->count * UNREAD_PAGE_COST / PAGE_MESSAGES_MAX;
+    size_t by_size = size_bytes * UNREAD_PAGE_COST / PAGE_BYTES_MAX;
+    return 1 + (by_count > by_size ? by_count : by_size);
+}
+
+/* Reads one page of messages after the position into the blocks, and subtracts its cost. */
+static int read_page(struct unread *unread, const struct channel_info *channel, uint64_t after,
+                     size_t *budget)
 {
     const struct channel_key key = channel_key_of(channel);
     uint64_t erased_count = count_erased(unread);
@@ -247,6 +259,8 @@ static int read_page(struct unread *unread, const struct channel_info *channel, 
     /* Another thread may have taken over what was deleted while this page was read. */
     take_erased(unread, erased_count);
     pthread_mutex_unlock(&unread->lock);
+    size_t cost = cost_of(page);
+    *budget -= cost < *budget ? cost : *budget;
     page_unref(page);
     return rc;
 }
@@ -296,7 +310,7 @@ static uint64_t count_known(struct unread *unread, const struct channel_info *ch
 }
 
 int unread_count(struct unread *unread, const struct channel_info *channel, uint64_t after_sequence,
-                 struct bytes reader_id, size_t *pages_max, struct unread_counts *out)
+                 struct bytes reader_id, size_t *budget, struct unread_counts *out)
 {
     const struct reader_tags reader = {.author = reader_id.size > 0 ? tag_of(reader_id) : 0,
                                        .mention = mention_tag(reader_id)};
@@ -312,11 +326,10 @@ int unread_count(struct unread *unread, const struct channel_info *channel, uint
             *out = counts;
             return 0;
         }
-        if (*pages_max == 0) {
+        if (*budget == 0) {
             return ERR_BUSY;
         }
-        --*pages_max;
-        int rc = read_page(unread, channel, missing - 1);
+        int rc = read_page(unread, channel, missing - 1, budget);
         if (rc != 0) {
             return rc;
         }

@@ -12,6 +12,10 @@
 #define UNREAD_BLOCKS_MAX 16384        /* of 1024 messages and 4 KiB each */
 #define UNREAD_MENTIONS_MAX (1u << 20) /* in all blocks; 8 bytes each */
 
+/* The cost of reading a full page. A smaller page costs its share by messages or by bytes,
+ * whichever is larger. Each page costs 1 more. */
+#define UNREAD_PAGE_COST 32
+
 struct unread_counts {
     uint64_t messages;
     uint64_t mentions; /* messages among them that mention the reader: mentions.h */
@@ -24,9 +28,9 @@ int unread_create(struct chat *chat, struct unread **out);
 void unread_destroy(struct unread *unread); /* accepts NULL */
 
 /* Counts the channel's messages with a sequence > `after_sequence` that are not by `reader_id`.
- * Reads at most `pages_max` pages of messages that it has not seen yet, and takes them off. Errors:
- * ERR_BUSY (they were too few: the next call goes on), and those of chat_read_page(). */
+ * Reads pages of messages that it has not seen yet while `budget` lasts, and subtracts their cost.
+ * Errors: ERR_BUSY (`budget` is spent: the next call goes on), and those of chat_read_page(). */
 int unread_count(struct unread *unread, const struct channel_info *channel, uint64_t after_sequence,
-                 struct bytes reader_id, size_t *pages_max, struct unread_counts *out);
+                 struct bytes reader_id, size_t *budget, struct unread_counts *out);
 
 #endif

@@ -7,8 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Pages of messages that one step may read to count them; other reads then have their turn. */
+/* Full pages of messages that one step may read to count them; other reads then have their turn. */
 #define PAGES_A_STEP 32
+static_assert(PAGES_A_STEP * UNREAD_PAGE_COST >= PAGE_LIMIT_MAX,
+              "one step counts a whole answer of short channels");
 #define COUNTING_NS_MAX (9 * NS_PER_S)
 
 /* ---- MarkRead ---- */
@@ -58,7 +60,7 @@ struct unread_rows {
     Raftogram__V1__UnreadRow rows[PAGE_LIMIT_MAX];
     Raftogram__V1__UnreadRow *list[PAGE_LIMIT_MAX];
     size_t count;
-    size_t pages_left;
+    size_t budget; /* for unread_count() */
 };
 
 static int read_mark(struct chat *chat, const struct channel_info *info, struct bytes reader_id,
@@ -82,7 +84,7 @@ static int add_row(struct work *work, struct unread_rows *rows, struct channel_i
     struct unread_counts unread = {0};
     int rc = read_mark(dispatch->chat, info, reader_id, &mark);
     while (rc == 0) {
-        rc = unread_count(dispatch->unread, info, mark, reader_id, &rows->pages_left, &unread);
+        rc = unread_count(dispatch->unread, info, mark, reader_id, &rows->budget, &unread);
         if (rc != ERR_TRIMMED) {
             break;
         }
@@ -151,7 +153,7 @@ static void list_unread_read(struct work *work)
     uint64_t now_ns = clock_monotonic_ns(clock_system());
     work->until_ns = work->until_ns == 0 ? now_ns + COUNTING_NS_MAX : work->until_ns;
     rows->count = 0;
-    rows->pages_left = PAGES_A_STEP;
+    rows->budget = PAGES_A_STEP * UNREAD_PAGE_COST;
     bool has_more;
     int rc = fill_rows(work, rows, &has_more);
     if (rc == ERR_BUSY && rows->count == 0 && now_ns < work->until_ns) {

@@ -173,6 +173,20 @@ describe('kinds of messages', () => {
     assert.ok(next.rows[0].channelId > first.rows[0].channelId);
   });
 
+  test('one answer counts hundreds of short channels, and only a part of what is large', async () => {
+    const fill = (prefix, channels, text, messages) => Promise.all(Array.from({ length: channels }, async (_, i) => {
+      const id = `${prefix}${i}`;
+      await client.createChannel({ channelId: id }, FORWARD);
+      for (let j = 0; j < messages; j += 1) await send('bo', text, { channelId: id });
+    }));
+    const list = (afterChannelId, limit) => call('ListUnread', { readerId: 'ann', afterChannelId, limit });
+    await fill('short-', 200, 'x', 1);
+    assert.deepEqual((await list('short-', 200)).rows.map(({ unread }) => unread), Array(200).fill('1'));
+    await fill('wide-', 40, 'x'.repeat(64000), 15);
+    const { rows, hasMore } = await list('wide-', 40);
+    assert.ok(hasMore && rows.length < 40, `${rows.length} rows`);
+  });
+
   test('the WebSocket has it all, with text', async () => {
     await open();
     const ws = await WsClient.open(cluster.nodes[0].http);

@@ -57,9 +57,10 @@ static struct unread_counts counts_of(struct fixture *fixture, struct unread *un
                                       uint64_t after, const char *reader)
 {
     struct channel_info info = find_channel(fixture, "room");
-    size_t pages = 1000;
+    size_t budget = SIZE_MAX;
     struct unread_counts counts;
-    assert_int_equal(unread_count(unread, &info, after, bytes_of_text(reader), &pages, &counts), 0);
+    assert_int_equal(unread_count(unread, &info, after, bytes_of_text(reader), &budget, &counts),
+                     0);
     return counts;
 }
 
