@@ -9,6 +9,7 @@ const POLL_HIDDEN_MS = 15000; // also while nobody touches the page
 const IDLE_MS = 5 * 60000; // since the last key or movement
 const PAGE = 1000;
 const PAGES_A_ROUND = 2;
+const COUNTS_A_PAGE = 8; // calls for the unread counts
 const CHANNELS_MAX = 20000;
 
 const collator = new Intl.Collator(undefined, { numeric: true, sensitivity: 'base' });
@@ -21,7 +22,7 @@ export function compareChannels(a, b) {
 export class Channels {
   #client;
   #memory;
-  #byId = new Map(); // channelId -> {channelId, name, lastSequence, unread, mentions, marks, sweep}
+  #byId = new Map(); // channelId -> {channelId, name, lastSequence, unread, mentions, marks, isUncounted, sweep}
   #sorted = [];
   #current = '';
   #after = ''; // begin of the next page
@@ -152,22 +153,26 @@ export class Channels {
   }
 
   // Reads the whole list the first time, while the connection lasts; later some pages in a round.
+  // The first list does not wait for counts. Later a page ends where its counts end.
   async #load() {
     await this.#lookUp(this.#isLoaded ? [this.#current] : [this.#current, this.#memory.channel]);
     for (let pages = 0; !this.#isSwept || pages < PAGES_A_ROUND; pages += 1) {
       const afterChannelId = this.#after;
       const { channels, hasMore } = await this.#client.call('ListChannels', { afterChannelId, limit: PAGE });
-      const marks = await this.#marks.page(afterChannelId, PAGE);
+      const marks = await this.#marks.page(afterChannelId, PAGE, { callsMax: this.#isSwept ? COUNTS_A_PAGE : 1 });
+      const counted = this.#isSwept && marks?.isCut ? channels.findLast(({ channelId }) => marks.rows.has(channelId)) : null;
+      const last = counted ?? channels.at(-1);
+      const isLast = !hasMore && last === channels.at(-1);
       let room = CHANNELS_MAX - this.#byId.size;
       const kept = channels.filter(({ channelId }) => this.#byId.has(channelId) || (room -= 1) >= 0);
-      const isEnd = !hasMore || kept.length === 0;
+      const isEnd = isLast || kept.length === 0;
       this.#merge(kept);
       this.#takeMarks(kept, marks);
       for (const { channelId } of kept) this.#byId.get(channelId).sweep = this.#sweep;
-      if (!hasMore) this.#forgetOthers();
+      if (isLast) this.#forgetOthers();
       this.#isLoaded = true;
       this.#isSwept ||= isEnd;
-      this.#after = isEnd ? '' : channels.at(-1).channelId;
+      this.#after = isEnd ? '' : last.channelId;
       this.onChange();
       if (isEnd) break;
     }
@@ -250,7 +255,8 @@ export class Channels {
   #takeMarks(channels, marks) {
     for (const { channelId } of channels) {
       const channel = this.#byId.get(channelId);
-      channel.marks = marks?.get(channelId) ?? null;
+      channel.marks = marks?.rows.get(channelId) ?? (marks?.isCut ? channel.marks : null);
+      channel.isUncounted = !channel.marks && marks?.isCut;
       this.#count(channel);
     }
   }

@@ -55,7 +55,8 @@ export class Notices {
   look(channels) {
     const isAway = document.hidden || !document.hasFocus();
     for (const channel of channels) {
-      const { channelId, unread } = channel;
+      const { channelId } = channel;
+      const unread = channel.isUncounted ? undefined : channel.unread; // the first count is no news
       const before = this.#unread.get(channelId);
       if (before === unread) continue;
       this.#unread.set(channelId, unread);

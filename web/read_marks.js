@@ -4,6 +4,7 @@
 const SEND_MS = 400;
 const SENT_MAX = 50; // on their way
 const ASK_MS = 3000; // for the mark of a channel that is being opened
+const OVERLOAD_PAUSE_MS = 60000; // a node counts for seconds before it refuses
 
 // A text that comes directly before another one in the order of the cluster, as far as ids go.
 function textBefore(text) {
@@ -19,6 +20,7 @@ export class ReadMarks {
   #due = new Map(); // channelId -> sequence
   #sent = new Map(); // the same, on their way
   #timer = null;
+  #overloadedAtMs = -Infinity; // when a node last refused to count
   #isKnown = true; // nodes of older versions do not have the methods
 
   constructor({ client, person }) {
@@ -58,19 +60,29 @@ export class ReadMarks {
   // How far one channel was read on any device; 0: not known.
   async markIn(channelId) {
     const marks = await this.page(textBefore(channelId), 1, { timeoutMs: ASK_MS });
-    return marks?.get(channelId)?.read ?? 0;
+    return marks?.rows.get(channelId)?.read ?? 0;
   }
 
-  // The rows of a page of channels, by id; null without a name.
-  async page(afterChannelId, limit, options) {
+  // The rows of a page of channels: {rows by id, isCut}; null without a name. A node that has much to
+  // count answers with a part. `isCut`: rows are missing after `callsMax` calls, and are worth asking for.
+  async page(afterChannelId, limit, { callsMax = 1, timeoutMs } = {}) {
     const readerId = this.#person.name;
     if (!readerId || !this.#isKnown) return null;
+    const rows = new Map();
     try {
-      const { rows } = await this.#client.call('ListUnread', { readerId, afterChannelId, limit }, options);
-      return new Map(rows.map((row) => [row.channelId, this.#rowOf(row)]));
+      for (let calls = 0, after = afterChannelId; calls < callsMax; calls += 1) {
+        const answer = await this.#client.call('ListUnread',
+          { readerId, afterChannelId: after, limit: limit - rows.size }, { timeoutMs });
+        for (const row of answer.rows) rows.set(row.channelId, this.#rowOf(row));
+        const isPaused = performance.now() - this.#overloadedAtMs < OVERLOAD_PAUSE_MS;
+        if (!answer.hasMore || rows.size >= limit || isPaused) return { rows, isCut: false };
+        after = answer.rows.at(-1).channelId;
+      }
+      return { rows, isCut: true };
     } catch (error) {
       this.#failed(error);
-      return null;
+      if (error.reason === 'OVERLOADED') this.#overloadedAtMs = performance.now();
+      return { rows, isCut: error.reason !== 'OVERLOADED' && rows.size > 0 };
     }
   }
 

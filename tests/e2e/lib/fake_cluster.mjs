@@ -30,6 +30,9 @@ export class FakeCluster {
     this.damaged = new Set(); // ids of nodes whose disks have lost the messages
     this.loseAnswers = 0; // so many sends are stored and their connection cut before the answer
     this.contacts = {}; // nodeId -> lastContactMs, where it is not an ordinary one
+    this.unreadRowsMax = 0; // in an answer of ListUnread; 0: the nodes do not have the method
+    this.uncountable = ''; // id of a channel that is too long for ListUnread
+    this.refusedCounts = 0; // calls of ListUnread that began with that channel
     this.sends = 0;
     this.reads = 0; // of ReadHistory
     this.lists = 0; // of ListChannels
@@ -167,6 +170,7 @@ class FakeNode {
         hasMore: ids.length > page.length,
       };
     }
+    if (method === 'ListUnread' && cluster.unreadRowsMax > 0) return this.listUnread(params);
     if (method === 'CreateChannel') {
       const created = !channel;
       const { name } = cluster.create(params.channelId, params.name);
@@ -206,6 +210,22 @@ class FakeNode {
       return { subscription: id, channelId: params.channelId, lastSequence: String(lastSequence), clusterId: cluster.clusterId };
     }
     return { error: { code: -32601, reason: 'METHOD_NOT_FOUND' } };
+  }
+
+  // Nobody has read anything.
+  listUnread({ afterChannelId, limit }) {
+    const { cluster } = this;
+    const ids = [...cluster.channels.keys()].filter((id) => id > afterChannelId).sort();
+    const countable = ids.includes(cluster.uncountable) ? ids.indexOf(cluster.uncountable) : Infinity;
+    if (countable === 0) {
+      cluster.refusedCounts += 1;
+      return { error: { code: 8, reason: 'OVERLOADED' } };
+    }
+    const rows = ids.slice(0, Math.min(limit, cluster.unreadRowsMax, countable)).map((channelId) => {
+      const count = String(cluster.channels.get(channelId).messages.length);
+      return { channelId, readSequence: '0', lastSequence: count, unread: count };
+    });
+    return { rows, hasMore: ids.length > rows.length };
   }
 
   committed() { for (const socket of this.sockets) setImmediate(() => this.pump(socket)); }
