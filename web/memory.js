@@ -6,8 +6,8 @@
 // Where users log in, each subject has its own drafts, positions and muted channels.
 
 const PREFIX = 'raftogram.';
-const POSITIONS_MAX = 2000; // channels whose read position is kept
-const BASELINES_MAX = 5000; // channels that were never opened
+const POSITIONS_MAX = 2000; // channels that were read last; the others have a baseline
+const BASELINES_UNITS_MAX = 1000000; // UTF-16 units of JSON: over 20,000 ids as long as a UUID
 const OWN_MAX = 100; // messages of a channel
 const NODES_MAX = 16;
 const STORAGES = ['localStorage', 'sessionStorage'];
@@ -94,7 +94,7 @@ function bounded(map) {
 
 // Asked for every channel at every message, so not parsed each time; another tab's writing is news.
 const parsed = new Map(); // key -> map by channel
-const loosely = new Map(); // channelId -> baseline, of those beyond BASELINES_MAX
+const loosely = new Map(); // key of a channel -> baseline, of those beyond BASELINES_UNITS_MAX
 
 function mapOf(key) {
   if (!parsed.has(key)) parsed.set(key, read('localStorage', key, {}));
@@ -112,8 +112,24 @@ function freshMap(key) {
   return mapOf(key);
 }
 
+// Removes the baselines of the keys `gone`, then adds `entries`: [[key, sequence]].
+function changeBaselines(gone, entries) {
+  for (const key of gone) loosely.delete(key);
+  if (entries.length === 0 && !gone.some((key) => key in mapOf('baselines'))) return;
+  const baselines = freshMap('baselines');
+  for (const key of gone) delete baselines[key];
+  let room = BASELINES_UNITS_MAX - JSON.stringify(baselines).length;
+  for (const [key, sequence] of entries) {
+    room -= `${JSON.stringify(key)}:${sequence},`.length;
+    if (room >= 0) baselines[key] = sequence;
+    else loosely.set(key, sequence);
+  }
+  writeMap('baselines', baselines);
+}
+
 globalThis.addEventListener('storage', ({ key }) => {
-  parsed.clear();
+  if (key === null) parsed.clear();
+  else parsed.delete(nameOf(key.slice(PREFIX.length)));
   if (key?.startsWith(PREFIX)) unstored.delete(`localStorage/${key.slice(PREFIX.length)}`);
 });
 
@@ -197,44 +213,32 @@ export const memory = {
   // was first listed; undefined in one that is not known at all.
   readIn(channelId) {
     const key = keyOf(channelId);
-    return mapOf('read')[key] ?? mapOf('baselines')[key] ?? loosely.get(channelId);
+    return mapOf('read')[key] ?? mapOf('baselines')[key] ?? loosely.get(key);
   },
 
   setRead(channelId, sequence) { this.setAllRead([{ channelId, sequence }]); },
 
-  // Another tab may have read further. The baselines go: they must not stand in for positions that are
-  // forgotten one day. rows: [{channelId, sequence}]
+  // Another tab may have read further. The oldest positions become baselines, which are written less
+  // often. rows: [{channelId, sequence}]
   setAllRead(rows) {
     const positions = freshMap('read');
-    const news = rows.filter(({ channelId, sequence }) => (positions[keyOf(channelId)] ?? -1) < sequence).slice(-POSITIONS_MAX);
+    const news = rows.filter(({ channelId, sequence }) => (positions[keyOf(channelId)] ?? -1) < sequence);
     if (news.length === 0) return;
     const next = { ...positions };
     for (const { channelId, sequence } of news) {
       delete next[keyOf(channelId)]; // so that it is the newest
       next[keyOf(channelId)] = sequence;
-      loosely.delete(channelId);
     }
+    const oldest = Object.entries(next).slice(0, -POSITIONS_MAX);
     writeMap('read', bounded(next));
-    const known = mapOf('baselines');
-    if (!news.some(({ channelId }) => known[keyOf(channelId)] !== undefined)) return;
-    const baselines = { ...freshMap('baselines') };
-    for (const { channelId } of news) delete baselines[keyOf(channelId)];
-    writeMap('baselines', baselines);
+    changeBaselines(news.map(({ channelId }) => keyOf(channelId)), oldest);
   },
 
   // What is there already when a channel is first listed does not count as unread, and is no reason
   // to forget what was read elsewhere. rows: [{channelId, sequence}]
   addBaselines(rows) {
     const news = rows.filter(({ channelId }) => this.readIn(channelId) === undefined);
-    if (news.length === 0) return;
-    const baselines = { ...freshMap('baselines') };
-    let room = BASELINES_MAX - Object.keys(baselines).length;
-    for (const { channelId, sequence } of news) {
-      if (room > 0) baselines[keyOf(channelId)] = sequence;
-      else loosely.set(channelId, sequence);
-      room -= 1;
-    }
-    writeMap('baselines', baselines);
+    changeBaselines([], news.map(({ channelId, sequence }) => [keyOf(channelId), sequence]));
   },
 
   // Own messages are never unread.

@@ -68,7 +68,7 @@ test('one new message in the last of six thousand channels is one unread message
   await until('no number in the title', async () => !(await page.title()).startsWith('('));
 });
 
-test('a channel whose reading was so long ago that it is forgotten counts as read', async () => {
+test('a channel whose reading was two thousand channels ago keeps its count', async () => {
   scene.fill('general', 3);
   const page = await scene.person(0, { name: 'ann', hash: '#general' });
   await waitForText(page, 'message 3');
@@ -81,7 +81,47 @@ test('a channel whose reading was so long ago that it is forgotten counts as rea
     for (let i = 0; i < 2000; i += 1) memory.setRead(`other-${i}`, 1);
     return [before, after, memory.unreadIn('old', 60)];
   });
-  assert.deepEqual(unread, [50, 10, 0]);
+  assert.deepEqual(unread, [50, 10, 10]);
+});
+
+test('all of six thousand channels are marked as read at once', async () => {
+  const page = await scene.person(0);
+  const unread = await page.evaluate(async (count) => {
+    const { memory } = await import('/memory.js');
+    const rows = (sequence) => Array.from({ length: count }, (_, i) => ({ channelId: `c${i}`, sequence }));
+    memory.addBaselines(rows(1));
+    memory.setAllRead(rows(5));
+    return [...new Set(rows().map(({ channelId }) => memory.unreadIn(channelId, 6)))];
+  }, COUNT);
+  assert.deepEqual(unread, [1]);
+});
+
+test('the counts of twenty thousand channels survive a reload', async () => {
+  many(20500);
+  const page = await scene.person(0, { hash: '#channel-000000' });
+  await listed(page, 20000);
+  const found = async (name) => {
+    await page.getByLabel('Find a channel').fill('channel-020499');
+    await page.getByRole('link', { name }).waitFor();
+  };
+  await found('channel-020499');
+  for (const channelId of ['channel-000010', 'channel-019999', 'channel-020499']) scene.fill(channelId, 1);
+  await page.reload();
+  await listed(page, 20000);
+  assert.match(await page.title(), /^\(2\) /);
+  await found('channel-020499 1 unread message');
+});
+
+test('channels with long ids leave room in the storage, and are counted while the page is open', async () => {
+  const page = await scene.person(0);
+  const [size, unread] = await page.evaluate(async () => {
+    const { memory } = await import('/memory.js');
+    const rows = Array.from({ length: 10000 }, (_, i) => ({ channelId: String(i).padStart(256, 'x'), sequence: 1 }));
+    memory.addBaselines(rows);
+    return [localStorage.getItem('raftogram.baselines').length, memory.unreadIn(rows.at(-1).channelId, 3)];
+  });
+  assert.ok(size <= 1000000, `${size} units`);
+  assert.equal(unread, 2);
 });
 
 test('a round asks for two pages at most, however many channels there are', async () => {
