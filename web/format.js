@@ -9,6 +9,9 @@ const anyYear = new Intl.DateTimeFormat(undefined, { day: 'numeric', month: 'lon
 export const TINTS = 8;
 export const ID_BYTES_MAX = 256;
 const SLUG_CHARACTERS_MAX = 60;
+// All but the letters of ordinary spelling that NFKD replaces and NFC does not restore: Armenian և, Arabic
+// letters with a high hamza, Thai ำ, Lao ຳ, ໜ and ໝ, and Korean letters that stand alone.
+const DECOMPOSABLE = /[^\u0587\u0675-\u0678\u0e33\u0eb3\u0edc\u0edd\u3131-\u3163]+/gu;
 
 export function clockTime(date) {
   return clock.format(date);
@@ -64,7 +67,7 @@ export function duration(seconds) {
 // Suggests an id for a name: letters, numbers and the marks that belong to them. Latin letters lose
 // their accents; other scripts keep them: й is not и, and ा is half of a word.
 export function slug(name) {
-  const letters = name.normalize('NFKD')
+  const letters = name.replace(DECOMPOSABLE, (run) => run.normalize('NFKD'))
     .replace(/[\p{Variation_Selector}\p{Me}\u00ad\u200b-\u200d\u2060\ufeff]/gu, '')
     .replace(/(\p{Script=Latin})[\u0300-\u036f]+/gu, '$1')
     .toLowerCase().normalize('NFC');
