@@ -4,7 +4,6 @@
 
 const OUTAGE_AFTER_MS = 1500; // a shorter outage is not shown
 const GOOD_AFTER_MS = 1000; // nor is a node that promises too much
-const LOST_AFTER_MS = 30000; // longer than a round of the nodes, of which some may not even refuse
 
 export class ClusterState {
   #client;
@@ -12,12 +11,13 @@ export class ClusterState {
   #shown = 'starting';
   #timer = null;
   #awaited = ''; // the state that the timer is for
-  #noQuorumAtMs = -Infinity; // when a node last reported no quorum
+  #failures = Infinity; // connections that ended or failed since a node reported no quorum
   #good = null; // last text of a good state
 
   constructor({ client, onChange }) {
     this.#client = client;
     this.#onChange = onChange;
+    client.on('state', ({ state }) => { if (state === 'waiting') this.#failures += 1; });
     for (const event of ['state', 'leader']) client.on(event, () => this.#update());
   }
 
@@ -40,10 +40,12 @@ export class ClusterState {
     return this.#good;
   }
 
+  // The first failure is the end of the open connection; then the client tries each node.
   #now() {
-    if (this.#client.state === 'open' && this.#client.leader?.hasQuorum) return 'good';
-    if (this.#client.state === 'open' && this.#client.leader) this.#noQuorumAtMs = performance.now();
-    return performance.now() - this.#noQuorumAtMs < LOST_AFTER_MS ? 'quorum' : 'lost';
+    const { state, leader, nodes } = this.#client;
+    if (state === 'open' && leader) this.#failures = leader.hasQuorum ? Infinity : 0;
+    if (state === 'open' && leader?.hasQuorum) return 'good';
+    return this.#failures <= nodes.length ? 'quorum' : 'lost';
   }
 
   #update() {
@@ -53,10 +55,6 @@ export class ClusterState {
     else if (now === 'good') this.#await('good', GOOD_AFTER_MS);
     else if (this.isOutage) this.#show(now);
     else this.#await('outage', OUTAGE_AFTER_MS);
-    // Without another event, the silence also becomes a loss.
-    if (this.#shown === 'quorum' && now === 'quorum' && this.#client.state !== 'open') {
-      this.#await('lost', LOST_AFTER_MS - (performance.now() - this.#noQuorumAtMs) + 1);
-    }
     this.#onChange();
   }
 

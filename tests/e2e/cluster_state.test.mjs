@@ -1,0 +1,23 @@
+// What the page says of the cluster while its client tries one node after the other.
+import assert from 'node:assert/strict';
+import { EventEmitter } from 'node:events';
+import { test } from 'node:test';
+import { ClusterState } from '../../web/cluster_state.js';
+import { until } from '../integration/lib/cluster.mjs';
+
+test('"no quorum" lasts until each node has failed once, and no longer', async () => {
+  const client = Object.assign(new EventEmitter(), { nodes: ['a', 'b', 'c'], leader: { hasQuorum: false } });
+  const clusterState = new ClusterState({ client, onChange: () => {} });
+  const enter = (...states) => states.map((state) => {
+    client.state = state;
+    client.emit('state', { state });
+    return clusterState.shown;
+  }).at(-1);
+  enter('open');
+  await until('the outage', () => clusterState.shown === 'quorum');
+  const twoNodesFail = ['waiting', 'connecting', 'waiting', 'connecting', 'waiting', 'connecting'];
+  assert.equal(enter(...twoNodesFail), 'quorum');
+  assert.equal(enter('open', ...twoNodesFail), 'quorum');
+  assert.equal(enter('waiting'), 'lost');
+  assert.equal(enter('connecting', 'open'), 'quorum');
+});
