@@ -195,7 +195,7 @@ static int await_more(struct session *session, unsigned seconds)
 static int complete_last(struct session *session)
 {
     struct http_filter *filter = &session->wire.filter;
-    bool is_more_expected = filter->head.status != 0 || filter->head.body_size > 0 ||
+    bool is_more_expected = !http_head_is_understood(&filter->head) || filter->head.body_size > 0 ||
                             filter->head.is_chunked || filter->head.expects_continue;
     http_filter_next(filter, true);
     if (!is_more_expected) {

@@ -207,7 +207,8 @@ size_t http_filter_give(const struct http_filter *filter, bool is_upgrade,
 bool http_filter_is_last(const struct http_filter *filter)
 {
     const struct http_head *head = &filter->head;
-    if (head->status != 0 || head->wants_close || (head->minor == 0 && !head->wants_keep_alive)) {
+    if (!http_head_is_understood(head) || head->wants_close ||
+        (head->minor == 0 && !head->wants_keep_alive)) {
         return true;
     }
     if (filter->is_gathered) {

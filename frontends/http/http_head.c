@@ -17,6 +17,11 @@ void http_head_refuse(struct http_head *out, int status, const char *message)
     }
 }
 
+bool http_head_is_understood(const struct http_head *head)
+{
+    return head->status == 0 && head->method != HTTP_METHOD_OTHER;
+}
+
 void http_head_refuse_large(struct bytes text, struct http_head *out)
 {
     *out = (struct http_head){0};
@@ -113,10 +118,11 @@ static enum http_method method_of(struct bytes name)
     static const struct {
         const char *name;
         enum http_method method;
-    } methods[] = {{"GET", HTTP_METHOD_GET},
-                   {"HEAD", HTTP_METHOD_HEAD},
-                   {"POST", HTTP_METHOD_POST},
-                   {"OPTIONS", HTTP_METHOD_OPTIONS}};
+    } methods[] = {{"GET", HTTP_METHOD_GET},          {"HEAD", HTTP_METHOD_HEAD},
+                   {"POST", HTTP_METHOD_POST},        {"OPTIONS", HTTP_METHOD_OPTIONS},
+                   {"PUT", HTTP_METHOD_UNSERVED},     {"DELETE", HTTP_METHOD_UNSERVED},
+                   {"CONNECT", HTTP_METHOD_UNSERVED}, {"TRACE", HTTP_METHOD_UNSERVED},
+                   {"PATCH", HTTP_METHOD_UNSERVED}};
     for (size_t i = 0; i < sizeof(methods) / sizeof(methods[0]); i++) {
         if (has_text(name, methods[i].name)) {
             return methods[i].method;

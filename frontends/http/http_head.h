@@ -14,11 +14,12 @@
 #define HTTP_FIELDS_MAX 64
 
 enum http_method {
-    HTTP_METHOD_OTHER,
+    HTTP_METHOD_OTHER, /* HTTP does not define it */
     HTTP_METHOD_GET,
     HTTP_METHOD_HEAD,
     HTTP_METHOD_POST,
     HTTP_METHOD_OPTIONS,
+    HTTP_METHOD_UNSERVED, /* HTTP defines it, and no path has it */
 };
 
 /* All views are into the text that was read. An absent field is empty, with data NULL. */
@@ -71,6 +72,8 @@ void http_head_find_end(struct bytes text, struct http_head_end *end);
 /* Reads a whole head. */
 void http_head_read(struct bytes text, struct http_head *out);
 void http_head_refuse(struct http_head *out, int status, const char *message);
+/* False if the head is refused, or HTTP does not define its method. The connection then ends. */
+bool http_head_is_understood(const struct http_head *head);
 /* Makes the refusal of a head that is too large, of which `text` has arrived. */
 void http_head_refuse_large(struct bytes text, struct http_head *out);
 

@@ -97,7 +97,7 @@ describe('requests that are none', () => {
     const hidden = 'GET /health HTTP/1.1\r\nHost: localhost\r\n\r\n';
     const length = `Content-Length: ${hidden.length}`;
     const last = PROBE.replace('\r\n\r\n', '\r\nConnection: close\r\n\r\n');
-    for (const method of ['get', 'Get', 'head', 'gEt', 'post', 'POST', 'PUT', 'options', 'FOO', 'G-E-T']) {
+    for (const method of ['POST', 'PUT', 'DELETE', 'OPTIONS', 'TRACE', 'PATCH']) {
       const answers = await answersTo(`${method} / HTTP/1.1\r\nHost: localhost\r\n${length}\r\n\r\n${hidden}${last}`);
       assert.deepEqual(answers.map((answer) => answer.status), [405, 200], method);
       assert.equal(answers[0].headers.allow, 'GET, HEAD');
@@ -112,6 +112,17 @@ describe('requests that are none', () => {
     const chunked = await answersTo(`POST / HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: CHUNKED\r\n\r\n${chunk}${chunk}0\r\nX: y\r\n\r\n${last}`);
     assert.deepEqual(chunked.map((answer) => answer.status), [405, 200]);
     await stillServes();
+  });
+
+  test('a method that HTTP does not define is 405, and nothing behind it is served', async () => {
+    const last = PROBE.replace('\r\n\r\n', '\r\nConnection: close\r\n\r\n');
+    for (const method of ['get', 'Get', 'head', 'gEt', 'post', 'options', 'FOO', 'G-E-T']) {
+      for (const rest of ['\r\n', `Content-Length: ${PROBE.length}\r\n\r\n${PROBE}`]) {
+        const answers = await answersTo(`${method} / HTTP/1.1\r\nHost: localhost\r\n${rest}${last}`);
+        assert.deepEqual(answers.map(({ status, headers }) => [status, headers.allow, headers.connection]), [[405, 'GET, HEAD', 'close']], method);
+        assert.equal(typeof JSON.parse(answers[0].body).error, 'string');
+      }
+    }
   });
 
   test('framing that two readers could see differently is 400, and nothing behind it is served', async () => {

@@ -33,7 +33,7 @@ static void follow(const char *text, size_t piece, char *out, size_t out_size)
             assert_memory_equal(given, PLAIN, strlen(PLAIN));
             size_t length = strlen(out);
             snprintf(out + length, out_size - length, "%d%c ", filter.head.status,
-                     "?GHPO"[filter.head.method]);
+                     "?GHPOU"[filter.head.method]);
             assert_int_equal(http_filter_take(&filter, bytes_of_text("more")), 0);
             http_filter_next(&filter, http_filter_is_last(&filter));
         }
@@ -65,8 +65,9 @@ static void test_each_request_becomes_one_of_our_own(void **state)
 static void test_bodies_are_skipped(void **state)
 {
     assert_requests("POST / HTTP/1.1\r\n" HOST "Content-Length: 5\r\n\r\nGET /" NEXT, "0P 0H ");
-    assert_requests("get / HTTP/1.1\r\n" HOST "Content-Length: 28\r\n\r\n" NEXT NEXT NEXT,
-                    "0? 0H 0H ");
+    assert_requests("PUT / HTTP/1.1\r\n" HOST "Content-Length: 28\r\n\r\n" NEXT NEXT NEXT,
+                    "0U 0H 0H ");
+    assert_requests("get / HTTP/1.1\r\n" HOST "Content-Length: 28\r\n\r\n" NEXT NEXT NEXT, "0? ");
     assert_requests("GET / HTTP/1.1\r\n" HOST "Content-Length: 0\r\n\r\n" NEXT, "0G 0H ");
     assert_requests("POST / HTTP/1.1\r\n" HOST "Transfer-Encoding: chunked\r\n\r\n"
                     "5\r\nGET /\r\n0a ; b=c\r\n0123456789\r\n000\r\nX: y\r\nZ:\r\n\r\n" NEXT,
