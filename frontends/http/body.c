@@ -4,9 +4,6 @@
 #include "base/gzip.h"
 #include "http_internal.h"
 
-/* A body comes before its credential is verified. So large ones share a part of the memory. */
-#define BODIES_PART 4
-#define SMALL_BODY_BYTES (16u << 10)
 #define PROBE_BODY_BYTES 256u /* always fits, for Cluster.Status */
 
 bool body_charge(struct session *session)
@@ -15,18 +12,13 @@ bool body_charge(struct session *session)
     if (bytes <= session->body_bytes) {
         return true;
     }
-    size_t others = session->frontend->bodies_bytes - session->body_bytes;
-    if (bytes > SMALL_BODY_BYTES &&
-        others >= memory_part(session->frontend, BODIES_PART, SIZE_MAX)) {
-        return false;
-    }
+    size_t more = bytes - session->body_bytes;
     if (bytes <= PROBE_BODY_BYTES) {
-        memory_take_over(session->frontend, bytes - session->body_bytes);
-    } else if (!memory_take(session->frontend, bytes - session->body_bytes)) {
-        memory_note_want(session->frontend);
+        memory_take_over(session->frontend, more);
+        session->frontend->arriving_bytes[MEMORY_BODIES] += more;
+    } else if (!memory_take_arriving(session->frontend, MEMORY_BODIES, session->body_bytes, more)) {
         return false;
     }
-    session->frontend->bodies_bytes = others + bytes;
     session->body_bytes = bytes;
     return true;
 }
@@ -34,8 +26,7 @@ bool body_charge(struct session *session)
 void body_drop(struct session *session)
 {
     http_filter_drop_content(&session->wire.filter);
-    memory_give(session->frontend, session->body_bytes);
-    session->frontend->bodies_bytes -= session->body_bytes;
+    memory_give_arriving(session->frontend, MEMORY_BODIES, session->body_bytes);
     session->body_bytes = 0;
 }
 

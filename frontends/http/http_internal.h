@@ -73,8 +73,8 @@ struct http_frontend {
     pthread_t thread;
     struct list sessions;
     size_t session_count;
-    size_t bodies_bytes;  /* the sum of their body_bytes */
-    size_t leaving_count; /* of sessions: crowd.h */
+    size_t arriving_bytes[MEMORY_ARRIVING_KINDS]; /* of half-received requests */
+    size_t leaving_count;                         /* of sessions: crowd.h */
     size_t short_count;
     struct list idle;                /* sessions, the longest idle first */
     struct crowd_address *addresses; /* a hash table */

@@ -4,8 +4,8 @@
  * Charged are: messages and calls in progress, queued answers, pages, subscriptions, and bodies of
  * HTTP answers. Beyond the limit a call is RESOURCE_EXHAUSTED, an HTTP answer is 503, and a
  * connection that cannot be answered otherwise is closed with 1013. A page waits until there is
- * room. While memory is short, connections are ended that have not read for a while, or whose
- * message makes no progress. */
+ * room. While memory is short, whoever uses it, connections are ended that have not read for a
+ * while. A message without progress always ends its connection. */
 #ifndef RAFTOGRAM_HTTP_MEMORY_H
 #define RAFTOGRAM_HTTP_MEMORY_H
 
@@ -17,6 +17,13 @@
 
 struct http_frontend;
 
+/* Half-received requests. Each kind has a share of its own. */
+enum memory_arriving {
+    MEMORY_BODIES,
+    MEMORY_MESSAGES, /* of WebSockets */
+    MEMORY_ARRIVING_KINDS,
+};
+
 /* Charge and release memory. Any thread. A frontend without a budget (in tests) accepts everything.
  */
 bool memory_take(struct http_frontend *frontend, size_t bytes);
@@ -24,6 +31,13 @@ bool memory_take(struct http_frontend *frontend, size_t bytes);
 bool memory_take_page(struct http_frontend *frontend, size_t bytes);
 void memory_take_over(struct http_frontend *frontend, size_t bytes);
 void memory_give(struct http_frontend *frontend, size_t bytes);
+/* Charge and release a half-received body or message, which has `held_bytes` so far. They stay
+ * within their share, and never take the last bytes of the limit. The service thread. */
+bool memory_take_arriving(struct http_frontend *frontend, enum memory_arriving kind,
+                          size_t held_bytes, size_t bytes);
+void memory_give_arriving(struct http_frontend *frontend, enum memory_arriving kind, size_t bytes);
+/* True if the budget is short, or large requests have used up the share. The service thread. */
+bool memory_is_short_for(const struct http_frontend *frontend, enum memory_arriving kind);
 /* `bytes`, or the limit divided by `part` if that is less. */
 size_t memory_part(const struct http_frontend *frontend, size_t part, size_t bytes);
 /* Notes that something was refused, or a page not read, for lack of memory. Any thread. */

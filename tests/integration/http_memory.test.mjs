@@ -16,7 +16,7 @@ async function withNode(extra, action) {
     await until('readiness', async () => (await fetch(`http://${node.http}/readyz`)).ok);
     const isSanitized = await metric(node, 'process_virtual_memory_bytes') > 2 ** 42;
     const resident = async () => (isSanitized ? 0 : metric(node, 'process_resident_memory_bytes'));
-    await action(node, resident);
+    await action(node, resident, cluster.client(node));
   } finally {
     await cluster.destroy();
   }
@@ -161,6 +161,33 @@ describe('memory', () => {
         await client.close();
       } finally {
         sockets.forEach((socket) => socket.destroy());
+      }
+    });
+  });
+});
+
+// These await the same 10 s.
+describe('memory that is held without progress', { concurrency: true }, () => {
+  test('half-received messages leave room for gRPC, and end although nobody wants their memory', async () => {
+    await withNode('limits: {memory: 64MiB}', async (node, resident, grpc) => {
+      await grpc.createChannel({ channelId: 'c' });
+      const all = [];
+      // The smaller ones take what the larger ones leave.
+      for (const [count, size] of [[74, 900000], [12, 50000]]) {
+        const part = Buffer.concat([frame(OPCODE.text, ' '.repeat(size), { fin: false }), frame(OPCODE.ping, 'p')]);
+        for (const raw of await Promise.all(Array.from({ length: count }, () => RawSocket.upgraded(node.http)))) {
+          all.push(raw);
+          raw.write(part);
+          await until('a pong or a close', () => raw.frames.some((item) => item.opcode !== OPCODE.text), { every: 1 });
+        }
+      }
+      const trickle = setInterval(() => all.forEach((raw) => raw.write(frame(OPCODE.continuation, ' ', { fin: false }))), 1000);
+      try {
+        await grpc.send({ channelId: 'c', payload: Buffer.alloc(60000) });
+        for (const raw of all) assert.equal(await raw.closeCode(), 1013);
+      } finally {
+        clearInterval(trickle);
+        all.forEach((raw) => raw.destroy());
       }
     });
   });

@@ -178,7 +178,7 @@ int ws_open(struct session *session)
 
 void ws_drop_message(struct ws *ws)
 {
-    memory_give(ws->frontend, ws->message.size);
+    memory_give_arriving(ws->frontend, MEMORY_MESSAGES, ws->message.size);
     buf_finish(&ws->message);
 }
 
@@ -212,6 +212,7 @@ void ws_regulate(struct ws *ws)
     ws->is_paused = is_paused;
     if (!is_paused) {
         ws_hears(ws); /* reading was paused here; the client was not silent */
+        ws->message_progress_ns = ws->last_received_ns;
     }
     (void)lws_rx_flow_control(ws->wsi, is_paused ? 0 : 1);
 }
@@ -233,17 +234,19 @@ static bool append_fragment(struct ws *ws, struct bytes fragment)
         ws->message.size + fragment.size > WS_STRANGER_BYTES_MAX) {
         return false;
     }
-    if (!memory_take(ws->frontend, fragment.size)) {
-        memory_note_want(ws->frontend);
+    size_t before = ws->message.size;
+    if (!memory_take_arriving(ws->frontend, MEMORY_MESSAGES, before, fragment.size)) {
         return false;
     }
-    size_t before = ws->message.size;
     if (before == 0) {
         ws->message_since_ns = now_ns();
     }
+    if (before == 0 || (before + fragment.size) / WS_PROGRESS_BYTES > before / WS_PROGRESS_BYTES) {
+        ws->message_progress_ns = now_ns();
+    }
     buf_append(&ws->message, fragment.data, fragment.size);
     if (ws->message.size == before) { /* no memory, or nothing to append */
-        memory_give(ws->frontend, fragment.size);
+        memory_give_arriving(ws->frontend, MEMORY_MESSAGES, fragment.size);
     }
     return !buf_failed(&ws->message);
 }

@@ -40,6 +40,7 @@
 #define WS_FAILED_LOGINS_MAX 32           /* of one connection; then it is closed */
 #define WS_LOGIN_WAIT_NS (5 * NS_PER_S)   /* for Authenticate, of a client without a credential */
 #define WS_RECEIVE_BYTES (8u << 10)       /* bytes read at once */
+#define WS_PROGRESS_BYTES (160u << 10)    /* of a message: they earn it another 10 s */
 #define WS_TIMER_MIN_NS (10 * NS_PER_MS)
 #define WS_FRAMES_MAX 32 /* frames written in one turn */
 
@@ -65,12 +66,13 @@ struct ws {
     bool is_private;       /* nobody can listen: tokens are accepted */
     bool is_login_awaited; /* its password is being checked: it is not read from */
     unsigned failed_logins;
-    bool is_expiring_told;     /* the client knows that its credential ends soon */
-    uint64_t login_until_ns;   /* the client must have logged in by then */
-    struct wire *wire;         /* owned by the session, which ends with the connection */
-    size_t references;         /* held by the connection, calls, batches and subscriptions */
-    struct buf message;        /* received part of the current message */
-    uint64_t message_since_ns; /* arrival of its first byte */
+    bool is_expiring_told;        /* the client knows that its credential ends soon */
+    uint64_t login_until_ns;      /* the client must have logged in by then */
+    struct wire *wire;            /* owned by the session, which ends with the connection */
+    size_t references;            /* held by the connection, calls, batches and subscriptions */
+    struct buf message;           /* received part of the current message */
+    uint64_t message_since_ns;    /* arrival of its first byte */
+    uint64_t message_progress_ns; /* the same, or of its latest WS_PROGRESS_BYTES */
 
     struct list outbox; /* of struct frame */
     size_t outbox_bytes;
@@ -303,6 +305,9 @@ bool ws_refuse_unknown(struct ws_reply *reply);
 
 /* Starts the timer that relieves memory, if the frontend has a budget. */
 void ws_watch_memory(struct http_frontend *frontend);
+/* Ends the connections that hold memory without progress. `is_wanted`: this frontend has refused
+ * something. Requires a budget. */
+void ws_relieve_memory(struct http_frontend *frontend, bool is_wanted);
 
 /* ---- ws_notice.c ---- */
 

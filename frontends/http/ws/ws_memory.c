@@ -11,8 +11,8 @@
 #define CALM_LOOK_US LWS_US_PER_SEC /* while memory is plenty: each wake-up polls all sockets */
 /* Time without progress of the client after which it may be disconnected. */
 #define STALL_NS (10 * NS_PER_S)
-#define MESSAGE_BYTES_S 16384
 #define STALLED_BYTES_MIN 16384 /* bytes held below which a connection is left alone */
+#define LATE_BYTES_MIN 1024     /* the same for a message, while memory is not short */
 #define TRIM_BYTES (32u << 20)  /* bytes freed since the last check that justify a trim */
 
 /* Returns freed memory to the system; malloc would keep it. */
@@ -34,25 +34,36 @@ static bool is_stalled(const struct ws *ws, uint64_t now_ns)
            now_ns > ws->last_sent_ns + STALL_NS;
 }
 
-/* True if a message began more than STALL_NS ago and arrives more slowly than MESSAGE_BYTES_S. */
+/* True if a message is unfinished after STALL_NS. Unless memory is short, progress earns more time,
+ * and the time does not count in which the connection is not read from. */
 static bool is_late(const struct ws *ws, uint64_t now_ns)
 {
-    uint64_t allowed_ns = STALL_NS + ws->message.size * NS_PER_S / MESSAGE_BYTES_S;
-    return ws->message.size > 0 && now_ns > ws->message_since_ns + allowed_ns;
+    if (ws->message.size == 0) {
+        return false;
+    }
+    if (memory_is_short_for(ws->frontend, MEMORY_MESSAGES)) {
+        return now_ns > ws->message_since_ns + STALL_NS;
+    }
+    return ws->message.size >= LATE_BYTES_MIN && !ws->is_paused &&
+           now_ns > ws->message_progress_ns + STALL_NS;
 }
 
-static void relieve(struct http_frontend *frontend)
+void ws_relieve_memory(struct http_frontend *frontend, bool is_wanted)
 {
     uint64_t now_ns = clock_monotonic_ns(clock_system());
-    if (budget_is_short(frontend->options.memory)) { /* else it is calls that are short */
+    bool is_short = budget_is_short(frontend->options.memory);
+    if (is_short) {
         feed_end_stalled(frontend, now_ns);
+    }
+    if (!is_short && !is_wanted && frontend->arriving_bytes[MEMORY_MESSAGES] == 0) {
+        return;
     }
     LIST_FOR_EACH (link, &frontend->sockets) {
         struct ws *ws = LIST_ENTRY(link, struct ws, link);
         if (ws->wsi == NULL || ws->is_killed) {
             continue;
         }
-        if (is_stalled(ws, now_ns)) {
+        if ((is_short || is_wanted) && is_stalled(ws, now_ns)) {
             ws->is_killed = true;
             ws_hang_up(ws);
         } else if (is_late(ws, now_ns)) {
@@ -66,8 +77,8 @@ static void look(lws_sorted_usec_list_t *timer)
 {
     struct http_frontend *frontend = CONTAINER_OF(timer, struct http_frontend, memory_timer);
     bool is_wanted = atomic_exchange(&frontend->is_memory_wanted, false);
+    ws_relieve_memory(frontend, is_wanted);
     if (is_wanted) {
-        relieve(frontend);
         LIST_FOR_EACH (link, &frontend->sockets) {
             ws_ask_for_page(LIST_ENTRY(link, struct ws, link));
         }

@@ -2,6 +2,7 @@
  * client that reads nothing or answers no ping. What libwebsockets would do is noted down here. */
 #include "http/ws/ws.h"
 
+#include "base/budget.h"
 #include "base/clock.h"
 
 #include <setjmp.h>
@@ -87,6 +88,7 @@ int lws_is_final_fragment(struct lws *wsi)
 
 struct bench {
     struct http_frontend frontend;
+    struct budget memory;
     struct wire wire;
     struct ws ws;
 };
@@ -99,7 +101,11 @@ static int set_up(void **state)
     bench->frontend.dispatch = (struct dispatch *)(void *)no_dispatch;
     bench->frontend.options.heartbeat_ms = 15000;
     bench->frontend.options.max_frame_bytes = 1u << 20;
+    list_init(&bench->frontend.sessions);
+    list_init(&bench->frontend.sockets);
+    list_init(&bench->frontend.feeds);
     struct ws *ws = &bench->ws;
+    list_push_back(&bench->frontend.sockets, &ws->link);
     ws->frontend = &bench->frontend;
     ws->wsi = (struct lws *)(void *)&socket_of_test;
     ws->wire = &bench->wire;
@@ -196,6 +202,82 @@ static void test_a_message_without_memory_ends_with_1013(void **state)
     assert_int_equal(bench->frontend.closed_for_fault_total, 1);
 }
 
+static void limit_memory(struct bench *bench)
+{
+    budget_init(&bench->memory, 64u << 20);
+    bench->frontend.options.memory = &bench->memory;
+}
+
+static void receive_part(struct ws *ws, size_t size)
+{
+    static const uint8_t zeros[1u << 20];
+    ws_receive(ws, (struct bytes){zeros, size});
+}
+
+/* Makes the times of the connection older, and has the frontend look at it. */
+static void pass_seconds(struct bench *bench, uint64_t seconds)
+{
+    bench->ws.message_since_ns -= seconds * NS_PER_S;
+    bench->ws.message_progress_ns -= seconds * NS_PER_S;
+    bench->ws.last_sent_ns -= seconds * NS_PER_S;
+    ws_relieve_memory(&bench->frontend, false);
+}
+
+static void test_a_message_may_take_longer_than_10_s_only_while_it_gets_on(void **state)
+{
+    struct bench *bench = *state;
+    limit_memory(bench);
+    for (int i = 0; i < 4; i++) {
+        receive_part(&bench->ws, WS_PROGRESS_BYTES);
+        pass_seconds(bench, 6);
+        assert_int_equal(bench->ws.close_code, 0);
+    }
+    receive_part(&bench->ws, 1);
+    pass_seconds(bench, 5);
+    assert_int_equal(ws_on_writable(&bench->ws), 0);
+    assert_closed(0, 1013, "the message arrives too slowly");
+    assert_int_equal(budget_used(&bench->memory), 0);
+}
+
+static void test_a_message_has_10_s_while_others_make_memory_short(void **state)
+{
+    struct bench *bench = *state;
+    limit_memory(bench);
+    assert_true(budget_take(&bench->memory, 50u << 20));
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(bench->ws.close_code, 0);
+        receive_part(&bench->ws, WS_PROGRESS_BYTES);
+        pass_seconds(bench, 6);
+    }
+    assert_int_equal(bench->ws.close_code, 1013);
+}
+
+static void test_a_message_is_not_late_while_the_node_does_not_read(void **state)
+{
+    struct bench *bench = *state;
+    limit_memory(bench);
+    receive_part(&bench->ws, 5000);
+    bench->ws.calls = WS_CALLS_PAUSE;
+    ws_regulate(&bench->ws);
+    pass_seconds(bench, 30);
+    bench->ws.calls = 0;
+    ws_regulate(&bench->ws);
+    pass_seconds(bench, 1);
+    assert_int_equal(bench->ws.close_code, 0);
+}
+
+static void test_a_stalled_outbox_ends_when_others_make_memory_short(void **state)
+{
+    struct bench *bench = *state;
+    limit_memory(bench);
+    send_text(&bench->ws, 100000);
+    pass_seconds(bench, 11);
+    assert_false(socket_of_test.is_killed);
+    assert_true(budget_take(&bench->memory, 50u << 20));
+    pass_seconds(bench, 0);
+    assert_true(socket_of_test.is_killed);
+}
+
 static void test_pings_without_an_answer_end_with_1008_and_the_connection(void **state)
 {
     struct bench *bench = *state;
@@ -273,6 +355,14 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(
             test_pings_without_an_answer_end_with_1008_and_the_connection, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(
+            test_a_message_may_take_longer_than_10_s_only_while_it_gets_on, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_message_has_10_s_while_others_make_memory_short,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_message_is_not_late_while_the_node_does_not_read,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_stalled_outbox_ends_when_others_make_memory_short,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_any_byte_is_life, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_each_ping_has_its_pong, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_the_first_code_stays, set_up, tear_down),
