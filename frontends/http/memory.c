@@ -4,8 +4,10 @@
 #include "base/budget.h"
 #include "http_internal.h"
 
-/* Pages of clients that do not read may fill the memory, except this part of it. */
-#define PART_WITHOUT_PAGES 16
+/* Pages of clients that do not read may fill the memory, except these sixteenths of it. gRPC
+ * receives an ordinary send only while two of them are free (node/h2/memory.c). With four, pages
+ * would stop before budget_is_short(). */
+#define SIXTEENTHS_WITHOUT_PAGES 3
 /* Half-received requests leave this part free. It is smaller, so that they arrive beside pages. */
 #define PART_WITHOUT_ARRIVING 32
 /* The share of each kind of them: when a large one grows, and when a small one grows. */
@@ -26,7 +28,7 @@ bool memory_take_page(struct http_frontend *frontend, size_t bytes)
 {
     struct budget *budget = frontend->options.memory;
     return budget == NULL ||
-           budget_take_sparing(budget, bytes, budget->limit_bytes / PART_WITHOUT_PAGES);
+           budget_take_sparing(budget, bytes, budget->limit_bytes / 16 * SIXTEENTHS_WITHOUT_PAGES);
 }
 
 bool memory_take_arriving(struct http_frontend *frontend, enum memory_arriving kind,
