@@ -1,6 +1,7 @@
 /* Sends answers: headers and the beginning of the body in one write, the rest as the socket accepts
  * it. */
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/gzip.h"
 #include "body.h"
 #include "http_internal.h"
@@ -42,6 +43,29 @@ void answer_finish(struct answer *answer)
     buf_finish(&answer->policy);
     buf_finish(&answer->fields);
     *answer = (struct answer){0};
+}
+
+bool answer_charge(struct http_frontend *frontend, struct answer *answer,
+                   bool (*take)(struct http_frontend *frontend, size_t bytes))
+{
+    /* libwebsockets copies the block that the socket does not take. */
+    size_t size = answer_content(answer).size;
+    size_t bytes = answer->body.capacity + (size < HTTP_CHUNK_BYTES ? size : HTTP_CHUNK_BYTES);
+    if (take == NULL || answer->body.size <= SMALL_ANSWER_BYTES) {
+        memory_take_over(frontend, bytes);
+    } else if (!take(frontend, bytes)) {
+        buf_finish(&answer->body);
+        answer->is_packed = false;
+        return false;
+    }
+    answer->held_bytes = bytes;
+    return true;
+}
+
+void answer_drop(struct http_frontend *frontend, struct answer *answer)
+{
+    memory_give(frontend, answer->held_bytes);
+    answer_finish(answer);
 }
 
 struct bytes answer_content(const struct answer *answer)
@@ -241,6 +265,7 @@ static int write_block(struct session *session, uint8_t *data, size_t size, bool
     if (is_last && !lws_partial_buffered(session->wsi)) {
         return complete(session);
     }
+    session->sent_ns = clock_monotonic_ns(clock_system());
     /* The deadline of libwebsockets would end the answer regardless of progress. */
     lws_set_timeout(session->wsi, NO_PENDING_TIMEOUT, 0);
     session_set_deadline(session, HTTP_STALL_S);
@@ -263,21 +288,25 @@ static size_t take_body(struct session *session, uint8_t *at, size_t room)
 
 void session_drop_answer(struct session *session)
 {
-    memory_give(session->frontend, session->answer_bytes);
-    session->answer_bytes = 0;
-    answer_finish(&session->answer);
+    answer_drop(session->frontend, &session->answer);
+}
+
+void session_end_stalled(struct http_frontend *frontend, uint64_t since_ns)
+{
+    LIST_FOR_EACH (link, &frontend->sessions) {
+        struct session *session = LIST_ENTRY(link, struct session, link);
+        if (session->answer.held_bytes > 0 && !session->answer.is_stream &&
+            session->sent_ns < since_ns) {
+            lws_set_timeout(session->wsi, PENDING_TIMEOUT_USER_OK, LWS_TO_KILL_ASYNC);
+        }
+    }
 }
 
 /* Small answers, such as those of probes, always fit. */
 static void charge(struct session *session, struct answer *answer)
 {
-    size_t bytes = answer->body.capacity;
-    if (bytes > SMALL_ANSWER_BYTES && !memory_take(session->frontend, bytes)) {
-        buf_finish(&answer->body);
-        answer->is_packed = false;
+    if (answer->held_bytes == 0 && !answer_charge(session->frontend, answer, memory_take)) {
         answer_error(answer, 503, "this node has no memory left for more answers: try again later");
-    } else if (bytes > SMALL_ANSWER_BYTES) {
-        session->answer_bytes = bytes;
     }
 }
 

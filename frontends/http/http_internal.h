@@ -141,6 +141,7 @@ struct answer {
     bool is_upgrade_required;
     bool is_last; /* the connection ends with it */
     struct buf body;
+    size_t held_bytes;   /* taken from the budget for the body; 0: not charged yet */
     struct bytes shared; /* replaces `body`; lives as long as the program */
     bool has_etag;
     char etag[STATIC_ETAG_BYTES];
@@ -177,8 +178,8 @@ struct session {
     enum http_port port;
     struct lws *wsi;
     struct answer answer; /* unsent part of the answer */
-    size_t answer_bytes;  /* size of it, taken from the budget */
     size_t sent;
+    uint64_t sent_ns;              /* when the socket last took a part of the answer */
     bool is_busy;                  /* between a request and the end of its answer */
     bool is_of_allowed_origin;     /* the request is that of a page that may read the answer */
     bool is_head_timed;            /* the deadline is that of a head */
@@ -269,6 +270,8 @@ int session_answer(struct session *session, struct answer *answer);
 int session_continue(struct session *session);
 /* Frees the unsent part of the answer. */
 void session_drop_answer(struct session *session);
+/* Hangs up on the clients that have taken nothing of a charged answer since `since_ns`. */
+void session_end_stalled(struct http_frontend *frontend, uint64_t since_ns);
 
 /* Leaves the answer to the present request to `responder`, which has `seconds` until `late`. */
 void session_defer(struct session *session, struct responder *responder, unsigned seconds);
@@ -286,6 +289,14 @@ void answer_pack(struct answer *answer, bool accepts_gzip);
 /* Adds WWW-Authenticate if the status is that of a caller who is not known. */
 void answer_challenge(const struct dispatch_status *status, struct answer *answer);
 
+/* Charges the body, which waits for the client from now on. A large body is charged by `take`
+ * (memory.h); with NULL it always fits, like a small one. False: there is no room, and the body is
+ * freed. Any thread. */
+bool answer_charge(struct http_frontend *frontend, struct answer *answer,
+                   bool (*take)(struct http_frontend *frontend, size_t bytes));
+/* Frees an answer that may be charged. */
+void answer_drop(struct http_frontend *frontend, struct answer *answer);
+/* Frees an answer that is not charged. */
 void answer_finish(struct answer *answer);
 /* Sets the body to an error as JSON: {"error": message}. */
 void answer_error(struct answer *answer, int status, const char *message);

@@ -27,7 +27,8 @@ enum memory_arriving {
 /* Charge and release memory. Any thread. A frontend without a budget (in tests) accepts everything.
  */
 bool memory_take(struct http_frontend *frontend, size_t bytes);
-/* Charges a page that is going to be read. A part of the limit stays free for calls. */
+/* Charges a page that is going to be read, or the large answer of a read. A part of the limit stays
+ * free for calls. */
 bool memory_take_page(struct http_frontend *frontend, size_t bytes);
 void memory_take_over(struct http_frontend *frontend, size_t bytes);
 void memory_give(struct http_frontend *frontend, size_t bytes);

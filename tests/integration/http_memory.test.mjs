@@ -1,5 +1,6 @@
 // What clients make a node hold is bounded for all of them together, and goes back to the system.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { describe, test } from 'node:test';
 import { Cluster, delay, until } from './lib/cluster.mjs';
@@ -23,12 +24,21 @@ async function withNode(extra, action) {
 }
 
 // Channels of about 1 MiB each.
-async function fill(client, count) {
-  const text = 'x'.repeat(50000);
+async function fill(client, count, letter = 'x') {
+  const text = letter.repeat(50000);
   for (let i = 0; i < count; i += 1) {
     await client.call('CreateChannel', { channelId: `c${i}` });
     await Promise.all(Array.from({ length: 20 }, () => client.call('SendMessage', { channelId: `c${i}`, text })));
   }
+}
+
+// Asks for a page, and reads the first bytes only. `first` has them.
+function stallOnHistory(node, request) {
+  const body = JSON.stringify(request);
+  const socket = connect(Number(node.http.split(':')[1]), '127.0.0.1').on('error', () => {});
+  socket.once('data', (data) => { socket.pause().first = data.toString('latin1', 0, 2000); });
+  socket.write(`POST /raftogram.v1.Messenger/ReadHistory HTTP/1.1\r\nHost: ${node.http}\r\nContent-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
+  return socket;
 }
 
 describe('memory', () => {
@@ -189,6 +199,33 @@ describe('memory that is held without progress', { concurrency: true }, () => {
         clearInterval(trickle);
         all.forEach((raw) => raw.destroy());
       }
+    });
+  });
+
+  test('answers of Connect that are not read stay within the limit, leave room for gRPC, and are ended', async () => {
+    await withNode('limits: {memory: 64MiB}', async (node, resident, grpc) => {
+      const client = await WsClient.open(node.http);
+      await fill(client, 1, '\x01'); // 6 MB of JSON: more than the kernel takes
+      const request = { channelId: 'c0', encoding: 'text' };
+      const before = await resident();
+      const stalled = Array.from({ length: 60 }, () => stallOnHistory(node, request));
+      try {
+        await until('the answers', () => stalled.every((socket) => socket.first));
+        const peak = Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${node.process.child.pid}/status`, 'utf8'))[1]) * 1024;
+        assert.ok(before === 0 || peak - before < (64 + 32) * MIB, `${(peak - before) / MIB} MiB`);
+        const refusals = stalled.filter((socket) => !socket.first.startsWith('HTTP/1.1 200 '));
+        for (const { first } of refusals) assert.match(first, /^HTTP\/1\.1 503 [^]*"resource_exhausted"/);
+        await grpc.send({ channelId: 'c0', payload: Buffer.alloc(60000) });
+        const read = () => {
+          stalled.push(stallOnHistory(node, request));
+          return until('an answer', () => stalled.at(-1).first);
+        };
+        await until('room for a page', async () => (await read()).startsWith('HTTP/1.1 200 '), { every: 500 });
+      } finally {
+        stalled.forEach((socket) => socket.destroy());
+      }
+      await until('the memory to be given back', async () => await resident() - before < 24 * MIB);
+      await client.close();
     });
   });
 });

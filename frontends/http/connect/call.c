@@ -21,6 +21,7 @@ struct connect_work {
     struct task done_task;
     struct answer answer;
     size_t bytes; /* taken from the budget */
+    bool is_read_only;
     bool is_json;
     bool is_text; /* messages in the answer have `text` */
     bool accepts_gzip;
@@ -67,10 +68,25 @@ static void encode_answer(struct connect_work *work)
     answer_pack(answer, work->accepts_gzip);
 }
 
+/* Charges the answer at once: readers encode faster than the service thread sends. The outcome of a
+ * mutation is always reported. */
+static void charge_answer(struct connect_work *work)
+{
+    if (!answer_charge(work->frontend, &work->answer,
+                       work->is_read_only ? memory_take_page : NULL)) {
+        struct dispatch_status status;
+        dispatch_status_set(&status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
+                            "this node has no memory left for the answer: try again later");
+        connect_answer_status(&status, &work->answer);
+        work->answer.status = 503;
+    }
+}
+
 static void on_done(struct dispatch_call *call)
 {
     struct connect_work *work = (struct connect_work *)(void *)call;
     encode_answer(work);
+    charge_answer(work);
     if (completing == work) {
         completing = NULL;
     } else {
@@ -90,7 +106,7 @@ static void on_ready(struct dispatch_call *call)
 static void destroy(struct connect_work *work)
 {
     struct http_frontend *frontend = work->frontend;
-    answer_finish(&work->answer);
+    answer_drop(frontend, &work->answer);
     memory_give(frontend, work->bytes);
     free(work);
     frontend->works--;
@@ -249,6 +265,7 @@ bool connect_call(const struct request *request, const struct connect_request *c
     }
     uint64_t timeout_ms = call->has_timeout ? call->timeout_ms : DISPATCH_DEADLINE_MAX_MS;
     timeout_ms = timeout_ms < TIMEOUT_MAX_MS ? timeout_ms : TIMEOUT_MAX_MS;
+    work->is_read_only = call->is_read_only;
     work->is_json = call->is_json;
     work->is_text = is_text;
     work->accepts_gzip = call->accepts_gzip;

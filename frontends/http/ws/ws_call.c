@@ -180,7 +180,7 @@ static void charge_answer(struct ws_call *call)
 {
     struct http_frontend *frontend = call->ws->frontend;
     if (call->is_large && call->answer.size > SMALL_ANSWER_BYTES &&
-        !memory_take(frontend, call->answer.size)) {
+        !memory_take_page(frontend, call->answer.size)) {
         struct dispatch_status status;
         set_overloaded(&status, "this node has no memory left for the answer: try again later");
         buf_finish(&call->answer);

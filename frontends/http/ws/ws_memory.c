@@ -54,6 +54,7 @@ void ws_relieve_memory(struct http_frontend *frontend, bool is_wanted)
     bool is_short = budget_is_short(frontend->options.memory);
     if (is_short) {
         feed_end_stalled(frontend, now_ns);
+        session_end_stalled(frontend, now_ns > STALL_NS ? now_ns - STALL_NS : 0);
     }
     if (!is_short && !is_wanted && frontend->arriving_bytes[MEMORY_MESSAGES] == 0) {
         return;
