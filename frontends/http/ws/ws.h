@@ -40,7 +40,7 @@
 #define WS_FAILED_LOGINS_MAX 32           /* of one connection; then it is closed */
 #define WS_LOGIN_WAIT_NS (5 * NS_PER_S)   /* for Authenticate, of a client without a credential */
 #define WS_RECEIVE_BYTES (8u << 10)       /* bytes read at once */
-#define WS_PROGRESS_BYTES (160u << 10)    /* of a message: they earn it another 10 s */
+#define WS_PROGRESS_BYTES (16u << 10)     /* of a message: they earn it another 10 s */
 #define WS_TIMER_MIN_NS (10 * NS_PER_MS)
 #define WS_FRAMES_MAX 32 /* frames written in one turn */
 

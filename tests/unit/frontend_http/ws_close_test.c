@@ -228,7 +228,7 @@ static void test_a_message_may_take_longer_than_10_s_only_while_it_gets_on(void 
     struct bench *bench = *state;
     limit_memory(bench);
     for (int i = 0; i < 4; i++) {
-        receive_part(&bench->ws, WS_PROGRESS_BYTES);
+        receive_part(&bench->ws, 20000); /* 27 kbit/s */
         pass_seconds(bench, 6);
         assert_int_equal(bench->ws.close_code, 0);
     }
