@@ -151,8 +151,11 @@ void node_note_contradiction(struct node *node, raft_member from, raft_term term
 {
     struct node_contradiction *series = &node->checkpoints.contradiction;
     uint64_t timeout_ns = node->options.election_timeout_ns;
-    if (series->leader != from || series->term != term ||
-        node->now_ns > series->last_ns + timeout_ns || node->leadership.leader != RAFT_NO_MEMBER) {
+    /* Heartbeats that name other entries are accepted in between, so `from` may be the leader. */
+    raft_member leader = node->leadership.leader;
+    bool has_other_leader = leader != RAFT_NO_MEMBER && leader != from;
+    if (series->leader != from || series->term != term || has_other_leader ||
+        node->now_ns > series->last_ns + 2 * timeout_ns) {
         *series =
             (struct node_contradiction){.leader = from, .term = term, .first_ns = node->now_ns};
     }

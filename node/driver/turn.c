@@ -130,7 +130,8 @@ static void handle_raft_message(struct node *node, raft_member from, struct raft
     }
     if (rc == 0) {
         rc = node_step(node, &event);
-        if (rc != 0 && raft_is_contradicted(node->raft, &event.message)) {
+        if (rc != 0 && raft_is_term_plausible(node->raft, message->term, node->now_ns) &&
+            raft_is_contradicted(node->raft, &event.message)) {
             node_note_contradiction(node, from, message->term);
         }
     }

@@ -262,13 +262,15 @@ describe('a forger on the Raft port', () => {
     await until('it answers', () => cluster.status(voter));
     await forge(voter, append(voter, higher), (status) => status.term === higher);
     cluster.startNode(dead.index);
-    await cluster.client(voter).send({ channelId: 'c', clientMessageId: 'later' }, { metadata: { 'raftogram-forward': '1' } });
+    for (let i = 0; i < 20; i += 1) {
+      await cluster.client(voter).send({ channelId: 'c', clientMessageId: `${i}` }, { metadata: { 'raftogram-forward': '1' } });
+    }
 
     node.process.signal('SIGCONT');
     await node.process.logged(/differs from that of most nodes/);
     assert.equal((await node.process.exited).code, 1);
     cluster.startNode(node.index);
     await cluster.ready(node);
-    assert.equal((await cluster.client(node).all('c')).length, 11);
+    assert.equal((await cluster.client(node).all('c')).length, 30);
   });
 });
