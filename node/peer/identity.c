@@ -88,6 +88,7 @@ void peer_refuse(struct peer_refusal *refusal, int code, const char *format, ...
     refusal->code = code;
     vsnprintf(refusal->text, sizeof(refusal->text), format, arguments);
     va_end(arguments);
+    memcpy(refusal->log_text, refusal->text, sizeof(refusal->text));
 }
 
 struct peer_shown peer_show(struct bytes bytes)
@@ -110,12 +111,22 @@ static struct peer_shown show_cluster(const uint8_t *cluster_id)
     return shown;
 }
 
-/* A refusal goes to whoever asked, and the whole id would let them pass for a member. */
-static struct peer_shown show_own_cluster(const uint8_t *cluster_id)
+/* The whole id of this cluster would let the caller pass for a member: only the log has it. */
+static void refuse_other_cluster(const struct peer *peer, const struct peer_header *header,
+                                 const uint8_t *ours, struct peer_refusal *refusal)
 {
-    struct peer_shown shown = show_cluster(cluster_id);
-    memcpy(shown.text + SHOWN_ID_DIGITS, "...", sizeof("..."));
-    return shown;
+    static const char format[] = "%s belongs to cluster %s, %s to cluster %.*s%s: one of their "
+                                 "data_dirs is from another cluster";
+    const struct peer_shown other = peer_show(header->from_node_id);
+    const struct peer_shown theirs = show_cluster(header->cluster_id);
+    const struct peer_shown own = show_cluster(ours);
+    const char *self = peer->members[peer->self].node_id;
+    struct peer_refusal whole;
+    peer_refuse(&whole, GRPC_STATUS_FAILED_PRECONDITION, format, other.text, theirs.text, self,
+                2 * CLUSTER_ID_BYTES, own.text, "");
+    peer_refuse(refusal, whole.code, format, other.text, theirs.text, self, SHOWN_ID_DIGITS,
+                own.text, "...");
+    memcpy(refusal->log_text, whole.text, sizeof(whole.text));
 }
 
 /* Before a cluster is founded, all nodes must hold the same. */
@@ -176,11 +187,7 @@ static void check_cluster(struct peer *peer, const struct peer_header *header, r
                     peer_show(header->from_node_id).text, peer->members[peer->self].node_id,
                     peer->members[from].raft_addr);
     } else {
-        peer_refuse(refusal, GRPC_STATUS_FAILED_PRECONDITION,
-                    "%s belongs to cluster %s, %s to cluster %s: one of their data_dirs is from "
-                    "another cluster",
-                    peer_show(header->from_node_id).text, show_cluster(header->cluster_id).text,
-                    peer->members[peer->self].node_id, show_own_cluster(ours).text);
+        refuse_other_cluster(peer, header, ours, refusal);
     }
 }
 

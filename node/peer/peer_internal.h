@@ -47,8 +47,9 @@ struct peer_receiving;
 /* Why a stream is refused. Code 0: it is accepted. */
 struct peer_refusal {
     int code;
-    bool wants_cluster_id; /* nothing else is wrong */
-    char text[REASON_BYTES_MAX];
+    bool wants_cluster_id;           /* nothing else is wrong */
+    char text[REASON_BYTES_MAX];     /* for the caller, who may be anybody */
+    char log_text[REASON_BYTES_MAX]; /* the same, with what the caller must not learn */
 };
 
 /* The streams of one peer to this node. Used on the loop's thread, except for what peer->lock

@@ -102,10 +102,9 @@ static void check_offer(struct peer *peer, const struct rpc_call *call,
         peer_check_header(peer, &header, *from, refusal);
     }
     if (refusal->code == 0 && !peer_stream_is_of_sender(peer, *from, &header)) {
-        refusal->code = GRPC_STATUS_UNAVAILABLE; /* its stream may follow */
-        snprintf(refusal->text, sizeof(refusal->text),
-                 "the snapshot does not come from the process that %s has a stream from",
-                 peer->members[peer->self].node_id);
+        peer_refuse(refusal, GRPC_STATUS_UNAVAILABLE, /* its stream may follow */
+                    "the snapshot does not come from the process that %s has a stream from",
+                    peer->members[peer->self].node_id);
     }
 }
 
@@ -142,7 +141,7 @@ static void take_offer(struct peer_receiving *receiving, Phalanx__SnapshotPart *
         peer_warn_refused(
             peer, is_stranger ? &peer->stranger_refusals : &peer->incoming_sides[from].refusals,
             "refused a snapshot", is_stranger ? NULL : peer->members[from].node_id, address,
-            refusal.text);
+            refusal.log_text);
         peer_call_refuse(receiving->incoming.call, refusal.code, refusal.text);
         return;
     }

@@ -100,7 +100,7 @@ static void end_refused(struct peer_stream *stream, raft_member from,
         is_stranger ? &peer->stranger_refusals : &peer->incoming_sides[from].refusals;
     peer_warn_refused(peer, limit, "refused a stream",
                       is_stranger ? NULL : peer->members[from].node_id, stream->address,
-                      refusal->text);
+                      refusal->log_text);
     peer_call_refuse(stream->incoming.call, refusal->code, refusal->text);
     if (refusal->wants_cluster_id && !is_stranger && from != peer->self) {
         peer_link_tell_cluster_id(peer->links[from]);
