@@ -1,0 +1,50 @@
+/* Expands a leading `~` in paths. */
+#include "base/home.h"
+
+#include <limits.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { ACCOUNT_BYTES_MAX = 4096 };
+
+struct account {
+    struct passwd entry;
+    char strings[ACCOUNT_BYTES_MAX];
+};
+
+/* Returns the home directory of `user`, or of this process if `user` is empty; NULL if unknown. */
+static const char *find_home(const char *user, struct account *account)
+{
+    const char *home = getenv("HOME");
+    if (*user == '\0' && home != NULL && *home != '\0') {
+        return home;
+    }
+    struct passwd *found = NULL;
+    if (*user == '\0') {
+        getpwuid_r(geteuid(), &account->entry, account->strings, ACCOUNT_BYTES_MAX, &found);
+    } else {
+        getpwnam_r(user, &account->entry, account->strings, ACCOUNT_BYTES_MAX, &found);
+    }
+    return found != NULL && *found->pw_dir != '\0' ? found->pw_dir : NULL;
+}
+
+const char *home_expand(const char *path, char *out, size_t out_size)
+{
+    struct account account;
+    const char *home = "";
+    if (path[0] == '~' && access(path, F_OK) != 0) {
+        char user[LOGIN_NAME_MAX];
+        size_t user_size = strcspn(path + 1, "/");
+        snprintf(user, sizeof(user), "%.*s", (int)user_size, path + 1);
+        home = find_home(user, &account);
+        path += 1 + user_size;
+    }
+    if (home == NULL) {
+        return "begins with ~, but that user's home directory is unknown; write the full path";
+    }
+    int size = snprintf(out, out_size, "%s%s", home, path);
+    return size >= 0 && (size_t)size < out_size ? NULL : "is too long; use a shorter path";
+}
