@@ -67,6 +67,7 @@ describe('./do run', () => {
   before(async () => {
     folder = realpathSync(mkdtempSync(join(tmpdir(), 'raftogram-do-')));
     copyFileSync(join(ROOT, 'do'), join(folder, 'do'));
+    symlinkSync(join(ROOT, 'scripts'), join(folder, 'scripts'));
     symlinkSync(BUILD, join(folder, 'build'));
     mkdirSync(join(folder, 'conf/local'), { recursive: true });
     mkdirSync(join(folder, 'bin'));
@@ -197,6 +198,7 @@ describe('./do run', () => {
     const elsewhere = mkdtempSync(join(tmpdir(), 'raftogram-do-'));
     try {
       copyFileSync(join(folder, 'do'), join(elsewhere, 'do'));
+      symlinkSync(join(ROOT, 'scripts'), join(elsewhere, 'scripts'));
       symlinkSync(join(folder, 'conf'), join(elsewhere, 'conf'));
       const second = new Run(elsewhere);
       assert.equal((await second.exited).code, 1);

@@ -1,0 +1,47 @@
+# shellcheck shell=bash
+# ./do build, format and clean.
+set -euo pipefail
+
+# configure PRESET: configures the build directory of a preset of CMakePresets.json.
+configure() {
+    local preset=$1 options=() log
+    if command -v ccache >/dev/null; then
+        options+=(-DCMAKE_C_COMPILER_LAUNCHER=ccache)
+    fi
+    log=$(cmake --preset "$preset" "${options[@]}" 2>&1) || {
+        printf '%s\n' "$log" >&2
+        fail "cmake failed; ./do setup installs what is missing"
+    }
+}
+
+do_build() {
+    ensure_run
+    say "build: $BUILD/"
+    configure dev
+    ninja -C "$BUILD" "$@"
+    local program
+    for program in raftogram raftogramctl; do
+        [[ -x $BUILD/$program ]] || fail "the build made no $BUILD/$program"
+    done
+}
+
+# The version of `setup`, so that all releases of Debian format alike.
+do_format() {
+    local program=$TOOLS/python/bin/clang-format
+    [[ -x $program ]] || program=clang-format
+    local files
+    mapfile -t files < <(
+        find node frontends ctl tests bench -name '*.[ch]' -not -path '*/node_modules/*' 2>/dev/null |
+            sort
+    )
+    if [[ ${1:-} == --check ]]; then
+        "$program" --dry-run -Werror "${files[@]}"
+    else
+        "$program" -i "${files[@]}"
+    fi
+}
+
+do_clean() {
+    rm -rf "$BUILD" "$BUILD_ASAN" "$BUILD_TSAN" "$BUILD_FUZZ" "$BUILD_PACKAGE" "$BUILD_RELEASE" "$TOOLS"
+    rm -rf tests/integration/node_modules tests/e2e/node_modules
+}

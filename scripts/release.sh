@@ -1,0 +1,32 @@
+# shellcheck shell=bash
+# ./do package and release. The programs that they call are in release/ and debian/.
+set -euo pipefail
+
+PACKAGE_PACKAGES=(debhelper dpkg-dev fakeroot lintian git python3)
+
+# Builds in a fixed folder from what git knows, with the date of the last commit, so that the same tree
+# gives the same packages, byte for byte.
+do_package() {
+    ensure_packages "${DAEMON_PACKAGES[@]}" "${PACKAGE_PACKAGES[@]}"
+    local tree=$BUILD_PACKAGE/raftogram
+    rm -rf "$BUILD_PACKAGE"
+    mkdir -p "$tree"
+    git ls-files -z | tar --null -T - -c | tar -x -C "$tree"
+    say "package: building in $tree"
+    SOURCE_DATE_EPOCH=$(git log -1 --format=%ct) "$tree/debian/build" "$(release/version)" \
+        >"$BUILD_PACKAGE/log" 2>&1 || {
+        tail -n 20 "$BUILD_PACKAGE/log" | cut -c -300 >&2
+        fail "package: the build failed; $BUILD_PACKAGE/log has all of it"
+    }
+    lintian --fail-on error "$BUILD_PACKAGE"/*.changes
+    ls -1 "$BUILD_PACKAGE"/*.deb
+}
+
+do_release() {
+    if (($# > 0)); then
+        exec release/name "$@"
+    fi
+    do_package
+    release/archives "$(release/version)" "$BUILD_PACKAGE" "$BUILD_RELEASE"
+    ls -1 "$BUILD_RELEASE"/*
+}

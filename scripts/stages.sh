@@ -1,0 +1,92 @@
+# shellcheck shell=bash
+# The stages of ./do test: a function stage_NAME for each name in known_stages.
+set -euo pipefail
+
+known_stages() {
+    echo unit layers format integration e2e chaos asan tsan integration_asan package
+}
+
+run_ctest() {
+    local dir=$1
+    shift
+    ctest --test-dir "$dir" --output-on-failure --no-tests=error -j "$(nproc)" "$@"
+}
+
+stage_unit() {
+    run_ctest "$BUILD" -LE layers
+}
+
+stage_layers() {
+    run_ctest "$BUILD" -L layers --verbose
+}
+
+stage_format() {
+    do_format --check
+}
+
+stage_asan() {
+    configure asan
+    ninja -C "$BUILD_ASAN"
+    run_ctest "$BUILD_ASAN" -LE layers
+}
+
+stage_tsan() {
+    configure tsan
+    ninja -C "$BUILD_TSAN" thread_tests
+    # clang 14's runtime cannot place its shadow when the kernel randomises addresses widely.
+    local fixed_addresses=()
+    if setarch -R true 2>/dev/null; then
+        fixed_addresses=(setarch -R)
+    fi
+    TSAN_OPTIONS="suppressions=$PWD/tests/lib/tsan.supp halt_on_error=1" \
+        "${fixed_addresses[@]}" ctest --test-dir "$BUILD_TSAN" --output-on-failure \
+        --no-tests=error -L threads
+}
+
+stage_integration() {
+    (
+        cd tests/integration
+        npm ci --no-audit --no-fund
+        RAFTOGRAM_BUILD=$OLDPWD/$BUILD npm test
+    )
+}
+
+# The daemon under AddressSanitizer: the walk, kills, HTTP, the WebSocket and TLS.
+stage_integration_asan() {
+    configure asan
+    ninja -C "$BUILD_ASAN" raftogram raftogramctl
+    (
+        cd tests/integration
+        RAFTOGRAM_BUILD=$OLDPWD/$BUILD_ASAN node ../run_files.mjs --jobs 2 \
+            walk.test.mjs kill.test.mjs errors.test.mjs encodings.test.mjs wire.test.mjs bounds.test.mjs ws_protocol.test.mjs \
+            http_smuggling.test.mjs http.test.mjs connect.test.mjs tls.test.mjs peer_tls.test.mjs secure.test.mjs \
+            publish.test.mjs
+    )
+}
+
+# Its own tests first; then new faults each time, by the seed that it prints.
+stage_chaos() {
+    ensure_node_modules
+    RAFTOGRAM_BUILD=$BUILD node --test tests/chaos/checker/ tests/chaos/disk/
+    RAFTOGRAM_BUILD=$BUILD node tests/chaos/run.mjs --minutes 0.6
+}
+
+# The page in Chromium.
+stage_e2e() {
+    (
+        cd tests/e2e
+        npm ci --no-audit --no-fund
+        RAFTOGRAM_BUILD=$OLDPWD/$BUILD npm test
+    )
+}
+
+# The same tree gives the same release, and its packages do what an operator expects.
+stage_package() {
+    local first
+    [[ -e $PREPARED ]] || do_release
+    first=$(cat "$BUILD_RELEASE/SHA256SUMS")
+    do_release >/dev/null
+    diff - "$BUILD_RELEASE/SHA256SUMS" <<<"$first" || fail "two builds differ"
+    tests/release "$BUILD_RELEASE"
+    as_root tests/packages "$BUILD_PACKAGE"
+}

@@ -1,0 +1,120 @@
+# shellcheck shell=bash
+# ./do test: runs the stages of stages.sh in order, and builds for the later ones in the background.
+set -euo pipefail
+
+PREPARED=$BUILD/release_is_built # by prepare()
+
+# Builds what the later stages need while the tests of processes mostly wait, with the processor time that these leave.
+# If something fails here, the stage does it again and reports it.
+prepare() {
+    renice -n 10 -p "$BASHPID" # not the idle class: on a busy machine it would never end
+    if [[ " $* " == *asan* ]]; then
+        configure asan
+        ninja -C "$BUILD_ASAN"
+    fi
+    if [[ " $* " == *" tsan "* ]]; then
+        configure tsan
+        ninja -C "$BUILD_TSAN" thread_tests
+    fi
+    if [[ " $* " == *" package "* ]]; then
+        do_release
+        touch "$PREPARED"
+    fi
+}
+
+# In a process group of its own, so that it ends as a whole.
+start_preparing() {
+    set -m
+    (prepare "$@") </dev/null >"$BUILD/prepare.log" 2>&1 &
+    PREPARING=$!
+    set +m
+}
+
+await_prepared() {
+    [[ -n ${PREPARING:-} ]] || return 0
+    wait "$PREPARING" || true
+    PREPARING=
+}
+
+end_test() {
+    [[ -z ${PREPARING:-} ]] || kill -- "-$PREPARING" 2>/dev/null || true
+    [[ -z ${SUDO_KEEPER:-} ]] || kill "$SUDO_KEEPER" 2>/dev/null || true
+}
+
+# What tests/run_files.mjs has noted.
+tell_second_tries() {
+    [[ ! -s $RAFTOGRAM_SECOND_TRIES ]] || sed 's/^/    /' "$RAFTOGRAM_SECOND_TRIES"
+}
+
+run_stage() {
+    local stage=$1 begin=$SECONDS status
+    say "test: $stage"
+    [[ $stage != *san* && $stage != package ]] || await_prepared
+    # `set -e` would not hold inside a stage that stands in a condition.
+    set +e
+    (
+        set -e
+        "stage_$stage"
+    )
+    status=$?
+    set -e
+    if ((status != 0)); then
+        say "test: $stage FAILED after $((SECONDS - begin)) s; passed before it: ${PASSED[*]:-none}"
+        tell_second_tries
+        exit 1
+    fi
+    PASSED+=("$stage ($((SECONDS - begin)) s)")
+}
+
+# Some tests mount a disk, and the stages take longer than sudo remembers a password.
+keep_sudo() {
+    [[ $(id -u) != 0 ]] && command -v sudo >/dev/null || return 0
+    sudo -v || fail "test: the tests of full disks mount small ones: sudo has to let you"
+    while sleep 60 && kill -0 $$ 2>/dev/null; do
+        sudo -n -v || true
+    done </dev/null >/dev/null 2>&1 &
+    SUDO_KEEPER=$!
+}
+
+do_test() {
+    local stages known
+    if [[ ${1:-} == --in ]]; then
+        (($# >= 2)) || fail "test: --in needs a release: bookworm or trixie"
+        local release=$2 who=root
+        shift 2
+        if [[ ${1:-} == --user ]]; then
+            who=user
+            shift
+        fi
+        exec tests/chroot "$release" "$who" "$@"
+    fi
+    read -r -a known < <(known_stages | xargs)
+    stages=("${known[@]}")
+    if (($# > 0)); then
+        stages=("$@")
+    fi
+    local stage
+    for stage in "${stages[@]}"; do
+        [[ " ${known[*]} " == *" $stage "* ]] ||
+            fail "no test stage '$stage' in this tree; there are: ${known[*]}"
+    done
+    do_setup
+    trap end_test EXIT
+    keep_sudo
+    do_build
+    # Everything is there: a test that would be skipped for want of it fails.
+    export RAFTOGRAM_TEST_ALL=1
+    export RAFTOGRAM_SECOND_TRIES=$PWD/$BUILD/second_tries
+    rm -f "$RAFTOGRAM_SECOND_TRIES" "$PREPARED"
+    PASSED=()
+    if ((${#stages[@]} > 1)); then
+        ensure_packages "${PACKAGE_PACKAGES[@]}"
+        start_preparing "${stages[@]}"
+    fi
+    for stage in "${stages[@]}"; do
+        run_stage "$stage"
+    done
+    say "test: passed"
+    printf '    %s\n' "${PASSED[@]}"
+    tell_second_tries
+}
