@@ -5,11 +5,13 @@ set -euo pipefail
 
 cd "$(dirname "${BASH_SOURCE[0]}")"
 
-# The build directories of the presets in CMakePresets.json.
+# Build directories. Those of CMake are named in CMakePresets.json, too.
 BUILD=build
 BUILD_ASAN=build-asan
 BUILD_TSAN=build-tsan
 BUILD_FUZZ=build-fuzz
+BUILD_COMPAT=build-compat
+BUILD_LINT=build-lint
 BUILD_PACKAGE=build-package
 BUILD_RELEASE=build-release
 TOOLS=build-tools
@@ -25,8 +27,8 @@ usage: ./do VERB [ARGUMENT...]
                    is started again after some seconds
   run --secure     the same nodes with TLS and logins: a throwaway CA, certificates and a token are
                    made below data/secure/
-  test [STAGE...]  everything, or some of: unit layers format integration e2e chaos asan tsan
-                   integration_asan package
+  test [STAGE...]  everything, or some of: unit layers format lint integration e2e chaos asan
+                   tsan integration_asan package
   test --in RELEASE [--user] [STAGE]
                    the same from nothing in a chroot of Debian bookworm or trixie, as root or as a
                    user with sudo (needs root and debootstrap)
@@ -41,6 +43,8 @@ usage: ./do VERB [ARGUMENT...]
   release          what is published of this commit, in build-release/: packages, source and binary
                    archives, changes, SBOM (SPDX), checksums
   release VERSION  gives the unreleased changes a version, in CMakeLists.txt and CHANGELOG.md
+  lint [FILE...]   linters and type checkers, on all files or the named ones, except those listed in
+                   scripts/lint/exempt.txt
   format [--check] clang-format over our sources; with --check only tell what is not formatted
   clean            remove what the other verbs built (not data/)
   help             this text
@@ -58,6 +62,7 @@ fail() {
 
 source scripts/setup.sh
 source scripts/build.sh
+source scripts/lint.sh
 source scripts/run.sh
 source scripts/run_secure.sh
 source scripts/stages.sh
@@ -68,7 +73,7 @@ source scripts/release.sh
 verb=${1:-help}
 (($# == 0)) || shift
 case $verb in
-setup | build | run | test | sim | fuzz | chaos | bench | package | release | format | clean) "do_$verb" "$@" ;;
+setup | build | run | test | sim | fuzz | chaos | bench | package | release | lint | format | clean) "do_$verb" "$@" ;;
 help | -h | --help) usage ;;
 *)
     usage >&2

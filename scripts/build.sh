@@ -4,7 +4,7 @@ set -euo pipefail
 
 # configure PRESET: configures the build directory of a preset of CMakePresets.json.
 configure() {
-    local preset=$1 options=() log
+    local preset=$1 options=(-DCMAKE_EXPORT_COMPILE_COMMANDS=ON) log
     if command -v ccache >/dev/null; then
         options+=(-DCMAKE_C_COMPILER_LAUNCHER=ccache)
     fi
@@ -42,6 +42,7 @@ do_format() {
 }
 
 do_clean() {
-    rm -rf "$BUILD" "$BUILD_ASAN" "$BUILD_TSAN" "$BUILD_FUZZ" "$BUILD_PACKAGE" "$BUILD_RELEASE" "$TOOLS"
-    rm -rf tests/integration/node_modules tests/e2e/node_modules
+    rm -rf "$BUILD" "$BUILD_ASAN" "$BUILD_TSAN" "$BUILD_FUZZ" "$BUILD_PACKAGE" "$BUILD_RELEASE"
+    rm -rf "$BUILD_COMPAT" "$BUILD_LINT" "$TOOLS"
+    rm -rf tests/integration/node_modules tests/e2e/node_modules scripts/lint/node_modules
 }

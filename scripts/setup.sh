@@ -121,12 +121,14 @@ setup_go_tools() {
     printf '%s\n' "${GO_TOOLS[*]}" >"$stamp"
 }
 
-setup_python() {
-    ! cmp -s "$PYTHON_PACKAGES" "$TOOLS/python/installed.txt" || return 0
-    say "setup: $PYTHON_PACKAGES"
-    python3 -m venv --clear "$TOOLS/python"
-    "$TOOLS/python/bin/pip" install --quiet --disable-pip-version-check -r "$PYTHON_PACKAGES"
-    cp "$PYTHON_PACKAGES" "$TOOLS/python/installed.txt"
+# setup_venv DIRECTORY REQUIREMENTS
+setup_venv() {
+    local dir=$1 requirements=$2
+    ! cmp -s "$requirements" "$dir/installed.txt" || return 0
+    say "setup: $requirements"
+    python3 -m venv --clear "$dir"
+    "$dir/bin/pip" install --quiet --disable-pip-version-check -r "$requirements"
+    cp "$requirements" "$dir/installed.txt"
 }
 
 setup_helm() {
@@ -171,7 +173,7 @@ setup_tools() {
     use_tools
     setup_go
     setup_go_tools
-    setup_python
+    setup_venv "$TOOLS/python" "$PYTHON_PACKAGES"
     setup_helm
     setup_promtool
 }
@@ -185,6 +187,7 @@ do_setup() {
     )
     ensure "${missing[@]}"
     setup_tools
+    setup_lint
     say "setup: everything is installed"
 }
 

@@ -3,7 +3,7 @@
 set -euo pipefail
 
 known_stages() {
-    echo unit layers format integration e2e chaos asan tsan integration_asan package
+    echo unit layers format lint integration e2e chaos asan tsan integration_asan package
 }
 
 run_ctest() {
@@ -22,6 +22,11 @@ stage_layers() {
 
 stage_format() {
     do_format --check
+}
+
+stage_lint() {
+    do_lint
+    python3 -B tests/lint/lint_test.py
 }
 
 stage_asan() {

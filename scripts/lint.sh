@@ -1,0 +1,31 @@
+# shellcheck shell=bash
+# ./do lint: installs the linters and type checkers, and runs them through scripts/lint/lint.py.
+set -euo pipefail
+
+# Debian 12 and 13 have the same clang-tidy 19. lint.py calls it by this name.
+LINT_PACKAGES=(clang-tidy-19 shellcheck python3 python3-venv ca-certificates)
+
+setup_lint() {
+    local missing modules=scripts/lint/node_modules lock=scripts/lint/package-lock.json
+    mapfile -t missing < <(
+        missing_packages "${LINT_PACKAGES[@]}"
+        missing_node
+    )
+    ensure "${missing[@]}"
+    setup_venv "$BUILD_LINT/python" scripts/lint/requirements.txt
+    if ! cmp -s "$lock" "$modules/installed.json"; then
+        say "setup: $lock"
+        (cd scripts/lint && npm ci --no-audit --no-fund)
+        cp "$lock" "$modules/installed.json"
+    fi
+}
+
+do_lint() {
+    ensure_run
+    setup_lint
+    use_tools
+    # clang-tidy needs the compile commands and the generated headers.
+    configure dev
+    ninja -C "$BUILD" raftogram_descriptors >/dev/null || fail "lint: protoc failed; ./do build shows why"
+    python3 -B scripts/lint/lint.py --build "$BUILD" "$@"
+}

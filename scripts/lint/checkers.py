@@ -1,0 +1,104 @@
+"""The linters and type checkers. Each function returns the jobs that check the given files.
+
+Paths are relative to the working directory, which is the root of the tree that is checked.
+"""
+
+import json
+import re
+import subprocess
+from collections.abc import Callable
+from pathlib import Path
+from typing import NamedTuple
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parent.parent
+NODE_MODULES = HERE / "node_modules"
+PYTHON_BIN = ROOT / "build-lint/python/bin"
+
+
+def by_exit_code(code: int, output: str) -> str:
+    return "" if code == 0 else output or f"exit code {code}"
+
+
+class Job(NamedTuple):
+    tool: str
+    command: list[str | Path]
+    # Takes the exit code and the output, and returns the findings: empty if the files pass.
+    findings: Callable[[int, str], str] = by_exit_code
+
+    def run(self) -> str:
+        try:
+            result = subprocess.run(self.command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                    encoding="utf-8", errors="replace", check=False)
+        except FileNotFoundError:
+            return f"{self.command[0]} is not installed; run ./do setup"
+        return self.findings(result.returncode, result.stdout)
+
+
+def clang_tidy(files: list[Path], build: Path, scratch: Path) -> list[Job]:
+    """A header is checked as a file of its own, with the flags of a similar source file."""
+    if not files:
+        return []
+    # A file that several targets compile is checked once, with the flags of the first.
+    commands = json.loads((build / "compile_commands.json").read_text())
+    first = {command["file"]: command for command in reversed(commands)}
+    (scratch / "compile_commands.json").write_text(json.dumps(list(first.values())))
+    # Warnings are the compiler's job, and fortified headers hide library calls from the checks.
+    options = [f"--config-file={ROOT}/.clang-tidy", "--quiet", "--extra-arg=-w", "--extra-arg=-U_FORTIFY_SOURCE"]
+    return [Job("clang-tidy", ["clang-tidy-19", "-p", scratch, *options, file]) for file in files]
+
+
+def eslint(files: list[Path]) -> list[Job]:
+    options = [f"--config={HERE}/eslint.config.mjs", "--max-warnings=0"]
+    return [Job("eslint", [NODE_MODULES / ".bin/eslint", *options, *files])] if files else []
+
+
+def ruff(files: list[Path]) -> list[Job]:
+    options = [f"--config={HERE}/ruff.toml", "--no-cache"]
+    return [Job("ruff", [PYTHON_BIN / "ruff", "check", *options, *files])] if files else []
+
+
+def shellcheck(files: list[Path]) -> list[Job]:
+    return [Job("shellcheck", ["shellcheck", "--norc", "--external-sources", *files])] if files else []
+
+
+def gofmt(files: list[Path]) -> list[Job]:
+    # Only the go command is certain to be on PATH; it knows where its gofmt is.
+    command: list[str | Path] = ["sh", "-c", 'exec "$(go env GOROOT)/bin/gofmt" -d "$@"', "gofmt", *files]
+    return [Job("gofmt", command, lambda code, output: output or by_exit_code(code, output))] if files else []
+
+
+def go_vet(files: list[Path]) -> list[Job]:
+    return [Job("go vet", ["go", "-C", package, "vet", "."]) for package in sorted({file.parent for file in files})]
+
+
+def tsc(files: list[Path], exempt: set[Path]) -> list[Job]:
+    def findings(code: int, output: str) -> str:
+        """tsc also checks the modules that a file imports: drops the errors in exempt ones."""
+        errors = [error for error in re.split(r"^(?=\S)", output, flags=re.MULTILINE) if error]
+        kept = [error for error in errors if Path(error.partition("(")[0]) not in exempt]
+        return "".join(kept) if errors else by_exit_code(code, output)
+
+    command: list[str | Path] = [
+        NODE_MODULES / ".bin/tsc", "--allowJs", "--checkJs", "--strict", "--noEmit", "--skipLibCheck",
+        "--pretty", "false", "--target", "es2022", "--module", "nodenext", "--maxNodeModuleJsDepth", "0",
+    ]
+    browser = [file for file in files if file.parts[0] == "web"]
+    node = [file for file in files if file not in browser]
+    environments = [
+        (browser, ["--lib", "es2023,dom,dom.iterable,dom.asynciterable"]),
+        (node, ["--lib", "es2023", "--typeRoots", f"{NODE_MODULES}/@types", "--types", "node"]),
+    ]
+    return [Job("tsc", [*command, *options, *group], findings) for group, options in environments if group]
+
+
+def mypy(files: list[Path], exempt: set[Path], scratch: Path) -> list[Job]:
+    """Runs once per directory, since scripts in different ones may share a name."""
+    options = ["--strict", "--python-version=3.11", "--scripts-are-modules", "--follow-imports=silent"]
+    # Exempt modules have no annotations, and may be called all the same.
+    options += [f"--untyped-calls-exclude={file.stem}" for file in sorted(exempt) if file.suffix == ".py"]
+    jobs = []
+    for index, directory in enumerate(sorted({file.parent for file in files})):
+        group = [file for file in files if file.parent == directory]
+        jobs.append(Job("mypy", [PYTHON_BIN / "mypy", f"--cache-dir={scratch}/mypy{index}", *options, *group]))
+    return jobs

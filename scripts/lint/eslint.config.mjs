@@ -1,0 +1,23 @@
+// The checks of ./do lint for JavaScript. Paths are relative to the root of the repository.
+import js from '@eslint/js';
+import globals from 'globals';
+
+export default [
+  { files: ['**/*.{js,mjs,cjs}', '**/!(*.*)'] }, // the latter: scripts without an extension
+  js.configs.recommended,
+  {
+    languageOptions: { ecmaVersion: 2023 }, // Node.js 18
+    rules: {
+      'array-callback-return': 'error',
+      eqeqeq: ['error', 'always', { null: 'ignore' }],
+      'no-self-compare': 'error',
+      'no-throw-literal': 'error',
+      'no-unused-vars': ['error', { argsIgnorePattern: '^_', ignoreRestSiblings: true }],
+      'no-var': 'error',
+      'prefer-const': ['error', { destructuring: 'all' }],
+    },
+  },
+  { ignores: ['web/**'], languageOptions: { globals: globals.nodeBuiltin } },
+  // The end-to-end tests pass functions to the browser.
+  { files: ['web/**', 'tests/e2e/**'], languageOptions: { globals: globals.browser } },
+];

@@ -1,0 +1,77 @@
+"""Runs the linters on every file that is not listed in scripts/lint/exempt.txt, and the type checkers
+on those of them that are not tests. Paths are relative to the root of the repository."""
+
+import argparse
+import os
+import sys
+import tempfile
+from collections import defaultdict
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import checkers
+import exempt
+import sources
+
+
+def plan_jobs(files: list[Path], exempt_files: set[Path], build: Path, scratch: Path) -> list[checkers.Job]:
+    linted: dict[str | None, list[Path]] = defaultdict(list)
+    typed: dict[str | None, list[Path]] = defaultdict(list)
+    for file in files:
+        language = sources.language(file)
+        linted[language].append(file)
+        if not sources.is_test(file):
+            typed[language].append(file)
+    return [
+        *checkers.tsc(typed["javascript"], exempt_files),
+        *checkers.mypy(typed["python"], exempt_files, scratch),
+        *checkers.eslint(linted["javascript"]),
+        *checkers.ruff(linted["python"]),
+        *checkers.shellcheck(linted["shell"]),
+        *checkers.gofmt(linted["go"]),
+        *checkers.go_vet(linted["go"]),
+        *checkers.clang_tidy(linted["c"], build, scratch),
+    ]
+
+
+def check_list(exempt_list: exempt.ExemptList) -> list[str]:
+    errors = exempt.check_against_tree(exempt_list)
+    if exempt.has_history():
+        return errors + exempt.check_against_history(exempt_list)
+    print(f"lint: no git history here, so it is not checked that {exempt.LIST} has not grown")
+    return errors
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="./do lint", description=__doc__)
+    parser.add_argument("--build", type=Path, required=True, help=argparse.SUPPRESS)
+    parser.add_argument("files", metavar="FILE", nargs="*", help="check only these files")
+    arguments = parser.parse_args()
+    named = [Path(os.path.relpath(name)) for name in arguments.files]
+    for file in named:
+        if not file.is_file():
+            parser.error(f"{file} is not a file; paths are relative to {Path.cwd()}")
+
+    exempt_list = exempt.parse(exempt.LIST.read_text())
+    exempt_files = {entry.path for entry in exempt_list.entries}
+    failed = set()
+    if not named and (errors := check_list(exempt_list)):
+        print(*errors, sep="\n")
+        failed.add(exempt.LIST.name)
+
+    candidates = [file for file in named or sources.find_files() if sources.language(file)]
+    files = [file for file in candidates if file not in exempt_files]
+    with tempfile.TemporaryDirectory() as scratch, ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        jobs = plan_jobs(files, exempt_files, arguments.build, Path(scratch))
+        for job, findings in zip(jobs, pool.map(checkers.Job.run, jobs), strict=True):
+            if findings:
+                print(f"--- {job.tool}\n{findings.rstrip()}", flush=True)
+                failed.add(job.tool)
+
+    print(f"lint: {len(files)} files checked, {len(candidates) - len(files)} exempt")
+    print(f"lint: failed: {', '.join(sorted(failed))}" if failed else "lint: passed")
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

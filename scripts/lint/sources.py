@@ -1,0 +1,39 @@
+"""Finds the source files of a tree, with or without git, and tells their language."""
+
+import os
+import re
+from pathlib import Path
+
+EXTENSIONS = {
+    ".c": "c", ".h": "c",
+    ".go": "go",
+    ".js": "javascript", ".mjs": "javascript", ".cjs": "javascript",
+    ".py": "python",
+    ".sh": "shell", ".bash": "shell",
+}
+INTERPRETERS = {"sh": "shell", "bash": "shell", "dash": "shell", "python": "python", "node": "javascript"}
+SHEBANG = re.compile(r"#!\s*(?:\S*/env\s+(?:-S\s+)?)?(?:\S*/)?([a-z]+)")
+SHEBANG_BYTES_MAX = 256
+# Directories without sources of ours: what .gitignore names, and the inputs of the fuzzers.
+SKIPPED = re.compile(r"build[^/]*|data|\.git|tests/fuzz/corpus|(.*/)?(node_modules|\.cache)")
+
+
+def language(path: Path) -> str | None:
+    if path.suffix in EXTENSIONS:
+        return EXTENSIONS[path.suffix]
+    with path.open("rb") as file:
+        match = SHEBANG.match(file.readline(SHEBANG_BYTES_MAX).decode("latin-1"))
+    return INTERPRETERS.get(match[1]) if match else None
+
+
+def is_test(path: Path) -> bool:
+    return path.parts[0] == "tests"
+
+
+def find_files() -> list[Path]:
+    """Returns the regular files below the working directory."""
+    found: list[Path] = []
+    for directory, subdirectories, names in os.walk("."):
+        subdirectories[:] = [name for name in subdirectories if not SKIPPED.fullmatch(str(Path(directory, name)))]
+        found += (Path(directory, name) for name in names)
+    return sorted(path for path in found if path.is_file() and not path.is_symlink())

@@ -1,0 +1,137 @@
+"""Plants mistakes in small trees and checks that ./do lint reports them. Run by ./do test lint."""
+
+import json
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+LINT = Path(__file__).resolve().parents[2] / "scripts/lint/lint.py"
+LIST = "scripts/lint/exempt.txt"
+
+NULL_DEREFERENCE = "static inline int get(void) { int *p = 0; return *p; }\n"
+UNTYPED_JS = "export function twice(n) { return 2 * n; }\n"
+UNTYPED_PYTHON = "def twice(n):\n    return 2 * n\n"
+UNQUOTED_SHELL = "#!/bin/sh\nrm $1\n"
+
+
+class Tree(unittest.TestCase):
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        commands = [{"directory": str(self.root), "file": "node/new.c", "command": "cc -c node/new.c"}]
+        self.write({"build/compile_commands.json": json.dumps(commands), "package.json": '{"type": "module"}'})
+        self.write({LIST: ""})
+
+    def write(self, files):
+        for name, text in files.items():
+            (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.root / name).write_text(text)
+
+    def lint(self, code, *files):
+        result = subprocess.run([sys.executable, "-B", LINT, "--build", "build", *files],
+                                cwd=self.root, capture_output=True, text=True, check=False)
+        self.assertEqual(result.returncode, code, result.stdout + result.stderr)
+        self.assertEqual(result.stderr, "")
+        return result.stdout
+
+
+class Tools(Tree):
+    def test_each_tool_reports_its_mistake(self):
+        mistakes = [
+            ("clang-tidy", "node/new.c", NULL_DEREFERENCE, "clang-analyzer-core.NullDereference"),
+            ("clang-tidy", "node/new.h", "#define TWICE(n) n * 2\n", "bugprone-macro-parentheses"),
+            ("clang-tidy", "tests/a.c", '#include <stdlib.h>\nint f(void) { return atoi("1"); }\n', "cert-err34-c"),
+            ("eslint", "tests/a.test.mjs", "missing();\n", "no-undef"),
+            ("eslint", "tests/node_script", "#!/usr/bin/env node\nconst unused = 1;\n", "no-unused-vars"),
+            ("ruff", "tests/a.py", "import os\n", "F401"),
+            ("ruff", "tests/python_script", "#!/usr/bin/env python3\nmissing()\n", "F821"),
+            ("shellcheck", "tests/shell_script", UNQUOTED_SHELL, "SC2086"),
+            ("tsc", "web/new.js", UNTYPED_JS, "TS7006"),
+            ("tsc", "bench/new.mjs", "process.exit({});\n", "TS2345"),
+            ("mypy", "bench/script", "#!/usr/bin/python3\n" + UNTYPED_PYTHON, "no-untyped-def"),
+            ("gofmt", "go/ugly.go", "package a\nvar  Ugly = 1\n", "+var Ugly"),
+            ("go vet", "go/wrong.go", "package a\n\nfunc F(n int) {\n\tn = n\n}\n", "self-assignment"),
+        ]
+        self.write({"go/go.mod": "module a\n\ngo 1.19\n", **{name: text for _, name, text, _ in mistakes}})
+        output = self.lint(1)
+        reports = re.split(r"^--- (?=[a-z -]+$)", output, flags=re.MULTILINE)
+        for tool, name, _, finding in mistakes:
+            with self.subTest(name):
+                own = "".join(report for report in reports if report.startswith(tool + "\n"))
+                self.assertIn(Path(name).name, own, output)
+                self.assertIn(finding, own, output)
+
+    def test_exempt_files_are_not_reported_through_new_ones_and_tests_need_no_types(self):
+        old = {"node/old.h": "#define TWICE(n) n * 2\n" + NULL_DEREFERENCE, "web/old.js": UNTYPED_JS,
+               "bench/old.py": UNTYPED_PYTHON, "old.sh": UNQUOTED_SHELL}
+        self.write({
+            **old,
+            LIST: "\n".join(old),
+            "node/new.c": '#include "old.h"\n',
+            "web/new.js": "import { twice } from './old.js';\ndocument.title = String(twice(1));\n",
+            "bench/new.py": "import old\n\nprint(old.twice(1))\n",
+            "tests/a.mjs": UNTYPED_JS,
+            "tests/a.py": UNTYPED_PYTHON,
+        })
+        self.assertIn("5 files checked, 4 exempt", self.lint(0))
+
+    def test_only_the_named_files_are_checked(self):
+        self.write({"bad.sh": UNQUOTED_SHELL, "good.sh": "#!/bin/sh\n"})
+        self.lint(0, "good.sh")
+        self.lint(1, "./bad.sh")
+
+
+class ExemptList(Tree):
+    def setUp(self):
+        super().setUp()
+        (self.root / LIST).unlink()
+        self.write({"a.sh": UNQUOTED_SHELL, "b.sh": "#!/bin/sh\n"})
+        self.git("init")
+        self.commit()
+        self.baseline = self.git("rev-parse", "HEAD").strip()
+
+    def git(self, *arguments):
+        settings = ["-c", "user.name=test", "-c", "user.email=test@example.com", "-c", "commit.gpgsign=false"]
+        return subprocess.run(["git", *settings, *arguments], cwd=self.root, capture_output=True, text=True,
+                              check=True).stdout
+
+    def commit(self):
+        self.git("add", ".")
+        self.git("commit", "-m", "test")
+
+    def exempt(self, *lines):
+        self.write({LIST: "\n".join([f"baseline {self.baseline}", *lines])})
+
+    def test_a_new_file_cannot_be_added(self):
+        self.write({"new.sh": UNQUOTED_SHELL})
+        self.exempt("a.sh", "new.sh")
+        self.assertRegex(self.lint(1), r"exempt.txt:3: .*never grows.*new\.sh")
+
+    def test_a_file_cannot_return_to_the_list(self):
+        self.exempt("a.sh")
+        self.commit()
+        self.exempt("a.sh", "b.sh")
+        self.commit()
+        self.assertRegex(self.lint(1), r"exempt.txt:3: .*never grows.*b\.sh")
+
+    def test_a_moved_file_stays_exempt_once_the_move_is_recorded(self):
+        self.exempt("a.sh")
+        self.commit()
+        self.git("mv", "a.sh", "moved.sh")
+        self.assertRegex(self.lint(1), r"exempt.txt:2: a\.sh no longer exists")
+        self.exempt("moved.sh <- a.sh")
+        self.lint(0)
+
+    def test_a_copy_is_not_a_move(self):
+        self.write({"copy.sh": UNQUOTED_SHELL})
+        self.exempt("a.sh", "copy.sh <- b.sh")
+        self.assertRegex(self.lint(1), r"exempt.txt:3: b\.sh still exists")
+        self.git("mv", "a.sh", "moved.sh")
+        self.exempt("moved.sh <- a.sh", "copy.sh <- a.sh")
+        self.assertRegex(self.lint(1), r"exempt.txt:3: a\.sh is listed twice")
+
+
+if __name__ == "__main__":
+    unittest.main()
