@@ -1,7 +1,9 @@
 /* The users file: a line is name:argon2id-hash:role,role. Empty lines and those that begin with `#`
- * are skipped. */
+ * are skipped, and so is white space around a field or a role. */
 #include "auth/auth_internal.h"
 #include "auth/secret_file.h"
+#include "base/text_file.h"
+#include "base/unconst.h"
 
 #include <openssl/sha.h>
 #include <stdio.h>
@@ -64,14 +66,25 @@ static bool is_hash(const char *text)
            read_base64(&at, '\0', HASH_RESULT_BYTES_MIN, HASH_RESULT_BYTES_MAX);
 }
 
-/* Returns NULL, or why the list is not acceptable. */
+static char *trim(char *field)
+{
+    struct bytes rest = text_trim(bytes_of_text(field));
+    char *start = unconst(rest.data);
+    start[rest.size] = '\0';
+    return start;
+}
+
+/* Returns NULL, or the first name in the list that is not a role. */
 static const char *read_roles(const struct auth_rules *rules, char *list, uint64_t *out)
 {
-    while (list != NULL && *list != '\0') {
-        char *name = strsep(&list, ",");
+    while (list != NULL) {
+        char *name = trim(strsep(&list, ","));
+        if (*name == '\0') {
+            continue;
+        }
         int role = auth_find_role(rules, bytes_of_text(name));
         if (role < 0) {
-            return "names a role that auth.roles does not have";
+            return name;
         }
         *out |= UINT64_C(1) << role;
     }
@@ -80,15 +93,16 @@ static const char *read_roles(const struct auth_rules *rules, char *list, uint64
 
 /* Returns NULL, or why the line is not acceptable. The user's memory is freed with the rules. */
 static const char *read_user(const struct auth_rules *rules, char *line, struct auth_user *out,
-                             int *rc)
+                             const char **bad_role, int *rc)
 {
     char *rest = line;
-    char *name = strsep(&rest, ":");
+    char *name = trim(strsep(&rest, ":"));
     char *hash = strsep(&rest, ":");
     char *roles = rest;
     if (roles == NULL || strchr(roles, ':') != NULL) {
         return "is not name:argon2id-hash:role,role";
     }
+    hash = trim(hash);
     if (!auth_is_subject(bytes_of_text(name))) {
         return "has a name that is empty, longer than 256 bytes or not printable UTF-8";
     }
@@ -99,9 +113,9 @@ static const char *read_user(const struct auth_rules *rules, char *line, struct 
         return "has no argon2id hash as the program argon2 -id -e writes it, of at most 256 MiB "
                "of memory";
     }
-    const char *reason = read_roles(rules, roles, &out->role_bits);
-    if (reason != NULL) {
-        return reason;
+    *bad_role = read_roles(rules, roles, &out->role_bits);
+    if (*bad_role != NULL) {
+        return "names a role that auth.roles does not have";
     }
     size_t name_size = strlen(name) + 1;
     out->name = malloc(name_size + strlen(hash) + 1);
@@ -120,16 +134,22 @@ static int read_lines(struct auth_rules *rules, char *text, const struct auth_er
 {
     int number = 0;
     while (text != NULL) {
-        char *line = strsep(&text, "\n");
+        char *line = trim(strsep(&text, "\n"));
         number++;
-        line[strcspn(line, "\r")] = '\0';
         if (line[0] == '\0' || line[0] == '#') {
             continue;
         }
         int rc = ERR_INVALID;
+        const char *bad_role = NULL;
         const char *reason = "is one user too many: 10000 are allowed";
         if (rules->user_count < AUTH_USERS_MAX) {
-            reason = read_user(rules, line, &rules->users[rules->user_count], &rc);
+            reason = read_user(rules, line, &rules->users[rules->user_count], &bad_role, &rc);
+        }
+        if (bad_role != NULL && auth_is_subject(bytes_of_text(bad_role))) {
+            snprintf(error->text, error->size,
+                     "%s:%d: %s: \"%s\"; correct it, with commas between roles, or define it there",
+                     rules->users_file, number, reason, bad_role);
+            return rc;
         }
         if (reason != NULL) {
             snprintf(error->text, error->size, "%s:%d: %s", rules->users_file, number, reason);
@@ -142,15 +162,16 @@ static int read_lines(struct auth_rules *rules, char *text, const struct auth_er
 
 int auth_load_users(struct auth_rules *rules, const struct auth_error *error)
 {
+    struct buf saved = {0};
     struct buf text = {0};
     int rc =
-        secret_file_read(rules->users_file, USERS_FILE_BYTES_MAX, &text, error->text, error->size);
-    if (rc != 0) {
-        goto finish_text;
+        secret_file_read(rules->users_file, USERS_FILE_BYTES_MAX, &saved, error->text, error->size);
+    if (rc == 0) {
+        rc =
+            text_file_decode(rules->users_file, buf_bytes(&saved), &text, error->text, error->size);
     }
-    if (text.size > 0 && memchr(text.data, '\0', text.size) != NULL) {
-        snprintf(error->text, error->size, "%s: contains a NUL character", rules->users_file);
-        rc = ERR_INVALID;
+    buf_finish(&saved);
+    if (rc != 0) {
         goto finish_text;
     }
     rules->users = calloc(AUTH_USERS_MAX, sizeof(*rules->users));

@@ -67,6 +67,20 @@ static void test_the_right_password_says_who_it_is(void **state)
     auth_close(auth);
 }
 
+static void test_a_byte_order_mark_and_spaces_change_nothing(void **state)
+{
+    snprintf(users, sizeof(users), "\ufeffbot : %s\t: service , member\u00a0 \r  # end\r \r",
+             hash_password("secret"));
+    write_file("users", users, 0600);
+    struct auth *auth = open_auth(settings);
+    struct principal *principal = NULL;
+    struct auth_login login;
+    assert_int_equal(log_in(auth, "bot:secret", &principal, &login), AUTH_OK);
+    assert_int_equal(principal->role_count, 2);
+    principal_drop(principal);
+    auth_close(auth);
+}
+
 static void test_a_wrong_name_or_password_is_invalid(void **state)
 {
     write_users();
@@ -219,6 +233,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_right_password_says_who_it_is),
+        cmocka_unit_test(test_a_byte_order_mark_and_spaces_change_nothing),
         cmocka_unit_test(test_a_wrong_name_or_password_is_invalid),
         cmocka_unit_test(test_a_name_that_nobody_has_costs_what_that_of_some_user_costs),
         cmocka_unit_test(test_a_login_is_remembered_until_the_users_are_read_again),
