@@ -77,6 +77,9 @@ static const char *split(const char *text, struct address *out)
     const char *host = text;
     const char *colon;
     size_t host_size;
+    if (strstr(text, "://") != NULL) {
+        return "is a URL; leave out the scheme (http://, https://) and any path: write host:port";
+    }
     if (*text == '[') {
         const char *bracket = strchr(text, ']');
         if (bracket == NULL) {

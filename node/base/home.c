@@ -1,6 +1,8 @@
 /* Expands a leading `~` in paths. */
 #include "base/home.h"
 
+#include "base/text_file.h"
+
 #include <limits.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -35,16 +37,21 @@ const char *home_expand(const char *path, char *out, size_t out_size)
 {
     struct account account;
     const char *home = "";
-    if (path[0] == '~' && access(path, F_OK) != 0) {
+    bool exists = access(path, F_OK) == 0;
+    struct bytes rest = exists ? bytes_of_text(path) : text_trim(bytes_of_text(path));
+    const char *start = rest.data;
+    if (!exists && rest.size > 0 && *start == '~') {
+        const char *slash = memchr(start, '/', rest.size);
+        size_t taken = slash != NULL ? (size_t)(slash - start) : rest.size;
         char user[LOGIN_NAME_MAX];
-        size_t user_size = strcspn(path + 1, "/");
-        snprintf(user, sizeof(user), "%.*s", (int)user_size, path + 1);
+        snprintf(user, sizeof(user), "%.*s", (int)taken - 1, start + 1);
         home = find_home(user, &account);
-        path += 1 + user_size;
+        start += taken;
+        rest.size -= taken;
     }
     if (home == NULL) {
         return "begins with ~, but that user's home directory is unknown; write the full path";
     }
-    int size = snprintf(out, out_size, "%s%s", home, path);
+    int size = snprintf(out, out_size, "%s%.*s", home, (int)rest.size, start);
     return size >= 0 && (size_t)size < out_size ? NULL : "is too long; use a shorter path";
 }

@@ -6,8 +6,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/signalfd.h>
 #include <unistd.h>
 
 enum { CHUNK_BYTES = 16384 };
@@ -33,19 +36,46 @@ static int fail_memory(const char *name, char *error, size_t error_size)
     return ERR_NOMEM;
 }
 
+/* Waits until a read of `fd` would not block. Returns false if a request to stop comes first: the
+ * daemon blocks these signals, so they interrupt nothing. */
+static bool wait_for_input(int fd)
+{
+    struct pollfd fds[] = {{.fd = fd, .events = POLLIN}, {.fd = -1, .events = POLLIN}};
+    if (poll(fds, 1, 0) > 0) {
+        return true;
+    }
+    sigset_t signals;
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGTERM);
+    sigaddset(&signals, SIGINT);
+    fds[1].fd = signalfd(-1, &signals, SFD_CLOEXEC);
+    while (poll(fds, 2, -1) < 0 && errno == EINTR) {
+    }
+    if (fds[1].fd >= 0) {
+        close(fds[1].fd);
+    }
+    return fds[1].revents == 0;
+}
+
 int text_file_read_bytes(int fd, const char *name, size_t max_bytes, struct buf *out, char *error,
                          size_t error_size)
 {
     size_t start = out->size;
     int rc = 0;
     while (rc == 0) {
+        if (!wait_for_input(fd)) {
+            snprintf(error, error_size, "%s: stopped by a signal while waiting for input", name);
+            rc = ERR_CLOSED;
+            break;
+        }
         char chunk[CHUNK_BYTES];
         ssize_t got = read(fd, chunk, sizeof(chunk));
         if (got == 0) {
             return 0;
         }
         if (got < 0) {
-            rc = errno == EINTR ? 0 : text_file_fail(name, errno, error, error_size);
+            rc = errno == EINTR || errno == EAGAIN ? 0
+                                                   : text_file_fail(name, errno, error, error_size);
         } else if (out->size - start + (size_t)got > max_bytes) {
             snprintf(error, error_size,
                      "%s: is larger than %zu bytes, the limit; check that it is the right file",
@@ -136,7 +166,8 @@ int text_file_read_fd(int fd, const char *name, size_t max_bytes, struct buf *ou
 int text_file_read(const char *path, size_t max_bytes, struct buf *out, char *error,
                    size_t error_size)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
+    /* Without O_NONBLOCK, opening a FIFO waits for its writer. */
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
     if (fd < 0) {
         return text_file_fail(path, errno, error, error_size);
     }
@@ -171,4 +202,25 @@ struct bytes text_trim(struct bytes text)
         text.size -= size;
     }
     return text;
+}
+
+const char *text_find_lookalike(struct bytes text)
+{
+    static const struct {
+        const char *character;
+        const char *description;
+    } lookalikes[] = {
+        {"\u00a0", "a no-break space (U+00A0)"},      {"\u202f", "a no-break space (U+202F)"},
+        {"\u3000", "an ideographic space (U+3000)"},  {"\u200b", "a zero-width space (U+200B)"},
+        {"\u201c", "a curly (smart) quote (U+201C)"}, {"\u201d", "a curly (smart) quote (U+201D)"},
+        {"\u201e", "a curly (smart) quote (U+201E)"}, {"\u2018", "a curly (smart) quote (U+2018)"},
+    };
+    /* U+2019 is absent: alone it is an apostrophe, which names and paths may contain. */
+    for (size_t i = 0; text.size > 0 && i < sizeof(lookalikes) / sizeof(lookalikes[0]); i++) {
+        const char *character = lookalikes[i].character;
+        if (memmem(text.data, text.size, character, strlen(character)) != NULL) {
+            return lookalikes[i].description;
+        }
+    }
+    return NULL;
 }

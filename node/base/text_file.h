@@ -15,7 +15,8 @@
 
 /* Reads a file or a pipe of at most `max_bytes`.
  * Errors: ERR_NOT_FOUND, ERR_ACCESS, ERR_IO, ERR_NOMEM; ERR_INVALID for a directory, and for
- * contents that are too large or not text. */
+ * contents that are too large or not text; ERR_CLOSED if a blocked SIGTERM or SIGINT is pending
+ * while a pipe has no data. The signal stays pending. */
 int text_file_read(const char *path, size_t max_bytes, struct buf *out, char *error,
                    size_t error_size);
 
@@ -36,5 +37,9 @@ int text_file_fail(const char *name, int error_number, char *error, size_t error
 /* Returns `text` without the spaces, tabs, line ends, no-break spaces and zero-width characters
  * around it. */
 struct bytes text_trim(struct bytes text);
+
+/* Finds a character that word processors and web pages put in place of a space or a quote.
+ * Returns its description, such as "a no-break space (U+00A0)", or NULL. */
+const char *text_find_lookalike(struct bytes text);
 
 #endif

@@ -4,15 +4,16 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/errors.h"
+#include "base/home.h"
 #include "base/log.h"
+#include "base/text_file.h"
+#include "config/document.h"
 #include "config/environment.h"
 #include "config/examples.h"
 #include "config/reader.h"
 #include "config/tables.h"
 #include "config/value.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -42,7 +43,7 @@ static const struct config_key cluster_keys[] = {
     TEXT(struct config_cluster, raft_bind_addr, CONFIG_ADDRESS, true),
     TEXT(struct config_cluster, grpc_bind_addr, CONFIG_ADDRESS, true),
     TEXT(struct config_cluster, health_bind_addr, CONFIG_ADDRESS, true),
-    TEXT(struct config_cluster, data_dir, CONFIG_STRING, true),
+    PATH_AT("data_dir", struct config_cluster, data_dir, true),
     {
         .name = "peers",
         .kind = CONFIG_LIST,
@@ -135,12 +136,7 @@ static const struct config_key origin_item = {
     .min = 1,
 };
 static const struct config_key http_keys[] = {
-    {
-        .name = "web_root",
-        .kind = CONFIG_STRING,
-        .offset = offsetof(struct config, http_web_root),
-        .text_size = SIZE_OF(struct config, http_web_root),
-    },
+    PATH_AT("web_root", struct config, http_web_root, false),
     {
         .name = "allowed_hosts",
         .kind = CONFIG_LIST,
@@ -574,66 +570,20 @@ static int check_config(struct config_reader *reader, struct config *config)
     return rc;
 }
 
-static size_t lines_before(struct bytes text, size_t offset)
+static int parse_with(struct config_reader *reader, struct bytes text, struct config *config)
 {
-    const char *data = text.data;
-    size_t lines = 0;
-    for (size_t i = 0; i < offset && i < text.size; i++) {
-        lines += data[i] == '\n';
+    yaml_document_t document;
+    struct config_syntax_error syntax;
+    int rc = config_document_load(text, &document, &syntax);
+    if (rc == ERR_INVALID) {
+        return config_reader_fail(reader, syntax.line, syntax.subject, "%s", syntax.reason);
     }
-    return lines;
-}
-
-static int fail_yaml(struct config_reader *reader, const yaml_parser_t *parser, struct bytes text)
-{
-    if (parser->error == YAML_MEMORY_ERROR) {
+    if (rc != 0) {
         snprintf(reader->error, reader->error_size, "%s: out of memory", reader->file);
-        return ERR_NOMEM;
-    }
-    /* A byte that is invalid in the encoding is found before the parser runs, and has only an
-     * offset. */
-    size_t line = parser->problem_mark.line;
-    if (parser->error == YAML_READER_ERROR) {
-        line = lines_before(text, parser->problem_offset);
-    }
-    const char *problem = parser->problem != NULL ? parser->problem : "cannot be read";
-    const char *context = parser->context != NULL ? parser->context : "";
-    return config_reader_fail(reader, (int)line + 1, "not valid YAML", "%s%s%s", problem,
-                              *context != '\0' ? ", " : "", context);
-}
-
-/* Refuses a second document: it would be unclear which one applies. */
-static int check_is_last_document(struct config_reader *reader, yaml_parser_t *parser,
-                                  struct bytes text)
-{
-    yaml_document_t document;
-    if (yaml_parser_load(parser, &document) == 0) {
-        return fail_yaml(reader, parser, text);
-    }
-    int rc = 0;
-    if (yaml_document_get_root_node(&document) != NULL) {
-        rc = config_reader_fail(reader, (int)document.start_mark.line + 1, "---",
-                                "a second YAML document; keep one only");
-    }
-    yaml_document_delete(&document);
-    return rc;
-}
-
-static int parse_with(yaml_parser_t *parser, struct config_reader *reader, struct bytes text,
-                      struct config *config)
-{
-    yaml_document_t document;
-    if (yaml_parser_load(parser, &document) == 0) {
-        return fail_yaml(reader, parser, text);
+        return rc;
     }
     reader->document = &document;
-    int rc = 0;
-    if (yaml_document_get_root_node(&document) != NULL) {
-        rc = check_is_last_document(reader, parser, text);
-    }
-    if (rc == 0) {
-        rc = config_environment_merge(reader, &root_section);
-    }
+    rc = config_environment_merge(reader, &root_section);
     if (rc == 0) {
         rc = config_reader_read(reader, &root_section, config);
     }
@@ -654,20 +604,14 @@ int config_parse_with(const char *name, struct bytes text, const char *const *en
                       struct config **out, char *error, size_t error_size)
 {
     struct config *config = calloc(1, sizeof(*config));
-    yaml_parser_t parser;
-    if (config == NULL || yaml_parser_initialize(&parser) == 0) {
+    if (config == NULL) {
         snprintf(error, error_size, "%s: out of memory", name);
-        free(config);
         return ERR_NOMEM;
     }
     set_defaults(config);
-    /* libyaml asserts that the text is not NULL, even if it is empty. */
-    yaml_parser_set_input_string(&parser, text.size > 0 ? text.data : (const uint8_t *)"",
-                                 text.size);
     struct config_reader reader = {
         .file = name, .environment = environment, .error = error, .error_size = error_size};
-    int rc = parse_with(&parser, &reader, text, config);
-    yaml_parser_delete(&parser);
+    int rc = parse_with(&reader, text, config);
     config_reader_finish(&reader);
     if (rc != 0) {
         config_destroy(config);
@@ -677,74 +621,33 @@ int config_parse_with(const char *name, struct bytes text, const char *const *en
     return 0;
 }
 
-static int fail_file(const char *path, int error_number, char *error, size_t error_size)
+static void add_hint_for_missing_file(char *error, size_t error_size)
 {
-    int size = snprintf(error, error_size, "%s: cannot be read: %s", path, strerror(error_number));
-    size_t used = size < 0 ? 0 : (size_t)size;
-    if (used >= error_size) {
-        used = error_size - 1;
-    }
-    if (error_number == ENOENT) {
-        char examples[PATH_MAX];
-        config_find_examples(examples);
-        snprintf(error + used, error_size - used,
-                 "; name it with -config FILE or RAFTOGRAM_CONFIG, %s/config.yaml.dist is the "
-                 "template",
-                 examples);
-        return ERR_NOT_FOUND;
-    }
-    if (error_number == EACCES) {
-        snprintf(error + used, error_size - used, "; make it readable for this user");
-        return ERR_ACCESS;
-    }
-    return ERR_IO;
-}
-
-/* Reads the file into `text`, up to a limit. Returns 0 or errno. */
-static int read_file(int fd, struct buf *text)
-{
-    enum { CHUNK_BYTES = 16384 };
-    uint8_t chunk[CHUNK_BYTES];
-    for (;;) {
-        ssize_t got = read(fd, chunk, sizeof(chunk));
-        if (got < 0 && errno == EINTR) {
-            continue;
-        }
-        if (got < 0) {
-            return errno;
-        }
-        if (got == 0) {
-            return 0;
-        }
-        buf_append(text, chunk, (size_t)got);
-        if (buf_failed(text)) {
-            return EFBIG;
-        }
-    }
+    char examples[PATH_MAX];
+    config_find_examples(examples);
+    size_t used = strlen(error);
+    snprintf(error + used, error_size - used,
+             "; name it with -config FILE or RAFTOGRAM_CONFIG, %s/config.yaml.dist is the template",
+             examples);
 }
 
 int config_load(const char *path, struct config **out, char *error, size_t error_size)
 {
-    bool may_be_absent = path == NULL && config_environment_is_set((const char *const *)environ);
-    path = path != NULL ? path : CONFIG_PATH_DEFAULT;
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 && errno == ENOENT && may_be_absent) {
-        return config_parse_with("the environment", (struct bytes){0}, (const char *const *)environ,
-                                 out, error, error_size);
+    const char *const *environment = (const char *const *)environ;
+    bool may_be_absent = path == NULL && config_environment_is_set(environment);
+    char file[PATH_MAX] = CONFIG_PATH_DEFAULT;
+    const char *problem = path != NULL ? home_expand(path, file, sizeof(file)) : NULL;
+    if (problem != NULL) {
+        snprintf(error, error_size, "%.256s: %s", path, problem);
+        return ERR_INVALID;
     }
-    if (fd < 0) {
-        return fail_file(path, errno, error, error_size);
-    }
-    struct buf text;
-    buf_init(&text, CONFIG_FILE_BYTES_MAX);
-    int error_number = read_file(fd, &text);
-    close(fd);
-    int rc;
-    if (error_number != 0) {
-        rc = fail_file(path, error_number, error, error_size);
-    } else {
-        rc = config_parse_with(path, buf_bytes(&text), (const char *const *)environ, out, error,
-                               error_size);
+    struct buf text = {0};
+    int rc = text_file_read(file, CONFIG_FILE_BYTES_MAX, &text, error, error_size);
+    if (rc == 0 || (rc == ERR_NOT_FOUND && may_be_absent)) {
+        rc = config_parse_with(rc == 0 ? file : "the environment", buf_bytes(&text), environment,
+                               out, error, error_size);
+    } else if (rc == ERR_NOT_FOUND) {
+        add_hint_for_missing_file(error, error_size);
     }
     buf_finish(&text);
     return rc;

@@ -2,17 +2,20 @@
 #include "config/environment.h"
 
 #include "base/errors.h"
+#include "base/text_file.h"
+#include "config/document.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define PREFIX "RAFTOGRAM_"
 #define SEPARATOR "__"
 
 enum {
     KEY_BYTES_MAX = 64,   /* of one part of a name */
-    NESTING_MAX = 8,      /* of sections, and of values */
+    NESTING_MAX = 8,      /* of sections */
     SETTINGS_MAX = 10000, /* far more than there are keys */
 };
 
@@ -71,67 +74,92 @@ static int add_mapping(const struct setting *setting)
                                                    YAML_BLOCK_MAPPING_STYLE));
 }
 
-/* Copies a node of another document and all below it. */
-static int copy_node(const struct setting *setting, yaml_document_t *from, int index, int depth)
+/* Gives `copy` the children of `node`, whose copies have numbers that are higher by `offset`. */
+static bool copy_children(yaml_document_t *to, int copy, const yaml_node_t *node, int offset)
+{
+    bool is_copied = true;
+    if (node->type == YAML_SEQUENCE_NODE) {
+        for (const yaml_node_item_t *item = node->data.sequence.items.start;
+             is_copied && item < node->data.sequence.items.top; item++) {
+            is_copied = yaml_document_append_sequence_item(to, copy, offset + *item) != 0;
+        }
+    } else if (node->type == YAML_MAPPING_NODE) {
+        for (const yaml_node_pair_t *pair = node->data.mapping.pairs.start;
+             is_copied && pair < node->data.mapping.pairs.top; pair++) {
+            is_copied = yaml_document_append_mapping_pair(to, copy, offset + pair->key,
+                                                          offset + pair->value) != 0;
+        }
+    }
+    return is_copied;
+}
+
+/* Copies each node of another document once, so aliases stay shared. Returns the root's copy. */
+static int copy_document(const struct setting *setting, const yaml_document_t *from)
 {
     yaml_document_t *to = setting->reader->document;
-    const yaml_node_t *node = yaml_document_get_node(from, index);
-    if (depth > NESTING_MAX) {
-        return 0;
-    }
-    if (node->type == YAML_SCALAR_NODE) {
-        return add_scalar(setting, (const char *)node->data.scalar.value, node->data.scalar.length,
-                          node->data.scalar.style);
-    }
-    if (node->type == YAML_SEQUENCE_NODE) {
-        int list = mark(setting, yaml_document_add_sequence(to, NULL, YAML_FLOW_SEQUENCE_STYLE));
-        for (const yaml_node_item_t *item = node->data.sequence.items.start;
-             list != 0 && item < node->data.sequence.items.top; item++) {
-            int copy = copy_node(setting, from, *item, depth + 1);
-            if (copy == 0 || yaml_document_append_sequence_item(to, list, copy) == 0) {
-                return 0;
-            }
+    int offset = (int)(to->nodes.top - to->nodes.start);
+    for (const yaml_node_t *node = from->nodes.start; node < from->nodes.top; node++) {
+        int copy;
+        if (node->type == YAML_SCALAR_NODE) {
+            copy = add_scalar(setting, (const char *)node->data.scalar.value,
+                              node->data.scalar.length, node->data.scalar.style);
+        } else if (node->type == YAML_SEQUENCE_NODE) {
+            copy = mark(setting, yaml_document_add_sequence(to, NULL, YAML_FLOW_SEQUENCE_STYLE));
+        } else {
+            copy = add_mapping(setting);
         }
-        return list;
-    }
-    int mapping = add_mapping(setting);
-    for (const yaml_node_pair_t *pair = node->data.mapping.pairs.start;
-         mapping != 0 && pair < node->data.mapping.pairs.top; pair++) {
-        int key = copy_node(setting, from, pair->key, depth + 1);
-        int value = key != 0 ? copy_node(setting, from, pair->value, depth + 1) : 0;
-        if (value == 0 || yaml_document_append_mapping_pair(to, mapping, key, value) == 0) {
+        if (copy == 0) {
             return 0;
         }
     }
-    return mapping;
+    for (int i = 0; from->nodes.start + i < from->nodes.top; i++) {
+        if (!copy_children(to, offset + i + 1, from->nodes.start + i, offset)) {
+            return 0;
+        }
+    }
+    return offset + 1;
 }
 
 /* Adds a list or a mapping that is written in YAML. */
 static int add_yaml(const struct setting *setting, const char *path, int *out)
 {
-    yaml_parser_t parser;
     yaml_document_t document;
-    if (yaml_parser_initialize(&parser) == 0) {
+    struct config_syntax_error syntax;
+    int rc = config_document_load(bytes_of_text(setting->value), &document, &syntax);
+    if (rc == ERR_INVALID) {
+        return config_reader_fail(setting->reader, setting->line, path, "is %s: %s", syntax.subject,
+                                  syntax.reason);
+    }
+    if (rc != 0) {
         return fail_nomem(setting->reader);
     }
-    yaml_parser_set_input_string(&parser, (const unsigned char *)setting->value,
-                                 strlen(setting->value));
-    int rc = 0;
-    if (yaml_parser_load(&parser, &document) == 0) {
-        rc = config_reader_fail(setting->reader, setting->line, path, "is not valid YAML: %s",
-                                parser.problem != NULL ? parser.problem : "cannot be read");
-    } else {
-        *out = yaml_document_get_root_node(&document) == NULL
-                   ? add_scalar(setting, "", 0, YAML_PLAIN_SCALAR_STYLE)
-                   : copy_node(setting, &document, 1, 0);
-        yaml_document_delete(&document);
-        if (*out == 0) {
-            rc = config_reader_fail(setting->reader, setting->line, path,
-                                    "is nested too deeply, or there is no memory for it");
+    *out = yaml_document_get_root_node(&document) == NULL
+               ? add_scalar(setting, "", 0, YAML_PLAIN_SCALAR_STYLE)
+               : copy_document(setting, &document);
+    yaml_document_delete(&document);
+    return 0;
+}
+
+/* Files of variables leave a CR or spaces behind a value, and `docker --env-file` keeps quotes. */
+static int add_word(const struct setting *setting, const struct config_key *key, const char *name,
+                    yaml_scalar_style_t style, int *out)
+{
+    struct bytes value = bytes_of_text(setting->value);
+    if (key == NULL || !key->is_path || access(setting->value, F_OK) != 0) {
+        value = text_trim(value);
+        const char *text = value.data;
+        const char *lookalike = text_find_lookalike(value);
+        if (lookalike != NULL) {
+            return config_reader_fail(setting->reader, setting->line, name, "has %s; remove it",
+                                      lookalike);
+        }
+        if (value.size >= 2 && (*text == '"' || *text == '\'') && text[value.size - 1] == *text) {
+            return config_reader_fail(setting->reader, setting->line, name,
+                                      "the quotes are part of the value; remove them");
         }
     }
-    yaml_parser_delete(&parser);
-    return rc;
+    *out = add_scalar(setting, value.data, value.size, style);
+    return 0;
 }
 
 static yaml_node_pair_t *find_pair(yaml_document_t *document, int mapping, const char *name)
@@ -211,17 +239,11 @@ static int set_value(const struct setting *setting, int mapping, const struct co
         is_text || (key != NULL && key->kind != CONFIG_LIST && key->kind != CONFIG_MAP &&
                     key->kind != CONFIG_SET && key->kind != CONFIG_SECTION);
     int value = 0;
-    if (key != NULL && !is_scalar) {
-        int rc = add_yaml(setting, name, &value);
-        if (rc != 0) {
-            return rc;
-        }
-    } else {
-        /* In quotes, text is text, whatever it looks like. */
-        value = add_scalar(setting, setting->value, strlen(setting->value),
-                           is_text ? YAML_DOUBLE_QUOTED_SCALAR_STYLE : YAML_PLAIN_SCALAR_STYLE);
-    }
-    return set_pair(setting, mapping, name, value);
+    /* In quotes, text is text, whatever it looks like. */
+    yaml_scalar_style_t style = is_text ? YAML_DOUBLE_QUOTED_SCALAR_STYLE : YAML_PLAIN_SCALAR_STYLE;
+    int rc = key != NULL && !is_scalar ? add_yaml(setting, name, &value)
+                                       : add_word(setting, key, name, style, &value);
+    return rc != 0 ? rc : set_pair(setting, mapping, name, value);
 }
 
 static int merge_one(const struct setting *setting, const char *path,
@@ -265,6 +287,10 @@ int config_environment_merge(struct config_reader *reader, const struct config_s
         }
         struct setting setting = {
             .reader = reader, .line = CONFIG_LINE_OF_VARIABLE + i, .value = strchr(path, '=') + 1};
+        if (!bytes_is_utf8(bytes_of_text(path))) {
+            return config_reader_fail(reader, setting.line, "its value",
+                                      "is not UTF-8; save the file that sets it as UTF-8");
+        }
         if (yaml_document_get_root_node(reader->document) == NULL && add_mapping(&setting) == 0) {
             return fail_nomem(reader);
         }

@@ -4,7 +4,9 @@
 #include "base/address.h"
 #include "base/buf.h"
 #include "base/check.h"
+#include "base/duration.h"
 #include "base/errors.h"
+#include "base/home.h"
 #include "config/examples.h"
 #include "config/value.h"
 
@@ -13,10 +15,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum {
     PATH_TEXT_SIZE = 192,  /* cluster.peers[8].raft_addr and the like */
     QUOTED_TEXT_SIZE = 96, /* of a value in an error */
+    SET_ITEMS_MAX = 64,    /* an alias can repeat one list thousands of times */
 };
 
 static int read_mapping(struct config_reader *reader, const struct config_section *section,
@@ -201,6 +205,22 @@ static int check_scalar(struct config_reader *reader, const yaml_node_t *node, i
     return 0;
 }
 
+static int read_path(struct config_reader *reader, const struct config_key *key, const char *text,
+                     int line, const char *path, char *field)
+{
+    bool has_variable = text[0] == '$' || strstr(text, "${") != NULL;
+    const char *problem = has_variable && access(text, F_OK) != 0
+                              ? "has a $variable, which is not expanded; write the full path"
+                              : home_expand(text, field, key->text_size);
+    if (problem == NULL && key->min > 0 && *field == '\0') {
+        problem = "is empty; give it a value";
+    }
+    char quoted[QUOTED_TEXT_SIZE];
+    return problem == NULL
+               ? 0
+               : config_reader_fail(reader, line, path, "%s %s", quote(text, quoted), problem);
+}
+
 static int read_string(struct config_reader *reader, const struct config_key *key,
                        const yaml_node_t *node, int line, const char *path, char *field)
 {
@@ -209,6 +229,10 @@ static int read_string(struct config_reader *reader, const struct config_key *ke
         return rc;
     }
     const char *text = text_of(node);
+    if (key->is_path && is_plain(node) && strcmp(text, "~") == 0) {
+        return config_reader_fail(
+            reader, line, path, "is ~, which YAML reads as empty; write ~/ for the home directory");
+    }
     if (word_of(node) == CONFIG_WORD_NULL || (key->min > 0 && *text == '\0')) {
         return config_reader_fail(reader, line, path, "is empty; %s",
                                   key->min > 0 ? "give it a value" : "write \"\" or remove it");
@@ -227,6 +251,9 @@ static int read_string(struct config_reader *reader, const struct config_key *ke
     if (strlen(text) >= key->text_size) {
         return config_reader_fail(reader, line, path, "is %zu bytes long; at most %zu are allowed",
                                   strlen(text), key->text_size - 1);
+    }
+    if (key->is_path) {
+        return read_path(reader, key, text, line, path, field);
     }
     memcpy(field, text, strlen(text) + 1);
     return 0;
@@ -273,7 +300,7 @@ static void write_number(const struct config_key *key, uint64_t value, char *out
 static int parse_number(const struct config_key *key, const yaml_node_t *node, uint64_t *out)
 {
     if (key->kind == CONFIG_DURATION) {
-        return config_read_duration(text_of(node), out);
+        return duration_parse(text_of(node), out);
     }
     if (key->kind == CONFIG_SIZE) {
         return config_read_size(text_of(node), out);
@@ -286,7 +313,7 @@ static int read_number(struct config_reader *reader, const struct config_key *ke
 {
     const char *expected = "a whole number without quotes, such as 8192";
     if (key->kind == CONFIG_DURATION) {
-        expected = "a duration with its unit: 150ms, 2s, 5m";
+        expected = "a duration with its unit: 150ms, 2s, 1h30m, 7d";
     } else if (key->kind == CONFIG_SIZE) {
         expected = "a size: bytes, or 64KiB, 1MiB, 1GiB";
     }
@@ -369,6 +396,10 @@ static int read_set(struct config_reader *reader, const struct config_key *key, 
     uint32_t set = 0;
     if (node->type != YAML_SEQUENCE_NODE) {
         return config_reader_fail(reader, line, path, "is %s; it must be a list", kind_text(node));
+    }
+    if (node->data.sequence.items.top - node->data.sequence.items.start > SET_ITEMS_MAX) {
+        return config_reader_fail(reader, line, path, "has more than %d items; list each once",
+                                  SET_ITEMS_MAX);
     }
     for (yaml_node_item_t *item = node->data.sequence.items.start;
          item < node->data.sequence.items.top; item++) {
@@ -578,6 +609,10 @@ static int read_pair(struct config_reader *reader, const struct config_section *
     }
     char key_path[PATH_TEXT_SIZE];
     join_path(key_path, path, text_of(name));
+    if (strcmp(text_of(name), "<<") == 0) {
+        return config_reader_fail(reader, line_of(name), key_path,
+                                  "unknown key; merge keys are not supported, write the keys out");
+    }
     const struct config_key *key = find_key(section, text_of(name));
     if (key == NULL || strlen(text_of(name)) != name->data.scalar.length) {
         return fail_unknown_key(reader, section, line_of(name), key_path);

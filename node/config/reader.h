@@ -31,6 +31,7 @@ struct config_key {
     const char *name;
     enum config_kind kind;
     bool is_required;
+    bool is_path; /* strings: a leading ~ is expanded */
     const char
         *alternative; /* NULL, or the key of the section in whose place this one is required */
     size_t offset;    /* of the field in the structure that the mapping fills */

@@ -11,16 +11,16 @@
 #include <string.h>
 #include <strings.h>
 
-#define FILE_AT(key, type, field)                                              \
+#define TEXT_AT(key, type, field)                                              \
     {                                                                          \
         .name = (key), .kind = CONFIG_STRING, .offset = offsetof(type, field), \
         .text_size = SIZE_OF(type, field)                                      \
     }
 
 static const struct config_key tls_keys[] = {
-    FILE_AT("cert_file", struct config_tls, cert_file),
-    FILE_AT("key_file", struct config_tls, key_file),
-    FILE_AT("client_ca_file", struct config_tls, client_ca_file),
+    PATH_AT("cert_file", struct config_tls, cert_file, false),
+    PATH_AT("key_file", struct config_tls, key_file, false),
+    PATH_AT("client_ca_file", struct config_tls, client_ca_file, false),
 };
 const struct config_section config_tls_section = SECTION_OF(tls_keys);
 
@@ -37,16 +37,16 @@ static const struct config_key peer_tls_keys[] = {
         .words = peer_tls_modes,
         .word_count = ARRAY_SIZE(peer_tls_modes),
     },
-    FILE_AT("cert_file", struct config_peer_tls, cert_file),
-    FILE_AT("key_file", struct config_peer_tls, key_file),
-    FILE_AT("ca_file", struct config_peer_tls, ca_file),
+    PATH_AT("cert_file", struct config_peer_tls, cert_file, false),
+    PATH_AT("key_file", struct config_peer_tls, key_file, false),
+    PATH_AT("ca_file", struct config_peer_tls, ca_file, false),
 };
 const struct config_section config_peer_tls_section = SECTION_OF(peer_tls_keys);
 
 static const struct config_key jwt_keys[] = {
-    FILE_AT("keys_dir", struct auth_jwt, keys_dir),
-    FILE_AT("issuer", struct auth_jwt, issuer),
-    FILE_AT("audience", struct auth_jwt, audience),
+    PATH_AT("keys_dir", struct auth_jwt, keys_dir, false),
+    TEXT_AT("issuer", struct auth_jwt, issuer),
+    TEXT_AT("audience", struct auth_jwt, audience),
     NUMBER("clock_skew", struct auth_jwt, clock_skew_ns, CONFIG_DURATION, 0, 300 * NS_PER_S),
     NUMBER("max_lifetime", struct auth_jwt, max_lifetime_ns, CONFIG_DURATION, NS_PER_S,
            366 * 24 * 3600 * NS_PER_S),
@@ -130,7 +130,7 @@ static const struct config_key auth_keys[] = {
         .offset = offsetof(struct auth_settings, jwt),
         .section = &jwt_section,
     },
-    FILE_AT("users_file", struct auth_settings, users_file),
+    PATH_AT("users_file", struct auth_settings, users_file, false),
     {
         .name = "certificate_roles",
         .kind = CONFIG_MAP,
@@ -154,7 +154,7 @@ static const struct config_key auth_keys[] = {
 };
 const struct config_section config_auth_section = SECTION_OF(auth_keys);
 
-static const struct config_key audit_keys[] = {FILE_AT("file", struct config, audit_file)};
+static const struct config_key audit_keys[] = {PATH_AT("file", struct config, audit_file, false)};
 const struct config_section config_audit_section = SECTION_OF(audit_keys);
 
 void config_set_security_defaults(struct config *config)

@@ -20,6 +20,11 @@
         .name = #field, .kind = (value_kind), .is_required = (required),             \
         .offset = offsetof(type, field), .text_size = SIZE_OF(type, field), .min = 1 \
     }
+#define PATH_AT(key, type, field, required)                                                   \
+    {                                                                                         \
+        .name = (key), .kind = CONFIG_STRING, .is_required = (required), .is_path = true,     \
+        .offset = offsetof(type, field), .text_size = SIZE_OF(type, field), .min = (required) \
+    }
 #define NUMBER(key, type, field, value_kind, least, most)                                     \
     {                                                                                         \
         .name = (key), .kind = (value_kind), .offset = offsetof(type, field), .min = (least), \

@@ -97,11 +97,6 @@ int config_read_count(const char *text, uint64_t *out)
     return 0;
 }
 
-int config_read_duration(const char *text, uint64_t *out_ns)
-{
-    return read_with_unit(text, duration_units, UNIT_COUNT(duration_units), out_ns);
-}
-
 int config_read_size(const char *text, uint64_t *out_bytes)
 {
     return read_with_unit(text, size_units, UNIT_COUNT(size_units), out_bytes);

@@ -9,9 +9,6 @@
 /* Digits only, without a leading zero (YAML 1.1 would read it as octal).
  * Errors: ERR_INVALID. */
 int config_read_count(const char *text, uint64_t *out);
-/* 150ms, 2s, 5m, 1h; a bare number is an error.
- * Errors: ERR_INVALID. */
-int config_read_duration(const char *text, uint64_t *out_ns);
 /* Bytes, or KiB, MiB, GiB, TiB.
  * Errors: ERR_INVALID. */
 int config_read_size(const char *text, uint64_t *out_bytes);

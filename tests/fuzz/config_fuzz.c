@@ -2,6 +2,7 @@
  * same text is also tried as an address and as each kind of value. */
 #include "base/address.h"
 #include "base/check.h"
+#include "base/duration.h"
 #include "base/errors.h"
 #include "config/config.h"
 #include "config/value.h"
@@ -96,9 +97,9 @@ static void fuzz_values(const char *text)
     (void)config_read_count(text, &value);
     (void)config_word_of(text);
     uint64_t again;
-    if (config_read_duration(text, &value) == 0) {
+    if (duration_parse(text, &value) == 0) {
         config_write_duration(value, written);
-        CHECK(config_read_duration(written, &again) == 0);
+        CHECK(duration_parse(written, &again) == 0);
         CHECK(again == value);
     }
     if (config_read_size(text, &value) == 0) {

@@ -74,7 +74,7 @@ static void test_bad_host_is_refused(void **state)
     expect_refusal("[127.0.0.1]:7000", "IPv6 address between");
     expect_refusal("300.0.0.1:7000", "bad IPv4");
     expect_refusal("7000:7000", "bad IPv4");
-    expect_refusal("http://host:7000", "needs brackets");
+    expect_refusal("http://host:7000", "leave out the scheme");
     expect_refusal("a b:7000", "unexpected character");
     expect_refusal("h\xc3\xb6st:7000", "unexpected character");
     char text[400];

@@ -27,6 +27,7 @@ static void test_only_a_leading_tilde_is_expanded(void **state)
     expect_path("~/data", "/home/ann/data");
     expect_path("./~/data", "./~/data");
     expect_path("", "");
+    expect_path(" ~/data\r", "/home/ann/data");
     const struct passwd *root = getpwnam("root");
     assert_non_null(root);
     expect_path("~root", root->pw_dir);

@@ -87,7 +87,8 @@ static void test_a_fault_names_its_variable(void **state)
         {"RAFTOGRAM_CLUSTER__PEERS=[{node_id",
          "RAFTOGRAM_CLUSTER__PEERS: peers: is not valid YAML"},
         {"RAFTOGRAM_CLUSTER__PEERS=[]", "RAFTOGRAM_CLUSTER__PEERS: cluster.peers: is empty"},
-        {"RAFTOGRAM_CLUSTER__PEERS=[[[[[[[[[[[1]]]]]]]]]]]", "RAFTOGRAM_CLUSTER__PEERS: peers: is"},
+        {"RAFTOGRAM_CLUSTER__PEERS=[[[[[[[[[[[1]]]]]]]]]]]",
+         "RAFTOGRAM_CLUSTER__PEERS: cluster.peers[0]: is a list"},
         {"RAFTOGRAM_CLUSTER__PEERS=[{node_id: a, raft_addr: h:1, grpc_addr: h:1}]",
          "RAFTOGRAM_CLUSTER__PEERS: cluster.peers[0].grpc_addr: duplicate address h:1, already "
          "cluster.peers[0].raft_addr in RAFTOGRAM_CLUSTER__PEERS"},

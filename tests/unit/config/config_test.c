@@ -280,7 +280,7 @@ static void test_wrong_types_are_refused(void **state)
                  "c.yaml:14: websocket.allowed_origins[1]: is a number, not a string; ...");
     expect_error(CLUSTER "raft: {election_timeout: {}}\n",
                  "c.yaml:11: raft.election_timeout: is a mapping; it must be a duration with its "
-                 "unit: 150ms, 2s, 5m");
+                 "unit: 150ms, 2s, 1h30m, 7d");
     expect_error(CLUSTER "grpc:\n  reflection: yes\n",
                  "c.yaml:12: grpc.reflection: \"yes\" must be true or false, without quotes");
     expect_error(CLUSTER "grpc: {reflection: \"true\"}\n", "c.yaml:11: grpc.reflection: ...");
@@ -297,7 +297,7 @@ static void test_values_need_their_units(void **state)
 {
     expect_error(CLUSTER "raft:\n  election_timeout: 500\n",
                  "c.yaml:12: raft.election_timeout: \"500\" must be a duration with its unit: "
-                 "150ms, 2s, 5m");
+                 "150ms, 2s, 1h30m, 7d");
     expect_error(CLUSTER "raft: {election_timeout: }\n", "c.yaml:11: raft.election_timeout: ...");
     expect_error(CLUSTER "limits: {max_payload_bytes: 64KB}\n",
                  "c.yaml:11: limits.max_payload_bytes: \"64KB\" must be a size: bytes, or 64KiB, "
@@ -528,8 +528,8 @@ static void test_missing_file_is_told_with_its_remedy(void **state)
     assert_string_equal(error, "/no/such/file.yaml: cannot be read: No such file or directory; "
                                "name it with -config FILE or RAFTOGRAM_CONFIG, "
                                "conf/config.yaml.dist is the template");
-    assert_int_equal(config_load("/tmp", &config, error, sizeof(error)), ERR_IO);
-    assert_string_equal(error, "/tmp: cannot be read: Is a directory");
+    assert_int_equal(config_load("/tmp", &config, error, sizeof(error)), ERR_INVALID);
+    assert_string_equal(error, "/tmp: is a directory; name a file");
     assert_null(config);
 }
 
@@ -558,8 +558,8 @@ static void test_file_that_may_not_be_read_is_told(void **state)
 static void test_huge_file_is_refused(void **state)
 {
     struct config *config = NULL;
-    assert_int_equal(config_load("/dev/zero", &config, error, sizeof(error)), ERR_IO);
-    assert_string_equal(error, "/dev/zero: cannot be read: File too large");
+    assert_int_equal(config_load("/dev/zero", &config, error, sizeof(error)), ERR_INVALID);
+    assert_non_null(strstr(error, "/dev/zero: is larger than 1048576 bytes"));
 }
 
 static void test_short_error_buffer_is_never_overrun(void **state)

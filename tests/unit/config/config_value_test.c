@@ -1,6 +1,7 @@
 /* Tests of the scalars with units. */
 #include "config/value.h"
 
+#include "base/duration.h"
 #include "base/errors.h"
 
 #include <setjmp.h>
@@ -20,21 +21,27 @@ struct pair {
 static void test_durations_need_their_unit(void **state)
 {
     static const struct pair good[] = {
-        {"150ms", UINT64_C(150000000)},    {"2s", UINT64_C(2000000000)},        {"0ms", 0},
-        {"5m", UINT64_C(5) * 60000000000}, {"1h", UINT64_C(3600) * 1000000000},
+        {"150ms", UINT64_C(150000000)},
+        {"2s", UINT64_C(2000000000)},
+        {"0ms", 0},
+        {"5m", UINT64_C(5) * 60000000000},
+        {"1h", UINT64_C(3600) * 1000000000},
+        {"7d", UINT64_C(604800) * 1000000000},
+        {"1h05m", UINT64_C(3900) * 1000000000},
+        {"1d1h1m1s1ms", UINT64_C(90061001) * 1000000},
     };
     for (size_t i = 0; i < COUNT(good); i++) {
         uint64_t value = 1;
-        assert_int_equal(config_read_duration(good[i].text, &value), 0);
+        assert_int_equal(duration_parse(good[i].text, &value), 0);
         assert_true(value == good[i].value);
     }
-    static const char *const bad[] = {"",        "500",  "ms",  "-1s",  "1.5s",
-                                      "1 s",     "1sec", "01s", "1s ",  "1d",
-                                      "1m30s",   "0x1s", "1S",  "1us2", "99999999999999999999s",
-                                      "5124096h"};
+    static const char *const bad[] = {
+        "",        "500",  "ms",    "-1s",        "1.5s", "1 s", "1sec", "1h30",
+        "1s ",     "1d1d", "30s1m", "213503d24h", "0x1s", "1S",  "1us2", "99999999999999999999s",
+        "5124096h"};
     for (size_t i = 0; i < COUNT(bad); i++) {
         uint64_t value = 42;
-        assert_int_equal(config_read_duration(bad[i], &value), ERR_INVALID);
+        assert_int_equal(duration_parse(bad[i], &value), ERR_INVALID);
         assert_true(value == 42);
     }
 }
