@@ -12,6 +12,7 @@ do_sim() {
     --core)
         program=raftogram-core-sim
         arguments=("${@:2}")
+        (($# > 1)) || arguments=(--seed "$SRANDOM" --runs 500)
         ;;
     '') arguments=(--kept tests/sim/kept_seeds --seed new --runs 500) ;;
     esac

@@ -69,11 +69,11 @@ stage_integration_asan() {
     )
 }
 
-# Its own tests first; then new faults each time, by the seed that it prints.
+# The runner's own tests, then a fixed seed. ./do chaos explores new seeds.
 stage_chaos() {
     ensure_node_modules
     RAFTOGRAM_BUILD=$BUILD node --test tests/chaos/checker/ tests/chaos/disk/
-    RAFTOGRAM_BUILD=$BUILD node tests/chaos/run.mjs --minutes 0.6
+    RAFTOGRAM_BUILD=$BUILD node tests/chaos/run.mjs --minutes 0.6 --seed 1
 }
 
 # The page in Chromium.

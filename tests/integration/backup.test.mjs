@@ -146,7 +146,7 @@ describe('a cluster with a backup', () => {
       assert.equal(code, 1, what);
       assert.match(stderr, /^raftogramctl: .*bad\.backup: .+\n$/);
     };
-    for (const place of [17, Math.floor(Math.random() * whole.length), whole.length - 40]) {
+    for (const place of [17, whole.length >> 1, whole.length - 40]) {
       const copy = Buffer.from(whole);
       copy[place] ^= 1 << (place % 8);
       writeFileSync(bad, copy);

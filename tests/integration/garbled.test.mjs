@@ -1,6 +1,7 @@
 // Bytes that are changed on the way from node to node: TCP's own sum does not see them, since a proxy computes it anew.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { Random } from '../chaos/random.mjs';
 import { Cluster, delay, until } from './lib/cluster.mjs';
 import { always } from './lib/faults.mjs';
 import { putProxiesBetween } from './lib/proxies.mjs';
@@ -10,11 +11,12 @@ describe('a network that changes bytes', () => {
   let isGarbling = false;
   let garbled = 0;
   let closeProxies;
+  const random = new Random('garbled');
 
   // One bit in some of what goes from a to b, behind the frame's header.
   function garble(data) {
-    if (!isGarbling || data.length < 60 || Math.random() > 0.03) return data;
-    data[20 + Math.floor(Math.random() * (data.length - 20))] ^= 1 << Math.floor(Math.random() * 8);
+    if (!isGarbling || data.length < 60 || !random.chance(0.03)) return data;
+    data[20 + random.below(data.length - 20)] ^= 1 << random.below(8);
     garbled += 1;
     return data;
   }

@@ -39,12 +39,8 @@ target_include_directories(raftogram-sim PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}
 target_compile_options(raftogram-sim PRIVATE -include ${CMAKE_CURRENT_SOURCE_DIR}/node_sim_bounds.h)
 target_link_libraries(raftogram-sim PRIVATE PkgConfig::XXHASH PkgConfig::LMDB PkgConfig::LIBCRYPTO Threads::Threads)
 
-# Besides the seeds that once failed, new ones after each change of the node: so the same sources get
-# the same verdict. ./do sim takes new seeds each time.
-add_test(NAME node_sim
-         COMMAND sh -c [[exec "$0" --kept tests/sim/kept_seeds --runs 500 \
-                         --seed "$(LC_ALL=C; cat node/*/*.c | cksum | cut -d ' ' -f 1)"]]
-                 $<TARGET_FILE:raftogram-sim>
+# The seeds that once failed, and 500 fixed ones. ./do sim takes new seeds each time.
+add_test(NAME node_sim COMMAND raftogram-sim --kept tests/sim/kept_seeds --seed 1 --runs 500
          WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 set_tests_properties(node_sim PROPERTIES TIMEOUT 600 LABELS sim)
 add_test(NAME node_sim_repeats COMMAND raftogram-sim --seed 1 --runs 50 --twice)
