@@ -3,7 +3,7 @@
 set -euo pipefail
 
 known_stages() {
-    echo unit layers format lint integration e2e chaos asan tsan integration_asan package
+    echo unit layers format lint integration e2e compat chaos asan tsan integration_asan package
 }
 
 run_ctest() {
@@ -83,6 +83,11 @@ stage_e2e() {
         npm ci --no-audit --no-fund
         RAFTOGRAM_BUILD=$OLDPWD/$BUILD npm test
     )
+}
+
+# Today's build against the released ones. Exits with 77 where there is no git history to build them from.
+stage_compat() {
+    RAFTOGRAM_BUILD=$PWD/$BUILD tests/compat/run
 }
 
 # The same tree gives the same release, and its packages do what an operator expects.

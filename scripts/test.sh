@@ -8,6 +8,9 @@ PREPARED=$BUILD/release_is_built # by prepare()
 # If something fails here, the stage does it again and reports it.
 prepare() {
     renice -n 10 -p "$BASHPID" # not the idle class: on a busy machine it would never end
+    if [[ " $* " == *" compat "* ]]; then
+        tests/compat/run --build || true # without git history the other builds go on
+    fi
     if [[ " $* " == *asan* ]]; then
         configure asan
         ninja -C "$BUILD_ASAN"
@@ -58,6 +61,10 @@ run_stage() {
     )
     status=$?
     set -e
+    if [[ $stage == compat && $status == 77 ]]; then
+        PASSED+=("$stage (SKIPPED: no git history)")
+        return
+    fi
     if ((status != 0)); then
         say "test: $stage FAILED after $((SECONDS - begin)) s; passed before it: ${PASSED[*]:-none}"
         tell_second_tries
