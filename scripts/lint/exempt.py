@@ -2,6 +2,7 @@
 
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 from typing import NamedTuple
 
@@ -32,7 +33,10 @@ def parse(text: str) -> ExemptList:
 
 
 def git(*arguments: str) -> str:
-    return subprocess.run(["git", *arguments], check=True, stdout=subprocess.PIPE, text=True).stdout
+    result = subprocess.run(["git", *arguments], check=False, capture_output=True, text=True)
+    if result.returncode != 0:
+        sys.exit(f"lint: cannot check {LIST} against history: git {' '.join(arguments)}: {result.stderr.strip()}")
+    return result.stdout
 
 
 def has_history() -> bool:
