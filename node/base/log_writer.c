@@ -230,14 +230,14 @@ bool log_stop(uint32_t timeout_ms)
 {
     (void)log_flush(timeout_ms);
     struct timespec until;
-    clock_gettime(CLOCK_REALTIME, &until);
+    clock_gettime(CLOCK_MONOTONIC, &until);
     until.tv_sec += timeout_ms / 1000 + 1;
     pthread_mutex_lock(&writer.lock);
     writer.is_stopping = true;
     pthread_cond_broadcast(&writer.changed);
     int error = 0;
     while (writer.is_running && error == 0) {
-        error = pthread_cond_timedwait(&writer.changed, &writer.lock, &until);
+        error = pthread_cond_clockwait(&writer.changed, &writer.lock, CLOCK_MONOTONIC, &until);
     }
     bool is_over = !writer.is_running;
     pthread_mutex_unlock(&writer.lock);

@@ -386,13 +386,13 @@ static void end_grpc(void)
     }
     pthread_detach(thread);
     struct timespec until;
-    clock_gettime(CLOCK_REALTIME, &until);
+    clock_gettime(CLOCK_MONOTONIC, &until);
     until.tv_sec += GRPC_END_S_MAX;
     pthread_mutex_lock(&ends.lock);
     unsigned wanted = ++ends.begun;
     int error = 0;
     while (ends.done < wanted && error == 0) {
-        error = pthread_cond_timedwait(&ends.changed, &ends.lock, &until);
+        error = pthread_cond_clockwait(&ends.changed, &ends.lock, CLOCK_MONOTONIC, &until);
     }
     pthread_mutex_unlock(&ends.lock);
     if (error != 0) {
