@@ -82,6 +82,16 @@ groups:
           summary: "{{ $labels.instance }} has no room: writes are refused"
           description: Free space on the disk of data_dir, or raise limits.store_size and restart.
 
+      - alert: RaftogramClockOffset
+        expr: abs(raftogram_clock_offset_seconds) > 2
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} is off by {{ $value | humanizeDuration }}"
+          description: >-
+            Check its time synchronization. The cluster tolerates one wrong clock of three; a second one can make
+            retention delete messages early. The threshold is the default of raft.max_clock_offset.
+
       - alert: RaftogramLeaderChanges
         expr: increase(raftogram_leader_changes_total[15m]) > 4
         labels: {severity: ticket}

@@ -192,6 +192,11 @@ static int take_option(struct arguments *arguments, enum flag_id id, const char 
         return read_limit_ms(value, &arguments->dedupe_window_ms)
                    ? 0
                    : usage_error(arguments, "-dedupe-window is like 30m or 24h, not ", value);
+    case FLAG_EXPIRE_NEWEST:
+        arguments->expire_newest = value == NULL || strcmp(value, "true") == 0;
+        return arguments->expire_newest || strcmp(value, "false") == 0
+                   ? 0
+                   : usage_error(arguments, "-expire-newest is true or false, not ", value);
     case FLAG_AFTER:
         return read_number(value, UINT64_MAX, &arguments->after)
                    ? 0
@@ -255,9 +260,10 @@ static void list_names(struct option out[FLAG_NAMES_MAX + 1])
     size_t count = 0;
     for (size_t i = 0; i < FLAGS_COUNT; i++) {
         const struct flag *flag = &flags[i];
+        int without_value = i == FLAG_EXPIRE_NEWEST ? optional_argument : no_argument;
         struct option option = {
             .name = flag->name,
-            .has_arg = flag->value != NULL ? required_argument : no_argument,
+            .has_arg = flag->value != NULL ? required_argument : without_value,
             .val = FLAG_FIRST + (int)i,
         };
         out[count++] = option;

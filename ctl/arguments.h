@@ -40,10 +40,11 @@ struct arguments {
     const char *issuer;     /* NULL: not given */
     const char *kid;        /* NULL: not given */
     uint64_t ttl_ms;        /* 0: not given */
-    uint64_t max_messages;  /* these four: `options` says whether they are given */
+    uint64_t max_messages;  /* these five: `options` says whether they are given */
     uint64_t max_bytes;
     uint64_t max_age_ms;
     uint64_t dedupe_window_ms;
+    bool expire_newest;
     uint64_t after;
     uint32_t limit; /* 0: not given */
     uint32_t last;  /* 0: not given */

@@ -93,6 +93,10 @@ const struct flag flags[FLAGS_COUNT] = {
                             .value = "DURATION",
                             .summary = "how long it knows client message ids; 0: for ever",
                             .option = OPTION_DEDUPE_WINDOW},
+    [FLAG_EXPIRE_NEWEST] = {.name = "expire-newest",
+                            .summary = "let -max-age remove the newest message too",
+                            .note = "-expire-newest=false keeps it again",
+                            .option = OPTION_EXPIRE_NEWEST},
 };
 
 const struct flag *flag_of_options(unsigned options)

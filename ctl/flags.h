@@ -26,6 +26,7 @@ enum {
     OPTION_MAX_BYTES = 1 << 21,
     OPTION_MAX_AGE = 1 << 22,
     OPTION_DEDUPE_WINDOW = 1 << 23,
+    OPTION_EXPIRE_NEWEST = 1 << 24,
 };
 
 /* Indexes of the table. */
@@ -59,6 +60,7 @@ enum flag_id {
     FLAG_MAX_BYTES,
     FLAG_MAX_AGE,
     FLAG_DEDUPE_WINDOW,
+    FLAG_EXPIRE_NEWEST,
     FLAGS_COUNT,
 };
 

@@ -170,6 +170,7 @@ static int export_channel(void *context, const struct store_channel *channel)
         retention.max_bytes = limits->max_bytes;
         retention.max_age_ms = limits->max_age_ms;
         retention.dedupe_window_ms = limits->dedupe_window_ms;
+        retention.expire_newest = limits->expire_newest != 0;
         row.last_sequence = state->last_sequence;
         row.first_sequence = state->trimmed_sequence + 1;
         row.stored_bytes = state->total_bytes - state->trimmed_bytes;

@@ -11,8 +11,9 @@
 #include <string.h>
 
 #define SERVICE "/raftogram.v1.Messenger/"
-#define OPTIONS_OF_RETENTION \
-    (OPTION_MAX_MESSAGES | OPTION_MAX_BYTES | OPTION_MAX_AGE | OPTION_DEDUPE_WINDOW)
+#define OPTIONS_OF_RETENTION                                                          \
+    (OPTION_MAX_MESSAGES | OPTION_MAX_BYTES | OPTION_MAX_AGE | OPTION_DEDUPE_WINDOW | \
+     OPTION_EXPIRE_NEWEST)
 
 static int call_channel(struct cluster *cluster, enum call_kind kind, const char *path,
                         const char *channel_id, const ProtobufCMessage *request,
@@ -79,6 +80,10 @@ static void print_channel(const Raftogram__V1__Channel *channel)
     add_limit(&table, "max messages", retention->max_messages, "", "no limit");
     add_limit(&table, "max bytes", retention->max_bytes, "", "no limit");
     add_duration(&table, "max age", retention->max_age_ms, "no limit");
+    if (retention->expire_newest) {
+        table_add_text(&table, "expire newest");
+        table_add_text(&table, "yes");
+    }
     add_duration(&table, "client ids known", retention->dedupe_window_ms, "for ever");
     table_print(&table);
     table_finish(&table);
@@ -145,6 +150,9 @@ static void set_retention(const struct arguments *arguments, Raftogram__V1__Rete
     }
     if ((arguments->options & OPTION_DEDUPE_WINDOW) != 0) {
         retention->dedupe_window_ms = arguments->dedupe_window_ms;
+    }
+    if ((arguments->options & OPTION_EXPIRE_NEWEST) != 0) {
+        retention->expire_newest = arguments->expire_newest;
     }
 }
 
@@ -332,8 +340,9 @@ const struct verb verb_channel = {
             "  purge CHANNEL N|all       removes the messages up to sequence N, or all\n"
             "  delete CHANNEL            removes it with all that is in it\n"
             "Limits are -max-messages N, -max-bytes SIZE, -max-age DURATION and -dedupe-window\n"
-            "DURATION; 0 takes one away. The newest message always stays. A channel that is\n"
-            "created again with the id of a deleted one goes on after its last sequence.\n"
+            "DURATION; 0 takes one away. The newest message stays, unless -expire-newest lets\n"
+            "-max-age remove it. A channel that is created again with the id of a deleted one\n"
+            "goes on after its last sequence.\n"
             "\n"
             "Examples:\n"
             "  raftogramctl channel create alerts -max-age 24h -max-messages 100000\n"

@@ -110,6 +110,11 @@ static void append_rows(struct buf *out, const struct metric *rows, size_t count
         case METRIC_FLAG:
             append_gauge(out, row->name, metric_value(row, figures), row->help);
             break;
+        case METRIC_OFFSET:
+            append_head(out, row->name, "gauge", row->help);
+            buf_printf(out, "%s %.3f\n", row->name,
+                       (double)(int64_t)metric_value(row, figures) / 1000);
+            break;
         case METRIC_HISTOGRAM:
             append_histogram(
                 out, row->name,

@@ -26,11 +26,18 @@ static int64_t system_wall_ms(const struct clock *clock)
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / (int64_t)NS_PER_MS;
 }
 
+static uint64_t system_boot_ns(const struct clock *clock)
+{
+    struct timespec now = get_time(CLOCK_BOOTTIME);
+    return (uint64_t)now.tv_sec * NS_PER_S + (uint64_t)now.tv_nsec;
+}
+
 const struct clock *clock_system(void)
 {
     static const struct clock system_clock = {
         .monotonic_ns = system_monotonic_ns,
         .wall_ms = system_wall_ms,
+        .boot_ns = system_boot_ns,
     };
     return &system_clock;
 }

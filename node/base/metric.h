@@ -13,6 +13,7 @@ enum metric_type {
     METRIC_COUNTER,   /* uint64_t; only grows */
     METRIC_GAUGE,     /* uint64_t */
     METRIC_FLAG,      /* bool; a gauge of 0 or 1 */
+    METRIC_OFFSET,    /* int64_t milliseconds; a gauge in seconds; not in /status */
     METRIC_HISTOGRAM, /* struct latency_counts, in seconds; not in /status */
 };
 

@@ -30,7 +30,13 @@ static void hash_state(struct store_meta *working, const struct overlay_channel 
                        state->is_deleted);
     apply_hash_numbers(working, state->created_index, state->forgotten_sequence, state->mark_count,
                        name.size);
-    apply_hash_bytes(working, &state->retention, sizeof(state->retention));
+    /* A field of a later format is hashed only when set, so that older commands hash as before. */
+    const struct store_retention *retention = &state->retention;
+    apply_hash_numbers(working, retention->max_messages, retention->max_bytes,
+                       retention->max_age_ms, retention->dedupe_window_ms);
+    if (retention->expire_newest != 0) {
+        apply_hash_numbers(working, retention->expire_newest, 0, 0, 0);
+    }
     apply_hash_bytes(working, name.data, name.size);
 }
 
@@ -115,6 +121,9 @@ static int create_again(struct chat *chat, uint64_t index, const struct command 
     state.is_deleted = false;
     state.created_index = index;
     state.retention = command->retention;
+    if (command->resets_time) {
+        state.last_timestamp_ms = command->timestamp_ms;
+    }
     return change(chat, channel, &state, &command->name);
 }
 

@@ -111,6 +111,9 @@ int apply_trim(struct chat *chat, struct overlay_channel *channel,
     uint64_t max_age_ms = state->retention.max_age_ms;
     bool has_age = max_age_ms != 0 && max_age_ms <= INT64_MAX && now_ms > (int64_t)max_age_ms;
     int64_t oldest_ms = has_age ? now_ms - (int64_t)max_age_ms : INT64_MIN;
+    if (state->retention.expire_newest != 0 && has_age && state->last_timestamp_ms <= oldest_ms) {
+        return apply_purge(chat, channel, state, state->last_sequence);
+    }
     if (!is_over(state, oldest_ms)) {
         return 0;
     }

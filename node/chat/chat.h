@@ -180,6 +180,9 @@ static inline struct channel_key channel_key_of(const struct channel_info *info)
 
 /* Errors: ERR_NOT_FOUND, ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
 int chat_find_channel(struct chat *chat, struct bytes id, struct channel_info *out);
+/* Finds the earliest time that the channel's next message can get, also for a deleted channel.
+ * Errors: as chat_find_channel(). */
+int chat_find_channel_time(struct chat *chat, struct bytes id, int64_t *out);
 /* Reads messages with sequence > after_sequence: at most `limit` (1 to PAGE_MESSAGES_MAX) and
  * PAGE_BYTES_MAX, but at least one if there is one. `*out` is a new reference to a page that all
  * readers at the same position with the same limit share. Errors: ERR_NOT_FOUND (the channel was

@@ -96,6 +96,8 @@ enum {
     OPTION_MAX_BYTES = 7,
     OPTION_MAX_AGE = 8,
     OPTION_DEDUPE_WINDOW = 9,
+    OPTION_EXPIRE_NEWEST = 10,
+    OPTION_RESETS_TIME = 11,
     OPTION_IS_MODERATOR = 32,
     OPTIONS_MAX = 16, /* that a command can have */
     OPTIONS_BYTES_MAX = OPTIONS_MAX * FIELDS_FIELD_BYTES_MAX,
@@ -106,13 +108,15 @@ static size_t put_retention(uint8_t *out, uint64_t number, const struct store_re
     size_t size = fields_put(out, number, retention->max_messages);
     size += fields_put(out + size, number + 1, retention->max_bytes);
     size += fields_put(out + size, number + 2, retention->max_age_ms);
-    return size + fields_put(out + size, number + 3, retention->dedupe_window_ms);
+    size += fields_put(out + size, number + 3, retention->dedupe_window_ms);
+    return size + fields_put(out + size, number + 4, retention->expire_newest);
 }
 
 static void set_retention(struct store_retention *retention, uint64_t position, uint64_t value)
 {
     uint64_t *const fields[] = {&retention->max_messages, &retention->max_bytes,
-                                &retention->max_age_ms, &retention->dedupe_window_ms};
+                                &retention->max_age_ms, &retention->dedupe_window_ms,
+                                &retention->expire_newest};
     *fields[position] = value;
 }
 
@@ -124,6 +128,7 @@ static size_t put_options(uint8_t out[OPTIONS_BYTES_MAX], const struct command *
     size += fields_put(out + size, OPTION_SEQUENCE, command->sequence);
     size += fields_put(out + size, OPTION_HAS_RETENTION, command->has_retention);
     size += put_retention(out + size, OPTION_MAX_MESSAGES, &command->retention);
+    size += fields_put(out + size, OPTION_RESETS_TIME, command->resets_time);
     return size + fields_put(out + size, OPTION_IS_MODERATOR, command->is_moderator);
 }
 
@@ -148,6 +153,12 @@ static bool set_option(struct command *command, uint64_t number, uint64_t value)
     case OPTION_HAS_RETENTION:
         command->has_retention = true;
         return value == 1;
+    case OPTION_EXPIRE_NEWEST:
+        command->retention.expire_newest = 1;
+        return value == 1;
+    case OPTION_RESETS_TIME:
+        command->resets_time = true;
+        return value == 1;
     case OPTION_MAX_MESSAGES:
     case OPTION_MAX_BYTES:
     case OPTION_MAX_AGE:
@@ -157,6 +168,13 @@ static bool set_option(struct command *command, uint64_t number, uint64_t value)
     default:
         return false;
     }
+}
+
+/* Returns the format version that a command with options needs. */
+static uint8_t options_version(const struct command *command)
+{
+    return command->retention.expire_newest != 0 || command->resets_time ? COMMAND_TIME_FORMAT
+                                                                         : OPTIONS_FORMAT_VERSION;
 }
 
 static int take_options(struct bytes_reader *reader, struct command *command)
@@ -348,10 +366,10 @@ static bool append_record(struct buf *out, const struct kind *kind, const struct
 }
 
 /* Raises the version of the encoded command that begins at `begin`. */
-static void note_options(struct buf *out, size_t begin)
+static void note_options(struct buf *out, size_t begin, uint8_t version)
 {
     if (!buf_failed(out)) {
-        out->data[begin + OFFSET_VERSION] = OPTIONS_FORMAT_VERSION;
+        out->data[begin + OFFSET_VERSION] = version;
     }
 }
 
@@ -366,7 +384,7 @@ void command_encode(const struct command *command, struct buf *out)
     bool is_batch = command->kind == COMMAND_SEND_MESSAGES;
     bool has_options = is_batch ? command->has_options : append_record(out, kind, command);
     if (has_options) {
-        note_options(out, begin);
+        note_options(out, begin, options_version(command));
     }
     buf_append(out, command->messages.data, command->messages.size);
 }
@@ -388,7 +406,7 @@ void command_batch_add(struct command_batch *batch, const struct command *messag
     }
     batch->channel_id = message->channel_id;
     if (append_record(batch->out, &kinds[COMMAND_SEND_MESSAGE], &written)) {
-        note_options(batch->out, batch->begin);
+        note_options(batch->out, batch->begin, OPTIONS_FORMAT_VERSION);
     }
 }
 
@@ -437,7 +455,8 @@ static int take_messages(struct bytes_reader *reader, bool may_have_options, str
         struct command message = {0};
         int rc = take_record(reader, &kinds[COMMAND_SEND_MESSAGE], may_have_options, &message);
         command.has_options |= message.has_options;
-        if (rc != 0 || command.message_count == COMMAND_MESSAGES_MAX) {
+        if (rc != 0 || command.message_count == COMMAND_MESSAGES_MAX ||
+            options_version(&message) != OPTIONS_FORMAT_VERSION) {
             return ERR_CORRUPT;
         }
         command.message_count++;
@@ -500,7 +519,7 @@ int command_decode(struct bytes data, struct command *out)
         return ERR_CORRUPT;
     }
     const struct kind *kind = find_kind(header[OFFSET_KIND]);
-    bool may_have_options = header[OFFSET_VERSION] == OPTIONS_FORMAT_VERSION;
+    bool may_have_options = header[OFFSET_VERSION] >= OPTIONS_FORMAT_VERSION;
     if (kind == NULL || (header[OFFSET_VERSION] != kind->format_version && !may_have_options)) {
         return ERR_CORRUPT;
     }
@@ -514,8 +533,8 @@ int command_decode(struct bytes data, struct command *out)
                  ? take_messages(&rest, may_have_options, &command)
                  : take_record(&rest, kind, may_have_options, &command);
     /* Each command has one encoding: the version of its kind when it has no options. */
-    bool has_wrong_version = header[OFFSET_VERSION] != kind->format_version && !command.has_options;
-    if (rc != 0 || has_wrong_version || bytes_reader_left(&rest) != 0) {
+    uint8_t version = command.has_options ? options_version(&command) : kind->format_version;
+    if (rc != 0 || header[OFFSET_VERSION] != version || bytes_reader_left(&rest) != 0) {
         return ERR_CORRUPT;
     }
     *out = command;
@@ -596,6 +615,8 @@ static void describe_options(const struct command *command, struct buf *out)
         [OPTION_MAX_BYTES] = "max_bytes",
         [OPTION_MAX_AGE] = "max_age_ms",
         [OPTION_DEDUPE_WINDOW] = "dedupe_window_ms",
+        [OPTION_EXPIRE_NEWEST] = "expire_newest",
+        [OPTION_RESETS_TIME] = "resets_time",
     };
     uint8_t options[OPTIONS_BYTES_MAX];
     struct bytes_reader reader =
@@ -675,7 +696,7 @@ static uint8_t result_version(unsigned kind)
 }
 
 /* A result of this version or a later one ends with the numbered fields of a command_channel. */
-enum { RESULT_CHANNEL_VERSION = 3, CHANNEL_FIELDS = 7 };
+enum { RESULT_CHANNEL_VERSION = 3, CHANNEL_FIELDS = 8 };
 
 static size_t put_channel(uint8_t *out, const struct command_channel *channel)
 {

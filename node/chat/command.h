@@ -12,7 +12,10 @@
  * Version 3 adds options, which any command and each message of a SEND_MESSAGES may have: the
  * highest bit of the first field's size says so. Behind the last field then stand a u32 size and
  * numbered fields (store/fields.h). A command without options has the version of its kind, byte for
- * byte as before. */
+ * byte as before.
+ *
+ * Version 4 adds two options, expire_newest and resets_time. Only a command with one of them has
+ * this version. */
 #ifndef RAFTOGRAM_CHAT_COMMAND_H
 #define RAFTOGRAM_CHAT_COMMAND_H
 
@@ -22,9 +25,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define COMMAND_FORMAT_VERSION 3   /* the newest that this program understands */
+#define COMMAND_FORMAT_VERSION 4   /* the newest that this program understands */
 #define COMMAND_FORMAT_OLDEST 1    /* every node understands it */
 #define COMMAND_RETENTION_FORMAT 3 /* of a command with a retention */
+#define COMMAND_TIME_FORMAT 4      /* of a command with expire_newest or resets_time */
 #define COMMAND_ID_BYTES_MAX STORE_ID_BYTES_MAX
 #define COMMAND_NAME_BYTES_MAX STORE_NAME_BYTES_MAX
 #define COMMAND_PAYLOAD_BYTES_MAX \
@@ -59,7 +63,7 @@ enum command_kind {
 
 struct command {
     enum command_kind kind;
-    int64_t timestamp_ms; /* wall time of the leader that proposed it */
+    int64_t timestamp_ms; /* log time (driver/clocks.h) when it was proposed */
     struct bytes channel_id;
     struct bytes name;
     struct bytes author_id;
@@ -79,7 +83,9 @@ struct command {
     bool is_id_of_author;     /* SEND_MESSAGE: the client_message_id counts for this author only */
     bool is_moderator;        /* SEND_MESSAGE: may edit and delete the messages of others */
     uint64_t sequence;        /* PURGE_CHANNEL: the last one to go; MARK_READ: the last one read */
-    bool has_retention;       /* CREATE_CHANNEL, UPDATE_CHANNEL */
+    /* CREATE_CHANNEL: a deleted channel starts at the command's time, not at its last message's */
+    bool resets_time;
+    bool has_retention; /* CREATE_CHANNEL, UPDATE_CHANNEL */
     struct store_retention retention;
 };
 

@@ -78,6 +78,33 @@ int chat_find_channel(struct chat *chat, struct bytes id, struct channel_info *o
     return chat_note_damage(chat, find_stored_channel(chat, id, out));
 }
 
+int chat_find_channel_time(struct chat *chat, struct bytes id, int64_t *out)
+{
+    if (id.size == 0 || id.size > COMMAND_ID_BYTES_MAX) {
+        return ERR_NOT_FOUND;
+    }
+    pthread_mutex_lock(&chat->lock);
+    const struct overlay_channel *channel = overlay_find_channel(&chat->overlay, id);
+    if (channel != NULL) {
+        *out = channel->state.last_timestamp_ms;
+    }
+    pthread_mutex_unlock(&chat->lock);
+    if (channel != NULL) {
+        return 0;
+    }
+    struct chat_read read;
+    int rc = chat_read_begin(chat, &read);
+    if (rc == 0) {
+        struct store_channel row;
+        rc = chat->ops->get_channel(read.read, id, &row);
+        if (rc == 0) {
+            *out = row.state.last_timestamp_ms;
+        }
+        chat_read_end(chat, &read);
+    }
+    return chat_note_damage(chat, rc);
+}
+
 /* ---- pages ---- */
 
 /* A page that is being built. */

@@ -72,6 +72,8 @@ static const struct config_key raft_keys[] = {
            10 * NS_PER_MS, 60 * NS_PER_S),
     NUMBER("heartbeat_interval", struct config_raft, heartbeat_interval_ns, CONFIG_DURATION,
            NS_PER_MS, 60 * NS_PER_S),
+    NUMBER("max_clock_offset", struct config_raft, max_clock_offset_ns, CONFIG_DURATION,
+           10 * NS_PER_MS, 24 * 3600 * NS_PER_S),
     NUMBER("snapshot_interval", struct config_raft, snapshot_interval_ns, CONFIG_DURATION,
            10 * NS_PER_MS, 24 * 3600 * NS_PER_S),
     NUMBER("snapshot_threshold", struct config_raft, snapshot_threshold, CONFIG_COUNT, 1,
@@ -113,6 +115,9 @@ static const struct config_key retention_keys[] = {
     NUMBER("max_age", struct config_retention, max_age_ns, CONFIG_DURATION, 0, UINT64_MAX),
     NUMBER("dedupe_window", struct config_retention, dedupe_window_ns, CONFIG_DURATION, 0,
            UINT64_MAX),
+    {.name = "expire_newest",
+     .kind = CONFIG_BOOL,
+     .offset = offsetof(struct config_retention, expire_newest)},
 };
 static const struct config_section retention_section = SECTION_OF(retention_keys);
 static const struct config_key defaults_keys[] = {
@@ -224,6 +229,7 @@ static void set_defaults(struct config *config)
     config->raft = (struct config_raft){
         .election_timeout_ns = 500 * NS_PER_MS,
         .heartbeat_interval_ns = 50 * NS_PER_MS,
+        .max_clock_offset_ns = 2 * NS_PER_S,
         .snapshot_interval_ns = 120 * NS_PER_S,
         .snapshot_threshold = 8192,
         .trailing_logs = 10240,

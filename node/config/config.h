@@ -53,6 +53,7 @@ struct config_cluster {
 struct config_raft {
     uint64_t election_timeout_ns;
     uint64_t heartbeat_interval_ns; /* shorter than election_timeout_ns */
+    uint64_t max_clock_offset_ns;
     uint64_t snapshot_interval_ns;
     uint64_t snapshot_threshold; /* entries */
     uint64_t trailing_logs;      /* entries */
@@ -85,6 +86,7 @@ struct config_retention {
     uint64_t max_bytes;
     uint64_t max_age_ns;
     uint64_t dedupe_window_ns;
+    bool expire_newest;
 };
 
 struct config_websocket {

@@ -61,6 +61,7 @@ static int create_node(struct daemon *daemon, char *error, size_t error_size)
         .contact_count = config->cluster.contact_count,
         .election_timeout_ns = config->raft.election_timeout_ns,
         .heartbeat_interval_ns = config->raft.heartbeat_interval_ns,
+        .max_clock_offset_ns = config->raft.max_clock_offset_ns,
         .requests_max = (uint32_t)config->limits.max_in_flight,
         .clock = clock_system(),
         .wake = wake_node,
@@ -75,7 +76,8 @@ static int create_node(struct daemon *daemon, char *error, size_t error_size)
                               .max_bytes = config->default_retention.max_bytes,
                               .max_age_ms = config->default_retention.max_age_ns / NS_PER_MS,
                               .dedupe_window_ms =
-                                  config->default_retention.dedupe_window_ns / NS_PER_MS},
+                                  config->default_retention.dedupe_window_ns / NS_PER_MS,
+                              .expire_newest = config->default_retention.expire_newest},
         .flush_store = daemon_flush_store,
         .flush_store_context = daemon,
         .submit_job = daemon_submit_job,

@@ -206,7 +206,7 @@ static void *run_store(void *context)
 
 int daemon_start_store(struct daemon *daemon)
 {
-    int rc = ageing_init(&daemon->ageing, daemon->node, daemon->boot.chat, clock_system());
+    int rc = ageing_init(&daemon->ageing, daemon->node, daemon->boot.chat);
     if (rc == 0) {
         rc = mailbox_init(&daemon->store_bell);
     }

@@ -509,6 +509,7 @@ struct dispatch_metrics {
     uint64_t value_count;
     uint64_t log_commits_total;
     uint64_t overlay_bytes;
+    int64_t clock_offset_ms;
     bool is_log_full;
     bool is_store_full;
     uint64_t proposals_pending;

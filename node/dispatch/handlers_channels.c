@@ -16,6 +16,7 @@ static struct store_retention retention_of(const Raftogram__V1__Retention *reten
         .max_bytes = retention->max_bytes,
         .max_age_ms = retention->max_age_ms,
         .dedupe_window_ms = retention->dedupe_window_ms,
+        .expire_newest = retention->expire_newest != 0,
     };
 }
 
@@ -26,6 +27,7 @@ static void fill_retention(const struct store_retention *retention, Raftogram__V
     out->max_bytes = retention->max_bytes;
     out->max_age_ms = retention->max_age_ms;
     out->dedupe_window_ms = retention->dedupe_window_ms;
+    out->expire_newest = retention->expire_newest != 0;
 }
 
 /* ---- CreateChannel ---- */

@@ -136,7 +136,7 @@ void node_admit(struct node *node, struct node_request *request)
             request->may_forward && !atomic_load(&node->drain.is_forwarding_over);
         request->is_watched = false;
         request->is_stored = false;
-        request->came_wall_ms = clock_wall_ms(node->options.clock);
+        request->came_wall_ms = node_estimate_log_time(node);
         node->counters.proposals_total++;
         node->counters.proposals_pending++;
         node_chain_note_admitted(node, request);

@@ -7,10 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-int ageing_init(struct ageing *ageing, struct node *node, struct chat *chat,
-                const struct clock *clock)
+int ageing_init(struct ageing *ageing, struct node *node, struct chat *chat)
 {
-    *ageing = (struct ageing){.node = node, .chat = chat, .clock = clock};
+    *ageing = (struct ageing){.node = node, .chat = chat};
     ageing->infos = malloc(AGEING_CHANNELS * sizeof(*ageing->infos));
     return ageing->infos != NULL ? 0 : ERR_NOMEM;
 }
@@ -27,8 +26,8 @@ void ageing_finish(struct ageing *ageing)
 static bool is_over_age(const struct channel_info *info, int64_t wall_ms)
 {
     uint64_t max_age_ms = info->retention.max_age_ms;
-    /* The newest message stays. */
-    return max_age_ms != 0 && info->last_sequence > info->first_sequence &&
+    uint64_t messages = info->last_sequence + 1 - info->first_sequence;
+    return max_age_ms != 0 && messages > (info->retention.expire_newest != 0 ? 0 : 1) &&
            wall_ms > info->first_timestamp_ms &&
            (uint64_t)wall_ms - (uint64_t)info->first_timestamp_ms >= max_age_ms;
 }
@@ -91,7 +90,7 @@ static bool add_records(struct ageing *ageing, const struct channel_info *info)
 }
 
 /* Looks at some channels. Sets `has_more` to whether the pass goes on. */
-static void look(struct ageing *ageing, bool *has_more)
+static void look(struct ageing *ageing, int64_t log_time_ms, bool *has_more)
 {
     size_t count = 0;
     size_t old = 0;
@@ -101,10 +100,9 @@ static void look(struct ageing *ageing, bool *has_more)
         *has_more = false;
         return;
     }
-    int64_t wall_ms = clock_wall_ms(ageing->clock);
     size_t done = 0;
     for (size_t i = 0; i < count && done == i && old < COMMAND_TRIMS_MAX; i++) {
-        if (is_over_age(&ageing->infos[i], wall_ms)) {
+        if (is_over_age(&ageing->infos[i], log_time_ms)) {
             command_trim_add(&ageing->channel_ids, bytes_of_text(ageing->infos[i].id));
             old++;
         }
@@ -117,7 +115,7 @@ static void look(struct ageing *ageing, bool *has_more)
 }
 
 /* Takes a step of the pass. Sets `has_more` to whether there is another one. */
-static void take_step(struct ageing *ageing, bool *has_more)
+static void take_step(struct ageing *ageing, int64_t log_time_ms, bool *has_more)
 {
     buf_reset(&ageing->channel_ids);
     buf_reset(&ageing->stale.keys);
@@ -130,7 +128,7 @@ static void take_step(struct ageing *ageing, bool *has_more)
     if (has_ends) {
         *has_more = true;
     } else {
-        look(ageing, has_more);
+        look(ageing, log_time_ms, has_more);
     }
     ageing->record_steps += ageing->stale.count > 0;
     if (ageing->channel_ids.size > 0 || ageing->stale.count > 0) {
@@ -147,7 +145,7 @@ uint64_t ageing_step(struct ageing *ageing, uint64_t now_ns)
     node_get_status(ageing->node, &status);
     bool has_more = false;
     if (!atomic_exchange(&ageing->was_refused, false) && status.raft.role == RAFT_LEADER) {
-        take_step(ageing, &has_more);
+        take_step(ageing, status.log_time_ms, &has_more);
     }
     if (!has_more) {
         bool has_records = ageing->record_steps >= AGEING_RECORD_STEPS_MAX;

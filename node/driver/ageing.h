@@ -23,7 +23,6 @@
 struct ageing {
     struct node *node;
     struct chat *chat;
-    const struct clock *clock;
     struct node_request request;
     struct buf channel_ids;
     struct buf command;
@@ -39,8 +38,7 @@ struct ageing {
 };
 
 /* `node` and `chat` must outlive it. Errors: ERR_NOMEM. */
-int ageing_init(struct ageing *ageing, struct node *node, struct chat *chat,
-                const struct clock *clock);
+int ageing_init(struct ageing *ageing, struct node *node, struct chat *chat);
 /* Requires that the node's requests have ended (node_fail_all()). Accepts zeroed memory. */
 void ageing_finish(struct ageing *ageing);
 /* Takes a step if one is due. Returns when the next one is. */

@@ -219,6 +219,7 @@ int node_create(const struct node_options *options, struct node **out, char *err
     node_forwarding_init(node);
     node_leadership_init(node);
     node_progress_init(node);
+    node_clocks_init(node);
     node_compaction_init(node);
     node_status_init(node);
     node->entry_scratch = calloc(RAFT_APPEND_ENTRIES_MAX, sizeof(*node->entry_scratch));

@@ -169,8 +169,9 @@ struct node_options {
     size_t contact_count;
     uint64_t election_timeout_ns;
     uint64_t heartbeat_interval_ns;
-    uint32_t requests_max; /* limit of open requests; more are OVERLOADED */
-    uint64_t seed;         /* must differ between processes */
+    uint64_t max_clock_offset_ns; /* wall clocks within this of each other agree (clocks.h) */
+    uint32_t requests_max;        /* limit of open requests; more are OVERLOADED */
+    uint64_t seed;                /* must differ between processes */
     const struct clock *clock;
     /* Asks the owner for a turn. Called on any thread, also during a turn. NULL if the owner needs
      * no request. */
@@ -303,8 +304,10 @@ struct node_status {
      * everything known to be committed is applied. */
     uint64_t still_since_ns;
     raft_index known_commit;
-    bool is_standing_still; /* for NODE_STILL_TIMEOUTS: it is not ready and refuses reads */
-    bool is_ready;          /* a leader is known; this node has caught up and is not draining */
+    int64_t log_time_ms;     /* up to NODE_CLOCK_REPORT_NS old; 0: unknown */
+    int64_t clock_offset_ms; /* this node's wall clock minus the cluster's */
+    bool is_standing_still;  /* for NODE_STILL_TIMEOUTS: it is not ready and refuses reads */
+    bool is_ready;           /* a leader is known; this node has caught up and is not draining */
     bool is_caught_up;
     bool is_draining;
     bool is_store_damaged;

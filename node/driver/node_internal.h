@@ -9,8 +9,10 @@
 #include "driver/chains.h"
 #include "driver/changes.h"
 #include "driver/checkpoint.h"
+#include "driver/clocks.h"
 #include "driver/compact.h"
 #include "driver/completion.h"
+#include "driver/creation.h"
 #include "driver/directory.h"
 #include "driver/drain.h"
 #include "driver/expiry.h"
@@ -71,6 +73,7 @@ struct node {
     struct node_deletions deletions;
     struct node_forwarding forwarding;
     struct node_formats formats;
+    struct node_clocks clocks;
     struct node_watch watch;
     struct node_reads reads;
     struct node_core core;

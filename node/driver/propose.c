@@ -2,8 +2,6 @@
 #include "base/check.h"
 #include "driver/node_internal.h"
 
-#include <string.h>
-
 /* ---- proposing ---- */
 
 static uint64_t cost_of(const struct node_request *request)
@@ -40,42 +38,12 @@ static void add_pending(struct node *node, struct node_request *request)
     list_insert_after(&request->link, position);
 }
 
-/* Gives a channel that is created without a retention the leader's default. It is in the command,
- * so that all nodes agree. Without memory, or while a member does not know retentions, the channel
- * has none. */
-static void add_default_retention(struct node *node, struct node_request *request)
-{
-    const struct store_retention none = {0};
-    const struct store_retention *retention = &node->options.default_retention;
-    struct command command;
-    struct bytes encoded = {request->command, request->command_size};
-    if (memcmp(retention, &none, sizeof(none)) == 0 || command_decode(encoded, &command) != 0 ||
-        command.kind != COMMAND_CREATE_CHANNEL || command.has_retention ||
-        !node_members_understand(node, COMMAND_RETENTION_FORMAT)) {
-        return;
-    }
-    command.has_retention = true;
-    command.retention = *retention;
-    struct buf own = {0};
-    command_encode(&command, &own);
-    if (buf_failed(&own)) {
-        buf_finish(&own);
-        return;
-    }
-    node_grow_room(node, (uint32_t)own.size - request->command_size);
-    buf_finish(&request->own_command);
-    request->own_command = own;
-    request->command = own.data;
-    request->command_size = (uint32_t)own.size;
-}
-
 /* Takes as many commands from `waiting` as fit in one batch, in order. */
-static uint32_t fill_batch(struct node *node, raft_index first, struct list *batch)
+static uint32_t fill_batch(struct node *node, raft_index first, int64_t wall_ms, struct list *batch)
 {
     uint32_t count = 0;
     uint64_t bytes = 0;
     uint64_t cost = outstanding_cost(node);
-    int64_t wall_ms = clock_wall_ms(node->options.clock);
     while (!list_is_empty(&node->requests.waiting) && count < RAFT_APPEND_ENTRIES_MAX) {
         struct node_request *request =
             LIST_ENTRY(node->requests.waiting.next, struct node_request, link);
@@ -83,7 +51,7 @@ static uint32_t fill_batch(struct node *node, raft_index first, struct list *bat
             continue;
         }
         if (command_is_of_kind(request->command, request->command_size, COMMAND_CREATE_CHANNEL)) {
-            add_default_retention(node, request);
+            node_complete_creation(node, request, wall_ms);
         }
         bytes += request->command_size;
         cost += cost_of(request);
@@ -105,14 +73,14 @@ static uint32_t fill_batch(struct node *node, raft_index first, struct list *bat
     return count;
 }
 
-static void propose_batch(struct node *node)
+static void propose_batch(struct node *node, int64_t wall_ms)
 {
     struct list batch;
     list_init(&batch);
     raft_index first = wal_last_index(node->wal) + 1;
     struct raft_event event = {.kind = RAFT_EVENT_PROPOSE};
     event.propose.entries = node->entry_scratch;
-    event.propose.count = fill_batch(node, first, &batch);
+    event.propose.count = fill_batch(node, first, wall_ms, &batch);
     if (event.propose.count == 0) {
         return; /* all that waited was refused or held */
     }
@@ -156,8 +124,9 @@ static void propose(struct node *node)
     }
     /* The check of the room may change it. */
     bool may_propose = raft_can_propose(node->raft) == RAFT_PROPOSE_NOW;
-    if (may_propose && may_be_outstanding(node, cost_of(first))) {
-        propose_batch(node);
+    int64_t wall_ms;
+    if (may_propose && may_be_outstanding(node, cost_of(first)) && node_log_time(node, &wall_ms)) {
+        propose_batch(node, wall_ms);
     }
 }
 
@@ -273,7 +242,9 @@ uint64_t node_push_ns(const struct node *node)
     if (raft_can_propose(node->raft) == RAFT_PROPOSE_NOW) {
         const struct node_request *first =
             LIST_ENTRY(node->requests.waiting.next, struct node_request, link);
-        bool may_go = !node->log_room.is_awaited && may_be_outstanding(node, cost_of(first));
+        int64_t wall_ms;
+        bool may_go = !node->log_room.is_awaited && may_be_outstanding(node, cost_of(first)) &&
+                      node_log_time(node, &wall_ms);
         return may_go ? held_ns : UINT64_MAX;
     }
     if (node_is_name_due(node)) {

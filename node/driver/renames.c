@@ -9,6 +9,7 @@ void node_forget_renamed(struct node *node)
     node->members.renamed = 0;
     RAFT_FOR_EACH (member, renamed) {
         node_forget_member_format(node, member);
+        node_renew_clock_reports(node, member, true);
         node_release_log(node, member);
         node_forget_checkpoints(node, member);
         struct raft_event event = {.kind = RAFT_EVENT_PEER_RENAMED, .stream = {.peer = member}};

@@ -164,6 +164,9 @@ static void handle_messages(struct node *node, struct peer_event *event)
                                                          message->apply_hash.hash,
                                                          message->apply_hash.contents});
             break;
+        case PEER_MESSAGE_CLOCK:
+            node_take_clock_report(node, event->peer, &message->clock);
+            break;
         }
     }
 }
@@ -210,6 +213,7 @@ static void handle_event(struct node *node, struct peer_event *event)
         break;
     case PEER_EVENT_HELLO:
         node_note_stream(node, event, true);
+        node_renew_clock_reports(node, event->peer, true);
         handle_stream(node, event, RAFT_EVENT_PEER_HELLO);
         break;
     case PEER_EVENT_STREAM_LOST:
@@ -218,6 +222,7 @@ static void handle_event(struct node *node, struct peer_event *event)
         break;
     case PEER_EVENT_DIAL_UP:
         node_note_reached(node, event->peer, true);
+        node_renew_clock_reports(node, event->peer, false);
         handle_stream(node, event, RAFT_EVENT_DIAL_UP);
         node_forward_at_once(node);
         break;
@@ -349,6 +354,7 @@ static uint64_t next_turn_ns(const struct node *node)
         next = least(next, node->compaction.at_ns);
     }
     next = least(next, node->snapshots.turn_ns);
+    next = least(next, node->clocks.report_ns);
     next = least(next, node->members.look_ns);
     next = least(next, node->directory.ask_ns);
     if (node->progress.still_since_ns != 0 && !node->progress.is_still) {
@@ -381,6 +387,7 @@ uint64_t node_turn(struct node *node, uint64_t now_ns)
     (void)node_step(node, &tick);
     follow_leader(node);
     say_who_is_missing(node);
+    node_clocks_turn(node);
     node_look_for_stall(node);
     node_leave_if_unfit(node);
     node_take_ready_reads(node);

@@ -27,6 +27,14 @@ enum peer_message_kind {
     PEER_MESSAGE_FORWARD_REQUEST,
     PEER_MESSAGE_FORWARD_RESPONSE,
     PEER_MESSAGE_APPLY_HASH,
+    PEER_MESSAGE_CLOCK, /* only for members of NODE_CLOCK_FORMAT: older ones refuse it */
+};
+
+/* A report of the sender's wall clock; see ClockReport in consensus.proto. */
+struct peer_clock {
+    int64_t wall_ms;
+    uint64_t sent_ns;
+    uint64_t echo_ns;
 };
 
 struct peer_message {
@@ -52,6 +60,7 @@ struct peer_message {
             uint64_t hash;     /* hash of all results up to the index */
             uint64_t contents; /* hash of what was written since the last message; 0: unknown */
         } apply_hash;
+        struct peer_clock clock;
     };
 };
 

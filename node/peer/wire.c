@@ -269,6 +269,12 @@ static void draft_message(struct draft *draft, const struct peer_message *messag
         add_number(draft, 2, message->apply_hash.hash);
         add_number(draft, 3, message->apply_hash.contents);
         break;
+    case PEER_MESSAGE_CLOCK:
+        draft->kind = 11;
+        add_number(draft, 1, (uint64_t)message->clock.wall_ms);
+        add_number(draft, 2, message->clock.sent_ns);
+        add_number(draft, 3, message->clock.echo_ns);
+        break;
     }
     CHECK(draft->kind != 0);
 }
@@ -778,6 +784,10 @@ static int read_other(const struct protobuf_field *kind, struct peer_message *ou
         out->forward_response.result = bytes;
         out->forward_response.index = numbers[4];
         return 0;
+    case BYTES(11):
+        out->kind = PEER_MESSAGE_CLOCK;
+        out->clock = (struct peer_clock){(int64_t)numbers[1], numbers[2], numbers[3]};
+        return 0;
     default:
         out->kind = PEER_MESSAGE_APPLY_HASH;
         out->apply_hash.index = numbers[1];
@@ -794,7 +804,7 @@ static int read_message(struct bytes wire, const struct peer_sender *sender,
     if (read_kind(wire, &kind) != 0) {
         return malformed(why, "a message without a kind");
     }
-    if (kind.tag == BYTES(8) || kind.tag == BYTES(9) || kind.tag == BYTES(10)) {
+    if (kind.tag >= BYTES(8) && kind.tag <= BYTES(11)) {
         return read_other(&kind, out, why);
     }
     out->kind = PEER_MESSAGE_RAFT;

@@ -46,6 +46,7 @@ struct store_retention {
     uint64_t max_bytes;
     uint64_t max_age_ms;
     uint64_t dedupe_window_ms;
+    uint64_t expire_newest; /* 1: max_age_ms removes the newest message too */
 };
 
 /* Client ids of messages up to `sequence` came in by `timestamp_ms`. */

@@ -103,7 +103,7 @@ test('a new name and new limits are stored, and a limit that nobody touched stay
   await page.getByRole('heading', { name: '# Limits, new' }).waitFor(PATIENCE);
   const { firstSequence, retention } = await info('limits');
   assert.deepEqual([firstSequence, retention],
-    ['21', { maxMessages: '10', maxBytes: '0', maxAgeMs: `${DAY_MS + 1}`, dedupeWindowMs: '12345' }]);
+    ['21', { maxMessages: '10', maxBytes: '0', maxAgeMs: `${DAY_MS + 1}`, dedupeWindowMs: '12345', expireNewest: false }]);
   await until('what is left', async () => (await texts(page))[0] === 'word 21', PATIENCE);
 });
 

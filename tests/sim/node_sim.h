@@ -36,6 +36,9 @@
 
 #define SIM_NODES_MAX 7
 #define SIM_NEVER UINT64_MAX
+#define SIM_EPOCH_MS INT64_C(1700000000000) /* the true wall time when a run begins */
+/* All clocks but the broken one are closer to the truth than this, and a broken one is further. */
+#define SIM_CLOCK_ERROR_MS INT64_C(86400000)
 #define MS NS_PER_MS
 #define US UINT64_C(1000)
 
@@ -150,7 +153,9 @@ struct sim_levels {
     bool has_changes; /* of members */
     bool has_compactions;
     bool has_log_threads;
-    unsigned published; /* messages of the client that publishes; 0: there is none */
+    bool has_close_clocks; /* they start within max_clock_offset of each other */
+    bool has_broken_clock; /* the first node's jumps by days or years */
+    unsigned published;    /* messages of the client that publishes; 0: there is none */
 };
 
 bool sim_levels_has_changes(uint64_t seed);
@@ -297,7 +302,8 @@ struct sim_node {
     uint64_t clock_local_ns;
     int64_t clock_ppm;
     int64_t wall_offset_ms;
-    uint64_t spent_ns; /* by what is running, since the event began */
+    int64_t wall_error_ms; /* of the broken clock */
+    uint64_t spent_ns;     /* by what is running, since the event began */
     struct sim_disk disk;
 
     const struct cluster_member *home; /* where it listens */

@@ -69,6 +69,12 @@ void sim_levels_choose(struct sim *sim, struct sim_levels *levels)
     levels->has_trims = sim->seed % 3 == 0 || levels->has_lives;
     levels->has_compactions = sim->seed % 5 == 3;
     levels->has_log_threads = sim->seed % 2 == 0;
+    levels->has_close_clocks = sim->seed % 13 < 9;
+    levels->has_broken_clock = sim->seed % 4 == 1;
+    if (levels->has_broken_clock) {
+        levels->fault_weights[FAULT_CLOCK] += 4;
+        levels->fault_weight_sum += 4;
+    }
     levels->published = sim->seed % 7 < 2 ? 40 : 0;
     levels->founder_count = levels->node_count;
     levels->has_changes = sim_levels_has_changes(sim->seed);

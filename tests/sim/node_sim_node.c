@@ -37,7 +37,8 @@ static uint64_t read_monotonic(const struct clock *clock)
 static int64_t read_wall(const struct clock *clock)
 {
     const struct sim_node *node = of_clock(clock);
-    return INT64_C(1700000000000) + node->wall_offset_ms + (int64_t)(sim_node_local_ns(node) / MS);
+    return SIM_EPOCH_MS + node->wall_offset_ms + node->wall_error_ms +
+           (int64_t)(sim_node_local_ns(node) / MS);
 }
 
 /* When the node's clock will show this, or a little later. */
@@ -414,6 +415,7 @@ static int create_node(struct sim_node *node, char *error, size_t error_size)
         .contact_count = node->file.contact_count,
         .election_timeout_ns = levels->election_timeout_ns,
         .heartbeat_interval_ns = levels->heartbeat_ns,
+        .max_clock_offset_ns = 2 * NS_PER_S,
         .requests_max = levels->requests_max,
         .seed = random_next(&node->sim->random),
         .clock = &node->clock,
@@ -512,7 +514,7 @@ void sim_node_start(struct sim_node *node)
     node->spent_ns = 0;
     node_files_init(&node->files, &node->boot.dir, node->boot.chat, &node->store_kind);
     if (sim->levels.has_lives) {
-        CHECK(ageing_init(&node->ageing, node->node, node->boot.chat, &node->clock) == 0);
+        CHECK(ageing_init(&node->ageing, node->node, node->boot.chat) == 0);
     }
     hub_listener_init(chat_hub(node->boot.chat), &node->listener, notify_reader);
     chat_set_flush_wanted(node->boot.chat, wake_store, node);
@@ -567,11 +569,15 @@ void sim_node_init(struct sim *sim, int id)
     node->sim = sim;
     node->id = id;
     snprintf(node->name, sizeof(node->name), "n%d", id);
-    node->clock = (struct clock){.monotonic_ns = read_monotonic, .wall_ms = read_wall};
+    node->clock = (struct clock){
+        .monotonic_ns = read_monotonic, .wall_ms = read_wall, .boot_ns = read_monotonic};
     int64_t most = sim->levels.skew_ppm_max;
     node->clock_ppm = (int64_t)sim_below(sim, (uint64_t)(2 * most + 1)) - most;
     node->clock_local_ns = NS_PER_S + sim_below(sim, 1000 * NS_PER_S);
     node->wall_offset_ms = (int64_t)sim_below(sim, 4000) - 2000;
+    if (sim->levels.has_close_clocks) {
+        node->wall_offset_ms = node->wall_offset_ms / 4 - (int64_t)(node->clock_local_ns / MS);
+    }
     node->start_ns = SIM_NEVER;
     list_init(&node->jobs);
     list_init(&node->subscribers);

@@ -5,6 +5,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { noteEnd } from './faults.mjs';
+import { events } from './log.mjs';
 import { BUILD, DAEMON, ROOT } from './paths.mjs';
 import { SteadyClient } from './steady.mjs';
 
@@ -145,6 +146,18 @@ export class Process {
     }, { timeout });
   }
 
+  // The log lines so far with one of these events and these fields (log.mjs).
+  events(names, fields) { return events(this.stderr, names, fields); }
+
+  // Waits for such a line, and returns it.
+  async event(names, fields, { timeout } = {}) {
+    return until(`${this.name} to log ${names}`, () => {
+      const [entry] = this.events(names, fields);
+      if (!entry && !this.isRunning) throw new Hopeless(`${this.name} ended: ${this.stderr}`);
+      return entry;
+    }, { timeout });
+  }
+
   // True for a process that nobody asked to end.
   get hasDied() { return !this.isRunning && !this.isAskedToEnd; }
 
@@ -243,7 +256,7 @@ ${typeof this.extra === 'function' ? this.extra(node) : this.extra}
   startNode(index, ...flags) {
     const node = this.nodes[index];
     if (node.process?.isRunning) throw new Error(`${node.id} runs already`);
-    node.process = new Process(node.id, ['-config', node.configPath, ...flags], { logPath: node.logPath, program: node.program });
+    node.process = new Process(node.id, ['-config', node.configPath, ...flags], { logPath: node.logPath, program: node.program, env: node.env });
     return node;
   }
 

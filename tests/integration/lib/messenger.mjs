@@ -18,7 +18,7 @@ const healthApi = load('grpc/health/v1/health.proto').grpc.health.v1;
 export { grpc };
 
 // The retention of a channel that keeps all.
-export const KEEPS_ALL = { maxMessages: '0', maxBytes: '0', maxAgeMs: '0', dedupeWindowMs: '0' };
+export const KEEPS_ALL = { maxMessages: '0', maxBytes: '0', maxAgeMs: '0', dedupeWindowMs: '0', expireNewest: false };
 
 const channelOptions = {
   'grpc.initial_reconnect_backoff_ms': 50,

@@ -313,7 +313,7 @@ static void test_a_newer_format_stops_apply(void **state)
     fixture_open(&f);
     struct command_result result = {.sequence = 77};
     chat_apply_begin(f.chat);
-    assert_int_equal(chat_apply(f.chat, 1, 1, bytes_of_text("\x04..........."), &result),
+    assert_int_equal(chat_apply(f.chat, 1, 1, bytes_of_text("\x05..........."), &result),
                      ERR_VERSION);
     chat_apply_end(f.chat);
     assert_int_equal(result.sequence, 77);

@@ -74,7 +74,7 @@ static struct command example(enum command_kind kind)
     case COMMAND_UPDATE_CHANNEL:
         command.name = bytes_of_text("Another");
         command.has_retention = true;
-        command.retention = (struct store_retention){1, 200, 0, UINT64_MAX};
+        command.retention = (struct store_retention){1, 200, 0, UINT64_MAX, 0};
         command.channel_id = bytes_of_text("general");
         break;
     case COMMAND_PURGE_CHANNEL:

@@ -200,8 +200,8 @@ static void test_unknown_keys_are_refused(void **state)
                  "defaults, grpc, http, websocket, tls, peer_tls, auth, audit, log");
     expect_error(CLUSTER "raft:\n  election_timeot: 1s\n",
                  "c.yaml:12: raft.election_timeot: unknown key; the keys here are "
-                 "election_timeout, heartbeat_interval, snapshot_interval, snapshot_threshold, "
-                 "trailing_logs");
+                 "election_timeout, heartbeat_interval, max_clock_offset, snapshot_interval, "
+                 "snapshot_threshold, trailing_logs");
     expect_error(cluster_with("http_addr", "web_addr"),
                  "c.yaml:8: cluster.peers[0].web_addr: unknown key; the keys here are node_id, "
                  "raft_addr, grpc_addr, http_addr, tls_name");

@@ -5,6 +5,7 @@
 
 #include "base/errors.h"
 #include "base/log.h"
+#include "base/unconst.h"
 #include "chat/command.h"
 #include "driver/node.h"
 #include "driver/node_internal.h"
@@ -51,6 +52,8 @@ struct net_node {
     struct node *node;
     struct log_writer *log_writer; /* NULL: none */
     uint64_t snapshot_interval_ns; /* 0: the log is never cut */
+    struct clock clock;
+    int64_t wall_offset_ms;
     bool is_fresh;
     unsigned command_format;
     struct net_link links[NET_MEMBERS];
@@ -59,7 +62,6 @@ struct net_node {
 };
 
 struct net {
-    struct clock clock;
     uint64_t now_ns;
     struct net_node nodes[NET_MEMBERS];
     int odd_one;             /* whose hashes differ from all others'; -1: nobody's */
@@ -77,12 +79,13 @@ struct net_event {
 
 static uint64_t net_monotonic_ns(const struct clock *clock)
 {
-    return ((const struct net *)(const void *)clock)->now_ns;
+    return CONTAINER_OF(unconst(clock), struct net_node, clock)->net->now_ns;
 }
 
 static int64_t net_wall_ms(const struct clock *clock)
 {
-    return (int64_t)(net_monotonic_ns(clock) / NS_PER_MS);
+    return (int64_t)(net_monotonic_ns(clock) / NS_PER_MS) +
+           CONTAINER_OF(unconst(clock), struct net_node, clock)->wall_offset_ms;
 }
 
 /* ---- streams ---- */
@@ -136,6 +139,12 @@ static int net_send(struct transport *transport, raft_member to, const struct pe
         from->forwards_taken++;
         if (link->unsent.count++ == 0) {
             link->unsent.first = message->forward_request.id;
+        }
+    }
+    if (message->kind == PEER_MESSAGE_CLOCK) {
+        assert_true(from->net->nodes[to].command_format >= 4);
+        if (from->command_format < 4) {
+            return 0; /* an older version sends none */
         }
     }
     struct peer_message odd = *message;
@@ -364,7 +373,8 @@ static void net_start_node(struct net *net, int self)
         .heartbeat_interval_ns = 50 * NS_PER_MS,
         .requests_max = NET_CALLS_MAX,
         .seed = 7u + (unsigned)self,
-        .clock = &net->clock,
+        .max_clock_offset_ns = 2 * NS_PER_S,
+        .clock = &node->clock,
         .wal = node->wal,
         .log_writer = node->log_writer,
         .snapshot_interval_ns = node->snapshot_interval_ns,
@@ -382,6 +392,7 @@ static void net_open_node(struct net *net, int self)
     node->transport.ops = &net_ops;
     node->net = net;
     node->self = self;
+    node->clock = (struct clock){net_monotonic_ns, net_wall_ms, net_monotonic_ns};
     node->is_fresh = true;
     node->command_format = COMMAND_FORMAT_VERSION;
     node->memory = fs_memory_create();
@@ -406,7 +417,6 @@ static struct net *net_create(void)
 {
     struct net *net = calloc(1, sizeof(*net));
     assert_non_null(net);
-    net->clock = (struct clock){net_monotonic_ns, net_wall_ms};
     net->now_ns = NS_PER_S;
     net->odd_one = -1;
     net->older_one = -1;

@@ -66,6 +66,7 @@ static inline size_t make_samples(struct peer_message *out)
         {.kind = PEER_MESSAGE_FORWARD_RESPONSE,
          .forward_response = {.id = 15, .code = 2, .result = {"result", 6}, .index = 1u << 20}},
         {.kind = PEER_MESSAGE_APPLY_HASH, .apply_hash = {.index = 20, .hash = high, .contents = 3}},
+        {.kind = PEER_MESSAGE_CLOCK, .clock = {.wall_ms = -5, .sent_ns = high, .echo_ns = 7}},
     };
     memcpy(out, samples, sizeof(samples));
     return sizeof(samples) / sizeof(samples[0]);
@@ -153,6 +154,9 @@ static inline bool is_same_message(const struct peer_message *a, const struct pe
         return a->apply_hash.index == b->apply_hash.index &&
                a->apply_hash.hash == b->apply_hash.hash &&
                a->apply_hash.contents == b->apply_hash.contents;
+    case PEER_MESSAGE_CLOCK:
+        return a->clock.wall_ms == b->clock.wall_ms && a->clock.sent_ns == b->clock.sent_ns &&
+               a->clock.echo_ns == b->clock.echo_ns;
     }
     return false;
 }

@@ -148,7 +148,7 @@ static void test_a_channel_keeps_its_whole_state(void **state)
                   .trimmed_bytes = 999,
                   .history_hash = UINT64_MAX,
                   .created_index = 12,
-                  .retention = {1, 2, 3, 4},
+                  .retention = {1, 2, 3, 4, 1},
                   .forgotten_sequence = 17,
                   .mark_count = STORE_MARKS_MAX,
                   .is_deleted = true},

@@ -1,0 +1,282 @@
+/* Exchanges wall clocks with the other members and derives log time from them. */
+#include "base/log.h"
+#include "driver/node_internal.h"
+
+#include <stdlib.h>
+
+/* Reported clocks are clamped to this, so that their differences cannot overflow. */
+#define WALL_MS_MAX (INT64_C(1) << 60)
+
+/* The clocks of the voters that this node hears, at one moment. */
+struct readings {
+    int64_t own_ms;
+    int64_t sorted_ms[CLUSTER_MEMBERS_MAX];
+    int count;
+    int assumed; /* of them, voters too old to report: they stand in with own_ms */
+    int majority;
+};
+
+static int64_t clamp(int64_t value, int64_t low, int64_t high)
+{
+    return value < low ? low : value > high ? high : value;
+}
+
+static int64_t ms_of(uint64_t ns)
+{
+    return (int64_t)(ns / NS_PER_MS);
+}
+
+static bool agree(const struct node *node, int64_t a_ms, int64_t b_ms)
+{
+    return llabs(a_ms - b_ms) <= ms_of(node->options.max_clock_offset_ns);
+}
+
+static uint32_t voters_of(const struct node *node)
+{
+    return raft_newest_config(node->raft)->voters;
+}
+
+static bool is_only_voter(const struct node *node)
+{
+    return voters_of(node) == UINT32_C(1) << node->self;
+}
+
+static bool is_connected(const struct node *node, raft_member member)
+{
+    return member != node->self && node->forwarding.streams[member].is_up;
+}
+
+static bool is_heard(const struct node *node, raft_member member)
+{
+    const struct node_clock_report *report = &node->clocks.reports[member];
+    return report->is_heard && (is_connected(node, member) ||
+                                node->now_ns < report->received_ns + NODE_CLOCK_LINGER_NS);
+}
+
+/* Returns what the member's clock shows now. A delayed report makes a clock look slow, so this is
+ * the value nearest to `own_ms` that the delay allows. */
+static int64_t read_member(const struct node *node, raft_member member, int64_t own_ms)
+{
+    const struct node_clock_report *report = &node->clocks.reports[member];
+    int64_t earliest_ms = report->wall_ms + ms_of(node->now_ns - report->received_ns);
+    return clamp(own_ms, earliest_ms, earliest_ms + report->transit_ms);
+}
+
+/* Returns this node's wall clock as of the start of the iteration, to match read_member(). */
+static int64_t read_own(const struct node *node, int64_t *elapsed_ms)
+{
+    uint64_t now_ns = clock_monotonic_ns(node->options.clock);
+    *elapsed_ms = now_ns > node->now_ns ? ms_of(now_ns - node->now_ns) : 0;
+    return clock_wall_ms(node->options.clock) - *elapsed_ms;
+}
+
+static void add_reading(struct readings *readings, int64_t wall_ms)
+{
+    int i = readings->count++;
+    for (; i > 0 && readings->sorted_ms[i - 1] > wall_ms; i--) {
+        readings->sorted_ms[i] = readings->sorted_ms[i - 1];
+    }
+    readings->sorted_ms[i] = wall_ms;
+}
+
+static void read_voters(const struct node *node, int64_t own_ms, struct readings *out)
+{
+    uint32_t voters = voters_of(node);
+    *out = (struct readings){.own_ms = own_ms, .majority = __builtin_popcount(voters) / 2 + 1};
+    RAFT_FOR_EACH (member, voters) {
+        if (member == node->self) {
+            add_reading(out, own_ms);
+        } else if (is_heard(node, member)) {
+            add_reading(out, read_member(node, member, own_ms));
+        } else if (is_connected(node, member) &&
+                   node->formats.members[member] < NODE_CLOCK_FORMAT) {
+            add_reading(out, own_ms);
+            out->assumed++;
+        }
+    }
+}
+
+static int count_agreeing(const struct node *node, const struct readings *readings, int64_t wall_ms)
+{
+    int count = 0;
+    for (int i = 0; i < readings->count; i++) {
+        count += agree(node, readings->sorted_ms[i], wall_ms);
+    }
+    return count;
+}
+
+/* With one node down, "the earlier of two" alone would let a clock that is years behind date
+ * messages, which retention would then delete early. */
+static int64_t median(const struct node *node, const struct readings *readings)
+{
+    int64_t low_ms = readings->sorted_ms[(readings->count - 1) / 2];
+    int64_t high_ms = readings->sorted_ms[readings->count / 2];
+    return node->clocks.has_agreed
+               ? clamp(node->clocks.agreed_ms + ms_of(node->now_ns), low_ms, high_ms)
+               : low_ms;
+}
+
+static int64_t choose(const struct node *node, const struct readings *readings)
+{
+    bool is_confirmed = count_agreeing(node, readings, readings->own_ms) >= readings->majority;
+    return is_confirmed ? readings->own_ms : median(node, readings);
+}
+
+/* Returns how far the wall clock has jumped ahead of the boot clock; 0 for a small step. */
+static int64_t jump_ms(const struct node *node, int64_t wall_ms)
+{
+    int64_t ahead_ms = wall_ms - ms_of(clock_boot_ns(node->options.clock)) - node->clocks.booted_ms;
+    return ahead_ms > NODE_CLOCK_JUMP_MS ? ahead_ms : 0;
+}
+
+void node_clocks_init(struct node *node)
+{
+    const struct clock *clock = node->options.clock;
+    node->clocks.booted_ms = clock_wall_ms(clock) - ms_of(clock_boot_ns(clock));
+}
+
+bool node_log_time(const struct node *node, int64_t *out)
+{
+    if (is_only_voter(node)) {
+        int64_t wall_ms = clock_wall_ms(node->options.clock);
+        *out = wall_ms - jump_ms(node, wall_ms);
+        return true;
+    }
+    int64_t elapsed_ms;
+    struct readings readings;
+    read_voters(node, read_own(node, &elapsed_ms), &readings);
+    if (readings.count < readings.majority) {
+        return false;
+    }
+    *out = choose(node, &readings) + elapsed_ms;
+    return true;
+}
+
+int64_t node_estimate_log_time(const struct node *node)
+{
+    return clock_wall_ms(node->options.clock) + node->clocks.correction_ms;
+}
+
+void node_take_clock_report(struct node *node, raft_member from, const struct peer_clock *report)
+{
+    bool has_transit = report->echo_ns != 0;
+    /* The clocks' rates differ a little, so a short round trip may come out negative. */
+    uint64_t round_trip_ns =
+        has_transit && report->echo_ns < node->now_ns ? node->now_ns - report->echo_ns : 0;
+    node->clocks.reports[from] = (struct node_clock_report){
+        .is_heard = true,
+        .has_transit = has_transit,
+        .wall_ms = clamp(report->wall_ms, -WALL_MS_MAX, WALL_MS_MAX),
+        .transit_ms = clamp(ms_of(round_trip_ns), 0, NODE_CLOCK_TRANSIT_MAX_MS),
+        .sent_ns = report->sent_ns,
+        .received_ns = node->now_ns,
+    };
+}
+
+void node_renew_clock_reports(struct node *node, raft_member member, bool is_report_stale)
+{
+    if (is_report_stale) {
+        node->clocks.reports[member] = (struct node_clock_report){0};
+    }
+    node->clocks.report_ns = 0;
+}
+
+/* ---- periodic work ---- */
+
+static void send_report(struct node *node, raft_member to, int64_t own_ms)
+{
+    const struct node_clock_report *last = &node->clocks.reports[to];
+    const struct peer_message message = {
+        .kind = PEER_MESSAGE_CLOCK,
+        .clock = {.wall_ms = own_ms,
+                  .sent_ns = node->now_ns,
+                  .echo_ns =
+                      last->is_heard ? last->sent_ns + (node->now_ns - last->received_ns) : 0},
+    };
+    (void)node->transport->ops->send(node->transport, to, &message);
+}
+
+/* Warns at intervals while a member's clock is wrong, and reports once that it is right again. */
+static void log_offset(struct node *node, raft_member member, int64_t offset_ms, bool is_wrong)
+{
+    uint64_t *warned_ns = &node->clocks.warned_ns[member];
+    if (!is_wrong && *warned_ns != 0) {
+        *warned_ns = 0;
+        log_info("node", "the clock offset is within the limit again",
+                 LOG_STR("event", "clock_recovered"), LOG_STR("member", node_name(node, member)));
+    }
+    if (!is_wrong || (*warned_ns != 0 && node->now_ns < *warned_ns + NODE_CLOCK_WARNING_NS)) {
+        return;
+    }
+    *warned_ns = node->now_ns;
+    if (member == node->self) {
+        log_warn("node",
+                 "the wall clock jumped ahead; messages are dated by elapsed time until it "
+                 "returns. If the new time is right, restart this node",
+                 LOG_STR("event", "clock_jumped"), LOG_I64("offset_ms", offset_ms));
+    } else {
+        log_warn("node",
+                 "a member's clock differs from this node's by more than raft.max_clock_offset; "
+                 "check the time synchronization of both",
+                 LOG_STR("event", "clock_offset"), LOG_STR("member", node_name(node, member)),
+                 LOG_I64("offset_ms", offset_ms));
+    }
+}
+
+static void update_alone(struct node *node, int64_t own_ms)
+{
+    struct node_clocks *clocks = &node->clocks;
+    clocks->offset_ms = jump_ms(node, own_ms);
+    clocks->log_time_ms = own_ms - clocks->offset_ms;
+    clocks->correction_ms = -clocks->offset_ms;
+    log_offset(node, node->self, clocks->offset_ms, clocks->offset_ms != 0);
+    /* It never decreases, so a clock that went back may return without counting as a jump. */
+    int64_t booted_ms = clocks->log_time_ms - ms_of(clock_boot_ns(node->options.clock));
+    clocks->booted_ms = booted_ms > clocks->booted_ms ? booted_ms : clocks->booted_ms;
+}
+
+static void update_with_peers(struct node *node, int64_t own_ms)
+{
+    struct node_clocks *clocks = &node->clocks;
+    struct readings readings;
+    read_voters(node, own_ms, &readings);
+    if (readings.count < readings.majority) {
+        clocks->log_time_ms = 0;
+        return;
+    }
+    clocks->log_time_ms = choose(node, &readings);
+    clocks->correction_ms = clocks->log_time_ms - own_ms;
+    clocks->offset_ms = own_ms - median(node, &readings);
+    int reported = count_agreeing(node, &readings, clocks->log_time_ms) - readings.assumed;
+    if (reported >= readings.majority) {
+        clocks->has_agreed = true;
+        clocks->agreed_ms = clocks->log_time_ms - ms_of(node->now_ns);
+        /* The reference for jumps, should the cluster shrink to this node. */
+        clocks->booted_ms = clocks->log_time_ms - ms_of(clock_boot_ns(node->options.clock));
+    }
+}
+
+void node_clocks_turn(struct node *node)
+{
+    if (node->now_ns < node->clocks.report_ns) {
+        return;
+    }
+    node->clocks.report_ns = node->now_ns + NODE_CLOCK_REPORT_NS;
+    int64_t elapsed_ms;
+    int64_t own_ms = read_own(node, &elapsed_ms);
+    if (is_only_voter(node)) {
+        update_alone(node, own_ms);
+    } else {
+        update_with_peers(node, own_ms);
+    }
+    /* Not only the members of this node's log, which may lag behind the leader's. */
+    for (raft_member member = 0; member < CLUSTER_MEMBERS_MAX; member++) {
+        if (is_connected(node, member) && node->formats.members[member] >= NODE_CLOCK_FORMAT) {
+            send_report(node, member, own_ms);
+        }
+        if (is_heard(node, member) && node->clocks.reports[member].has_transit) {
+            int64_t member_ms = read_member(node, member, own_ms);
+            log_offset(node, member, member_ms - own_ms, !agree(node, member_ms, own_ms));
+        }
+    }
+}

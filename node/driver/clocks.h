@@ -1,0 +1,63 @@
+/* Log time: the wall time that a leader writes into commands. It dates messages and decides what
+ * retention deletes, so no single clock may set it.
+ *
+ * Nodes report their wall clocks to each other. Log time is
+ * - this node's clock, while a majority of the voters is within max_clock_offset of it. Voters that
+ *   are too old to report count as agreeing;
+ * - otherwise the median of the voters that this node hears. An even number has two middle clocks.
+ *   The last time that a majority agreed on, advanced by the monotonic clock, then decides between
+ *   them; without one the earlier clock wins;
+ * - unknown while this node hears no majority.
+ *
+ * A single voter has only its boot clock to compare with. After a forward jump of more than
+ * NODE_CLOCK_JUMP_MS it goes by elapsed boot time, until the wall clock returns or it restarts. */
+#ifndef RAFTOGRAM_DRIVER_CLOCKS_H
+#define RAFTOGRAM_DRIVER_CLOCKS_H
+
+#include "driver/node.h"
+
+#define NODE_CLOCK_FORMAT                                                  \
+    4 /* members with an older command format neither send nor get reports \
+       */
+#define NODE_CLOCK_REPORT_NS (500 * NS_PER_MS)
+#define NODE_CLOCK_LINGER_NS (2 * NS_PER_S)   /* how old a report may get after its stream ended */
+#define NODE_CLOCK_WARNING_NS (60 * NS_PER_S) /* between warnings about one clock */
+#define NODE_CLOCK_TRANSIT_MAX_MS INT64_C(30000) /* of an offset, put down to a report's delay */
+#define NODE_CLOCK_JUMP_MS INT64_C(3600000)
+
+/* A member's latest report. */
+struct node_clock_report {
+    bool is_heard;
+    bool has_transit;
+    int64_t wall_ms;
+    int64_t transit_ms;   /* the report was at most this long on its way */
+    uint64_t sent_ns;     /* the member's monotonic clock */
+    uint64_t received_ns; /* this node's */
+};
+
+/* Written by clocks.c alone. */
+struct node_clocks {
+    struct node_clock_report reports[CLUSTER_MEMBERS_MAX];
+    uint64_t warned_ns[CLUSTER_MEMBERS_MAX]; /* last warning of a lasting offset; 0: none */
+    uint64_t report_ns;                      /* when the next reports are due */
+    bool has_agreed;
+    int64_t agreed_ms; /* the last time that a majority agreed on, minus the monotonic clock */
+    int64_t booted_ms; /* wall clock minus boot clock: the highest value that was no jump */
+    /* As of the last reports that this node sent: */
+    int64_t log_time_ms;   /* 0: unknown */
+    int64_t correction_ms; /* log time minus this node's clock */
+    int64_t offset_ms;     /* this node's clock minus the median of all that it hears */
+};
+
+void node_clocks_init(struct node *node);
+/* Sets `out` to the log time of this moment. Returns false while it is unknown. */
+bool node_log_time(const struct node *node, int64_t *out);
+/* Returns this node's clock with the last known correction. Cheap, and available on every node. */
+int64_t node_estimate_log_time(const struct node *node);
+void node_take_clock_report(struct node *node, raft_member from, const struct peer_clock *report);
+/* Schedules reports because a stream to or from the member began; may drop its last one. */
+void node_renew_clock_reports(struct node *node, raft_member member, bool is_report_stale);
+/* Sends reports and logs offsets, when that is due. */
+void node_clocks_turn(struct node *node);
+
+#endif

@@ -1,0 +1,58 @@
+/* Completes a CREATE_CHANNEL before the leader proposes it. */
+#include "driver/node_internal.h"
+
+#include <string.h>
+
+static bool add_default_retention(struct node *node, struct command *command)
+{
+    static const struct store_retention none = {0};
+    struct store_retention retention = node->options.default_retention;
+    if (retention.expire_newest != 0 && !node_members_understand(node, COMMAND_TIME_FORMAT)) {
+        retention.expire_newest = 0;
+    }
+    if (command->has_retention || memcmp(&retention, &none, sizeof(none)) == 0 ||
+        !node_members_understand(node, COMMAND_RETENTION_FORMAT)) {
+        return false;
+    }
+    command->has_retention = true;
+    command->retention = retention;
+    return true;
+}
+
+/* Only where it matters: a command of the newer format rules out a downgrade. */
+static bool add_time_reset(struct node *node, struct command *command, int64_t log_time_ms)
+{
+    int64_t last_ms;
+    int64_t offset_ms = (int64_t)(node->options.max_clock_offset_ns / NS_PER_MS);
+    if (command->resets_time ||
+        chat_find_channel_time(node->chat, command->channel_id, &last_ms) != 0 ||
+        last_ms <= log_time_ms + offset_ms || !node_members_understand(node, COMMAND_TIME_FORMAT)) {
+        return false;
+    }
+    command->resets_time = true;
+    return true;
+}
+
+void node_complete_creation(struct node *node, struct node_request *request, int64_t log_time_ms)
+{
+    struct command command;
+    if (command_decode((struct bytes){request->command, request->command_size}, &command) != 0) {
+        return;
+    }
+    bool has_default = add_default_retention(node, &command);
+    bool has_reset = add_time_reset(node, &command, log_time_ms);
+    if (!has_default && !has_reset) {
+        return;
+    }
+    struct buf own = {0};
+    command_encode(&command, &own);
+    if (buf_failed(&own)) {
+        buf_finish(&own);
+        return;
+    }
+    node_grow_room(node, (uint32_t)own.size - request->command_size);
+    buf_finish(&request->own_command);
+    request->own_command = own;
+    request->command = own.data;
+    request->command_size = (uint32_t)own.size;
+}

@@ -1,0 +1,192 @@
+/* Log time: which clock a leader writes into commands. */
+#include "node_testing.h"
+
+#include "base/log.h"
+
+#define YEAR_MS (INT64_C(365) * 86400000)
+#define CLOSE_MS 100 /* the test's own delays */
+
+struct scene {
+    struct net *net;
+    int leader;
+    int follower;
+    int third;
+};
+
+static int begin(void **state)
+{
+    static struct scene scene;
+    scene = (struct scene){.net = net_create()};
+    for (int i = 0; i < NET_MEMBERS; i++) {
+        scene.net->nodes[i].wall_offset_ms = 50 * YEAR_MS;
+    }
+    scene.leader = net_await_leader(scene.net);
+    scene.follower = (scene.leader + 1) % NET_MEMBERS;
+    scene.third = (scene.leader + 2) % NET_MEMBERS;
+    net_run(scene.net, 2 * NS_PER_S);
+    *state = &scene;
+    return 0;
+}
+
+static int end(void **state)
+{
+    net_destroy(((struct scene *)*state)->net);
+    return 0;
+}
+
+static void set_clock(struct scene *scene, int member, int64_t error_ms)
+{
+    scene->net->nodes[member].wall_offset_ms = 50 * YEAR_MS + error_ms;
+}
+
+static void finish(struct scene *scene, struct net_call *call, int64_t wanted_error_ms)
+{
+    net_run(scene->net, 20 * NS_PER_MS);
+    assert_true(call->is_done);
+    assert_int_equal(call->request.outcome, NODE_OK);
+    int64_t true_ms = 50 * YEAR_MS + (int64_t)(scene->net->now_ns / NS_PER_MS);
+    int64_t error_ms = command_stamp_of(buf_bytes(&call->command)) - true_ms;
+    net_finish_call(call);
+    assert_in_range(error_ms - wanted_error_ms + CLOSE_MS, 0, 2 * CLOSE_MS);
+}
+
+/* Writes at the leader, and checks how far from the true time the command is dated. */
+static void assert_dated(struct scene *scene, int64_t wanted_error_ms)
+{
+    struct net_call call;
+    net_call(scene->net, scene->leader, &call, "value");
+    finish(scene, &call, wanted_error_ms);
+}
+
+static void test_a_leader_within_the_limit_uses_its_own_clock(void **state)
+{
+    struct scene *scene = *state;
+    set_clock(scene, scene->leader, 1500);
+    set_clock(scene, scene->third, -YEAR_MS);
+    net_run(scene->net, NS_PER_S);
+    assert_dated(scene, 1500);
+}
+
+static void test_a_leader_that_jumps_uses_the_median_at_once(void **state)
+{
+    struct scene *scene = *state;
+    set_clock(scene, scene->third, 1000);
+    net_run(scene->net, NS_PER_S);
+    set_clock(scene, scene->leader, 5 * YEAR_MS);
+    assert_dated(scene, 1000);
+    set_clock(scene, scene->leader, -5 * YEAR_MS);
+    assert_dated(scene, 0);
+    net_run(scene->net, NS_PER_S);
+    assert_in_range(net_status(scene->net, scene->leader).clock_offset_ms + 5 * YEAR_MS + CLOSE_MS,
+                    0, 2 * CLOSE_MS);
+}
+
+static void test_a_majority_may_move_the_time(void **state)
+{
+    struct scene *scene = *state;
+    set_clock(scene, scene->follower, YEAR_MS);
+    set_clock(scene, scene->third, YEAR_MS);
+    net_run(scene->net, NS_PER_S);
+    assert_dated(scene, YEAR_MS);
+}
+
+static void test_of_two_clocks_the_last_agreed_time_picks_the_right_one(void **state)
+{
+    struct scene *scene = *state;
+    net_isolate(scene->net, scene->third);
+    net_run(scene->net, 3 * NS_PER_S);
+    const int members[] = {scene->leader, scene->follower};
+    for (int i = 0; i < 4; i++) {
+        set_clock(scene, members[i / 2], i % 2 == 0 ? YEAR_MS : -YEAR_MS);
+        net_run(scene->net, 2 * NS_PER_S);
+        assert_dated(scene, 0);
+        set_clock(scene, members[i / 2], 0);
+        net_run(scene->net, 2 * NS_PER_S);
+    }
+}
+
+static void test_of_two_clocks_without_a_past_the_earlier_one_wins(void **state)
+{
+    struct scene *scene = *state;
+    assert_dated(scene, 0);
+    for (int i = 0; i < NET_MEMBERS; i++) {
+        net_stop_node(scene->net, i);
+        scene->net->nodes[i].is_fresh = false;
+        set_clock(scene, i, i * YEAR_MS);
+        net_start_node(scene->net, i);
+    }
+    net_connect(scene->net, 1, 2);
+    net_connect(scene->net, 2, 1);
+    scene->leader = net_await_leader(scene->net);
+    assert_dated(scene, YEAR_MS);
+    int other = 3 - scene->leader;
+    assert_int_equal(net_hand_over(scene->net, scene->leader, other), NODE_OK);
+    scene->leader = other;
+    assert_dated(scene, YEAR_MS);
+}
+
+static void test_a_voter_too_old_to_report_agrees(void **state)
+{
+    struct scene *scene = *state;
+    net_isolate(scene->net, scene->third);
+    scene->net->nodes[scene->third].command_format = 3;
+    net_rejoin(scene->net, scene->third);
+    set_clock(scene, scene->leader, YEAR_MS);
+    net_run(scene->net, NS_PER_S);
+    assert_dated(scene, YEAR_MS);
+    net_isolate(scene->net, scene->third);
+    net_run(scene->net, 10 * NS_PER_MS);
+    assert_dated(scene, 0);
+}
+
+static void test_a_leader_proposes_nothing_before_it_hears_a_majority(void **state)
+{
+    struct scene *scene = *state;
+    const int others[] = {scene->follower, scene->third};
+    for (int i = 0; i < 2; i++) {
+        net_replace(scene->net, others[i], scene->leader);
+        net_hold(scene->net, others[i], scene->leader, true);
+    }
+    set_clock(scene, scene->leader, YEAR_MS);
+    uint64_t last_index = wal_last_index(scene->net->nodes[scene->leader].wal);
+    struct net_call call;
+    net_call(scene->net, scene->leader, &call, "value");
+    net_run(scene->net, 20 * NS_PER_MS);
+    assert_int_equal(wal_last_index(scene->net->nodes[scene->leader].wal), last_index);
+    net_hold(scene->net, scene->follower, scene->leader, false);
+    finish(scene, &call, 0);
+}
+
+/* As after a pause of the leader's process, which then reads what has queued up. */
+static void test_delayed_reports_are_not_taken_for_slow_clocks(void **state)
+{
+    struct scene *scene = *state;
+    const int others[] = {scene->follower, scene->third};
+    net_hold(scene->net, others[0], scene->leader, true);
+    net_hold(scene->net, others[1], scene->leader, true);
+    scene->net->now_ns += 450 * NS_PER_MS;
+    net_turn(scene->net, others[0]);
+    net_turn(scene->net, others[1]);
+    scene->net->now_ns += 10 * NS_PER_S;
+    net_hold(scene->net, others[0], scene->leader, false);
+    net_hold(scene->net, others[1], scene->leader, false);
+    net_turn(scene->net, scene->leader);
+    assert_int_equal(net_status(scene->net, scene->leader).clock_offset_ms, 0);
+}
+
+int main(void)
+{
+    log_set_level(LOG_LEVEL_ERROR);
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+    const struct CMUnitTest tests[] = {
+        TEST(test_a_leader_within_the_limit_uses_its_own_clock),
+        TEST(test_a_leader_that_jumps_uses_the_median_at_once),
+        TEST(test_a_majority_may_move_the_time),
+        TEST(test_of_two_clocks_the_last_agreed_time_picks_the_right_one),
+        TEST(test_of_two_clocks_without_a_past_the_earlier_one_wins),
+        TEST(test_a_voter_too_old_to_report_agrees),
+        TEST(test_a_leader_proposes_nothing_before_it_hears_a_majority),
+        TEST(test_delayed_reports_are_not_taken_for_slow_clocks),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
