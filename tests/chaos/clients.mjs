@@ -1,5 +1,6 @@
 // Clients that never give up, and write down all that they were told.
 import { createHash } from 'node:crypto';
+import { DAY_MS } from '../integration/lib/clock.mjs';
 import { delay } from '../integration/lib/cluster.mjs';
 import { Client, errorDetails, grpc } from '../integration/lib/messenger.mjs';
 import { WsClient } from '../integration/lib/websocket.mjs';
@@ -15,6 +16,7 @@ const FRAMES_MAX = 40; // of one Publish
 const FRAME_MAX = 3; // messages
 const FRAMES_AT_ONCE = 8;
 const SHORT_MESSAGES = 10; // of the channel that keeps few
+const AGE_LIMIT = { maxAgeMs: 30 * DAY_MS, expireNewest: true }; // only a wrong clock could reach it
 const FORWARD = { 'raftogram-forward': '1' };
 
 const digest = (message, payload) => {
@@ -492,7 +494,7 @@ export class World {
   // ---- all of them
 
   async start({ channels }) {
-    for (let i = 0; i < channels; i += 1) this.channels.set(`chat-${i}`, await this.addChannel(`chat-${i}`));
+    for (let i = 0; i < channels; i += 1) this.channels.set(`chat-${i}`, await this.addChannel(`chat-${i}`, AGE_LIMIT));
     const toLeader = (request, random) => this.sendToLeader(request, random);
     for (let i = 0; i < 4; i += 1) this.work(`send ${i}`, (random) => this.send(random, { kind: 'gRPC send', isRetried: true, call: toLeader }));
     const toAny = (request, random) => this.sendToAny(request, random);

@@ -1,6 +1,7 @@
 // A cluster whose nodes have proxies between them and a disk that can be cut off under them.
 import { existsSync, mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setClock } from '../integration/lib/clock.mjs';
 import { Cluster, Process, delay, isFree, until } from '../integration/lib/cluster.mjs';
 import { mountDisk, resizeDisk, unmountDisk } from '../integration/lib/needs.mjs';
 import { CONTROL_BYTES, FAULTY_DISK, setControl } from './disk/faulty_disk.mjs';
@@ -61,6 +62,7 @@ export class ChaosCluster extends Cluster {
       holds: 0, isDamaged: false, excuse: '', excuseUntil: 0, exits: 0,
     });
     writeFileSync(node.controlPath, Buffer.alloc(CONTROL_BYTES));
+    setClock(node, 0);
     if (!isTmpfs) {
       mkdirSync(node.journal);
       clear(node.journal);
@@ -90,7 +92,7 @@ export class ChaosCluster extends Cluster {
     if (node.process?.isRunning) throw new Error(`${node.id} runs already`);
     const env = {};
     if (existsSync(FAULTY_DISK)) {
-      Object.assign(env, { LD_PRELOAD: FAULTY_DISK, RAFTOGRAM_CHAOS_DIR: node.dataDir, RAFTOGRAM_CHAOS_CONTROL: node.controlPath });
+      Object.assign(env, node.env, { LD_PRELOAD: `${FAULTY_DISK} ${node.env.LD_PRELOAD}`, RAFTOGRAM_CHAOS_DIR: node.dataDir, RAFTOGRAM_CHAOS_CONTROL: node.controlPath });
       if (this.isDiskLying) env.RAFTOGRAM_CHAOS_LYING = '1';
       if (node.journal) env.RAFTOGRAM_CHAOS_JOURNAL = node.journal;
     }

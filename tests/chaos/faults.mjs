@@ -4,6 +4,7 @@
 // on one node of a cluster only, and on another one only after all were ready again (the round's
 // end sees to that) and the first has told that it found the damage. Processes may be killed, stopped and restarted at will, power may fail
 // everywhere at once, and the network may do what it likes.
+import { DAY_MS, YEAR_MS, setClock } from '../integration/lib/clock.mjs';
 import { DAMAGES } from './disk/damage.mjs';
 import { delay, until } from './cluster.mjs';
 
@@ -226,6 +227,22 @@ export const FAULTS = [
     if (!leader) return 'no leader';
     await cluster.client(leader).transfer('', { deadline: 3000 }).catch(() => {});
     return leader.id;
+  } },
+
+  // Always the same node's, since two wrong clocks may delete messages. After a restart, the earlier of two clocks
+  // dates messages; so a clock goes back by less than the channels' age limit.
+  { kind: 'wrong clock', weight: 10, needs: 'disk', async run({ cluster, random }) {
+    const [node] = cluster.nodes;
+    const errors = Array.from({ length: random.between(1, 3) }, () => random.pick([5 * YEAR_MS, 40 * DAY_MS, 5000, -5000, -20 * DAY_MS]));
+    const leader = random.chance(0.6) && await leaderOf(cluster);
+    setClock(node, errors[0]);
+    if (leader) await cluster.client(leader).transfer(node.id, { deadline: 3000 }).catch(() => {});
+    for (const errorMs of errors) {
+      setClock(node, errorMs);
+      await delay(random.between(300, 3000));
+    }
+    setClock(node, 0);
+    return `${node.id}, by ${errors.join(', ')} ms`;
   } },
 
   { kind: 'partition in halves', weight: 6, async run(context) {

@@ -1,4 +1,5 @@
 // One round: faults over a working cluster, then peace, then the check of all that was said.
+import { HOUR_MS } from '../integration/lib/clock.mjs';
 import { checkChannel } from './checker/channel.mjs';
 import { checkKinds } from './checker/kinds.mjs';
 import { checkRegister } from './checker/register.mjs';
@@ -96,6 +97,8 @@ async function checkChannels(world, stats) {
     await caughtUp(world, channel, count);
     channel.subscriptions.forEach((subscription) => { subscription.isComplete = true; });
     checkChannel(channel, ends, (kind, text) => world.report(kind, `${channel.id}: ${text}`));
+    const ahead = ends[0].messages.find(({ time }) => time > Date.now() + HOUR_MS);
+    if (ahead) world.report('time', `${channel.id}: ${ahead.sequence} is dated ${new Date(ahead.time).toISOString()}`);
     stats.checked.messages = (stats.checked.messages ?? 0) + count * ends.length;
     rotate(world, channel);
   }

@@ -148,6 +148,7 @@ struct sim_check {
     struct earlier_effect *earlier;
     size_t earlier_count;
     uint64_t message_count;
+    bool had_one_voter;
 };
 
 static void *grow(void *data, size_t *count, size_t needed, size_t size)
@@ -223,22 +224,24 @@ static void trim_one(struct sim_check *check, struct channel *channel, raft_inde
 /* Never a replica's clock: the command's time, or the channel's when that is later. */
 static int64_t time_of(const struct channel *channel, const struct command *command)
 {
-    size_t count = channel->messages.count;
-    int64_t last_ms = count == 0 ? INT64_MIN : channel->messages.items[count - 1].timestamp_ms;
+    int64_t last_ms = channel->ids.last_timestamp_ms;
     return command->timestamp_ms > last_ms ? command->timestamp_ms : last_ms;
 }
 
-/* The newest message stays, whatever the limits. */
+/* The newest message stays, unless it is too old and expire_newest is set. */
 static void trim(struct sim_check *check, struct channel *channel, raft_index index, int64_t now_ms)
 {
     const struct store_retention *limits = &channel->retention;
     for (;;) {
         uint64_t left = channel->messages.count - channel->trimmed_sequence;
-        if (left <= 1) {
+        if (left == 0) {
             return;
         }
         int64_t age_ms = now_ms - channel->messages.items[channel->trimmed_sequence].timestamp_ms;
         bool is_old = limits->max_age_ms != 0 && age_ms >= (int64_t)limits->max_age_ms;
+        if (left == 1 && !(is_old && limits->expire_newest != 0)) {
+            return;
+        }
         if (!is_old && (limits->max_messages == 0 || left <= limits->max_messages) &&
             (limits->max_bytes == 0 || channel->bytes <= limits->max_bytes)) {
             return;
@@ -336,6 +339,9 @@ static void apply_create(struct sim_check *check, raft_index index, const struct
         CHECK(channel->life_count < LIVES_MAX);
         channel->lives[channel->life_count++] =
             (struct life){.created = index, .creator = number_in(command->name)};
+        if (command->resets_time) {
+            channel->ids.last_timestamp_ms = command->timestamp_ms;
+        }
     }
     effect->index = index;
     effect->sequence = channel->lives[channel->life_count - 1].creator;
@@ -484,6 +490,18 @@ static void apply_command(struct sim_check *check, raft_index index, struct byte
     }
 }
 
+/* Retention goes by the time in commands, as trim() above does. So nothing is trimmed early if no
+ * command is dated ahead of the true time. A single voter has no other clock to go by. */
+static void check_time(struct sim *sim, raft_index index, struct bytes data)
+{
+    int64_t ahead_ms = command_stamp_of(data) - (SIM_EPOCH_MS + (int64_t)(sim->now_ns / MS));
+    bool had_one_voter = sim->levels.founder_count == 1 || sim->check->had_one_voter;
+    if (ahead_ms > SIM_CLOCK_ERROR_MS && !had_one_voter) {
+        sim_violation(sim, "entry %llu is dated %lld ms ahead, by one wrong clock",
+                      (unsigned long long)index, (long long)ahead_ms);
+    }
+}
+
 /* ---- the log ---- */
 
 /* False if its disk has died. */
@@ -552,6 +570,7 @@ static void note_proposed(struct sim_node *node, raft_index index, const struct 
     struct sim_check *check = node->sim->check;
     const struct raft_change change = change_by_id(node, entry);
     if (change.kind == RAFT_CHANGE_MEMBERS) {
+        check->had_one_voter |= __builtin_popcount(change.config.voters) == 1;
         sim_members_note_entry(node->sim, index, &change.config);
         RAFT_FOR_EACH (i, change.config.voters) {
             note_admitted(check, change.config.incarnations[i]);
@@ -835,6 +854,7 @@ static bool commit_entry(struct sim_node *node, raft_index index, raft_term comm
         return true;
     }
     if (entry.data.size > 0) {
+        check_time(sim, index, entry.data);
         apply_command(check, index, entry.data);
     }
     check_quorum(node, index, entry.term);

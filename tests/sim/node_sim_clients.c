@@ -750,6 +750,7 @@ static void choose_retention(struct client *client)
     client->retention.max_messages = sim_one_in(sim, 3) ? 1000000 : 1 + sim_below(sim, 20);
     client->retention.max_bytes = sim_one_in(sim, 3) ? 1 + sim_below(sim, 2000) : 0;
     client->retention.max_age_ms = sim_one_in(sim, 3) ? 1 + sim_below(sim, 1000) : 0;
+    client->retention.expire_newest = client->retention.max_age_ms % 2;
     if (sim->levels.has_lives && sim_one_in(sim, 2)) {
         client->retention.dedupe_window_ms = 1 + sim_between(sim, 0, 1000);
     }

@@ -167,6 +167,15 @@ static void break_stream(struct sim *sim)
 
 static void jump(struct sim *sim, struct sim_node *node)
 {
+    if (sim->levels.has_broken_clock && sim_one_in(sim, 2)) {
+        int64_t error_ms = SIM_CLOCK_ERROR_MS * (int64_t)sim_between(sim, 2, 2000);
+        sim->nodes[0].wall_error_ms = sim_one_in(sim, 2)   ? error_ms
+                                      : sim_one_in(sim, 2) ? -error_ms
+                                                           : 0;
+        sim_trace(sim, "the clock of %s is wrong by %lld ms", sim->nodes[0].name,
+                  (long long)sim->nodes[0].wall_error_ms);
+        return;
+    }
     uint64_t forward_ns = sim_one_in(sim, 2) ? sim_between(sim, 0, 5000 * MS) : 0;
     int64_t wall_ms = (int64_t)sim_below(sim, 20000) - 10000;
     sim_trace(sim, "%s jumps %llu ms, its wall clock %lld ms", node->name,
