@@ -92,6 +92,19 @@ struct daemon_compaction {
     uint64_t next_ns;    /* when to look again */
     uint64_t since_slot; /* the first slot in which it was due; 0: it is not */
     uint64_t slot_ms;    /* of since_slot */
+    /* Of compactions that make a full node writable again. */
+    uint64_t rescued_index; /* what was freed up to this entry has been dealt with */
+    uint64_t rescue_ns;     /* when the last one began; 0 after it has ended */
+    uint64_t rest_until_ns;
+};
+
+/* The file that holds the reserve of the data_dir's volume. */
+struct daemon_reserve {
+    /* Counts of its resizes, so that a measurement that overlaps one can be discarded. */
+    atomic_uint resizes_begun;
+    atomic_uint resizes_ended;
+    atomic_bool is_lent; /* a compaction uses its space */
+    uint64_t next_ns;    /* store thread: when to refill it */
 };
 
 struct daemon {
@@ -133,6 +146,7 @@ struct daemon {
     uint64_t learn_ns;    /* the same of learning client ids */
     struct ageing ageing; /* store thread */
     struct daemon_sweep awaited_sweep;
+    struct daemon_reserve reserve;
     struct daemon_compaction compaction;   /* store thread */
     atomic_uint_least64_t damage_since_ns; /* 0: no damage is known */
 
