@@ -6,12 +6,23 @@ install(TARGETS raftogram raftogramctl RUNTIME DESTINATION ${CMAKE_INSTALL_BINDI
 set(DOC_FILES README.md ARCHITECTURE.md CHANGELOG.md CONTRIBUTING.md SECURITY.md)
 install(FILES ${DOC_FILES} DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})
-install(DIRECTORY conf/three-hosts conf/local DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+install(DIRECTORY conf/three-hosts conf/local conf/kubernetes
+        DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 install(FILES conf/config.yaml.dist conf/single.yaml conf/prometheus-alerts.yml conf/grafana-dashboard.json
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 
 install(DIRECTORY proto/ DESTINATION ${CMAKE_INSTALL_DATADIR}/raftogram/proto
         FILES_MATCHING PATTERN "*.proto")
+
+# The manual links to conf/ and proto/ as they lie in the source tree. These symlinks make the same
+# links work in the installed copy.
+file(RELATIVE_PATH PROTO_FROM_DOCDIR ${CMAKE_INSTALL_FULL_DOCDIR}
+     ${CMAKE_INSTALL_FULL_DATADIR}/raftogram/proto)
+file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/doc_links)
+file(CREATE_LINK examples ${CMAKE_BINARY_DIR}/doc_links/conf SYMBOLIC)
+file(CREATE_LINK ${PROTO_FROM_DOCDIR} ${CMAKE_BINARY_DIR}/doc_links/proto SYMBOLIC)
+install(DIRECTORY ${CMAKE_BINARY_DIR}/doc_links/ DESTINATION ${CMAKE_INSTALL_DOCDIR})
+
 # The page is built into the daemon. These files are for http.web_root, to change it without a build.
 install(DIRECTORY web DESTINATION ${CMAKE_INSTALL_DATADIR}/raftogram)
 
