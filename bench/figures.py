@@ -9,7 +9,7 @@ from report import group
 
 WIDTH = 120
 BEGIN, END = "<!-- figures of `./do bench --docs`: begin -->\n", "<!-- figures: end -->\n"
-README_BEGIN = "Three nodes and the client on two cores"
+README_BEGIN = "With three nodes and the client sharing two cores"
 
 
 def values(runs, *path):
@@ -79,7 +79,8 @@ class Figures:
 
     def load_rows(self):
         works = [("write", "write", n) for n in (1, 16, 64, 256)]
-        works += [("ws-write", "write over WebSocket", 64), ("read", "read (ReadHistory of one)", 1),
+        works += [("ws-write", "write over WebSocket", 64),
+                  ("read", "read (ReadHistory, 1 message)", 1),
                   ("read", "read", 64), ("kv-read", "KV read", 64)]
         rows = []
         for work, name, in_flight in works:
@@ -119,7 +120,7 @@ class Figures:
 
     def fanout_rows(self):
         rows = []
-        for system, name in (("raftogram", "ours"), ("nats", "NATS core, not stored"),
+        for system, name in (("raftogram", "raftogram"), ("nats", "NATS core, not stored"),
                              ("jetstream", "JetStream, ordered consumers"),
                              ("centrifugo", "Centrifugo, one node, not stored")):
             flat = self.fanout(system, 0, "deliveries")
@@ -156,11 +157,11 @@ class Figures:
 
         systems = ("raftogram", "etcd", "nats")
         rows = [["write gap after kill -9 of the leader", *(gap(s, "SIGKILL") for s in systems)],
-                ["write gap at SIGTERM of the leader", *(gap(s, "SIGTERM") for s in systems)],
-                ["fresh start to the first write", *(seconds(s) for s in systems)],
-                ["anonymous memory a node, idle; after 100,000 messages",
+                ["write gap after SIGTERM of the leader", *(gap(s, "SIGTERM") for s in systems)],
+                ["bootstrap to first write", *(seconds(s) for s in systems)],
+                ["anonymous memory per node: idle; after 100,000 messages",
                  *(fill(s, memory) for s in systems)],
-                ["disk a message after 100,000, with the log; store alone",
+                ["disk per message after 100,000: with the log; store only",
                  *(fill(s, disk) for s in systems)]]
         return [row for row in rows if row[1]]
 
@@ -179,22 +180,22 @@ class Figures:
 
         rate, p50 = ("messages",), ("latencyUs", "p50")
         goals = [
-            ("Publish, 256 in flight, to etcd's Put", against("publish", 256, "etcd", *rate), 3),
-            ("the same to JetStream R3, which does not sync",
+            ("Publish rate, 256 in flight, vs etcd Put", against("publish", 256, "etcd", *rate), 3),
+            ("Publish rate, 256 in flight, vs JetStream R3",
              against("publish", 256, "nats", *rate), 1),
-            ("Publish, 16 frames of 64, to JetStream with 1024 in flight",
+            ("Publish rate, 16 frames of 64, vs JetStream with 1024 in flight",
              against("publish", 16, "nats", *rate, messages=64), 2),
-            ("sends, 256 in flight, to etcd's Put", against("write", 256, "etcd", *rate), 2.5),
-            ("the leader's processor time for each of them, us",
+            ("send rate, 256 in flight, vs etcd Put", against("write", 256, "etcd", *rate), 2.5),
+            ("leader CPU time per send, 256 in flight (us)",
              middle(self.of("write", "raftogram", 256), "leaderCpuUs"), -35),
-            ("p50 of one send in flight, to etcd's", against("write", 1, "etcd", *p50), -0.5),
-            ("linearizable reads, 64 in flight, to etcd's", against("read", 64, "etcd", *rate), 3),
-            ("fan-out flat out, to NATS core", deliveries("nats"), 1),
-            ("fan-out flat out, to JetStream's ordered consumers", deliveries("jetstream"), 3),
-            ("p50 of fan-out at 100/s, to NATS core", delay("nats", "p50"), -1.2),
-            ("p99 of the same", delay("nats", "p99"), -1.2),
-            ("p50 of fan-out at 100/s, to JetStream", delay("jetstream", "p50"), -1),
-            ("p99 of the same", delay("jetstream", "p99"), -1),
+            ("send p50, 1 in flight, vs etcd", against("write", 1, "etcd", *p50), -0.5),
+            ("read rate, 64 in flight, vs etcd", against("read", 64, "etcd", *rate), 3),
+            ("peak fan-out vs NATS core", deliveries("nats"), 1),
+            ("peak fan-out vs JetStream", deliveries("jetstream"), 3),
+            ("fan-out p50 at 100/s vs NATS core", delay("nats", "p50"), -1.2),
+            ("fan-out p99 at 100/s vs NATS core", delay("nats", "p99"), -1.2),
+            ("fan-out p50 at 100/s vs JetStream", delay("jetstream", "p50"), -1),
+            ("fan-out p99 at 100/s vs JetStream", delay("jetstream", "p99"), -1),
         ]
         rows = []
         for name, value, goal in goals:
@@ -218,21 +219,20 @@ class Figures:
             f"each system and the client share the {about['cores']} cores. One run, "
             f"{self.document['options']['rounds']} rounds; median (range), "
             f"{self.document['options']['size']}-byte payloads. Load average "
-            f"{about['loadAtStart']:.1f} when it began, {about['loadAtEnd']:.1f} at the end, its "
-            "own.")]
+            f"{about['loadAtStart']:.1f} at the start, {about['loadAtEnd']:.1f} at the end.")]
         parts.append(wrapped(
-            "Rates are those of a second. \"Ratio\" is our rate divided by etcd's, \"CPU\" is "
-            "processor time an operation on three nodes in us. Latencies are in ms, in the order "
-            "ours / etcd / NATS; p99 is ours. NATS does not sync."))
+            "Rates are per second and latencies in ms. CPU is the CPU time per operation in us, "
+            "summed over the three nodes. Cells with slashes list raftogram / etcd / NATS, and p99 "
+            "is raftogram's. NATS does not sync to disk."))
         tables = [
-            (["work", "in flight", "ours", "etcd", "NATS", "ratio", "p50", "p99", "CPU"],
+            (["workload", "in flight", "raftogram", "etcd", "NATS", "vs etcd", "p50", "p99", "CPU"],
              self.load_rows()),
-            (["Publish: frames of messages", "ours", "etcd", "NATS", "to etcd", "to NATS", "p50",
-              "CPU"], self.publish_rows()),
-            (["fan-out to 200", "flat out", "CPU us a delivery", "p50 at 100/s", "p99"],
-             self.fanout_rows()),
-            (["", "ours", "etcd", "NATS"], self.life_rows()),
-            (["against the goals", "here", "goal", ""], self.goal_rows()),
+            (["Publish: frames in flight, of messages", "raftogram", "etcd", "NATS", "vs etcd",
+              "vs NATS", "p50", "CPU"], self.publish_rows()),
+            (["fan-out to 200 subscribers", "peak deliveries", "CPU per delivery", "p50 at 100/s",
+              "p99"], self.fanout_rows()),
+            (["", "raftogram", "etcd", "NATS"], self.life_rows()),
+            (["comparison", "measured", "goal", ""], self.goal_rows()),
         ]
         parts += [table(head, rows) for head, rows in tables if rows]
         return "\n".join(parts)
@@ -244,22 +244,20 @@ class Figures:
         published = self.of("publish", "raftogram", 16, 64)
         gaps = {name: middle(self.other("gap", "raftogram", signal=name), "gapMs")
                 for name in ("SIGKILL", "SIGTERM")}
-        start = middle(self.other("start", "raftogram"), "seconds")
 
         def beside(work, ours):
             return number(ratio(middle(ours, "throughput"),
                                 middle(self.of(work, "etcd", 64), "throughput")), 1)
         return wrapped(
-            f"{README_BEGIN}, one interleaved run, medians: "
-            f"{round(middle(writes, 'throughput'), -2):,.0f} durable sends a second with 64 in "
-            f"flight, {beside('write', writes)} times etcd's Put; "
-            f"{round(middle(published, 'messages'), -2):,.0f} in a stream of batches; "
-            f"{round(middle(reads, 'throughput'), -2):,.0f} linearizable reads, "
-            f"{beside('read', reads)} times etcd's; "
-            f"{self.fanout('raftogram', 0, 'deliveries') / 1e6:.1f} million WebSocket deliveries a "
-            f"second to 200 subscribers; {gaps['SIGKILL']:.0f} ms without writes after kill -9 of "
-            f"the leader, {gaps['SIGTERM']:.0f} ms at its SIGTERM; {start:.1f} s from a fresh "
-            "start to the first write.")
+            f"{README_BEGIN}, the medians are "
+            f"{round(middle(writes, 'throughput'), -2):,.0f} durable sends per second with 64 in "
+            f"flight ({beside('write', writes)} times etcd's Put), "
+            f"{round(middle(published, 'messages'), -2):,.0f} with streamed batches, and "
+            f"{round(middle(reads, 'throughput'), -2):,.0f} linearizable reads "
+            f"({beside('read', reads)} times etcd). Fan-out to 200 WebSocket subscribers reaches "
+            f"{self.fanout('raftogram', 0, 'deliveries') / 1e6:.1f} million deliveries per second. "
+            f"Writes pause for {gaps['SIGKILL']:.0f} ms after the leader is killed, and "
+            f"{gaps['SIGTERM']:.0f} ms when it shuts down gracefully.")
 
 
 def write(document, root):
