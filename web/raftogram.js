@@ -116,8 +116,8 @@ function isRepeatable(method, params) {
   return false;
 }
 
-// UNAVAILABLE guarantees that nothing was proposed. Calls with the other errors may have been
-// carried out.
+// Here, unlike in gRPC libraries, UNAVAILABLE means that nothing was proposed: it comes from a node,
+// or the call was never sent. A lost connection is ABORTED. Calls with other errors may have run.
 function isWorthRepeating(error, repeatable) {
   if (error.reason === 'MEMBER_TOO_OLD') return false; // for as long as an upgrade takes
   if (error.code === Status.UNAVAILABLE) return error.reason !== 'CLOSED';
