@@ -1,6 +1,14 @@
 cmake_minimum_required(VERSION 3.22)
 project(raftogram VERSION 0.1.0 LANGUAGES C)
 
+# Store files are in LMDB's native layout, and snapshots and backups carry them between machines.
+if(NOT CMAKE_SIZEOF_VOID_P EQUAL 8 OR NOT CMAKE_C_BYTE_ORDER STREQUAL "LITTLE_ENDIAN")
+  math(EXPR pointer_bits "8 * ${CMAKE_SIZEOF_VOID_P}")
+  message(FATAL_ERROR "raftogram needs a 64-bit little-endian target, such as amd64 or arm64: its "
+                      "store is a memory-mapped file in that layout. This compiler's target is "
+                      "${pointer_bits}-bit ${CMAKE_C_BYTE_ORDER}.")
+endif()
+
 option(RAFTOGRAM_WERROR "treat warnings as errors" ON)
 option(RAFTOGRAM_TESTS "build the tests" ON)
 option(RAFTOGRAM_FRONTEND_GRPC "build the gRPC frontend" ON)
