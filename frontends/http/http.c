@@ -2,10 +2,10 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/log.h"
+#include "base/thread.h"
 #include "http_internal.h"
 #include "ws/ws.h"
 
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -270,13 +270,7 @@ static void free_frontend(struct http_frontend *frontend)
 
 static int start_thread(struct http_frontend *frontend)
 {
-    /* Signals are left to the thread that waits for them. */
-    sigset_t all;
-    sigset_t before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    int rc = pthread_create(&frontend->thread, NULL, run_service, frontend);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    int rc = thread_start_masked(&frontend->thread, run_service, frontend);
     if (rc != 0) {
         return ERR_NOMEM;
     }

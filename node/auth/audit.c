@@ -5,13 +5,13 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/list.h"
+#include "base/thread.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -279,12 +279,7 @@ static void *run(void *context)
 
 static int start_thread(struct audit *audit)
 {
-    sigset_t all;
-    sigset_t before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    int error = pthread_create(&audit->thread, NULL, run, audit);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    int error = thread_start_masked(&audit->thread, run, audit);
     if (error != 0) {
         return ERR_NOMEM;
     }

@@ -9,11 +9,11 @@
 #include "base/clock.h"
 #include "base/errors.h"
 #include "base/log.h"
+#include "base/thread.h"
 
 #include <errno.h>
 #include <poll.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <string.h>
 #include <time.h>
@@ -187,8 +187,6 @@ static void *run(void *context)
 
 int log_writer_start(log_writer_notice *make_notice)
 {
-    sigset_t all;
-    sigset_t before;
     pthread_t thread;
     pthread_mutex_lock(&writer.lock);
     bool is_running = writer.is_running;
@@ -199,10 +197,7 @@ int log_writer_start(log_writer_notice *make_notice)
     if (is_running) {
         return 0;
     }
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    int error = pthread_create(&thread, NULL, run, NULL);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    int error = thread_start_masked(&thread, run, NULL);
     if (error != 0) {
         writer.is_running = false;
         return ERR_NOMEM;

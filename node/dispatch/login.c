@@ -3,10 +3,10 @@
 #include "dispatch/login.h"
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/thread.h"
 #include "dispatch/dispatch_internal.h"
 
 #include <pthread.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -163,12 +163,7 @@ static bool start_thread(struct logins *logins)
     if (logins->is_started) {
         return true;
     }
-    sigset_t all;
-    sigset_t before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    logins->is_started = pthread_create(&logins->thread, NULL, run_logins, logins) == 0;
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    logins->is_started = thread_start_masked(&logins->thread, run_logins, logins) == 0;
     if (logins->is_started) {
         (void)pthread_setname_np(logins->thread, "login");
     }

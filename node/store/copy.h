@@ -1,5 +1,5 @@
 /* A copy of a store in one file of any name, which may hold more behind the store: read in place,
- * and never written to. */
+ * and never written to. Opening one installs the fault handler of store/lmdb.h. */
 #ifndef RAFTOGRAM_STORE_COPY_H
 #define RAFTOGRAM_STORE_COPY_H
 

@@ -85,7 +85,8 @@ _Noreturn void store_fault_exit(const struct store_guard *guard, const char *rea
     char line[1024];
     size_t used = 0;
     const char *parts[] = {"raftogram: ", guard->path, ": ", reason,
-                           "; the store is checked at the next start\n"};
+                           guard->dir_fd >= 0 ? "; the store is checked at the next start\n"
+                                              : "\n"};
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
         used = add_text(line, used, sizeof(line), parts[i]);
     }
@@ -97,7 +98,7 @@ static void on_fault(int number, siginfo_t *info, void *context)
 {
     const struct store_guard *guard = current != NULL ? current : find_owner(info->si_addr);
     if (guard != NULL && number == SIGBUS) {
-        store_fault_exit(guard, "a page cannot be read (truncated file or disk error)");
+        store_fault_exit(guard, STORE_UNREADABLE_PAGE);
     }
     if (guard != NULL) {
         store_fault_exit(guard, "LMDB was led astray (damaged page)");
@@ -116,4 +117,10 @@ void store_lmdb_install_fault_handler(void)
     sigemptyset(&action.sa_mask);
     sigaction(SIGBUS, &action, NULL);
     sigaction(SIGSEGV, &action, NULL);
+    /* The mask is inherited from the parent process, and a blocked fault bypasses the handler. */
+    sigset_t faults;
+    sigemptyset(&faults);
+    sigaddset(&faults, SIGBUS);
+    sigaddset(&faults, SIGSEGV);
+    pthread_sigmask(SIG_UNBLOCK, &faults, NULL);
 }

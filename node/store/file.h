@@ -53,6 +53,7 @@ void store_fault_mark(const struct store_guard *guard);
 /* Leaves the mark and ends the process with one line. Async-signal-safe. */
 _Noreturn void store_fault_exit(const struct store_guard *guard, const char *reason);
 
+#define STORE_UNREADABLE_PAGE "a page cannot be read (truncated file or disk error)"
 #define STORE_SUSPECT_FILE "suspect"
 #define STORE_OUTVOTED_FILE "outvoted"
 

@@ -71,7 +71,8 @@ void store_lmdb_kind_finish(struct store_lmdb_kind *kind);
  * SIGSEGV when LMDB follows a damaged page. The handler writes one line to stderr, leaves a file
  * `suspect` in the store's directory and exits with code 1. The next store_lmdb_open() then
  * checks every page and row, and removes the file if all are intact. Other faults end the
- * process as usual. */
+ * process as usual. Call it before the threads that read the store start: it unblocks both signals
+ * in the calling thread, and no thread may block them again (base/thread.h). */
 void store_lmdb_install_fault_handler(void);
 
 #endif

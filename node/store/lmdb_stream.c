@@ -31,8 +31,13 @@ static void *copy_to_pipe(void *context)
     sigaddset(&signals, SIGPIPE);
     pthread_sigmask(SIG_BLOCK, &signals, NULL);
     const struct store_guard *outer = store_fault_enter(&stream->store->guard);
-    stream->rc = store_error_of(
-        mdb_env_copyfd2(stream->store->env, stream->fd, stream->is_compact ? MDB_CP_COMPACT : 0));
+    int rc =
+        mdb_env_copyfd2(stream->store->env, stream->fd, stream->is_compact ? MDB_CP_COMPACT : 0);
+    if (rc == EFAULT) {
+        /* LMDB passes mapped pages to write(2), which reports a bad one this way, not by SIGBUS. */
+        store_fault_exit(&stream->store->guard, STORE_UNREADABLE_PAGE);
+    }
+    stream->rc = store_error_of(rc);
     store_fault_leave(outer);
     close(stream->fd);
     return NULL;
@@ -100,6 +105,7 @@ int store_lmdb_stream(struct store *base, bool is_compact, const struct store_si
 int store_copy_open(const char *path, struct store **out, char *error, size_t error_size)
 {
     const struct store_lmdb_options options = {.copy = path, .is_untrusted = true};
+    store_lmdb_install_fault_handler();
     return store_lmdb_open(&options, out, error, error_size);
 }
 
@@ -108,6 +114,7 @@ int store_copy_detach(const char *path, char *error, size_t error_size)
     const struct store_lmdb_options options = {
         .copy = path, .is_copy_writable = true, .is_untrusted = true};
     struct store *store;
+    store_lmdb_install_fault_handler();
     int rc = store_lmdb_open(&options, &store, error, error_size);
     if (rc != 0) {
         return rc;
