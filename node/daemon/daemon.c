@@ -329,6 +329,19 @@ static int open_tls(struct daemon *daemon, char *error, size_t error_size)
     return rc;
 }
 
+/* Runs while the store is converted. Keeps systemd's start timeout from ending a conversion that
+ * makes progress. */
+static bool is_start_cancelled(void *context)
+{
+    struct daemon *daemon = context;
+    uint64_t now_ns = clock_monotonic_ns(clock_system());
+    if (now_ns >= daemon->start_extended_ns + NS_PER_S) {
+        daemon->start_extended_ns = now_ns;
+        (void)sd_notify(0, "EXTEND_TIMEOUT_USEC=300000000");
+    }
+    return daemon_is_stop_pending();
+}
+
 /* Opens everything; on error the caller closes what is open. */
 static int open_modules(struct daemon *daemon, char *error, size_t error_size)
 {
@@ -338,6 +351,8 @@ static int open_modules(struct daemon *daemon, char *error, size_t error_size)
         .node_id = config->cluster.node_id,
         .is_alone = config->cluster.peer_count == 1, /* one that joined has others */
         .store_kind = &daemon->store.kind,
+        .is_cancelled = is_start_cancelled,
+        .context = daemon,
     };
     store_lmdb_kind_init(&daemon->store, config->limits.store_size_bytes);
     store_lmdb_install_fault_handler();
@@ -653,6 +668,9 @@ int daemon_run(const struct config *config, const char *config_path, char *error
                  config->cluster.data_dir);
         log_plain(line);
         rc = 0;
+    }
+    if (rc == ERR_CLOSED && daemon_is_stop_pending()) {
+        rc = 0; /* the start was cancelled */
     }
     if (signals >= 0) {
         close(signals);

@@ -170,7 +170,8 @@ struct daemon {
     uint64_t requests_seen;
     uint64_t requests_seen_ns;
     struct daemon_watch watch;
-    bool is_debugging; /* by SIGUSR1 */
+    bool is_debugging;          /* by SIGUSR1 */
+    uint64_t start_extended_ns; /* when systemd was last asked for more time to start */
     uint64_t signals_ignored;
     uint64_t ignored_line_ns[NSIG]; /* time of the last line about each signal */
 };
@@ -255,6 +256,8 @@ int daemon_open_signals(void);
 /* Main thread: the number of a signal that asks to stop, or 0 when none waits; the others are read
  * and ignored. */
 int daemon_read_signal(struct daemon *daemon, int signals);
+/* Main thread: true if a signal that asks to stop waits to be read. */
+bool daemon_is_stop_pending(void);
 
 /* again.c */
 

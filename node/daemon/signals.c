@@ -56,6 +56,13 @@ int daemon_open_signals(void)
     return signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
+bool daemon_is_stop_pending(void)
+{
+    sigset_t pending;
+    return sigpending(&pending) == 0 &&
+           (sigismember(&pending, SIGTERM) == 1 || sigismember(&pending, SIGINT) == 1);
+}
+
 static void tell_ignored(struct daemon *daemon, const struct signalfd_siginfo *info)
 {
     uint64_t now_ns = clock_monotonic_ns(clock_system());

@@ -336,11 +336,60 @@ static void say_if_store_is_missing(struct boot *boot)
     }
 }
 
+struct upgrade {
+    struct boot *boot;
+    const struct boot_options *options;
+};
+
+static bool is_upgrade_cancelled(void *context)
+{
+    const struct boot_options *options = ((const struct upgrade *)context)->options;
+    return options->is_cancelled != NULL && options->is_cancelled(options->context);
+}
+
+static int upgrade_identity(void *context)
+{
+    const struct upgrade *upgrade = context;
+    return data_dir_upgrade(&upgrade->boot->dir, upgrade->options->node_id);
+}
+
+/* Brings store and identity to the present formats. The identity changes just before the new store
+ * takes its place: an older release would take that store for a damaged one. Sets `is_damaged`, and
+ * the reason in `error`, if the old store is damaged and the other nodes can replace it. */
+static int upgrade_formats(struct boot *boot, const struct boot_options *options, bool *is_damaged,
+                           char *error, size_t error_size)
+{
+    struct upgrade upgrade = {.boot = boot, .options = options};
+    const struct store_conversion_hooks hooks = {.is_cancelled = is_upgrade_cancelled,
+                                                 .before_replace = upgrade_identity,
+                                                 .context = &upgrade};
+    struct store_kind *kind = options->store_kind;
+    int rc = kind->prepare != NULL
+                 ? kind->prepare(kind, boot->dir.store_path, &hooks, error, error_size)
+                 : 0;
+    /* For a cluster of one the older release, which may still serve most of it, is the better way.
+     */
+    *is_damaged = rc == ERR_CORRUPT && !(options->is_alone && boot->dir.is_older_format);
+    if (rc != 0 && !*is_damaged) {
+        return rc;
+    }
+    rc = upgrade_identity(&upgrade);
+    if (rc != 0) {
+        snprintf(error, error_size, "%s/identity: cannot be written: %s", boot->dir.path,
+                 error_text(rc));
+    }
+    return rc;
+}
+
 static int open_all(const struct boot_options *options, struct boot *boot, char *error,
                     size_t error_size)
 {
     struct wal_report report = {0};
+    bool is_store_damaged = false;
     int rc = tidy(boot, error, error_size);
+    if (rc == 0) {
+        rc = upgrade_formats(boot, options, &is_store_damaged, error, error_size);
+    }
     if (rc == 0) {
         rc = open_log(boot, options, &report, error, error_size);
     }
@@ -365,7 +414,7 @@ static int open_all(const struct boot_options *options, struct boot *boot, char 
     }
     bool is_mended = false;
     say_if_store_is_missing(boot);
-    rc = open_store(boot, options, error, error_size);
+    rc = is_store_damaged ? ERR_CORRUPT : open_store(boot, options, error, error_size);
     if (rc == 0) {
         rc = open_chat(boot, error, error_size);
     }

@@ -16,6 +16,9 @@ struct boot_options {
     const char *node_id;
     bool is_alone;                 /* a cluster of one: no other node has a copy */
     struct store_kind *store_kind; /* must outlive the boot */
+    /* Called many times a second while a store is converted; true cancels the start. May be NULL.
+     */
+    bool (*is_cancelled)(void *context);
     /* Set by the simulator. If zeroed: the real file system, clock and randomness. */
     struct fs *fs;
     const struct clock *clock;
@@ -45,8 +48,10 @@ struct boot {
  * - In a cluster of one: the start is refused.
  *
  * An installation of a snapshot that a crash interrupted is completed.
- * Errors: those of data_dir_open(), wal_open() and store_kind.open(); ERR_CORRUPT in a cluster of
- * one. */
+ *
+ * A store of an older format is converted before the identity and the log are touched: if that
+ * fails or is cancelled (ERR_CLOSED), the older release can still use the data_dir. Errors: those
+ * of data_dir_open(), wal_open() and store_kind.open(); ERR_CORRUPT in a cluster of one. */
 int boot_open(const struct boot_options *options, struct boot *boot, char *error,
               size_t error_size);
 void boot_close(struct boot *boot);

@@ -223,10 +223,10 @@ static int check_identity(struct data_dir *dir, const char *node_id, char *error
         return 0;
     }
     parse_identity(&found);
-    bool is_older = found.version > 0 && found.version < DATA_DIR_FORMAT_VERSION &&
-                    strcmp(found.owner, node_id) == 0;
-    if (is_older) {
-        return write_anew(dir, path, &wanted, false, error, error_size);
+    dir->is_older_format = found.version > 0 && found.version < DATA_DIR_FORMAT_VERSION &&
+                           strcmp(found.owner, node_id) == 0;
+    if (dir->is_older_format) {
+        return 0;
     }
     if (!is_blank(&found) && !is_ours_damaged(&found, &wanted)) {
         rc = judge_foreign(dir, path, &found, node_id, error, error_size);
@@ -280,6 +280,20 @@ int data_dir_open(struct data_dir *dir, struct fs *fs, const char *path, const c
     if (rc != 0) {
         data_dir_close(dir);
     }
+    return rc;
+}
+
+int data_dir_upgrade(struct data_dir *dir, const char *node_id)
+{
+    if (!dir->is_older_format) {
+        return 0;
+    }
+    char path[PATH_MAX];
+    snprintf(path, sizeof(path), "%s/identity", dir->path);
+    struct identity wanted;
+    make_identity(node_id, &wanted);
+    int rc = write_identity(dir, path, wanted.whole);
+    dir->is_older_format = rc != 0;
     return rc;
 }
 

@@ -42,6 +42,7 @@ struct data_dir {
     /* What data_dir_open() repaired in the identity of a directory in use, in a word or two; "":
      * nothing. */
     const char *identity_mended;
+    bool is_older_format; /* until data_dir_upgrade() */
 };
 
 /* Creates the directory with its parents (mode 0700) if absent, locks it, and checks or writes
@@ -52,6 +53,9 @@ struct data_dir {
 int data_dir_open(struct data_dir *dir, struct fs *fs, const char *path, const char *node_id,
                   char *error, size_t error_size);
 void data_dir_close(struct data_dir *dir);
+/* Gives a directory of an older format the present identity, durably; older releases refuse it from
+ * then on. Call it before writing anything that they would take for damage. Errors: those of fs. */
+int data_dir_upgrade(struct data_dir *dir, const char *node_id);
 /* Moves log and store into damaged-<wall_ms>/, durably; both are absent afterwards. Only the log
  * when `is_store_kept`, only the store when `is_log_kept`. */
 int data_dir_set_aside(struct data_dir *dir, int64_t wall_ms, bool is_log_kept, bool is_store_kept);

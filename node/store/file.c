@@ -524,6 +524,20 @@ int store_file_check(const char *path, bool is_deep, enum store_file_kind *kind,
     return rc;
 }
 
+int store_file_clear_open_flags(int fd)
+{
+    enum { PAGE_SIZE_OFFSET = 40, FLAGS_OFFSET = 44 };
+    uint8_t page_size[sizeof(uint32_t)] = {0};
+    uint8_t flags[sizeof(uint16_t)];
+    store_u16(flags, TREE_INTEGERKEY);
+    int rc = read_at(fd, PAGE_SIZE_OFFSET, page_size, sizeof(page_size));
+    for (off_t page = 0; page < 2 && rc == 0; page++) {
+        off_t offset = page * load_u32(page_size) + FLAGS_OFFSET;
+        rc = pwrite(fd, flags, sizeof(flags), offset) == (ssize_t)sizeof(flags) ? 0 : ERR_IO;
+    }
+    return rc;
+}
+
 int store_file_find_mapping(int fd, struct store_mapping *out)
 {
     struct stat stat;

@@ -21,6 +21,11 @@ enum store_file_kind {
 int store_file_check(const char *path, bool is_deep, enum store_file_kind *kind, char *error,
                      size_t error_size);
 
+/* Makes a closed file that was created with MDB_NOSUBDIR like any other: LMDB records that flag in
+ * the meta pages, and store_file_check() of every release takes it for damage. Does not sync.
+ * Errors: ERR_CORRUPT, ERR_IO. */
+int store_file_clear_open_flags(int fd);
+
 /* Where LMDB has mapped the file. */
 struct store_mapping {
     uintptr_t begin;

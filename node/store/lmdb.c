@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 enum { READERS_DEFAULT = 126, PATH_BYTES_MAX = 4096 };
-#define ROOM_TO_CHANGE (UINT64_C(1) << 30) /* address space beyond a copy that is changed */
+#define ROOM_TO_CHANGE (UINT64_C(64) << 20) /* address space beyond a copy that is changed */
 
 /* ---- open ---- */
 
@@ -24,6 +24,7 @@ static int initialise(struct lmdb_store *store)
     if (rc != 0) {
         return rc;
     }
+    store->format = STORE_FORMAT_VERSION;
     rc = store_open_databases(store, txn, MDB_CREATE);
     if (rc == 0) {
         rc = store_format_write(store, txn, &client_id_no_secret);
@@ -74,13 +75,13 @@ static int read_version(struct lmdb_store *store, uint32_t *version)
     return store_error_of(mdb_txn_commit(txn)); /* keeps the database handle */
 }
 
-/* `may_convert`: an older format becomes the present one; else it is ERR_VERSION. */
-static int load(struct lmdb_store *store, bool may_convert)
+static int load(struct lmdb_store *store, char *reason, size_t reason_size)
 {
-    uint32_t version;
-    int rc = read_version(store, &version);
-    if (rc == 0 && version < STORE_FORMAT_UNKEYED) {
-        rc = may_convert ? store_upgrade(store) : ERR_VERSION;
+    int rc = read_version(store, &store->format);
+    if (rc == 0 && store->format < STORE_FORMAT_UNKEYED) {
+        snprintf(reason, reason_size, "it has format %u, which a node converts when it starts",
+                 (unsigned)store->format);
+        rc = ERR_VERSION;
     }
     MDB_txn *txn;
     if (rc == 0) {
@@ -118,7 +119,8 @@ static void on_lmdb_assertion(MDB_env *env, const char *message)
     store_fault_exit(&store->guard, message);
 }
 
-static int open_environment(struct lmdb_store *store, const struct store_lmdb_options *options)
+static int open_environment(struct lmdb_store *store, const struct store_lmdb_options *options,
+                            char *reason, size_t reason_size)
 {
     int rc = mdb_env_create(&store->env);
     if (rc != 0) {
@@ -127,7 +129,7 @@ static int open_environment(struct lmdb_store *store, const struct store_lmdb_op
     }
     uint64_t page = (uint64_t)sysconf(_SC_PAGESIZE);
     uint64_t map_bytes = options->map_bytes_max;
-    if (options->copy != NULL) {
+    if (options->copy != NULL && !options->is_copy_new) {
         struct stat stat_of_copy;
         if (stat(options->copy, &stat_of_copy) != 0) {
             return store_error_of(errno);
@@ -140,7 +142,7 @@ static int open_environment(struct lmdb_store *store, const struct store_lmdb_op
     mdb_env_set_assert(store->env, on_lmdb_assertion);
     rc = mdb_env_set_mapsize(store->env, (map_bytes + page - 1) / page * page);
     if (rc == 0) {
-        rc = mdb_env_set_maxdbs(store->env, ROW_DATABASES + STORE_OLD_DATABASES);
+        rc = mdb_env_set_maxdbs(store->env, ROW_DATABASES);
     }
     if (rc == 0) {
         rc = mdb_env_set_maxreaders(store->env, readers);
@@ -151,6 +153,11 @@ static int open_environment(struct lmdb_store *store, const struct store_lmdb_op
                                                   MDB_NOTLS | MDB_NOSUBDIR | MDB_NOLOCK |
                                                       (options->is_copy_writable ? 0 : MDB_RDONLY),
                                                   0600);
+    }
+    if (rc == ENOMEM) {
+        snprintf(reason, reason_size,
+                 "not enough address space to map it; raise the limit (ulimit -v, LimitAS)%s",
+                 options->copy == NULL ? ", or lower limits.store_size" : "");
     }
     if (rc != 0) {
         return store_error_of(rc);
@@ -234,13 +241,33 @@ static int sync_directories(const struct lmdb_store *store)
     return rc;
 }
 
-static int open_dir(struct lmdb_store *store, const char *dir)
+static int open_dir(struct lmdb_store *store, const char *dir, bool may_create)
 {
-    if (mkdir(dir, 0700) != 0 && errno != EEXIST) {
+    if (may_create && mkdir(dir, 0700) != 0 && errno != EEXIST) {
         return store_error_of(errno);
     }
     store->guard.dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return store->guard.dir_fd >= 0 ? 0 : store_error_of(errno);
+    if (store->guard.dir_fd < 0) {
+        return errno == ENOENT && !may_create ? ERR_NOT_FOUND : store_error_of(errno);
+    }
+    return 0;
+}
+
+static int open_copy(struct lmdb_store *store, const struct store_lmdb_options *options,
+                     enum store_file_kind kind, char *reason, size_t reason_size)
+{
+    if (kind == STORE_FILE_NEW && !options->is_copy_new) {
+        return ERR_NOT_FOUND;
+    }
+    int rc = open_environment(store, options, reason, reason_size);
+    if (rc != 0) {
+        return rc;
+    }
+    if (options->is_copy_new) {
+        return initialise(store);
+    }
+    return options->is_any_format ? read_version(store, &store->format)
+                                  : load(store, reason, reason_size);
 }
 
 /* Checks the file, opens the environment and loads or creates the databases. */
@@ -263,19 +290,18 @@ static int open_file(struct lmdb_store *store, const struct store_lmdb_options *
         return ERR_CORRUPT;
     }
     if (options->copy != NULL) {
-        rc = open_environment(store, options);
-        return rc == 0 ? load(store, false) : rc;
+        return open_copy(store, options, kind, reason, reason_size);
     }
     if (kind == STORE_FILE_NEW && unlink(store->path) != 0 && errno != ENOENT) {
         return store_error_of(errno);
     }
-    rc = open_environment(store, options);
+    rc = open_environment(store, options, reason, reason_size);
     bool is_empty = false;
     if (rc == 0) {
         rc = look_for_databases(store, &is_empty);
     }
     if (rc == 0) {
-        rc = is_empty ? initialise(store) : load(store, true);
+        rc = is_empty ? initialise(store) : load(store, reason, reason_size);
     }
     if (rc == 0 && suspect) {
         rc = acquit(store);
@@ -434,8 +460,8 @@ int store_lmdb_open(const struct store_lmdb_options *options, struct store **out
 
     char reason[256] = "";
     int rc = store->path != NULL ? 0 : ERR_NOMEM;
-    if (rc == 0 && options->copy == NULL) {
-        rc = open_dir(store, options->dir);
+    if (rc == 0 && options->dir != NULL) {
+        rc = open_dir(store, options->dir, options->copy == NULL);
     }
     if (rc == 0) {
         const struct store_guard *outer = store_fault_enter(&store->guard);

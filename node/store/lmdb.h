@@ -14,17 +14,29 @@ struct store_lmdb_options {
     bool is_untrusted;      /* a received file: walk all its pages before LMDB follows them */
     const char *home; /* the directory that the file will be renamed into; NULL: `dir`. Fault marks
                          are left there, and messages name it. Created if absent. */
-    const char *copy; /* instead of `dir`: a file that is only read (copy.h), the size of which
-                         takes the place of map_bytes_max; NULL: none */
+    /* A file that is only read (copy.h), and mapped at its own size; NULL: none. `dir` may then be
+     * NULL; else it must exist, and holds the fault marks. */
+    const char *copy;
     bool is_copy_writable; /* it is changed nevertheless */
+    bool is_copy_new;      /* it is writable and empty, and becomes a store of map_bytes_max */
+    bool is_any_format;    /* for conversions: only the format version is read */
 };
 
 /* Opens with LMDB's default sync (never NOSYNC, NOMETASYNC, WRITEMAP) and MDB_NOTLS. Checks the
- * format version and the file's size before it reads anything else. Errors: ERR_VERSION,
- * ERR_CORRUPT (with a line in `error`), ERR_IO, ERR_ACCESS, ERR_NO_SPACE, ERR_NOMEM. `error`
- * gets one line that names the file and the reason. */
+ * format version and the file's size before it reads anything else. Errors: ERR_VERSION (also for a
+ * format that must be converted first), ERR_CORRUPT, ERR_IO, ERR_ACCESS, ERR_NO_SPACE, ERR_NOMEM,
+ * ERR_NOT_FOUND (no `copy`). `error` gets one line that names the file and the reason. */
 int store_lmdb_open(const struct store_lmdb_options *options, struct store **out, char *error,
                     size_t error_size);
+
+/* Converts the closed store in options->dir if it has an older format; else does nothing. Checks
+ * first that the result fits map_bytes_max and the volume. Errors: as store_kind.prepare. */
+int store_lmdb_convert(const struct store_lmdb_options *options,
+                       const struct store_conversion_hooks *hooks, char *error, size_t error_size);
+
+/* Returns `wanted_bytes`, or a smaller map size for the store in `dir` if the address space has no
+ * room for that store and its copies. Logs a warning in that case. */
+uint64_t store_lmdb_fit_map(const char *dir, uint64_t wanted_bytes);
 
 /* Verifies up to `rows_max` rows from where the last call stopped. Sets `is_done` after the last
  * row of a pass, once counts and the additive hash have been compared with the meta row. Errors:

@@ -13,7 +13,7 @@
 
 #define STORE_FORMAT_VERSION 3
 #define STORE_FORMAT_UNKEYED 2 /* the same without a secret; used as it is */
-#define STORE_FORMAT_OLDEST 1  /* converted at open (lmdb_upgrade.c) */
+#define STORE_FORMAT_OLDEST 1  /* must be converted (lmdb_convert.c) */
 /* Client ids wait in `recent` until there are this many, and then move to `ids` a slice at a time
  * (lmdb_commit.c). */
 #define STORE_RECENT_ROWS 65536
@@ -71,6 +71,7 @@ struct lmdb_store {
     struct store store;
     MDB_env *env;
     MDB_dbi databases[ROW_DATABASES];
+    uint32_t format;  /* version of the file */
     char *path;       /* of the data file */
     char *shown_path; /* where it will be; NULL: there */
     struct store_guard guard;
@@ -150,14 +151,6 @@ uint64_t store_state_hash(const struct store_state *state);
 int store_state_write(struct lmdb_store *store, MDB_txn *txn, const struct store_state *state);
 /* The state of format 1: without the databases that came later. */
 int store_state_read_old(const struct lmdb_store *store, MDB_txn *txn, struct store_state *out);
-
-/* lmdb_upgrade.c */
-
-#define STORE_OLD_DATABASES 3 /* that it may open beside them */
-
-/* Converts a store of format 1, in durable slices: after a crash the next open goes on. Errors:
- * ERR_CORRUPT, ERR_NO_SPACE, ERR_NOMEM, ERR_IO. */
-int store_upgrade(struct lmdb_store *store);
 
 /* lmdb_commit.c */
 

@@ -1,23 +1,56 @@
 /* The LMDB store as a kind of store. */
 #include "base/container.h"
+#include "base/errors.h"
 #include "store/copy.h"
 #include "store/lmdb.h"
+
+#include <limits.h>
+#include <stdio.h>
 
 static struct store_lmdb_kind *kind_of(struct store_kind *kind)
 {
     return CONTAINER_OF(kind, struct store_lmdb_kind, kind);
 }
 
+static int prepare_store(struct store_kind *kind, const char *dir,
+                         const struct store_conversion_hooks *hooks, char *error, size_t error_size)
+{
+    struct store_lmdb_kind *lmdb = kind_of(kind);
+    lmdb->map_bytes_max = store_lmdb_fit_map(dir, lmdb->map_bytes_max);
+    const struct store_lmdb_options options = {.dir = dir, .map_bytes_max = lmdb->map_bytes_max};
+    return store_lmdb_convert(&options, hooks, error, error_size);
+}
+
+static bool is_cancelled(void *context)
+{
+    struct store_copying *copying = context;
+    pthread_mutex_lock(&copying->lock);
+    bool result = copying->is_cancelled;
+    pthread_mutex_unlock(&copying->lock);
+    return result;
+}
+
 static int open_store(struct store_kind *kind, const struct store_place *place, struct store **out,
                       char *error, size_t error_size)
 {
+    char path[PATH_MAX + 16];
+    snprintf(path, sizeof(path), "%s/data.mdb", place->dir);
     struct store_lmdb_options options = {
         .dir = place->dir,
+        .copy = place->is_read_only ? path : NULL,
         .home = place->home,
         .map_bytes_max = kind_of(kind)->map_bytes_max,
         .is_untrusted = place->is_untrusted,
     };
-    return store_lmdb_open(&options, out, error, error_size);
+    int rc = store_lmdb_open(&options, out, error, error_size);
+    if (rc != ERR_VERSION || place->is_read_only) {
+        return rc;
+    }
+    /* For example a snapshot from a leader that runs an older release. */
+    const struct store_conversion_hooks hooks = {.is_cancelled = is_cancelled,
+                                                 .context = &kind_of(kind)->copying};
+    rc = store_lmdb_convert(&options, &hooks, error, error_size);
+    return rc == 0 ? store_lmdb_open(&options, out, error, error_size) : rc;
 }
 
 static int copy_store(struct store_kind *kind, struct store *store, const char *path)
@@ -45,7 +78,8 @@ static void cancel_copies(struct store_kind *kind)
 void store_lmdb_kind_init(struct store_lmdb_kind *kind, uint64_t map_bytes_max)
 {
     *kind = (struct store_lmdb_kind){
-        .kind = {.open = open_store,
+        .kind = {.prepare = prepare_store,
+                 .open = open_store,
                  .copy = copy_store,
                  .stream = stream_store,
                  .hash_state = hash_state,

@@ -1,403 +1,279 @@
-/* Converts a store of format 1, in which a client id's row led to its message and channels knew
- * neither bytes nor limits. Rows of messages, runs and values stay as they are.
+/* The migration of store format 1, in which a client id's row led to its message and channels knew
+ * neither bytes nor limits. Rows of messages, runs and values stay as they are. One pass over the
+ * messages gives the sums, the channels' new fields and the client ids, which are sorted on disk.
  *
- * First all messages are read, in slices: each slice writes their client ids, the sums, and what
- * each channel has had so far (the database `upgrade`), in one durable transaction with the
- * position that it has reached. The last transaction writes the channels' rows, drops what is old,
- * and sets the new version. Until then the store is one of format 1, which older programs open and
- * extend: new messages only follow. */
-#include "store/lmdb_internal.h"
+ * Only the old databases named here are read. Release 71b341c converted in place: what an
+ * unfinished attempt of it has left in the file is ignored. */
+#include "store/migration.h"
 
-#include "base/check.h"
-#include "base/checksum.h"
 #include "base/errors.h"
-#include "base/log.h"
+#include "store/sorter.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define SLICE_MESSAGES 50000u
-#define SLICE_BYTES (64u << 20)
+#define SORT_BUFFER_RECORDS ((size_t)1 << 19) /* 16 MiB */
 
-/* What a channel has had up to the position. */
-struct upgrade_channel {
-    uint64_t number; /* 0: none */
+/* Upper estimates for the plan, with LMDB's overhead. */
+enum {
+    CHANNEL_GROWTH_BYTES = 4,  /* of every channel's row */
+    CHANNEL_FIELDS_BYTES = 40, /* the new fields of a channel that has messages */
+    SUM_BYTES = 128,           /* a row of `sums`, in a page that is half full */
+    ITEM_KEY_BYTES = 128,      /* a channel's key in `runs` or `ids` */
+};
+
+/* A client id in the sorter: channel number, digest, sequence. That is the order of `ids`. */
+enum { ID_DIGEST_OFFSET = 8, ID_SEQUENCE_OFFSET = ID_DIGEST_OFFSET + CLIENT_ID_DIGEST_BYTES };
+static_assert(ID_SEQUENCE_OFFSET + 8 == SORTER_RECORD_BYTES, "a client id fills a record");
+
+/* What the messages read so far add up to. */
+struct channel_totals {
+    uint64_t number;
     uint64_t total_bytes;
     uint64_t history_hash;
     int64_t first_timestamp_ms;
 };
 
 struct upgrade {
-    struct store_writer writer;
-    MDB_dbi channels; /* the database `upgrade`: channel number -> numbered fields */
-    uint64_t position;
-    struct upgrade_channel channel; /* of the last message that was read */
-    struct row_key *ids;            /* of the slice: SLICE_MESSAGES */
-    size_t id_count;
+    struct migration *migration;
+    struct client_id_secret secret;
+    struct channel_totals *channels; /* sorted by number */
+    size_t channel_count;
+    struct sorter *ids;
+    uint64_t position; /* of the last message that was read */
 };
 
-/* ---- progress, in the meta row `upgrade` ---- */
+/* ---- the plan ---- */
 
-/* Numbers; then the secret, unless a program of format 2 began. It is kept there because an older
- * program may change the membership in between. */
-enum { PROGRESS_NUMBERS = 5, PROGRESS_SECRET_OFFSET = PROGRESS_NUMBERS * sizeof(uint64_t) };
-
-static void progress_numbers(struct upgrade *upgrade, uint64_t *numbers[PROGRESS_NUMBERS])
+static int open_old(struct migration *migration, enum row_database database, MDB_stat *stat)
 {
-    struct store_totals *totals = upgrade->writer.state.totals;
-    numbers[0] = &upgrade->position;
-    numbers[1] = &totals[ROW_IDS].rows;
-    numbers[2] = &totals[ROW_IDS].hash;
-    numbers[3] = &totals[ROW_SUMS].rows;
-    numbers[4] = &totals[ROW_SUMS].hash;
+    MDB_dbi *handle = &migration->old->databases[database];
+    int rc = mdb_dbi_open(migration->read, store_databases[database].name,
+                          store_databases[database].flags, handle);
+    if (rc == 0) {
+        rc = mdb_stat(migration->read, *handle, stat);
+    }
+    return rc == MDB_NOTFOUND ? ERR_CORRUPT : store_error_of(rc);
 }
 
-static int read_progress(struct upgrade *upgrade)
+static uint64_t smaller(uint64_t a, uint64_t b)
 {
-    struct bytes body;
-    uint64_t *numbers[PROGRESS_NUMBERS];
-    progress_numbers(upgrade, numbers);
-    int rc = store_meta_row_read(upgrade->writer.store, upgrade->writer.txn, "upgrade", &body);
-    struct store_meta *meta = &upgrade->writer.state.meta;
-    if (rc != 0) {
-        client_id_derive_secret((struct bytes){meta->config, meta->config_size}, &meta->secret);
-    } else if (body.size == PROGRESS_SECRET_OFFSET + sizeof(meta->secret)) {
-        memcpy(&meta->secret, (const uint8_t *)body.data + PROGRESS_SECRET_OFFSET,
-               sizeof(meta->secret));
-    } else if (body.size != PROGRESS_SECRET_OFFSET) {
+    return a < b ? a : b;
+}
+
+/* Estimates a database of items. They fill their pages, except for up to one page per channel. */
+static uint64_t estimate_items(enum row_database database, uint64_t items, uint64_t channels,
+                               uint64_t page_bytes)
+{
+    uint64_t bytes = items * (row_item_size(database) + ROW_CHECKSUM_BYTES);
+    return bytes + bytes / 32 + smaller(channels * page_bytes, bytes) +
+           smaller(channels, items) * ITEM_KEY_BYTES;
+}
+
+static int plan(struct migration *migration)
+{
+    static const enum row_database kept[] = {ROW_CHANNELS, ROW_MESSAGES, ROW_VALUES, ROW_RUNS};
+    int rc = store_state_read_old(migration->old, migration->read, &migration->old_state);
+    const struct store_totals *totals = migration->old_state.totals;
+    struct migration_plan *plan = &migration->plan;
+    MDB_stat stat = {0};
+    for (size_t i = 0; i < sizeof(kept) / sizeof(kept[0]) && rc == 0; i++) {
+        rc = open_old(migration, kept[i], &stat);
+        plan->rows += totals[kept[i]].rows;
+        if (!store_has_items(kept[i])) {
+            plan->store_bytes +=
+                (stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages) *
+                stat.ms_psize;
+        }
+    }
+    uint64_t channels = totals[ROW_CHANNELS].rows;
+    uint64_t messages = totals[ROW_MESSAGES].rows;
+    uint64_t ids = totals[ROW_RECENT].rows + totals[ROW_IDS].rows;
+    plan->store_bytes += channels * CHANNEL_GROWTH_BYTES +
+                         smaller(channels, messages) * CHANNEL_FIELDS_BYTES +
+                         messages / STORE_SUM_MESSAGES * SUM_BYTES +
+                         estimate_items(ROW_RUNS, totals[ROW_RUNS].rows, channels, stat.ms_psize) +
+                         estimate_items(ROW_IDS, ids, channels, stat.ms_psize);
+    plan->scratch_bytes = ids * SORTER_RECORD_BYTES;
+    plan->rows += channels + ids; /* channels are read twice */
+    return rc == ERR_NOT_FOUND ? ERR_CORRUPT : rc;
+}
+
+/* ---- channels ---- */
+
+static int compare_channels(const void *left, const void *right)
+{
+    uint64_t a = ((const struct channel_totals *)left)->number;
+    uint64_t b = ((const struct channel_totals *)right)->number;
+    return (a > b) - (a < b);
+}
+
+static struct channel_totals *find_channel(const struct upgrade *upgrade, uint64_t number)
+{
+    const struct channel_totals key = {.number = number};
+    return bsearch(&key, upgrade->channels, upgrade->channel_count, sizeof(key), compare_channels);
+}
+
+static int list_channel(void *context, struct bytes id, struct bytes body)
+{
+    struct upgrade *upgrade = context;
+    struct store_channel channel;
+    int rc = row_channel_decode_old(id, body, &channel);
+    if (rc == 0) {
+        upgrade->channels[upgrade->channel_count++].number = channel.number;
+    }
+    return rc;
+}
+
+static int convert_channel(void *context, struct bytes id, struct bytes body)
+{
+    struct upgrade *upgrade = context;
+    struct store_channel channel;
+    int rc = row_channel_decode_old(id, body, &channel);
+    const struct channel_totals *totals = rc == 0 ? find_channel(upgrade, channel.number) : NULL;
+    if (totals == NULL) {
         return ERR_CORRUPT;
     }
-    for (size_t i = 0; i < PROGRESS_NUMBERS; i++) {
-        *numbers[i] = rc == 0 ? load_u64((const uint8_t *)body.data + i * sizeof(uint64_t)) : 0;
-    }
-    return rc == ERR_NOT_FOUND ? 0 : rc;
-}
-
-static int write_progress(struct upgrade *upgrade)
-{
-    const struct client_id_secret *secret = &upgrade->writer.state.meta.secret;
-    uint8_t value[ROW_CHECKSUM_BYTES + PROGRESS_SECRET_OFFSET + sizeof(*secret)];
-    memcpy(value + ROW_CHECKSUM_BYTES + PROGRESS_SECRET_OFFSET, secret, sizeof(*secret));
-    uint64_t *numbers[PROGRESS_NUMBERS];
-    progress_numbers(upgrade, numbers);
-    for (size_t i = 0; i < PROGRESS_NUMBERS; i++) {
-        store_u64(value + ROW_CHECKSUM_BYTES + i * sizeof(uint64_t), *numbers[i]);
-    }
-    return store_meta_row_write(upgrade->writer.store, upgrade->writer.txn, "upgrade", value,
-                                sizeof(value));
-}
-
-/* ---- channels so far ---- */
-
-static int load_channel(struct upgrade *upgrade, uint64_t number, struct upgrade_channel *out)
-{
-    struct row_key key = row_number_key(number);
-    MDB_val mdb_key = store_val(row_key_bytes(&key));
-    MDB_val value;
-    *out = (struct upgrade_channel){.number = number};
-    int rc = store_error_of(mdb_get(upgrade->writer.txn, upgrade->channels, &mdb_key, &value));
-    if (rc != 0) {
-        return rc == ERR_NOT_FOUND ? 0 : rc;
-    }
-    uint64_t values[4] = {0};
-    if (!store_is_sane(&upgrade->writer, &value) || value.mv_size != sizeof(values)) {
-        return ERR_CORRUPT;
-    }
-    memcpy(values, value.mv_data, sizeof(values));
-    if (values[3] != checksum64(values, 3 * sizeof(values[0]))) {
-        return ERR_CORRUPT;
-    }
-    out->total_bytes = values[0];
-    out->history_hash = values[1];
-    out->first_timestamp_ms = (int64_t)values[2];
-    return 0;
-}
-
-static int save_channel(struct upgrade *upgrade)
-{
-    const struct upgrade_channel *channel = &upgrade->channel;
-    if (channel->number == 0) {
-        return 0;
-    }
-    uint64_t values[4] = {channel->total_bytes, channel->history_hash,
-                          (uint64_t)channel->first_timestamp_ms};
-    values[3] = checksum64(values, 3 * sizeof(values[0]));
-    struct row_key key = row_number_key(channel->number);
-    MDB_val mdb_key = store_val(row_key_bytes(&key));
-    MDB_val value = {.mv_size = sizeof(values), .mv_data = values};
-    return store_error_of(mdb_put(upgrade->writer.txn, upgrade->channels, &mdb_key, &value, 0));
+    channel.state.total_bytes = totals->total_bytes;
+    channel.state.history_hash = totals->history_hash;
+    channel.state.first_timestamp_ms = totals->first_timestamp_ms;
+    uint8_t encoded[ROW_CHANNEL_BODY_BYTES_MAX];
+    size_t size = row_channel_encode(&channel, encoded);
+    return migration_put_row(upgrade->migration, ROW_CHANNELS, id, (struct bytes){encoded, size},
+                             MDB_APPEND);
 }
 
 /* ---- messages ---- */
 
-static int put_sum(struct upgrade *upgrade, const struct row_message *row)
+static int add_to_channel(struct channel_totals *channel, const struct row_message *row)
 {
-    MDB_cursor *cursor;
-    int rc = store_writer_cursor(&upgrade->writer, ROW_SUMS, &cursor);
-    if (rc != 0) {
-        return rc;
-    }
-    struct store_sum sum = {.channel_number = row->channel_number,
-                            .sequence = row->sequence,
-                            .total_bytes = upgrade->channel.total_bytes,
-                            .timestamp_ms = row->timestamp_ms};
-    struct row_key key = row_sum_key(sum.channel_number, sum.sequence);
-    uint8_t body[ROW_SUM_BODY_BYTES_MAX];
-    size_t size = row_sum_encode(&sum, body);
-    rc = store_put_row(&upgrade->writer, cursor, ROW_SUMS, row_key_bytes(&key),
-                       (struct bytes){body, size}, MDB_NOOVERWRITE);
-    mdb_cursor_close(cursor);
-    return rc;
-}
-
-static int read_message(struct upgrade *upgrade, const struct row_message *row)
-{
-    struct upgrade_channel *channel = &upgrade->channel;
-    int rc = 0;
-    if (channel->number != row->channel_number) {
-        rc = save_channel(upgrade);
-        if (rc == 0) {
-            rc = load_channel(upgrade, row->channel_number, channel);
-        }
-    }
-    struct message *message = rc == 0 ? row_message_create(row) : NULL;
+    struct message *message = row_message_create(row);
     if (message == NULL) {
-        return rc == 0 ? ERR_NOMEM : rc;
+        return ERR_NOMEM;
     }
-    channel->first_timestamp_ms =
-        row->sequence == 1 ? row->timestamp_ms : channel->first_timestamp_ms;
+    if (row->sequence == 1) {
+        channel->first_timestamp_ms = row->timestamp_ms;
+    }
     channel->total_bytes += message_stored_bytes(message);
     channel->history_hash += message_hash(message);
     message_unref(message);
-    if (row->client_id.size > 0) {
-        struct store_client_id id = {.channel_number = row->channel_number,
-                                     .sequence = row->sequence};
-        client_id_digest(&upgrade->writer.state.meta.secret, row->client_id, (struct bytes){0},
-                         &id.digest);
-        upgrade->ids[upgrade->id_count++] = row_id_key(&id);
-    }
-    return row->sequence % STORE_SUM_MESSAGES == 0 ? put_sum(upgrade, row) : 0;
+    return 0;
 }
 
-static int compare_keys(const void *left, const void *right)
+static int put_sum(struct upgrade *upgrade, const struct row_message *row, uint64_t total_bytes)
 {
-    const struct row_key *a = left;
-    const struct row_key *b = right;
-    return memcmp(a->data, b->data, a->size < b->size ? a->size : b->size);
+    const struct store_sum sum = {.channel_number = row->channel_number,
+                                  .sequence = row->sequence,
+                                  .total_bytes = total_bytes,
+                                  .timestamp_ms = row->timestamp_ms};
+    struct row_key key = row_sum_key(sum.channel_number, sum.sequence);
+    uint8_t body[ROW_SUM_BODY_BYTES_MAX];
+    size_t size = row_sum_encode(&sum, body);
+    return migration_put_row(upgrade->migration, ROW_SUMS, row_key_bytes(&key),
+                             (struct bytes){body, size}, MDB_NOOVERWRITE);
 }
 
-static int put_ids(struct upgrade *upgrade)
+static int add_client_id(struct upgrade *upgrade, const struct row_message *row)
 {
-    MDB_cursor *cursor;
-    int rc = store_writer_cursor(&upgrade->writer, ROW_IDS, &cursor);
-    if (rc != 0) {
-        return rc;
-    }
-    qsort(upgrade->ids, upgrade->id_count, sizeof(*upgrade->ids), compare_keys);
-    for (size_t i = 0; i < upgrade->id_count && rc == 0; i++) {
-        rc = store_put_item(&upgrade->writer, cursor, ROW_IDS, &upgrade->ids[i], MDB_NODUPDATA);
-    }
-    upgrade->id_count = 0;
-    mdb_cursor_close(cursor);
-    return rc;
+    struct client_id_digest digest;
+    client_id_digest(&upgrade->secret, row->client_id, (struct bytes){0}, &digest);
+    struct sorter_record record;
+    store_u64_be(record.bytes, row->channel_number);
+    memcpy(record.bytes + ID_DIGEST_OFFSET, digest.bytes, sizeof(digest.bytes));
+    store_u64_be(record.bytes + ID_SEQUENCE_OFFSET, row->sequence);
+    return sorter_add(upgrade->ids, &record);
 }
 
-/* Reads the messages of a slice. */
-static int read_slice(struct upgrade *upgrade, bool *is_end)
+static int convert_message(void *context, struct bytes key, struct bytes body)
 {
-    MDB_cursor *cursor;
-    int rc = store_writer_cursor(&upgrade->writer, ROW_MESSAGES, &cursor);
-    if (rc != 0) {
-        return rc;
+    struct upgrade *upgrade = context;
+    struct row_key expected = row_number_key(++upgrade->position);
+    struct row_message row;
+    int rc = row_message_decode(body, &row);
+    struct channel_totals *channel = rc == 0 ? find_channel(upgrade, row.channel_number) : NULL;
+    if (channel == NULL || !bytes_equal(key, row_key_bytes(&expected))) {
+        return ERR_CORRUPT;
     }
-    size_t bytes = 0;
-    for (size_t i = 0; i < SLICE_MESSAGES && bytes < SLICE_BYTES && rc == 0; i++) {
-        /* By key each time: views end when another database changes. */
-        struct row_key key = row_number_key(upgrade->position + 1);
-        MDB_val mdb_key = store_val(row_key_bytes(&key));
-        MDB_val value = {0};
-        struct bytes body;
-        uint64_t hash;
-        struct row_message row;
-        rc = store_error_of(mdb_cursor_get(cursor, &mdb_key, &value, MDB_SET));
+    rc = add_to_channel(channel, &row);
+    if (rc == 0 && row.sequence % STORE_SUM_MESSAGES == 0) {
+        rc = put_sum(upgrade, &row, channel->total_bytes);
+    }
+    if (rc == 0 && row.client_id.size > 0) {
+        rc = add_client_id(upgrade, &row);
+    }
+    return rc == 0 ? migration_put_row(upgrade->migration, ROW_MESSAGES, key, body, MDB_APPEND)
+                   : rc;
+}
+
+static int append_client_ids(struct upgrade *upgrade)
+{
+    for (;;) {
+        struct sorter_record record;
+        int rc = sorter_next(upgrade->ids, &record);
         if (rc != 0) {
-            break;
+            return rc == ERR_NOT_FOUND ? 0 : rc;
         }
-        rc = store_is_sane(&upgrade->writer, &value)
-                 ? row_open(ROW_MESSAGES, row_key_bytes(&key), store_bytes_of(value), &body, &hash)
-                 : ERR_CORRUPT;
+        struct store_client_id id = {.channel_number = load_u64_be(record.bytes),
+                                     .sequence = load_u64_be(record.bytes + ID_SEQUENCE_OFFSET)};
+        memcpy(id.digest.bytes, record.bytes + ID_DIGEST_OFFSET, sizeof(id.digest.bytes));
+        if (id.sequence > ROW_POSITION_MAX) {
+            return ERR_IO; /* the scratch file is damaged */
+        }
+        struct row_key key = row_id_key(&id);
+        rc = migration_append_item(upgrade->migration, ROW_IDS, &key);
         if (rc == 0) {
-            rc = row_message_decode(body, &row);
+            rc = migration_count_row(upgrade->migration);
         }
-        if (rc == 0) {
-            rc = read_message(upgrade, &row);
+        if (rc != 0) {
+            return rc == ERR_CORRUPT ? ERR_IO : rc; /* out of order: the same cause */
         }
-        upgrade->position++;
-        bytes += value.mv_size;
     }
-    mdb_cursor_close(cursor);
-    *is_end = rc == ERR_NOT_FOUND;
-    return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
-/* ---- the last step ---- */
+/* ---- the whole ---- */
 
-static int convert_channel(struct upgrade *upgrade, MDB_cursor *cursor, MDB_val value,
-                           struct bytes id)
+static int convert_rows(struct upgrade *upgrade)
 {
-    struct store_channel channel;
-    struct upgrade_channel so_far;
-    struct bytes body;
-    uint64_t hash;
-    int rc = store_is_sane(&upgrade->writer, &value)
-                 ? row_open(ROW_CHANNELS, id, store_bytes_of(value), &body, &hash)
-                 : ERR_CORRUPT;
+    struct migration *migration = upgrade->migration;
+    int rc = migration_read(migration, ROW_CHANNELS, list_channel, upgrade);
     if (rc == 0) {
-        rc = row_channel_decode_old(id, body, &channel);
+        qsort(upgrade->channels, upgrade->channel_count, sizeof(*upgrade->channels),
+              compare_channels);
+        rc = migration_read(migration, ROW_MESSAGES, convert_message, upgrade);
     }
     if (rc == 0) {
-        rc = load_channel(upgrade, channel.number, &so_far);
+        rc = append_client_ids(upgrade);
     }
-    if (rc != 0) {
-        return rc;
+    if (rc == 0) {
+        rc = migration_read(migration, ROW_CHANNELS, convert_channel, upgrade);
     }
-    channel.state.total_bytes = so_far.total_bytes;
-    channel.state.history_hash = so_far.history_hash;
-    channel.state.first_timestamp_ms = so_far.first_timestamp_ms;
-    uint8_t encoded[ROW_CHANNEL_BODY_BYTES_MAX];
-    size_t size = row_channel_encode(&channel, encoded);
-    return store_put_row(&upgrade->writer, cursor, ROW_CHANNELS, id, (struct bytes){encoded, size},
-                         0);
+    if (rc == 0) {
+        rc = migration_copy(migration, ROW_RUNS);
+    }
+    return rc == 0 ? migration_copy(migration, ROW_VALUES) : rc;
 }
 
-static int convert_channels(struct upgrade *upgrade)
+static int run(struct migration *migration)
 {
-    MDB_cursor *cursor;
-    int rc = store_writer_cursor(&upgrade->writer, ROW_CHANNELS, &cursor);
-    if (rc != 0) {
-        return rc;
+    const struct store_state *old = &migration->old_state;
+    struct upgrade upgrade = {.migration = migration};
+    client_id_derive_secret((struct bytes){old->meta.config, old->meta.config_size},
+                            &upgrade.secret);
+    upgrade.channels = calloc(old->totals[ROW_CHANNELS].rows + 1, sizeof(*upgrade.channels));
+    int rc = upgrade.channels != NULL
+                 ? sorter_create(migration->scratch_fd, SORT_BUFFER_RECORDS, &upgrade.ids)
+                 : ERR_NOMEM;
+    if (rc == 0) {
+        rc = convert_rows(&upgrade);
     }
-    uint64_t expected = upgrade->writer.state.totals[ROW_CHANNELS].rows;
-    upgrade->writer.state.totals[ROW_CHANNELS] = (struct store_totals){0};
-    uint8_t id[ROW_KEY_BYTES_MAX];
-    MDB_val key = {0}, value = {0};
-    rc = store_error_of(mdb_cursor_get(cursor, &key, &value, MDB_FIRST));
-    while (rc == 0) {
-        if (!store_is_sane(&upgrade->writer, &key) || key.mv_size > sizeof(id)) {
-            rc = ERR_CORRUPT;
-            break;
-        }
-        memcpy(id, key.mv_data, key.mv_size);
-        struct bytes own_id = {id, key.mv_size};
-        rc = convert_channel(upgrade, cursor, value, own_id);
-        if (rc == 0) {
-            rc = store_error_of(mdb_cursor_get(cursor, &key, &value, MDB_NEXT));
-        }
-    }
-    mdb_cursor_close(cursor);
-    if (rc == ERR_NOT_FOUND) {
-        rc = upgrade->writer.state.totals[ROW_CHANNELS].rows == expected ? 0 : ERR_CORRUPT;
-    }
+    sorter_destroy(upgrade.ids);
+    free(upgrade.channels);
+    struct store_state *state = &migration->writer.state;
+    state->meta = old->meta;
+    state->meta.secret = upgrade.secret;
+    state->last_position = upgrade.position;
     return rc;
 }
 
-/* Drops a database of format 1. */
-static int drop(struct upgrade *upgrade, const char *name, unsigned flags)
-{
-    MDB_dbi database;
-    int rc = store_error_of(mdb_dbi_open(upgrade->writer.txn, name, flags, &database));
-    return rc == 0 ? store_error_of(mdb_drop(upgrade->writer.txn, database, 1)) : rc;
-}
-
-static int delete_progress(struct upgrade *upgrade)
-{
-    MDB_val key = store_val(bytes_of_text("upgrade"));
-    MDB_dbi meta = upgrade->writer.store->databases[ROW_META];
-    int rc = store_error_of(mdb_del(upgrade->writer.txn, meta, &key, NULL));
-    return rc == ERR_NOT_FOUND ? 0 : rc;
-}
-
-static int finish(struct upgrade *upgrade)
-{
-    struct store_writer *writer = &upgrade->writer;
-    int rc = convert_channels(upgrade);
-    if (rc == 0) {
-        rc = store_error_of(mdb_drop(writer->txn, upgrade->channels, 1));
-    }
-    if (rc == 0) {
-        rc = drop(upgrade, "recent", 0);
-    }
-    if (rc == 0) {
-        rc = drop(upgrade, "dedupe", MDB_DUPSORT | MDB_DUPFIXED);
-    }
-    if (rc == 0) {
-        rc = delete_progress(upgrade);
-    }
-    if (rc == 0) {
-        rc = store_format_write(writer->store, writer->txn, &writer->state.meta.secret);
-    }
-    return rc == 0 ? store_state_write(writer->store, writer->txn, &writer->state) : rc;
-}
-
-/* ---- transactions ---- */
-
-/* One transaction: a slice, and after the last one the rest. */
-static int step(struct upgrade *upgrade, bool *is_done)
-{
-    struct store_writer *writer = &upgrade->writer;
-    int rc = store_writer_begin(writer, writer->store);
-    if (rc != 0) {
-        return rc;
-    }
-    rc = store_open_databases(writer->store, writer->txn, MDB_CREATE);
-    if (rc == 0) {
-        rc = store_error_of(mdb_dbi_open(writer->txn, "upgrade", MDB_CREATE, &upgrade->channels));
-    }
-    if (rc == 0) {
-        rc = store_state_read_old(writer->store, writer->txn, &writer->state);
-    }
-    if (rc == 0) {
-        writer->state.totals[ROW_RECENT] = (struct store_totals){0};
-        writer->state.last_position = writer->state.totals[ROW_MESSAGES].rows;
-        rc = read_progress(upgrade);
-    }
-    upgrade->channel.number = 0;
-    if (rc == 0) {
-        rc = read_slice(upgrade, is_done);
-    }
-    if (rc == 0) {
-        rc = save_channel(upgrade);
-    }
-    if (rc == 0) {
-        rc = put_ids(upgrade);
-    }
-    if (rc == 0 && *is_done && upgrade->position != writer->state.last_position) {
-        rc = ERR_CORRUPT; /* rows are missing */
-    }
-    if (rc == 0) {
-        rc = *is_done ? finish(upgrade) : write_progress(upgrade);
-    }
-    return store_writer_end(writer, rc);
-}
-
-int store_upgrade(struct lmdb_store *store)
-{
-    struct upgrade upgrade = {.writer.store = store};
-    upgrade.ids = malloc(SLICE_MESSAGES * sizeof(*upgrade.ids));
-    if (upgrade.ids == NULL) {
-        return ERR_NOMEM;
-    }
-    log_info("store", "converting the store to a newer format; this node serves afterwards",
-             LOG_STR("file", store->guard.path));
-    bool is_done = false;
-    int rc = 0;
-    while (rc == 0 && !is_done) {
-        rc = step(&upgrade, &is_done);
-    }
-    free(upgrade.ids);
-    if (rc == 0) {
-        log_info("store", "the store is converted", LOG_STR("file", store->guard.path),
-                 LOG_U64("messages", store->state.meta.message_count));
-    }
-    return rc;
-}
+const struct migration_format migration_format_1 = {.version = 1, .plan = plan, .run = run};

@@ -215,6 +215,17 @@ struct store_place {
     const char *home;  /* where the file will be renamed to: marks are left there, and messages name
                           it; created if absent; NULL: `dir` */
     bool is_untrusted; /* a received file: all of it is checked before it is used */
+    bool is_read_only; /* an existing file that gets no commits: only its own size is mapped */
+};
+
+/* Lets the owner of a store take part in its conversion from an older format. */
+struct store_conversion_hooks {
+    /* Called many times a second. True ends the conversion with ERR_CLOSED. */
+    bool (*is_cancelled)(void *context);
+    /* Called when the new store is complete and durable, before it replaces the old one. An error
+     * ends the conversion. May be NULL. */
+    int (*before_replace)(void *context);
+    void *context;
 };
 
 /* Takes a copy as a stream, piece by piece. */
@@ -227,7 +238,14 @@ struct store_sink {
 /* A kind of store: LMDB (store_lmdb_kind_init()), or the simulator's. Chosen once, by the program.
  * Any thread, except where a function says otherwise. */
 struct store_kind {
-    /* Errors: ERR_VERSION, ERR_CORRUPT, ERR_IO, ERR_ACCESS, ERR_NO_SPACE, ERR_NOMEM. `error` gets
+    /* Prepares the node's own store in `dir`, once, before any open(): fits the size limit to the
+     * address space, and converts an older format. An error leaves the old store as it was. NULL:
+     * this kind needs neither. Errors: those of open(), ERR_CLOSED, the hooks'. ERR_CORRUPT is for
+     * damage that a conversion finds; open() reports all other damage. */
+    int (*prepare)(struct store_kind *kind, const char *dir,
+                   const struct store_conversion_hooks *hooks, char *error, size_t error_size);
+    /* Converts an older format too, unless the place is read-only; cancel_copies() ends that.
+     * Errors: ERR_VERSION, ERR_CORRUPT, ERR_IO, ERR_ACCESS, ERR_NO_SPACE, ERR_NOMEM. `error` gets
      * one line that names the file and the reason. */
     int (*open)(struct store_kind *kind, const struct store_place *place, struct store **out,
                 char *error, size_t error_size);

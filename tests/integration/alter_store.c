@@ -1,6 +1,10 @@
 /* raftogram-alter-store STORE KEY VALUE: changes a key's value in the store of a node that is down,
  * as a fault in a program or in memory would. Every row, checksum and sum stays valid: only a
- * comparison with the other nodes can find it. */
+ * comparison with the other nodes can find it.
+ *
+ * raftogram-alter-store -format-1 STORE MESSAGES: replaces that store by one of format 1 at the
+ * same log index, with generated messages in ten channels. */
+#include "../lib/store_format_1.h"
 #include "base/errors.h"
 #include "store/lmdb.h"
 
@@ -27,11 +31,31 @@ static int alter(struct store *store, struct bytes key, struct bytes value)
     return rc == 0 ? store->ops->commit(store, &batch) : rc;
 }
 
+static int write_format_1(const char *dir, const char *messages)
+{
+    const struct store_lmdb_options options = {.dir = dir, .map_bytes_max = MAP_BYTES};
+    char error[512];
+    struct store *store;
+    if (store_lmdb_open(&options, &store, error, sizeof(error)) != 0) {
+        fprintf(stderr, "%s\n", error);
+        return 1;
+    }
+    const struct store_meta meta = ((struct lmdb_store *)store)->state.meta;
+    store->ops->close(store);
+    const struct format_1_contents contents = {
+        .channels = 10, .messages = strtoull(messages, NULL, 10), .payload_bytes = 20};
+    store_format_1_write(dir, &meta, &contents);
+    return 0;
+}
+
 int main(int argc, char **argv)
 {
     if (argc != 4) {
         fprintf(stderr, "usage: raftogram-alter-store STORE KEY VALUE\n");
         return 2;
+    }
+    if (strcmp(argv[1], "-format-1") == 0) {
+        return write_format_1(argv[2], argv[3]);
     }
     const struct store_lmdb_options options = {.dir = argv[1], .map_bytes_max = MAP_BYTES};
     char error[512];

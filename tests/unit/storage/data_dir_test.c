@@ -29,6 +29,7 @@ static int reopen(struct fs_memory *memory, const char *node_id, const char **me
     int rc = open_dir(memory, node_id, &dir, error, sizeof(error));
     if (rc == 0) {
         *mended = dir.identity_mended;
+        assert_int_equal(data_dir_upgrade(&dir, node_id), 0);
         data_dir_close(&dir);
     } else {
         *mended = error;
