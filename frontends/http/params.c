@@ -1,10 +1,9 @@
-/* Members of a JSON request beyond the mapping of its message: text, encoding, op. */
+/* Members of a JSON request beyond the mapping of its message: encoding, op. */
 #include "params.h"
 
 #include "base/errors.h"
 #include "jsonrpc.h"
 #include "phalanx/kv.pb-c.h"
-#include "raftogram/v1/messaging.pb-c.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -36,39 +35,6 @@ static int set_bytes(ProtobufCBinaryData *field, const void *data, size_t size)
     free(field->data);
     field->data = copy;
     field->len = size;
-    return 0;
-}
-
-static int apply_text(const json_t *params, Raftogram__V1__SendMessageRequest *request,
-                      struct json_error *fault)
-{
-    const json_t *text = member(params, "text");
-    if (text == NULL) {
-        return 0;
-    }
-    if (!jsonrpc_is_string(text)) {
-        return refuse(fault, "text: not a string");
-    }
-    if (member(params, "payload") != NULL) {
-        return refuse(fault, "text: give either text or payload");
-    }
-    return set_bytes(&request->payload, json_string_value(text), json_string_length(text));
-}
-
-static int apply_texts(const json_t *params, Raftogram__V1__SendMessagesRequest *request,
-                       struct json_error *fault)
-{
-    const json_t *list = member(params, "messages");
-    for (size_t i = 0; i < request->n_messages; i++) {
-        struct json_error own;
-        int rc = apply_text(json_array_get(list, i), request->messages[i], &own);
-        if (rc == ERR_INVALID) {
-            snprintf(fault->text, sizeof(fault->text), "messages[%zu].%.200s", i, own.text);
-        }
-        if (rc != 0) {
-            return rc;
-        }
-    }
     return 0;
 }
 
@@ -138,12 +104,6 @@ int params_decode(const struct dispatch_method *method, const json_t *params,
         return rc;
     }
     switch (method->id) {
-    case DISPATCH_SEND_MESSAGE:
-        rc = apply_text(params, (Raftogram__V1__SendMessageRequest *)(void *)message, fault);
-        break;
-    case DISPATCH_SEND_MESSAGES:
-        rc = apply_texts(params, (Raftogram__V1__SendMessagesRequest *)(void *)message, fault);
-        break;
     case DISPATCH_READ_HISTORY:
     case DISPATCH_SUBSCRIBE:
         rc = apply_encoding(params, is_text, fault);

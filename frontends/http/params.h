@@ -1,6 +1,6 @@
 /* JSON requests, as the WebSocket and Connect take them: the JSON mapping of the request message,
- * and a few members that are easier to write by hand. `text` stands for `payload`, `op`, `key` and
- * `value` for the command of Propose. `encoding` chooses how messages are answered. */
+ * and a few members that are easier to write by hand. `op`, `key` and `value` stand for the command
+ * of Propose. `encoding` chooses how messages are answered. */
 #ifndef RAFTOGRAM_HTTP_PARAMS_H
 #define RAFTOGRAM_HTTP_PARAMS_H
 

@@ -9,7 +9,13 @@
  * is the default; the last of a repeated key wins, but a field given in both spellings is an error,
  * as are two members of one oneof. A string field cannot hold NUL (protobuf-c ends strings with
  * it). Numbers are exact: one that its integer field cannot hold is an error, never rounded into
- * it.
+ * it. A UTF-8 byte order mark before the text is skipped.
+ *
+ * Exceptions, where a misspelt member would lose data:
+ * - Retention refuses unknown members.
+ * - SendMessageRequest takes `text` (a string) in place of `payload`. These two and
+ *   `clientMessageId` may have any letter case, unless the exact spelling is there too. A MESSAGE
+ *   with neither text nor payload refuses unknown members.
  *
  * Threads: any; calls share no state. Each message, value and buffer is used by one thread at a
  * time.
@@ -67,7 +73,8 @@ bool json_is_body(const ProtobufCMessageDescriptor *descriptor, struct bytes bod
 int json_unpack_protobuf(const ProtobufCMessageDescriptor *descriptor, struct bytes body,
                          ProtobufCMessage **out);
 /* As json_decode(), from a parsed value, which the caller keeps. Use json_parse(): jansson alone
- * refuses integers beyond int64 and rounds reals. `error` may be NULL. */
+ * refuses integers beyond int64 and rounds reals. `error` may be NULL. It refuses `text` together
+ * with `payload`, where json_decode() ignores the text. */
 int json_decode_value(const ProtobufCMessageDescriptor *descriptor, const json_t *value,
                       ProtobufCMessage **out, struct json_error *error);
 
@@ -76,7 +83,8 @@ int json_decode_value(const ProtobufCMessageDescriptor *descriptor, const json_t
  * was written, so that json_decode_value() and json_append_scalar() have it exactly.
  * json_is_written_number() recognises such a string. The caller owns `out` (json_decref()). Linking
  * this module gives jansson an allocator that reports its failures to json_parse().
- * Errors: ERR_INVALID (not JSON, not UTF-8, over JSON_VALUES_MAX values), ERR_NOMEM. */
+ * Errors: ERR_INVALID (not JSON, not UTF-8, over JSON_VALUES_MAX values, nested deeper than
+ * jansson's JSON_PARSER_MAX_DEPTH of 2048), ERR_NOMEM. */
 int json_parse(struct bytes text, json_t **out, struct json_error *error);
 bool json_is_written_number(const json_t *value);
 /* Sets the key of jansson's hash, before the first parse. Without this call it is random for each

@@ -4,7 +4,9 @@
 
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/text_decoder.h"
 #include "base/unconst.h"
+#include "raftogram/v1/messaging.pb-c.h"
 
 #include <float.h>
 #include <math.h>
@@ -27,6 +29,7 @@ struct place {
 struct decoder {
     struct json_error *error;
     bool is_any_case;
+    bool refuses_text_with_payload; /* otherwise the payload wins */
 };
 
 static int decode_message(const struct decoder *decoder, const struct place *place,
@@ -519,16 +522,142 @@ static int decode_field(const struct decoder *decoder, const struct place *place
     return rc;
 }
 
+/* Members that are easy to misspell, at the cost of a message or of a channel's limits */
+
+static bool is_message_to_send(const ProtobufCMessageDescriptor *descriptor)
+{
+    return descriptor == &raftogram__v1__send_message_request__descriptor;
+}
+
+/* Returns the key that stands for `name`: an exact spelling, else the last one in another letter
+ * case, else NULL. */
+static const char *find_key(json_t *object, const char *name)
+{
+    const char *found = NULL;
+    for (void *at = json_object_iter(object); at != NULL; at = json_object_iter_next(object, at)) {
+        const char *key = json_object_iter_key(at);
+        if (is_snake_name(name, key, false) || is_camel_name(name, key, false)) {
+            return key;
+        }
+        if (is_snake_name(name, key, true) || is_camel_name(name, key, true)) {
+            found = key;
+        }
+    }
+    return found;
+}
+
+/* The members of a message to send that have any letter case. Each is a key of the object, or NULL.
+ */
+struct send_keys {
+    const char *text;
+    const char *payload;
+    const char *client_message_id;
+};
+
+static struct send_keys find_send_keys(json_t *object)
+{
+    return (struct send_keys){
+        .text = find_key(object, "text"),
+        .payload = find_key(object, "payload"),
+        .client_message_id = find_key(object, "client_message_id"),
+    };
+}
+
+static bool has_value(const json_t *object, const char *key)
+{
+    return key != NULL && !json_is_null(json_object_get(object, key));
+}
+
+/* `text` is a payload that is written as a string instead of base64. */
+static int decode_text_member(const struct decoder *decoder, const struct place *place,
+                              const json_t *value, ProtobufCBinaryData *out)
+{
+    if (!json_is_string(value) || json_is_written_number(value)) {
+        return refuse(decoder, place, "not a string");
+    }
+    struct bytes text = string_bytes(value);
+    if (text.size == 0) {
+        return 0;
+    }
+    uint8_t *data = malloc(text.size);
+    if (data == NULL) {
+        return ERR_NOMEM;
+    }
+    memcpy(data, text.data, text.size);
+    *out = (ProtobufCBinaryData){.len = text.size, .data = data};
+    return 0;
+}
+
+static int refuse_unknown(const struct decoder *decoder, const struct place *place, const char *key,
+                          const char *reason)
+{
+    char name[JSON_MAP_KEY_SHOWN_MAX + 1];
+    snprintf(name, sizeof(name), "%s", key);
+    const struct place member = {.parent = place, .name = name};
+    return refuse(decoder, &member, reason);
+}
+
+/* Sets the payload from `text`. A MESSAGE without content must not have an `unknown` member, which
+ * is probably the content under a wrong name. */
+static int finish_send(const struct decoder *decoder, const struct place *place,
+                       const json_t *object, const struct send_keys *keys, const char *unknown,
+                       Raftogram__V1__SendMessageRequest *request)
+{
+    const struct place text = {.parent = place, .name = keys->text};
+    bool has_text = has_value(object, keys->text);
+    if (has_value(object, keys->payload)) {
+        return has_text && decoder->refuses_text_with_payload
+                   ? refuse(decoder, &text, "give either text or payload")
+                   : 0;
+    }
+    if (has_text) {
+        return decode_text_member(decoder, &text, json_object_get(object, keys->text),
+                                  &request->payload);
+    }
+    if (unknown != NULL && request->kind == RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE) {
+        return refuse_unknown(decoder, place, unknown,
+                              "unknown member, and the message has no content; put the content in "
+                              "\"text\", or as base64 in \"payload\"");
+    }
+    return 0;
+}
+
+/* A retention replaces all limits of a channel, so ignoring a member would remove a limit. */
+static int refuse_in_retention(const struct decoder *decoder, const struct place *place,
+                               const ProtobufCMessageDescriptor *descriptor, const char *key)
+{
+    char reason[sizeof(decoder->error->text)] = "unknown member; the members are";
+    for (unsigned i = 0; i < descriptor->n_fields; i++) {
+        char name[JSON_MAP_KEY_SHOWN_MAX];
+        CHECK(strlen(descriptor->fields[i].name) < sizeof(name));
+        json_camel_name(descriptor->fields[i].name, name);
+        size_t used = strlen(reason);
+        snprintf(reason + used, sizeof(reason) - used, "%s %s", i > 0 ? "," : "", name);
+    }
+    return refuse_unknown(decoder, place, key, reason);
+}
+
 static int decode_fields(const struct decoder *decoder, const struct place *place, json_t *object,
                          ProtobufCMessage *message)
 {
     const ProtobufCMessageDescriptor *descriptor = message->descriptor;
     struct seen_fields seen = {0};
+    bool is_send = is_message_to_send(descriptor);
+    const struct send_keys keys = is_send ? find_send_keys(object) : (struct send_keys){0};
+    const char *unknown = NULL;
     CHECK(descriptor->n_fields <= JSON_FIELDS_MAX);
     for (void *at = json_object_iter(object); at != NULL; at = json_object_iter_next(object, at)) {
         const char *key = json_object_iter_key(at);
-        const ProtobufCFieldDescriptor *field = find_field(descriptor, key, decoder->is_any_case);
+        bool is_any_case =
+            decoder->is_any_case || key == keys.payload || key == keys.client_message_id;
+        const ProtobufCFieldDescriptor *field = find_field(descriptor, key, is_any_case);
+        if (field == NULL && descriptor == &raftogram__v1__retention__descriptor) {
+            return refuse_in_retention(decoder, place, descriptor, key);
+        }
         if (field == NULL) {
+            /* Any JSON-RPC request may carry traceparent. */
+            bool is_known = key == keys.text || strcmp(key, "traceparent") == 0;
+            unknown = unknown == NULL && !is_known ? key : unknown;
             continue;
         }
         struct place member = {.parent = place, .name = key, .depth = place->depth};
@@ -542,7 +671,7 @@ static int decode_fields(const struct decoder *decoder, const struct place *plac
             return rc;
         }
     }
-    return 0;
+    return is_send ? finish_send(decoder, place, object, &keys, unknown, (void *)message) : 0;
 }
 
 static int decode_message(const struct decoder *decoder, const struct place *place,
@@ -582,7 +711,7 @@ static int decode_outermost(const struct decoder *decoder,
 int json_decode_value(const ProtobufCMessageDescriptor *descriptor, const json_t *value,
                       ProtobufCMessage **out, struct json_error *error)
 {
-    const struct decoder decoder = {.error = error};
+    const struct decoder decoder = {.error = error, .refuses_text_with_payload = true};
     return decode_outermost(&decoder, descriptor, value, out);
 }
 
@@ -630,7 +759,9 @@ static bool is_white_space(char c)
 bool json_is_body(const ProtobufCMessageDescriptor *descriptor, struct bytes body)
 {
     const char *text = body.data;
-    size_t at = 0;
+    /* The first byte of a byte order mark is not a valid tag. */
+    size_t start = body.size - text_skip_bom(body).size;
+    size_t at = start;
     while (at < body.size && is_white_space(text[at])) {
         at++;
     }
@@ -638,7 +769,8 @@ bool json_is_body(const ProtobufCMessageDescriptor *descriptor, struct bytes bod
         return false;
     }
     unsigned number = (unsigned)text[0] >> 3;
-    if (at == 0 || protobuf_c_message_descriptor_get_field(descriptor, number) == NULL) {
+    if (at == 0 || start > 0 ||
+        protobuf_c_message_descriptor_get_field(descriptor, number) == NULL) {
         return true;
     }
     ProtobufCMessage *message;

@@ -7,6 +7,8 @@
 
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/text_decoder.h"
+#include "base/text_file.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -117,26 +119,51 @@ static int protect_numbers(const char *text, size_t size, struct buf *out)
     return values > JSON_VALUES_MAX ? ERR_FULL : 0;
 }
 
+/* Names a cause that jansson's reason hides; "" if there is none. */
+static void explain_syntax(const json_error_t *cause, struct bytes source, char *out, size_t size)
+{
+    /* The position is behind the character that jansson did not expect. */
+    size_t end = cause->position > 0 ? (size_t)cause->position : 0;
+    end = end < source.size ? end : source.size;
+    size_t start = end > 3 ? end - 3 : 0;
+    const char *lookalike =
+        end > 0
+            ? text_find_lookalike((struct bytes){(const char *)source.data + start, end - start})
+            : NULL;
+    *out = '\0';
+    if (json_error_code(cause) == json_error_invalid_utf8) {
+        snprintf(out, size, "; send it as UTF-8");
+    } else if (json_error_code(cause) == json_error_stack_overflow) {
+        snprintf(out, size, "; the limit is %d levels", JSON_PARSER_MAX_DEPTH);
+    } else if (lookalike != NULL) {
+        snprintf(out, size, "; that is %s, so retype it", lookalike);
+    }
+}
+
 /* Refuses with jansson's "reason near 'text'", but without the text, which may be rewritten. */
-static int refuse_syntax(const json_error_t *cause, bool is_same_text, struct json_error *error)
+static int refuse_syntax(const json_error_t *cause, struct bytes source, bool is_same_text,
+                         struct json_error *error)
 {
     const char *near = strstr(cause->text, " near ");
     int size = near != NULL ? (int)(near - cause->text) : (int)strlen(cause->text);
-    char reason[sizeof(cause->text) + 64];
+    char reason[sizeof(cause->text) + 96];
     if (is_same_text && cause->position >= 0) {
         snprintf(reason, sizeof(reason), "not JSON: %.*s at byte %d", size, cause->text,
                  cause->position);
     } else {
         snprintf(reason, sizeof(reason), "not JSON: %.*s", size, cause->text);
     }
+    size_t used = strlen(reason);
+    explain_syntax(cause, source, reason + used, sizeof(reason) - used);
     return json_refuse(error, reason);
 }
 
 int json_parse(struct bytes text, json_t **out, struct json_error *error)
 {
+    text = text_skip_bom(text);
     /* jansson skips a NUL after a number. */
     if (text.size > 0 && memchr(text.data, 0, text.size) != NULL) {
-        return json_refuse(error, "not JSON: NUL byte");
+        return json_refuse(error, "not JSON: NUL byte; if it is UTF-16, send it as UTF-8");
     }
     struct buf copy = {0};
     int rc = protect_numbers(text.data, text.size, &copy);
@@ -160,7 +187,7 @@ int json_parse(struct bytes text, json_t **out, struct json_error *error)
         goto finish_copy;
     }
     if (value == NULL) {
-        rc = refuse_syntax(&cause, copy.size == 0, error);
+        rc = refuse_syntax(&cause, source, copy.size == 0, error);
         goto finish_copy;
     }
     *out = value;

@@ -154,11 +154,13 @@ static void test_what_is_not_one_json_object_is_refused(void **state)
     assert_refused(READ, "{\"a\\u0000\":1}",
                    "not JSON: NUL byte in object key not supported at byte 10");
     assert_refused(READ, "{\"channelId\":\"\xFF\"}",
-                   "not JSON: unable to decode byte 0xff at byte 14");
+                   "not JSON: unable to decode byte 0xff at byte 14; send it as UTF-8");
     assert_refused(READ, "{\"channelId\":\"\\ud800\"}",
                    "not JSON: invalid Unicode '\\uD800' at byte 21");
-    assert_refused_bytes(READ, (struct bytes){"{\"limit\":1}\0", 12}, "not JSON: NUL byte");
-    assert_refused_bytes(READ, (struct bytes){"{\"limit\":1\0}", 12}, "not JSON: NUL byte");
+    assert_refused_bytes(READ, (struct bytes){"{\"limit\":1}\0", 12},
+                         "not JSON: NUL byte; if it is UTF-16, send it as UTF-8");
+    assert_refused_bytes(READ, (struct bytes){"{\"limit\":1\0}", 12},
+                         "not JSON: NUL byte; if it is UTF-16, send it as UTF-8");
     assert_refused(READ, "[]", "not an object");
     assert_refused(READ, "\"x\"", "not an object");
     assert_refused(READ, "null", "not an object");
@@ -388,8 +390,9 @@ static void test_deep_nesting_of_unknown_fields_is_refused_not_a_crash(void **st
     for (int i = 0; i < 100000; i++) {
         buf_append_byte(&text, '[');
     }
-    assert_refused_bytes(READ, buf_bytes(&text),
-                         "not JSON: maximum parsing depth reached at byte 2053");
+    assert_refused_bytes(
+        READ, buf_bytes(&text),
+        "not JSON: maximum parsing depth reached at byte 2053; the limit is 2048 levels");
     buf_finish(&text);
 }
 
