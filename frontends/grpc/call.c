@@ -108,14 +108,17 @@ void grpc_frontend_refuse_large(void *context, struct h2_call *stream, uint64_t 
     struct dispatch_status status;
     if (is_batch(dispatch_method_by_path(h2_call_path(stream)))) {
         dispatch_status_set(&status, DISPATCH_INVALID_ARGUMENT, DISPATCH_BATCH_TOO_LARGE,
-                            "the batch has %llu bytes; at most %u are allowed in protobuf",
-                            (unsigned long long)size, DISPATCH_BATCH_BYTES_MAX);
+                            "the batch has %llu bytes; at most %u are allowed in protobuf, "
+                            "and %u in one payload (limits.max_payload_bytes)",
+                            (unsigned long long)size, DISPATCH_BATCH_BYTES_MAX,
+                            frontend->max_payload_bytes);
     } else {
         const int code =
             size <= TOLD_BYTES_MAX ? DISPATCH_INVALID_ARGUMENT : DISPATCH_RESOURCE_EXHAUSTED;
         dispatch_status_set(&status, code, "PAYLOAD_TOO_LARGE",
-                            "the request has %llu bytes; limits.max_payload_bytes allows %u",
-                            (unsigned long long)size, frontend->request_bytes_max);
+                            "the request is too large: a payload or a value has at most %u bytes "
+                            "(limits.max_payload_bytes)",
+                            frontend->max_payload_bytes);
     }
     struct buf details = {0};
     dispatch_status_encode(&status, &details);

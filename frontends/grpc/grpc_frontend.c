@@ -171,6 +171,7 @@ static int start(const struct frontend_options *options, void **out, char *error
     frontend->dispatch = options->dispatch;
     frontend->has_reflection = options->has_reflection;
     frontend->calls_max = options->max_calls;
+    frontend->max_payload_bytes = options->max_payload_bytes;
     frontend->request_bytes_max = PAYLOAD_FACTOR * options->max_payload_bytes + FIELDS_BYTES_MAX;
     pthread_mutex_init(&frontend->lock, NULL);
     pthread_cond_init(&frontend->changed, NULL);

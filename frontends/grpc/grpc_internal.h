@@ -35,6 +35,7 @@ struct grpc_frontend {
     struct descriptor_set descriptors;
     bool has_reflection;
     uint32_t calls_max;
+    uint32_t max_payload_bytes;
     uint32_t request_bytes_max; /* of a request that is no batch */
     struct buf busy_details;    /* details of `busy` */
     struct h2_status busy;

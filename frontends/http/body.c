@@ -4,6 +4,8 @@
 #include "base/gzip.h"
 #include "http_internal.h"
 
+#include <stdio.h>
+
 #define PROBE_BODY_BYTES 256u /* always fits, for Cluster.Status */
 
 bool body_charge(struct session *session)
@@ -34,4 +36,13 @@ int body_unpack(const struct session *session, struct bytes packed, struct buf *
 {
     buf_init(out, session->frontend->options.max_frame_bytes);
     return gzip_inflate(packed, out);
+}
+
+const char *body_too_large_text(struct http_frontend *frontend)
+{
+    snprintf(frontend->too_large_text, sizeof(frontend->too_large_text),
+             "too large: limits.max_payload_bytes is %u, and limits.max_frame_bytes is %u for a "
+             "whole request",
+             frontend->options.max_payload_bytes, frontend->options.max_frame_bytes);
+    return frontend->too_large_text;
 }

@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 
+struct http_frontend;
 struct session;
 
 /* Takes what the body has grown by from the budget. False: there is none left. */
@@ -15,5 +16,8 @@ bool body_charge(struct session *session);
 void body_drop(struct session *session);
 /* Decompresses a message within the bounds of bodies. Errors: ERR_CORRUPT, ERR_FULL, ERR_NOMEM. */
 int body_unpack(const struct session *session, struct bytes packed, struct buf *out);
+/* Returns the error for a body or a WebSocket message over limits.max_frame_bytes. It fits a close
+ * frame, and lives as long as the frontend. */
+const char *body_too_large_text(struct http_frontend *frontend);
 
 #endif

@@ -64,6 +64,7 @@ struct http_listener {
 
 struct http_frontend {
     struct frontend_options options;
+    char too_large_text[124]; /* see body_too_large_text() */
     struct dispatch *dispatch;
     struct lws_context *context;
     struct lws_vhost *vhost;

@@ -28,11 +28,14 @@ static void note_heard(struct wire *wire)
 }
 
 /* Answers a request that the filter refused. Only calls have their bodies gathered. */
-static void answer_refusal(const struct http_filter *filter, struct answer *answer)
+static void answer_refusal(const struct session *session, struct answer *answer)
 {
+    const struct http_filter *filter = &session->wire.filter;
     const struct http_head *head = &filter->head;
     if (filter->is_gathered) {
-        connect_refuse_body(head->status, head->message, answer);
+        const char *message =
+            head->status == 413 ? body_too_large_text(session->frontend) : head->message;
+        connect_refuse_body(head->status, message, answer);
     } else {
         answer_error(answer, head->status, head->message);
     }
@@ -52,7 +55,7 @@ int requests_end_late(struct session *session)
                        filter->state == HTTP_FILTER_BODY
                            ? "the request's body did not come in time"
                            : "the request's head did not come in time");
-    answer_refusal(filter, &answer);
+    answer_refusal(session, &answer);
     return session_answer(session, &answer);
 }
 
@@ -231,7 +234,7 @@ static int serve(struct session *session, const struct dispatch_status *login)
     const struct http_head *head = &session->wire.filter.head;
     session->is_of_allowed_origin = frontend_allows_reading(session->frontend, head);
     if (head->status != 0) {
-        answer_refusal(&session->wire.filter, &answer);
+        answer_refusal(session, &answer);
     } else if (*(const char *)head->path.data != '/') {
         refuse_method(&answer); /* CONNECT host:port, OPTIONS * */
         answer.is_last = true;

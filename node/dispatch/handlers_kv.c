@@ -5,6 +5,7 @@
 #include "phalanx/kv.pb-c.h"
 #include "json/json.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -85,13 +86,18 @@ static const char *parse_kv_command(const json_t *json, struct command *command)
     return NULL;
 }
 
-static const char *kv_fault_text(enum command_fault fault)
+/* Returns NULL, a static string, or `text`. */
+static const char *check_kv_command(const struct command *command, uint32_t max_payload_bytes,
+                                    char *text, size_t text_size)
 {
-    switch (fault) {
+    switch (command_check(command, max_payload_bytes)) {
     case COMMAND_FINE:
         return NULL;
     case COMMAND_FAULT_VALUE_TOO_LARGE:
-        return "bad command: the value is larger than limits.max_payload_bytes";
+        snprintf(text, text_size,
+                 "bad command: the value is larger than limits.max_payload_bytes (%u bytes)",
+                 max_payload_bytes);
+        return text;
     default:
         return "bad command: key must be UTF-8 of 1 to 256 bytes";
     }
@@ -104,8 +110,10 @@ static bool propose_prepare(struct work *work)
     json_t *json = NULL;
     (void)json_parse((struct bytes){request->data.data, request->data.len}, &json, NULL);
     const char *error = parse_kv_command(json, &command);
+    char text[96];
     if (error == NULL) {
-        error = kv_fault_text(command_check(&command, work->dispatch->options.max_payload_bytes));
+        error = check_kv_command(&command, work->dispatch->options.max_payload_bytes, text,
+                                 sizeof(text));
     }
     if (error != NULL) {
         json_decref(json);

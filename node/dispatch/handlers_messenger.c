@@ -67,8 +67,9 @@ static bool refuse_batch_size(struct work *work, size_t count, size_t bytes)
     }
     dispatch_status_set(&work->call->status, DISPATCH_INVALID_ARGUMENT, DISPATCH_BATCH_TOO_LARGE,
                         "the batch has %zu messages and %zu bytes; at most %d messages and %u "
-                        "bytes are allowed",
-                        count, bytes, COMMAND_MESSAGES_MAX, DISPATCH_BATCH_BYTES_MAX);
+                        "bytes are allowed, and %u in one payload (limits.max_payload_bytes)",
+                        count, bytes, COMMAND_MESSAGES_MAX, DISPATCH_BATCH_BYTES_MAX,
+                        work->dispatch->options.max_payload_bytes);
     dispatch_finish_work(work, NULL);
     return true;
 }

@@ -51,7 +51,8 @@ int connect_decode(const struct session *session, const struct connect_request *
                             "the message cannot be decompressed");
     } else if (rc == ERR_FULL) {
         dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, NULL,
-                            "the message is too large when decompressed");
+                            "when decompressed, the message is %s",
+                            body_too_large_text(session->frontend));
     } else if (rc == 0 && call->is_json) {
         rc = decode_json(session->frontend, call->method, body, out, is_text, status);
     } else if (rc == 0) {

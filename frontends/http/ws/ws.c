@@ -1,6 +1,7 @@
 /* The life of a connection: opening, receiving, closing. */
 #include "ws.h"
 
+#include "../body.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/errors.h"
@@ -263,7 +264,7 @@ void ws_receive(struct ws *ws, struct bytes fragment)
     size_t size = ws->message.size + fragment.size + lws_remaining_packet_payload(ws->wsi);
     if (size > ws->frontend->options.max_frame_bytes) {
         ws_drop_message(ws);
-        ws_close(ws, WS_CLOSE_TOO_BIG, "the message is over max_frame_bytes", true);
+        ws_close(ws, WS_CLOSE_TOO_BIG, body_too_large_text(ws->frontend), true);
         return;
     }
     bool is_last = lws_is_final_fragment(ws->wsi) != 0;
