@@ -4,6 +4,11 @@
 
 #include "base/address.h"
 #include "base/check.h"
+#include "base/clock.h"
+#include "base/duration.h"
+#include "base/home.h"
+#include "base/text_file.h"
+#include "base/unconst.h"
 #include "complain.h"
 #include "flags.h"
 #include "suggest.h"
@@ -59,35 +64,22 @@ static bool read_number(const char *text, uint64_t max, uint64_t *out)
     return true;
 }
 
-/* Reads a duration as the daemon's configuration has it: 150ms, 2s, 5m; at most `max` ms. */
+/* Reads a duration of 1 to `max` ms. */
 static bool read_duration_ms(const char *text, uint64_t max, uint64_t *out)
 {
-    static const struct {
-        const char *name;
-        uint64_t ms;
-    } units[] = {{"ms", 1}, {"s", 1000}, {"m", 60 * 1000}, {"h", 60 * 60 * 1000}};
-    char digits[16];
-    size_t count = strspn(text, "0123456789");
-    if (count == 0 || count >= sizeof(digits)) {
+    uint64_t ns;
+    if (duration_parse(text, &ns) != 0 || ns == 0 || ns / NS_PER_MS > max) {
         return false;
     }
-    memcpy(digits, text, count);
-    digits[count] = '\0';
-    for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
-        uint64_t value;
-        if (strcmp(text + count, units[i].name) == 0 &&
-            read_number(digits, max / units[i].ms, &value) && value > 0) {
-            *out = value * units[i].ms;
-            return true;
-        }
-    }
-    return false;
+    *out = ns / NS_PER_MS;
+    return true;
 }
 
 /* As read_duration_ms(), and 0. */
 static bool read_limit_ms(const char *text, uint64_t *out)
 {
-    if (strcmp(text, "0") == 0) {
+    uint64_t ns;
+    if (strcmp(text, "0") == 0 || (duration_parse(text, &ns) == 0 && ns == 0)) {
         *out = 0;
         return true;
     }
@@ -100,7 +92,8 @@ static bool read_size(const char *text, uint64_t *out)
     static const struct {
         const char *name;
         uint64_t bytes;
-    } units[] = {{"", 1}, {"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30}};
+    } units[] = {
+        {"", 1}, {"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30}, {"TiB", UINT64_C(1) << 40}};
     char digits[24];
     size_t count = strspn(text, "0123456789");
     if (count == 0 || count >= sizeof(digits)) {
@@ -173,8 +166,8 @@ static int take_option(struct arguments *arguments, enum flag_id id, const char 
     case FLAG_TTL:
         return read_duration_ms(value, TTL_MS_MAX, &arguments->ttl_ms)
                    ? 0
-                   : usage_error(arguments, "-ttl is like 15m, 1h or 24h (366 days at most), not ",
-                                 value);
+                   : usage_error(arguments,
+                                 "-ttl is like 15m, 1h30m or 7d (366 days at most), not ", value);
     case FLAG_MAX_MESSAGES:
         return read_number(value, UINT64_MAX, &arguments->max_messages)
                    ? 0
@@ -187,11 +180,11 @@ static int take_option(struct arguments *arguments, enum flag_id id, const char 
     case FLAG_MAX_AGE:
         return read_limit_ms(value, &arguments->max_age_ms)
                    ? 0
-                   : usage_error(arguments, "-max-age is like 30m or 24h, not ", value);
+                   : usage_error(arguments, "-max-age is like 30m, 1h30m or 7d, not ", value);
     case FLAG_DEDUPE_WINDOW:
         return read_limit_ms(value, &arguments->dedupe_window_ms)
                    ? 0
-                   : usage_error(arguments, "-dedupe-window is like 30m or 24h, not ", value);
+                   : usage_error(arguments, "-dedupe-window is like 30m, 1h30m or 7d, not ", value);
     case FLAG_EXPIRE_NEWEST:
         arguments->expire_newest = value == NULL || strcmp(value, "true") == 0;
         return arguments->expire_newest || strcmp(value, "false") == 0
@@ -335,8 +328,9 @@ static int take_operand(struct arguments *arguments, char *word)
 static int refuse_address(const char *source, const char *address, const char *reason)
 {
     if (strstr(address, "://") != NULL) {
-        complain("%s: \"%s\" is a URL; raftogramctl speaks gRPC: give HOST:PORT without a scheme, "
-                 "with the gRPC port (grpc_bind_addr), such as %s, not the HTTP port",
+        complain("%s: \"%s\" is a URL; raftogramctl speaks gRPC: give HOST:PORT without a scheme "
+                 "(leave out http://), with the gRPC port (grpc_bind_addr), such as %s, not the "
+                 "HTTP port",
                  source, address, ADDRESS_DEFAULT);
     } else {
         complain("%s: \"%s\" %s", source, address, reason);
@@ -344,7 +338,20 @@ static int refuse_address(const char *source, const char *address, const char *r
     return EXIT_USAGE;
 }
 
-/* Splits a list such as "a:1,b:2" into a copy that `arguments` owns. */
+/* Cuts the first address off `*rest`, which becomes NULL after the last one. */
+static char *next_address(char **rest)
+{
+    struct bytes list = text_trim(bytes_of_text(*rest));
+    char *address = unconst(list.data);
+    address[list.size] = '\0';
+    char *end = address + strcspn(address, ", \t\r\n");
+    char *next = end + strspn(end, " \t\r\n");
+    *rest = *end == '\0' ? NULL : next + (*next == ',');
+    *end = '\0';
+    return address;
+}
+
+/* Splits a list such as "a:1,b:2" or "a:1 b:2" into a copy that `arguments` owns. */
 static int take_addresses(struct arguments *arguments, const char *source, const char *text)
 {
     arguments->address_text = strdup(text);
@@ -354,9 +361,7 @@ static int take_addresses(struct arguments *arguments, const char *source, const
     }
     char *rest = arguments->address_text;
     while (rest != NULL) {
-        char *address = strsep(&rest, ",");
-        address += strspn(address, " ");
-        address[strcspn(address, " ")] = '\0';
+        char *address = next_address(&rest);
         struct address parsed;
         const char *reason;
         if (address_split(address, &parsed, &reason) != 0) {
@@ -463,7 +468,46 @@ static void take_default(const char **value, const char *variable)
     }
 }
 
-int arguments_parse(int argc, char **argv, struct arguments *out)
+int arguments_expand_path(const char *path, char out[static PATH_MAX])
+{
+    const char *problem = home_expand(path, out, PATH_MAX);
+    if (problem != NULL) {
+        complain("%s: %s", path, problem);
+        return EXIT_USAGE;
+    }
+    return 0;
+}
+
+static int expand_paths(struct arguments *arguments)
+{
+    const char **const paths[] = {&arguments->ca, &arguments->cert, &arguments->key,
+                                  &arguments->token_file};
+    int code = 0;
+    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]) && code == 0; i++) {
+        if (*paths[i] != NULL) {
+            code = arguments_expand_path(*paths[i], arguments->paths[i]);
+            *paths[i] = arguments->paths[i];
+        }
+    }
+    return code;
+}
+
+/* A command that was copied from a document may be invalid for a reason that is hard to see. */
+static void point_out_lookalikes(int argc, char **argv)
+{
+    for (int i = 1; i < argc; i++) {
+        bool has_long_dash =
+            strncmp(argv[i], "\u2013", 3) == 0 || strncmp(argv[i], "\u2014", 3) == 0;
+        const char *lookalike = has_long_dash ? "a typographic dash in place of -"
+                                              : text_find_lookalike(bytes_of_text(argv[i]));
+        if (lookalike != NULL) {
+            complain("%s has %s; retype it", argv[i], lookalike);
+            return;
+        }
+    }
+}
+
+static int parse(int argc, char **argv, struct arguments *out)
 {
     *out = (struct arguments){.timeout_ms = ARGUMENTS_TIMEOUT_MS_DEFAULT};
     int code = read_words(argc, argv, out);
@@ -478,12 +522,25 @@ int arguments_parse(int argc, char **argv, struct arguments *out)
     }
     take_default(&out->ca, CA_VARIABLE);
     take_default(&out->token_file, TOKEN_FILE_VARIABLE);
+    code = expand_paths(out);
+    if (code != 0) {
+        return code;
+    }
     const char *source = "-addr";
     if (text == NULL) {
         text = getenv(ADDRESS_VARIABLE);
         source = "$" ADDRESS_VARIABLE;
     }
     return take_addresses(out, source, text != NULL && text[0] != '\0' ? text : ADDRESS_DEFAULT);
+}
+
+int arguments_parse(int argc, char **argv, struct arguments *out)
+{
+    int code = parse(argc, argv, out);
+    if (code == EXIT_USAGE) {
+        point_out_lookalikes(argc, argv);
+    }
+    return code;
 }
 
 void arguments_finish(struct arguments *arguments)

@@ -4,6 +4,7 @@
 
 #include "cluster.h"
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -13,7 +14,7 @@
 
 struct verb;
 
-/* All pointers are into argv and the environment, except `addresses` and `address_text`. */
+/* All pointers are into argv and the environment, except addresses and paths. */
 struct arguments {
     const struct verb *verb; /* NULL: none was given, as with -h alone */
     bool is_help;
@@ -50,11 +51,16 @@ struct arguments {
     uint32_t last;  /* 0: not given */
     bool is_all;
     bool is_live;
+    char paths[4][PATH_MAX]; /* ca, cert, key and token_file, with ~ expanded */
 };
 
 /* Returns 0, or EXIT_USAGE (EXIT_REFUSED without memory) after a line on stderr. Finish `out` in
  * every case. */
 int arguments_parse(int argc, char **argv, struct arguments *out);
 void arguments_finish(struct arguments *arguments);
+
+/* Expands a leading ~, which a shell leaves alone in -flag=~/file and in quotes. Returns 0, or
+ * EXIT_USAGE after a line on stderr. */
+int arguments_expand_path(const char *path, char out[static PATH_MAX]);
 
 #endif

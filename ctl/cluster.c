@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/errors.h"
 #include "complain.h"
+#include "credentials.h"
 #include "google/rpc/error_details.pb-c.h"
 #include "google/rpc/status.pb-c.h"
 #include "raftogram/v1/messaging.pb-c.h"
@@ -38,14 +39,14 @@ struct endpoint {
     char *address;
     struct rpc_name *name;       /* what `address` stands for: looked up from the beginning */
     struct rpc_channel *channel; /* NULL until first used */
+    bool is_stale;               /* the channel has earlier credentials */
 };
 
 struct cluster {
     struct rpc_loop *loop;
     uint64_t timeout_ms;
-    uint64_t look_up_until_ns;        /* timeout_ms after the start */
-    const struct rpc_client_tls *tls; /* NULL: plain */
-    char *authorization;              /* NULL: no token */
+    uint64_t look_up_until_ns; /* timeout_ms after the start */
+    struct credentials *credentials;
     struct endpoint endpoints[CLUSTER_ADDRESSES_MAX];
     size_t endpoint_count;
     size_t current;
@@ -88,7 +89,7 @@ static int add_endpoint(struct cluster *cluster, const char *address)
 }
 
 int cluster_create(char *const *addresses, size_t count, uint64_t timeout_ms,
-                   const struct rpc_client_tls *tls, const char *token, struct cluster **out)
+                   struct credentials *credentials, struct cluster **out)
 {
     struct cluster *cluster = calloc(1, sizeof(*cluster));
     if (cluster == NULL) {
@@ -96,16 +97,11 @@ int cluster_create(char *const *addresses, size_t count, uint64_t timeout_ms,
     }
     cluster->timeout_ms = timeout_ms;
     cluster->look_up_until_ns = now_ns() + timeout_ms * NS_PER_MS;
-    cluster->tls = tls;
-    if (token != NULL && asprintf(&cluster->authorization, "Bearer %s", token) < 0) {
-        free(cluster);
-        return ERR_NOMEM;
-    }
+    cluster->credentials = credentials;
     /* What gRPC itself has to say is in the answers. */
     setenv("GRPC_VERBOSITY", "NONE", 0);
     int rc = rpc_loop_create("ctl", &cluster->loop);
     if (rc != 0) {
-        free(cluster->authorization);
         free(cluster);
         return rc;
     }
@@ -131,8 +127,16 @@ void cluster_destroy(struct cluster *cluster)
         free(cluster->endpoints[i].address);
     }
     rpc_loop_destroy(cluster->loop);
-    free(cluster->authorization);
     free(cluster);
+}
+
+bool cluster_renew_credentials(struct cluster *cluster)
+{
+    bool has_changed = credentials_reload(cluster->credentials);
+    for (size_t i = 0; i < cluster->endpoint_count && has_changed; i++) {
+        cluster->endpoints[i].is_stale = cluster->endpoints[i].channel != NULL;
+    }
+    return has_changed;
 }
 
 size_t cluster_address_count(const struct cluster *cluster)
@@ -170,6 +174,11 @@ static struct rpc_channel *open_channel(struct cluster *cluster, size_t index, u
 {
     CHECK(index < cluster->endpoint_count);
     struct endpoint *endpoint = &cluster->endpoints[index];
+    if (endpoint->is_stale && rpc_channel_is_idle(endpoint->channel)) {
+        rpc_channel_destroy(endpoint->channel);
+        endpoint->channel = NULL;
+        endpoint->is_stale = false;
+    }
     if (endpoint->channel != NULL) {
         rpc_channel_reset_backoff(endpoint->channel);
         return endpoint->channel;
@@ -183,18 +192,21 @@ static struct rpc_channel *open_channel(struct cluster *cluster, size_t index, u
         snprintf(fault->message, sizeof(fault->message), "cannot connect: %s", reason);
         return NULL;
     }
-    if (cluster->authorization != NULL && cluster->tls == NULL && !is_this_machine(target)) {
-        *fault = (struct answer){.code = GRPC_STATUS_FAILED_PRECONDITION};
+    const char *authorization = credentials_authorization(cluster->credentials);
+    const struct rpc_client_tls *tls = credentials_tls(cluster->credentials);
+    if (authorization != NULL && tls == NULL && !is_this_machine(target)) {
+        *fault =
+            (struct answer){.code = GRPC_STATUS_FAILED_PRECONDITION, .is_token_withheld = true};
         snprintf(fault->message, sizeof(fault->message),
                  "is on another machine: the token was not sent, because anybody on the way could "
                  "read it; use -ca");
         return NULL;
     }
     const struct rpc_channel_options options = {
-        .authorization = cluster->authorization,
+        .authorization = authorization,
         .address = endpoint->address,
         .target = target,
-        .tls = cluster->tls,
+        .tls = tls,
         .backoff_max_ms = RECONNECT_BACKOFF_MS,
         .keepalive_ms = KEEPALIVE_MS,
         .receive_bytes_max = CLUSTER_ANSWER_BYTES_MAX,
@@ -602,6 +614,71 @@ static bool learn_so_far(struct cluster *cluster, struct exchange *exchanges, si
     return has_leader;
 }
 
+/* Returns how a call of Status without a token ends on a new connection. */
+static struct answer probe(struct cluster *cluster, size_t index, const struct rpc_client_tls *tls)
+{
+    const struct endpoint *endpoint = &cluster->endpoints[index];
+    char target[RPC_TARGET_BYTES_MAX];
+    char reason[RPC_NAME_REASON_BYTES_MAX];
+    const struct rpc_channel_options options = {
+        .address = endpoint->address,
+        .target = target,
+        .tls = tls,
+        .receive_bytes_max = CLUSTER_ANSWER_BYTES_MAX,
+    };
+    struct rpc_channel *channel;
+    if (!rpc_name_target(endpoint->name, target, reason) ||
+        rpc_channel_create(cluster->loop, &options, &channel) != 0) {
+        return (struct answer){.code = GRPC_STATUS_INTERNAL};
+    }
+    struct crowd crowd;
+    struct exchange exchange = {0};
+    crowd_init(&crowd);
+    start_status(channel, &crowd, &exchange, now_ns() + DISCOVER_MS_MAX * NS_PER_MS);
+    crowd_wait(&crowd, 1);
+    crowd_finish(&crowd);
+    exchange_release(&exchange);
+    protobuf_c_message_free_unpacked(exchange.response, NULL);
+    rpc_channel_destroy(channel);
+    return exchange.answer;
+}
+
+static bool is_broken_connection(const struct answer *answer)
+{
+    return answer->code == GRPC_STATUS_UNAVAILABLE && answer->reason[0] == '\0' &&
+           !answer->is_wrong_port;
+}
+
+/* A node refuses a client certificate with a TLS alert, which gRPC reports as any broken
+ * connection. The certificate is the cause if the node responds without it, and then again does not
+ * respond with it. */
+static void note_refused_certificates(struct cluster *cluster, struct node_answer *answers,
+                                      size_t count)
+{
+    const struct rpc_client_tls *tls = credentials_tls(cluster->credentials);
+    bool is_suspect = tls != NULL && tls->cert != NULL;
+    for (size_t i = 0; i < count; i++) {
+        is_suspect = is_suspect && !is_alive(&answers[i].answer);
+    }
+    for (size_t i = 0; i < count && is_suspect; i++) {
+        struct answer *answer = &answers[i].answer;
+        if (!is_broken_connection(answer)) {
+            continue;
+        }
+        struct answer found = probe(cluster, i, &(struct rpc_client_tls){.ca = tls->ca});
+        if (!is_alive(&found)) {
+            continue;
+        }
+        found = probe(cluster, i, tls);
+        if (is_broken_connection(&found)) {
+            answer->is_wrong_port = true;
+            copy_text(answer->message, sizeof(answer->message),
+                      "refuses the certificate of -cert; it must be unexpired, allow clientAuth, "
+                      "and be signed by a CA in the node's tls.client_ca_file");
+        }
+    }
+}
+
 /* Asks all nodes. With `is_leader_enough`, the leader's answer ends the wait for the others. */
 static size_t ask_all(struct cluster *cluster, uint64_t timeout_ms, bool is_leader_enough,
                       struct node_answer *out)
@@ -638,12 +715,35 @@ static size_t ask_all(struct cluster *cluster, uint64_t timeout_ms, bool is_lead
         };
         exchange_release(&exchanges[i]);
     }
+    note_refused_certificates(cluster, out, count);
     return count;
 }
 
 size_t cluster_ask_all(struct cluster *cluster, uint64_t timeout_ms, struct node_answer *out)
 {
+    cluster_renew_credentials(cluster);
     return ask_all(cluster, timeout_ms, false, out);
+}
+
+int cluster_report_failures(const struct node_answer *answers, size_t count)
+{
+    size_t wrong_ports = 0;
+    size_t refusals = 0;
+    fflush(stdout);
+    for (size_t i = 0; i < count; i++) {
+        const struct answer *answer = &answers[i].answer;
+        wrong_ports += answer->is_wrong_port;
+        refusals += answer_is_of_caller(answer) || answer->is_token_withheld;
+        complain("%s%s %s", answers[i].address, answer->is_wrong_port ? "" : ":", answer->message);
+    }
+    if (wrong_ports == count) {
+        return EXIT_USAGE;
+    }
+    if (refusals > 0) {
+        return EXIT_REFUSED;
+    }
+    complain("the cluster is unavailable: no node answers");
+    return EXIT_UNAVAILABLE;
 }
 
 void cluster_free_answers(struct node_answer *answers, size_t count)
@@ -765,17 +865,32 @@ static ProtobufCMessage *attempt(struct cluster *cluster, const struct cluster_c
     return response;
 }
 
+static bool pack(const ProtobufCMessage *request, struct buf *out)
+{
+    size_t size = protobuf_c_message_get_packed_size(request);
+    uint8_t *data = size > 0 ? buf_extend(out, size) : NULL;
+    if (data != NULL) {
+        protobuf_c_message_pack(request, data);
+    }
+    return !buf_failed(out);
+}
+
 ProtobufCMessage *cluster_call_at(struct cluster *cluster, size_t index,
                                   const struct cluster_call *call, uint64_t timeout_ms,
                                   struct answer *answer)
 {
-    uint8_t request[256];
-    size_t size = protobuf_c_message_get_packed_size(call->request);
-    CHECK(size <= sizeof(request));
-    protobuf_c_message_pack(call->request, request);
+    struct buf request = {0};
+    if (!pack(call->request, &request)) {
+        *answer =
+            (struct answer){.code = GRPC_STATUS_RESOURCE_EXHAUSTED, .message = "out of memory"};
+        return NULL;
+    }
+    cluster_renew_credentials(cluster);
     cluster->current = index;
-    return attempt(cluster, call, (struct bytes){request, size}, now_ns() + timeout_ms * NS_PER_MS,
-                   answer);
+    ProtobufCMessage *response =
+        attempt(cluster, call, buf_bytes(&request), now_ns() + timeout_ms * NS_PER_MS, answer);
+    buf_finish(&request);
+    return response;
 }
 
 /* Finds out which nodes answer. Returns false, with the answer, when there are only wrong ports. */
@@ -810,12 +925,13 @@ static bool follow(struct cluster *cluster, struct answer *answer, struct attemp
 static bool find_node(struct cluster *cluster, struct attempts *attempts, struct answer *answer)
 {
     do {
+        cluster_renew_credentials(cluster);
         *answer = discover(cluster, cluster->current, attempts->deadline_ns);
         if (is_alive(answer)) {
             attempts->is_checked = true;
             return true;
         }
-    } while (!answer->is_wrong_port && back_off(attempts));
+    } while (!answer->is_wrong_port && !answer->is_token_withheld && back_off(attempts));
     return false;
 }
 
@@ -862,6 +978,10 @@ static int give_up(struct cluster *cluster, const struct cluster_call *call,
         complain("%s %s", address, answer->message);
         return EXIT_USAGE;
     }
+    if (answer->is_token_withheld) {
+        complain("%s %s", address, answer->message);
+        return EXIT_REFUSED;
+    }
     if (is_refused) {
         char line[LINE_BYTES_MAX] = "";
         bool is_single = call->first_line == call->last_line;
@@ -906,8 +1026,14 @@ static int call_until_done(struct cluster *cluster, const struct cluster_call *c
     for (;;) {
         uint64_t deadline_ns = attempt_deadline_ns(cluster, call, &attempts);
         *out = attempt(cluster, call, request, deadline_ns, &answer);
-        if (*out != NULL) {
+        if (*out != NULL ||
+            (call->may_be_forbidden && answer.code == GRPC_STATUS_PERMISSION_DENIED)) {
             return 0;
+        }
+        /* A call that was not authenticated has done nothing, so any kind may be repeated. */
+        if (cluster_renew_credentials(cluster) && answer.code == GRPC_STATUS_UNAUTHENTICATED &&
+            now_ns() < attempts.deadline_ns) {
+            continue;
         }
         cluster->has_connected |= !answer.is_unconnected;
         bool is_unknown = answer_classify(&answer) == ANSWER_UNKNOWN;
@@ -927,14 +1053,9 @@ static int call_until_done(struct cluster *cluster, const struct cluster_call *c
 int cluster_call(struct cluster *cluster, const struct cluster_call *call, ProtobufCMessage **out)
 {
     struct buf request = {0};
-    size_t size = protobuf_c_message_get_packed_size(call->request);
-    uint8_t *data = size > 0 ? buf_extend(&request, size) : NULL;
-    if (buf_failed(&request)) {
+    if (!pack(call->request, &request)) {
         complain("out of memory for the request");
         return EXIT_REFUSED;
-    }
-    if (data != NULL) {
-        protobuf_c_message_pack(call->request, data);
     }
     ProtobufCMessage *response = NULL;
     int code = call_until_done(cluster, call, buf_bytes(&request), &response);

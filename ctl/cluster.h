@@ -23,6 +23,7 @@
 #define CLUSTER_ANSWER_BYTES_MAX (8 << 20)
 
 struct cluster;
+struct credentials;
 
 /* How one call to one node ended. */
 struct answer {
@@ -31,6 +32,7 @@ struct answer {
     char reason[CLUSTER_REASON_BYTES_MAX]; /* of google.rpc.ErrorInfo; "" when the node gave none */
     bool is_unconnected;                   /* nothing was sent: no connection could be made */
     bool is_wrong_port;                    /* the port does not serve such clients: see `message` */
+    bool is_token_withheld;                /* nothing was sent: the connection would be plaintext */
     bool has_item;                         /* it is about one message of a batch: */
     uint32_t item;                         /* its position */
     bool is_not_leader;
@@ -49,12 +51,16 @@ enum answer_class {
 bool answer_is_of_caller(const struct answer *answer);
 
 /* Copies `addresses`, which address_split() has checked. `timeout_ms` bounds each cluster_call()
- * with all its attempts. `tls` (NULL: plain) must outlive the cluster. Errors: ERR_NOMEM, ERR_IO.
- */
+ * with all its attempts. `credentials` must outlive the cluster, which reloads them.
+ * Errors: ERR_NOMEM, ERR_IO. */
 int cluster_create(char *const *addresses, size_t count, uint64_t timeout_ms,
-                   const struct rpc_client_tls *tls, const char *token, struct cluster **out);
+                   struct credentials *credentials, struct cluster **out);
 /* Requires that calls and streams have ended. Accepts NULL. */
 void cluster_destroy(struct cluster *cluster);
+
+/* Reads the files of the credentials again, for later calls. Returns whether they have changed.
+ * cluster_call(), cluster_call_at() and cluster_ask_all() do this themselves. */
+bool cluster_renew_credentials(struct cluster *cluster);
 
 enum call_kind {
     CALL_READ,       /* changes nothing */
@@ -71,6 +77,7 @@ struct cluster_call {
     /* The lines of input that the messages of the request came from; 0: none. */
     uint64_t first_line;
     uint64_t last_line;
+    bool may_be_forbidden; /* PERMISSION_DENIED is no error, and the response is NULL */
     const ProtobufCMessage *request;
     const ProtobufCMessageDescriptor *response;
     /* Finds the error inside an answer that gRPC calls OK, and writes it to `answer`; may be
@@ -105,6 +112,8 @@ struct node_answer {
 size_t cluster_ask_all(struct cluster *cluster, uint64_t timeout_ms, struct node_answer *out);
 /* Adds the members' addresses to the known ones, up to CLUSTER_ADDRESSES_MAX. */
 void cluster_learn_members(struct cluster *cluster, const Raftogram__V1__StatusResponse *status);
+/* Reports for each address why it gave no status, and returns the exit code for that cause. */
+int cluster_report_failures(const struct node_answer *answers, size_t count);
 void cluster_free_answers(struct node_answer *answers, size_t count);
 /* Returns the answer of the leader that has a quorum; NULL when there is none. */
 const struct node_answer *cluster_find_leader(const struct node_answer *answers, size_t count);

@@ -87,7 +87,7 @@ const struct flag flags[FLAGS_COUNT] = {
                         .option = OPTION_MAX_BYTES},
     [FLAG_MAX_AGE] = {.name = "max-age",
                       .value = "DURATION",
-                      .summary = "age of the oldest message (30m, 24h); 0: any",
+                      .summary = "age of the oldest message (1h30m, 7d); 0: any",
                       .option = OPTION_MAX_AGE},
     [FLAG_DEDUPE_WINDOW] = {.name = "dedupe-window",
                             .value = "DURATION",

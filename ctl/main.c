@@ -1,9 +1,9 @@
 /* The command-line client: reads the words, opens the cluster, runs the verb. */
 #include "arguments.h"
 #include "base/errors.h"
-#include "client_tls.h"
 #include "cluster.h"
 #include "complain.h"
+#include "credentials.h"
 #include "verbs.h"
 
 #include <locale.h>
@@ -14,29 +14,27 @@ static int run(const struct arguments *arguments)
     if (arguments->verb->is_local) {
         return arguments->verb->run(NULL, arguments);
     }
-    struct client_tls tls;
-    struct cluster *cluster;
-    struct buf token = {0};
-    int code = client_tls_load(arguments, &tls);
-    if (code == 0) {
-        code = client_token_load(arguments, &token);
-    }
+    struct credentials credentials = {
+        .files = {.ca = arguments->ca,
+                  .cert = arguments->cert,
+                  .key = arguments->key,
+                  .token = arguments->token_file},
+    };
+    int code = credentials_load(&credentials);
     if (code != 0) {
-        goto finish_tls;
+        return code;
     }
+    struct cluster *cluster;
     int rc = cluster_create(arguments->addresses, arguments->address_count, arguments->timeout_ms,
-                            tls.is_on ? &tls.options : NULL,
-                            arguments->token_file != NULL ? buf_text(&token) : NULL, &cluster);
-    if (rc != 0) {
+                            &credentials, &cluster);
+    if (rc == 0) {
+        code = arguments->verb->run(cluster, arguments);
+        cluster_destroy(cluster);
+    } else {
         complain("cannot start: %s", error_text(rc));
         code = EXIT_REFUSED;
-        goto finish_tls;
     }
-    code = arguments->verb->run(cluster, arguments);
-    cluster_destroy(cluster);
-finish_tls:
-    buf_finish(&token);
-    client_tls_finish(&tls);
+    credentials_finish(&credentials);
     return code;
 }
 

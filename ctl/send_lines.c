@@ -2,6 +2,7 @@
 #include "send_lines.h"
 
 #include "base/clock.h"
+#include "base/text_decoder.h"
 #include "complain.h"
 #include "field.h"
 #include "input.h"
@@ -29,6 +30,8 @@
 /* What was read from stdin and not sent yet. */
 struct lines {
     struct buf bytes;
+    struct text_decoder decoder;
+    bool has_seen_lf;
     bool is_over; /* end of stdin */
 };
 
@@ -42,6 +45,7 @@ struct sending {
     uint64_t deduplicated;
     uint64_t first_sequence;
     uint64_t last_sequence;
+    bool has_warned;   /* about a line that is not text */
     bool has_progress; /* stderr is a terminal */
     uint64_t begun_ns;
     uint64_t shown_ns;
@@ -68,8 +72,19 @@ static bool is_ready(void)
     return poll(&input, 1, 0) > 0;
 }
 
+/* In input without any LF, a CR ends a line. Elsewhere a lone CR is part of its line. */
+static void convert_lone_crs(struct lines *lines)
+{
+    lines->has_seen_lf = lines->has_seen_lf || has_line(lines);
+    for (size_t i = 0; lines->is_over && !lines->has_seen_lf && i < lines->bytes.size; i++) {
+        if (lines->bytes.data[i] == '\r') {
+            lines->bytes.data[i] = '\n';
+        }
+    }
+}
+
 /* Reads until there is enough for a batch, or a whole line and nothing more to read at once. */
-static int fill(struct lines *lines)
+static int fill(struct cluster *cluster, struct lines *lines)
 {
     while (!lines->is_over && (lines->bytes.size < BATCH_BYTES_MAX || !has_line(lines))) {
         if (has_line(lines) && !is_ready()) {
@@ -85,12 +100,16 @@ static int fill(struct lines *lines)
             return EXIT_REFUSED;
         }
         lines->is_over = got == 0;
-        buf_append(&lines->bytes, chunk, (size_t)got);
-        if (buf_failed(&lines->bytes)) {
-            complain("a line of stdin is larger than %d bytes, the most that a message can have",
-                     INPUT_BYTES_MAX);
+        const char *problem = text_decoder_feed(&lines->decoder, (struct bytes){chunk, (size_t)got},
+                                                lines->is_over, &lines->bytes);
+        if (problem != NULL) {
+            complain("stdin %s", problem);
             return EXIT_REFUSED;
         }
+        if (buf_failed(&lines->bytes)) {
+            return input_refuse_large(cluster, "a line of stdin", "a message");
+        }
+        convert_lone_crs(lines);
     }
     return 0;
 }
@@ -109,6 +128,7 @@ static bool find_line(const struct lines *lines, size_t at, struct bytes *line, 
     }
     *line = (struct bytes){begin, end == NULL ? left : (size_t)(end - begin)};
     *next = at + line->size + (end != NULL);
+    *line = text_line_content(*line);
     return true;
 }
 
@@ -123,8 +143,22 @@ static void forget_taken(struct lines *lines, size_t taken)
 
 /* ---- one batch ---- */
 
+/* A payload may be any bytes, so such a line is still sent. */
+static void warn_if_not_text(struct sending *sending, struct bytes line)
+{
+    if (sending->has_warned || line.size == 0 ||
+        (bytes_is_utf8(line) && memchr(line.data, 0, line.size) == NULL)) {
+        return;
+    }
+    sending->has_warned = true;
+    complain("warning: line %" PRIu64 " is not UTF-8 text and is sent as bytes; convert Latin-1, "
+             "Windows-1252 or UTF-16 with iconv -t UTF-8",
+             sending->sent + sending->count + 1);
+}
+
 static void add_message(struct sending *sending, struct bytes line)
 {
+    warn_if_not_text(sending, line);
     Raftogram__V1__SendMessageRequest *row = &sending->rows[sending->count];
     raftogram__v1__send_message_request__init(row);
     row->channel_id = sending->channel_id;
@@ -292,7 +326,7 @@ static int send_all(struct sending *sending)
 {
     int code = 0;
     while (code == 0 && (!sending->lines.is_over || sending->lines.bytes.size > 0)) {
-        code = fill(&sending->lines);
+        code = fill(sending->cluster, &sending->lines);
         if (code == 0) {
             code = send_batch(sending);
         }
@@ -322,7 +356,7 @@ int send_lines(struct cluster *cluster, const struct arguments *arguments, const
     sending->id_size = id_size;
     sending->has_progress = isatty(STDERR_FILENO) == 1;
     sending->begun_ns = clock_monotonic_ns(clock_system());
-    buf_init(&sending->lines.bytes, INPUT_BYTES_MAX + READ_BYTES);
+    buf_init(&sending->lines.bytes, INPUT_BYTES_MAX + 2 * READ_BYTES);
     int code = send_all(sending);
     if (code != 0) {
         complain_of_rest(sending);

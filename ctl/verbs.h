@@ -65,6 +65,8 @@ void verbs_print_help(const struct verb *verb);
 
 /* Finds the last sequence of a channel by ListChannels. Returns 0, or an exit code after a line on
  * stderr. In verbs_messenger.c. */
-int channel_find_end(struct cluster *cluster, const char *channel_id, uint64_t *out);
+int channel_find_end(struct cluster *cluster, const struct arguments *arguments, uint64_t *out);
+/* Reports that ListChannels does not show the channel, and returns the exit code. */
+int channel_report_absent(const struct arguments *arguments, const char *channel_id);
 
 #endif

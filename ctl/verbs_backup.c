@@ -281,7 +281,11 @@ static int run_file(const char *what, const char *path, bool is_json)
 static int run_backup(struct cluster *cluster, const struct arguments *arguments)
 {
     const char *what = arguments->operands[0];
-    const char *path = arguments->operands[1];
+    char path[PATH_MAX];
+    int code = arguments_expand_path(arguments->operands[1], path);
+    if (code != 0) {
+        return code;
+    }
     if (strcmp(what, "save") == 0) {
         return backup_save(cluster, arguments, path);
     }

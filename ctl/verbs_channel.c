@@ -98,7 +98,8 @@ static void show_channel(const struct arguments *arguments, const Raftogram__V1_
     }
 }
 
-/* Finds the channel by ListChannels. The page owns it. */
+/* Finds the channel by ListChannels. The page owns it, and is NULL if the channel is absent or the
+ * caller may not read it. */
 static int find_channel(struct cluster *cluster, const char *channel_id,
                         Raftogram__V1__ListChannelsResponse **out)
 {
@@ -113,11 +114,8 @@ static int find_channel(struct cluster *cluster, const char *channel_id,
         return code;
     }
     if (page->n_channels == 0 || strcmp(page->channels[0]->channel_id, channel_id) != 0) {
-        char subject[CLUSTER_SUBJECT_BYTES_MAX];
-        cluster_describe("channel", channel_id, subject);
-        complain("%sno such channel (CHANNEL_NOT_FOUND)", subject);
         raftogram__v1__list_channels_response__free_unpacked(page, NULL);
-        return EXIT_REFUSED;
+        page = NULL;
     }
     *out = page;
     return 0;
@@ -127,6 +125,9 @@ static int run_info(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__ListChannelsResponse *page;
     int code = find_channel(cluster, arguments->operands[1], &page);
+    if (code == 0 && page == NULL) {
+        return channel_report_absent(arguments, arguments->operands[1]);
+    }
     if (code == 0) {
         show_channel(arguments, page->channels[0]);
         raftogram__v1__list_channels_response__free_unpacked(page, NULL);
@@ -180,6 +181,34 @@ static int run_create(struct cluster *cluster, const struct arguments *arguments
     return EXIT_DONE;
 }
 
+/* Finds the channel, which `*owner` holds. A caller who may manage the channel but not read it gets
+ * it from an update that changes nothing. */
+static int get_channel(struct cluster *cluster, const char *channel_id, ProtobufCMessage **owner,
+                       const Raftogram__V1__Channel **out)
+{
+    Raftogram__V1__ListChannelsResponse *page;
+    int code = find_channel(cluster, channel_id, &page);
+    if (code != 0) {
+        return code;
+    }
+    if (page != NULL) {
+        *owner = &page->base;
+        *out = page->channels[0];
+        return 0;
+    }
+    Raftogram__V1__UpdateChannelRequest request = RAFTOGRAM__V1__UPDATE_CHANNEL_REQUEST__INIT;
+    Raftogram__V1__UpdateChannelResponse *response;
+    request.channel_id = field_of_text(channel_id);
+    code =
+        call_channel(cluster, CALL_REPEATABLE, SERVICE "UpdateChannel", channel_id, &request.base,
+                     &raftogram__v1__update_channel_response__descriptor, &response);
+    if (code == 0) {
+        *owner = &response->base;
+        *out = response->channel;
+    }
+    return code;
+}
+
 /* Limits that are not named stay: the service takes a retention as a whole. */
 static int run_update(struct cluster *cluster, const struct arguments *arguments)
 {
@@ -190,13 +219,14 @@ static int run_update(struct cluster *cluster, const struct arguments *arguments
         return EXIT_USAGE;
     }
     Raftogram__V1__Retention retention = RAFTOGRAM__V1__RETENTION__INIT;
-    Raftogram__V1__ListChannelsResponse *page = NULL;
-    int code = has_retention ? find_channel(cluster, channel_id, &page) : 0;
+    ProtobufCMessage *owner = NULL;
+    const Raftogram__V1__Channel *channel = NULL;
+    int code = has_retention ? get_channel(cluster, channel_id, &owner, &channel) : 0;
     if (code != 0) {
         return code;
     }
-    if (page != NULL && page->channels[0]->retention != NULL) {
-        retention = *page->channels[0]->retention;
+    if (channel != NULL && channel->retention != NULL) {
+        retention = *channel->retention;
     }
     set_retention(arguments, &retention);
     Raftogram__V1__UpdateChannelRequest request = RAFTOGRAM__V1__UPDATE_CHANNEL_REQUEST__INIT;
@@ -211,9 +241,7 @@ static int run_update(struct cluster *cluster, const struct arguments *arguments
         show_channel(arguments, response->channel);
         raftogram__v1__update_channel_response__free_unpacked(response, NULL);
     }
-    if (page != NULL) {
-        raftogram__v1__list_channels_response__free_unpacked(page, NULL);
-    }
+    protobuf_c_message_free_unpacked(owner, NULL);
     return code;
 }
 

@@ -227,29 +227,6 @@ static void print_status_json(const struct node *nodes, size_t count,
 
 /* ---- status ---- */
 
-/* Reports for each address why it does not answer. */
-static int complain_of_silence(const struct node_answer *answers, size_t count)
-{
-    size_t wrong_ports = 0;
-    size_t refusals = 0;
-    fflush(stdout);
-    for (size_t i = 0; i < count; i++) {
-        bool is_wrong_port = answers[i].answer.is_wrong_port;
-        wrong_ports += is_wrong_port;
-        refusals += answer_is_of_caller(&answers[i].answer);
-        complain("%s%s %s", answers[i].address, is_wrong_port ? "" : ":",
-                 answers[i].answer.message);
-    }
-    if (wrong_ports == count) {
-        return EXIT_USAGE;
-    }
-    if (refusals > 0) {
-        return EXIT_REFUSED;
-    }
-    complain("the cluster is unavailable: no node answers");
-    return EXIT_UNAVAILABLE;
-}
-
 static int show_status(struct cluster *cluster, bool is_json, uint64_t timeout_ms)
 {
     struct node_answer answers[CLUSTER_ADDRESSES_MAX];
@@ -257,7 +234,7 @@ static int show_status(struct cluster *cluster, bool is_json, uint64_t timeout_m
     const struct node_answer *leader = cluster_find_leader(answers, count);
     const Raftogram__V1__StatusResponse *best = best_status(answers, count, leader);
     if (best == NULL) {
-        return complain_of_silence(answers, count);
+        return cluster_report_failures(answers, count);
     }
     struct node nodes[NODES_MAX];
     size_t node_count = list_nodes(answers, count, best, leader != NULL, nodes);

@@ -156,7 +156,9 @@ static int run_command(struct cluster *cluster, const struct arguments *argument
 {
     struct bytes key = bytes_of_text(arguments->operands[0]);
     if (!is_text(key) || (value != NULL && !is_text(*value))) {
-        complain("keys and values are UTF-8 text without NUL");
+        complain(
+            "keys and values are UTF-8 text without NUL; convert UTF-16 or Latin-1 with iconv, "
+            "and binary data with base64");
         return EXIT_USAGE;
     }
     struct buf data = {0};
@@ -184,7 +186,7 @@ static int run_put(struct cluster *cluster, const struct arguments *arguments)
         return run_command(cluster, arguments, "SET", &value);
     }
     struct buf input;
-    int code = input_read(&input, "a value");
+    int code = input_read(cluster, &input, "a value");
     if (code == 0) {
         value = buf_bytes(&input);
         code = run_command(cluster, arguments, "SET", &value);

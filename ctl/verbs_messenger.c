@@ -116,8 +116,19 @@ const struct verb verb_channels = {
     .run = run_channels,
 };
 
-int channel_find_end(struct cluster *cluster, const char *channel_id, uint64_t *out)
+int channel_report_absent(const struct arguments *arguments, const char *channel_id)
 {
+    bool has_login = arguments->token_file != NULL || arguments->cert != NULL;
+    char subject[CLUSTER_SUBJECT_BYTES_MAX];
+    cluster_describe("channel", channel_id, subject);
+    complain("%sno such channel%s (CHANNEL_NOT_FOUND)", subject,
+             has_login ? ", or no permission to read it" : "");
+    return EXIT_REFUSED;
+}
+
+int channel_find_end(struct cluster *cluster, const struct arguments *arguments, uint64_t *out)
+{
+    const char *channel_id = arguments->operands[0];
     Raftogram__V1__ListChannelsRequest request = RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__INIT;
     Raftogram__V1__ListChannelsResponse *page;
     /* The id sorts before all longer ids that begin with it. */
@@ -136,10 +147,7 @@ int channel_find_end(struct cluster *cluster, const char *channel_id, uint64_t *
         return code;
     }
     if (page->n_channels == 0 || strcmp(page->channels[0]->channel_id, channel_id) != 0) {
-        char subject[CLUSTER_SUBJECT_BYTES_MAX];
-        cluster_describe("channel", channel_id, subject);
-        complain("%sno such channel (CHANNEL_NOT_FOUND)", subject);
-        code = EXIT_REFUSED;
+        code = channel_report_absent(arguments, channel_id);
     } else {
         *out = page->channels[0]->last_sequence;
     }
@@ -318,9 +326,10 @@ static int run_send(struct cluster *cluster, const struct arguments *arguments)
         return send_message(cluster, arguments, bytes_of_text(text));
     }
     struct buf payload;
-    int code = input_read(&payload, "a message");
-    if (code == 0 && payload.size == 0) {
-        complain("stdin is empty: nothing was sent");
+    int code = input_read(cluster, &payload, "a message");
+    /* Without an id, empty input is most likely from a failed command before the pipe. */
+    if (code == 0 && payload.size == 0 && arguments->id == NULL) {
+        complain("stdin is empty: nothing was sent; to send an empty message, give -id");
         code = EXIT_USAGE;
     }
     if (code == 0) {
@@ -335,13 +344,15 @@ const struct verb verb_send = {
     .synopsis = "CHANNEL TEXT|-|-lines [-author A] [-id ID]",
     .summary = "Sends a message, or many",
     .help =
-        "  TEXT        the message; - reads it from stdin, text or not\n"
+        "  TEXT        the message; - reads it from stdin, byte for byte. Empty stdin is\n"
+        "              refused unless -id is given.\n"
         "  -lines      each line of stdin is a message. They are stored in order, in batches of "
         "up\n"
         "              to 1000. Line N has the client message id ID-N: if it stops on the way, "
         "send\n"
         "              the same input with the same -id again, and no line is stored twice.\n"
-        "              -timeout is the limit for each batch.\n"
+        "              -timeout is the limit for each batch. CRLF, a byte order mark and UTF-16\n"
+        "              are converted.\n"
         "  -author A   the author (default: $USER; with a token or a certificate, who it names)\n"
         "  -id ID      the client message id (default: random). A channel stores each id once, so\n"
         "              that a repeated send with the same id is not a second message.\n"
@@ -382,7 +393,7 @@ static int history_page(struct cluster *cluster, const Raftogram__V1__ReadHistor
 static int find_start(struct cluster *cluster, const struct arguments *arguments, uint64_t *out)
 {
     uint64_t end = 0;
-    int code = channel_find_end(cluster, arguments->operands[0], &end);
+    int code = channel_find_end(cluster, arguments, &end);
     *out = end > arguments->last ? end - arguments->last : 0;
     return code;
 }

@@ -189,7 +189,9 @@ static int follow_cluster(struct tail *tail)
         if (stop_is_wanted()) {
             break;
         }
-        if (is_final(&tail->end)) {
+        bool is_renewed = cluster_renew_credentials(tail->cluster) &&
+                          tail->end.code == GRPC_STATUS_UNAUTHENTICATED;
+        if (is_final(&tail->end) && !is_renewed) {
             complain("%s%s (%s)", subject, tail->end.message, tail->end.reason);
             return EXIT_REFUSED;
         }
@@ -209,14 +211,17 @@ static int follow_cluster(struct tail *tail)
         atomic_bool never = false;
         await(&never, NULL, backoff_ms, true);
         backoff_ms = backoff_ms * 2 < BACKOFF_MS_MAX ? backoff_ms * 2 : BACKOFF_MS_MAX;
-        tail->index = (tail->index + 1) % cluster_address_count(tail->cluster);
+        if (!is_renewed) {
+            tail->index = (tail->index + 1) % cluster_address_count(tail->cluster);
+        }
     }
     return EXIT_DONE;
 }
 
 /* ---- the beginning ---- */
 
-/* Learns the members, for the case that this node is lost, and the cluster's id. */
+/* Learns the members, for the case that this node is lost, and the cluster's id. Without the
+ * permission for Status, only the addresses of -addr are known. */
 static int learn_cluster(struct tail *tail)
 {
     Raftogram__V1__StatusRequest request = RAFTOGRAM__V1__STATUS_REQUEST__INIT;
@@ -226,11 +231,12 @@ static int learn_cluster(struct tail *tail)
         .path = STATUS_PATH,
         .what = "channel",
         .name = tail->arguments->operands[0],
+        .may_be_forbidden = true,
         .request = &request.base,
         .response = &raftogram__v1__status_response__descriptor,
     };
     int code = cluster_call(tail->cluster, &call, (ProtobufCMessage **)&status);
-    if (code != 0) {
+    if (code != 0 || status == NULL) {
         return code;
     }
     cluster_learn_members(tail->cluster, status);
@@ -250,7 +256,7 @@ static int run_tail(struct cluster *cluster, const struct arguments *arguments)
     /* -live is a cursor, not the service's live_only. If the first node is lost before a message
      * arrives, the next one must begin at the same place. */
     if (code == 0 && arguments->is_live) {
-        code = channel_find_end(cluster, arguments->operands[0], &tail.cursor);
+        code = channel_find_end(cluster, arguments, &tail.cursor);
     }
     if (code == 0) {
         code = stop_catch();
@@ -277,6 +283,9 @@ const struct verb verb_tail = {
         "one, without a gap or a duplicate. It ends with Ctrl-C (exit code 0). -timeout limits\n"
         "how long it tries to begin. If given, -timeout also limits how long it tries to\n"
         "continue after a loss (default: indefinitely).\n"
+        "\n"
+        "It needs the permission read. Without the permission status it knows only the nodes in\n"
+        "-addr, so list them all. When its token expires, it reads -token-file again.\n"
         "\n"
         "Examples:\n"
         "  raftogramctl tail general\n"

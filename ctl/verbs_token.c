@@ -3,18 +3,19 @@
 #include "auth/token.h"
 #include "base/clock.h"
 #include "base/errors.h"
+#include "base/text_file.h"
 #include "complain.h"
-#include "input.h"
+#include "credentials.h"
 #include "output.h"
 #include "verbs.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #define AUDIENCE_DEFAULT "raftogram"
 #define TTL_MS_DEFAULT (60 * 60 * 1000)
@@ -61,7 +62,8 @@ static json_t *list_roles(const char *roles)
     json_t *list = json_array();
     while (list != NULL && roles != NULL && *roles != '\0') {
         size_t size = strcspn(roles, ",");
-        if (size > 0 && json_array_append_new(list, json_stringn(roles, size)) != 0) {
+        struct bytes role = text_trim((struct bytes){roles, size});
+        if (role.size > 0 && json_array_append_new(list, json_stringn(role.data, role.size)) != 0) {
             json_decref(list);
             return NULL;
         }
@@ -161,46 +163,32 @@ static int run_new(const struct arguments *arguments)
 
 /* ---- inspect ---- */
 
-static int read_file(const char *path, size_t max_bytes, struct buf *out)
-{
-    char piece[4096];
-    FILE *file = fopen(path, "re");
-    size_t size = 1;
-    buf_init(out, max_bytes);
-    while (file != NULL && size > 0) {
-        size = fread(piece, 1, sizeof(piece), file);
-        buf_append(out, piece, size);
-    }
-    bool is_read = file != NULL && ferror(file) == 0 && !buf_failed(out);
-    if (!is_read) {
-        complain("%s: cannot be read, or is too large", path);
-    }
-    if (file != NULL) {
-        fclose(file);
-    }
-    return is_read ? 0 : EXIT_REFUSED;
-}
-
 static int read_token(const struct arguments *arguments, struct token **out)
 {
+    char path[PATH_MAX];
+    int code =
+        arguments_expand_path(arguments->operand_count > 1 ? arguments->operands[1] : "-", path);
+    if (code != 0) {
+        return code;
+    }
+    char error[PATH_MAX + 512];
     struct buf text = {0};
-    const char *path = arguments->operand_count > 1 ? arguments->operands[1] : "-";
-    int code = strcmp(path, "-") == 0 ? input_read(&text, "a token")
-                                      : read_file(path, 2 * TOKEN_BYTES_MAX, &text);
-    if (code == 0) {
-        struct bytes token = buf_bytes(&text);
-        const char *data = token.data;
-        while (token.size > 0 && isspace((unsigned char)data[token.size - 1])) {
-            token.size--;
-        }
+    int rc =
+        strcmp(path, "-") == 0
+            ? text_file_read_fd(STDIN_FILENO, "stdin", CREDENTIALS_TOKEN_FILE_BYTES_MAX, &text,
+                                error, sizeof(error))
+            : text_file_read(path, CREDENTIALS_TOKEN_FILE_BYTES_MAX, &text, error, sizeof(error));
+    if (rc != 0) {
+        complain("%s", error);
+    } else {
         const char *reason = "out of memory";
-        if (token_read(token, out, &reason) != 0) {
+        rc = token_read(credentials_find_token(buf_bytes(&text)), out, &reason);
+        if (rc != 0) {
             complain("the token %s", reason);
-            code = EXIT_REFUSED;
         }
     }
     buf_finish(&text);
-    return code;
+    return rc == 0 ? 0 : EXIT_REFUSED;
 }
 
 /* `*result` becomes what is to be printed. */
@@ -214,7 +202,12 @@ static int check_signature(const struct arguments *arguments, const struct token
     struct buf pem = {0};
     struct token_key *key = NULL;
     const char *reason = "out of memory";
-    int code = read_file(arguments->key, TOKEN_KEY_BYTES_MAX, &pem);
+    char error[PATH_MAX + 512];
+    int code = 0;
+    if (text_file_read(arguments->key, TOKEN_KEY_BYTES_MAX, &pem, error, sizeof(error)) != 0) {
+        complain("%s", error);
+        code = EXIT_REFUSED;
+    }
     if (code == 0 && token_key_read_public(buf_bytes(&pem), &key, &reason) != 0) {
         complain("%s: %s", arguments->key, reason);
         code = EXIT_REFUSED;
@@ -339,7 +332,7 @@ const struct verb verb_token = {
         "  -aud A       audience (default raftogram)\n"
         "  -iss I       issuer (default none)\n"
         "  -kid K       id of the key (default: the file's name without .pem)\n"
-        "  -ttl D       lifetime: 15m, 8h (default 1h)\n"
+        "  -ttl D       lifetime: 15m, 8h, 7d (default 1h)\n"
         "inspect reads a token from a file or from stdin and shows it. With the public key in\n"
         "-key it also checks the signature: exit code 1 when it is wrong.\n"
         "A token is a password: neither verb takes one as an argument.\n"

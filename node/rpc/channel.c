@@ -127,6 +127,11 @@ void rpc_channel_destroy(struct rpc_channel *channel)
     free(channel);
 }
 
+bool rpc_channel_is_idle(const struct rpc_channel *channel)
+{
+    return atomic_load(&channel->calls) == 0;
+}
+
 void rpc_channel_reset_backoff(struct rpc_channel *channel)
 {
     grpc_channel_reset_connect_backoff(channel->grpc);

@@ -208,6 +208,8 @@ int rpc_channel_create(struct rpc_loop *loop, const struct rpc_channel_options *
                        struct rpc_channel **out);
 /* Requires that its calls are over. Accepts NULL. */
 void rpc_channel_destroy(struct rpc_channel *channel);
+/* Returns whether all its calls are over. */
+bool rpc_channel_is_idle(const struct rpc_channel *channel);
 /* Resets the reconnect backoff and dials. Calls that do not wait for readiness fail until the dial
  * has ended. */
 void rpc_channel_reset_backoff(struct rpc_channel *channel);

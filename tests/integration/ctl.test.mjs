@@ -291,7 +291,7 @@ describe('tokens', () => {
     chmodSync(open, 0o644);
     await fail(1, ['token', 'new', 'a', '-key', open], /open\.pem: others can read or write it/);
     chmodSync(keys.ES256.public, 0o600);
-    await fail(1, ['token', 'new', 'a', '-key', keys.ES256.public], /is not a PEM file with a PRIVATE KEY/);
+    await fail(1, ['token', 'new', 'a', '-key', keys.ES256.public], /private key/i);
     await fail(1, ['token', 'new', 'a', '-key', '/nowhere'], /cannot be read/);
     await fail(2, ['token', 'new', 'a'], /wants -key FILE/);
     await fail(2, ['token', 'new', '-key', open], /wants a subject/);
@@ -440,7 +440,7 @@ describe('each verb against a cluster', () => {
     await succeed(['create', 'lines', '-addr', leader.grpc]);
     const lines = Array.from({ length: 2500 }, (_, i) => `line ${i} ${'é'.repeat(i % 50)}`);
     lines[7] = '';
-    lines[8] = 'with a carriage return\r';
+    lines[8] = 'with a carriage return\r inside';
     const args = ['send', 'lines', '-lines', '-author', 'ann', '-addr', follower.grpc];
     const table = rows(await succeed([...args, '-id', 'run'], { input: lines.join('\n') }));
     assert.deepEqual(table, [['CHANNEL', 'MESSAGES', 'DEDUPLICATED', 'FIRST', 'LAST', 'ID'], ['lines', '2500', '0', '1', '2500', 'run']]);
