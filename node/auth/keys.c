@@ -1,16 +1,18 @@
 /* The keys of tokens: <kid>.pem in one directory. */
 #include "auth/auth_internal.h"
+#include "auth/pem_file.h"
 #include "auth/secret_file.h"
+#include "base/text_file.h"
 
 #include <assert.h>
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <openssl/sha.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <sys/statvfs.h>
+#include <unistd.h>
 
 bool auth_is_key_file(const char *name)
 {
@@ -24,37 +26,21 @@ static int is_key_entry(const struct dirent *entry)
     return auth_is_key_file(entry->d_name);
 }
 
-/* So Kubernetes mounts secrets, in directories that everybody could write. */
-static bool is_on_read_only_mount(const char *path)
-{
-    struct statvfs mount;
-    return statvfs(path, &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
-}
-
 /* Who may write the directory may add a key. */
 static int check_directory(const char *path, const struct auth_error *error)
 {
-    struct stat status;
-    if (stat(path, &status) != 0) {
-        int number = errno;
-        snprintf(error->text, error->size, "%s: cannot be read: %s", path, strerror(number));
-        return number == ENOENT || number == ENOTDIR ? ERR_NOT_FOUND
-               : number == EACCES                    ? ERR_ACCESS
-                                                     : ERR_IO;
-    }
-    if (!S_ISDIR(status.st_mode)) {
-        snprintf(error->text, error->size, "%s: is not a directory", path);
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0 && errno == ENOTDIR) {
+        snprintf(error->text, error->size,
+                 "%s: is not a directory; name the directory that holds <kid>.pem", path);
         return ERR_INVALID;
     }
-    mode_t mode = status.st_mode & ~(mode_t)(S_IROTH | S_IRGRP);
-    if (secret_file_check_mode(path, mode, status.st_gid, error->text, error->size) != 0 &&
-        !is_on_read_only_mount(path)) {
-        snprintf(error->text, error->size,
-                 "%s: others can write to this directory (mode %04o); run: chmod 0755 %s", path,
-                 (unsigned)(status.st_mode & 07777), path);
-        return ERR_ACCESS;
+    if (fd < 0) {
+        return text_file_fail(path, errno, error->text, error->size);
     }
-    return 0;
+    int rc = secret_file_check_public(fd, path, error->text, error->size);
+    close(fd);
+    return rc;
 }
 
 /* What a token of this key proves depends on all these. */
@@ -87,7 +73,7 @@ static int load_key(struct auth_rules *rules, const char *name, const struct aut
     memcpy(key->kid, name, kid_size);
     struct buf pem = {0};
     const char *reason = NULL;
-    int rc = secret_file_read(path, TOKEN_KEY_BYTES_MAX, &pem, error->text, error->size);
+    int rc = pem_file_read_public_key(path, &pem, error->text, error->size);
     if (rc == 0) {
         rc = token_key_read_public(buf_bytes(&pem), &key->key, &reason);
         if (rc == ERR_INVALID) {

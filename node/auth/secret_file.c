@@ -2,15 +2,22 @@
 #include "auth/secret_file.h"
 
 #include "base/errors.h"
+#include "base/text_file.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/posix_acl.h>
+#include <linux/posix_acl_xattr.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/xattr.h>
 #include <unistd.h>
+
+#define ACL_ENTRIES_MAX 64 /* a longer ACL is judged by the mode alone */
 
 static bool is_own_group(gid_t group)
 {
@@ -25,88 +32,131 @@ static bool is_own_group(gid_t group)
     return is_own;
 }
 
-int secret_file_check_mode(const char *path, mode_t mode, gid_t group, char *error,
-                           size_t error_size)
+static bool is_foreign_entry(const struct posix_acl_xattr_entry *entry, const struct stat *status)
 {
-    const char *who = NULL;
-    if ((mode & S_IRWXO & ~(mode_t)S_IXOTH) != 0) {
-        who = "others";
-    } else if ((mode & S_IRWXG & ~(mode_t)S_IXGRP) != 0 && !is_own_group(group)) {
-        who = "a group that this process is not in";
+    uint32_t id = le32toh(entry->e_id);
+    switch (le16toh(entry->e_tag)) {
+    case ACL_USER:
+        return id != 0 && id != geteuid() && id != status->st_uid;
+    case ACL_GROUP_OBJ:
+        return !is_own_group(status->st_gid);
+    case ACL_GROUP:
+        return !is_own_group(id);
+    default:
+        return false;
     }
+}
+
+/* Returns who has one of `permissions` (ACL_READ, ACL_WRITE) and must not, or NULL. */
+static const char *find_outsider(int fd, const struct stat *status, unsigned permissions)
+{
+    if ((status->st_mode & permissions) != 0) {
+        return "others";
+    }
+    /* In a file with an ACL the group bits are its mask, which limits every entry (acl(5)). */
+    unsigned granted = status->st_mode >> 3 & permissions;
+    if (granted == 0 || is_own_group(status->st_gid)) {
+        return NULL;
+    }
+    struct {
+        struct posix_acl_xattr_header header;
+        struct posix_acl_xattr_entry entries[ACL_ENTRIES_MAX];
+    } acl;
+    ssize_t size = fgetxattr(fd, "system.posix_acl_access", &acl, sizeof(acl));
+    if (size <= (ssize_t)sizeof(acl.header) ||
+        le32toh(acl.header.a_version) != POSIX_ACL_XATTR_VERSION) {
+        return "a group that this process is not in";
+    }
+    size_t count = ((size_t)size - sizeof(acl.header)) / sizeof(acl.entries[0]);
+    for (size_t i = 0; i < count; i++) {
+        if ((le16toh(acl.entries[i].e_perm) & granted) != 0 &&
+            is_foreign_entry(&acl.entries[i], status)) {
+            return "another user or group in its ACL";
+        }
+    }
+    return NULL;
+}
+
+static bool is_on_read_only_mount(int fd)
+{
+    struct statvfs mount;
+    return fstatvfs(fd, &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
+}
+
+int secret_file_check_private(int fd, const char *path, char *error, size_t error_size)
+{
+    struct stat status;
+    if (fstat(fd, &status) != 0) {
+        return text_file_fail(path, errno, error, error_size);
+    }
+    const char *who = find_outsider(fd, &status, ACL_READ | ACL_WRITE);
     if (who == NULL) {
         return 0;
     }
-    snprintf(error, error_size, "%s: %s can read or write it (mode %04o); run: chmod 0600 %s", path,
-             who, (unsigned)(mode & 07777), path);
+    snprintf(error, error_size, "%s: %s can read or write it (mode %04o); run: chmod 0600 %s%s",
+             path, who, (unsigned)(status.st_mode & 07777), path,
+             is_on_read_only_mount(fd) ? " (the mount is read-only, so change its source; in "
+                                         "Kubernetes set defaultMode: 0440 and fsGroup)"
+                                       : "");
     return ERR_ACCESS;
 }
 
-static int fail_open(const char *path, int number, char *error, size_t error_size)
+int secret_file_check_public(int fd, const char *path, char *error, size_t error_size)
 {
-    snprintf(error, error_size, "%s: cannot be read: %s", path, strerror(number));
-    switch (number) {
-    case ENOENT:
-    case ENOTDIR:
-        return ERR_NOT_FOUND;
-    case EACCES:
-    case EPERM:
-        return ERR_ACCESS;
-    default:
-        return ERR_IO;
+    struct stat status;
+    if (fstat(fd, &status) != 0) {
+        return text_file_fail(path, errno, error, error_size);
     }
+    /* Kubernetes mounts secrets read-only, in directories of mode 1777. */
+    const char *who = find_outsider(fd, &status, ACL_WRITE);
+    if (who == NULL || is_on_read_only_mount(fd)) {
+        return 0;
+    }
+    bool is_directory = S_ISDIR(status.st_mode);
+    snprintf(error, error_size, "%s: %s can write to this %s (mode %04o); run: chmod %s %s", path,
+             who, is_directory ? "directory" : "file", (unsigned)(status.st_mode & 07777),
+             is_directory ? "0755" : "0644", path);
+    return ERR_ACCESS;
 }
 
-static int read_all(int fd, const char *path, size_t max_bytes, struct buf *out, char *error,
-                    size_t error_size)
+int secret_file_open(const char *path, int *fd, char *error, size_t error_size)
 {
-    char piece[4096];
-    size_t total = 0;
-    for (;;) {
-        ssize_t size = read(fd, piece, sizeof(piece));
-        if (size < 0 && errno == EINTR) {
-            continue;
-        }
-        if (size < 0) {
-            return fail_open(path, errno, error, error_size);
-        }
-        if (size == 0) {
-            break;
-        }
-        total += (size_t)size;
-        if (total > max_bytes) {
-            snprintf(error, error_size, "%s: is larger than %zu bytes", path, max_bytes);
-            return ERR_INVALID;
-        }
-        buf_append(out, piece, (size_t)size);
+    int opened = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+    if (opened < 0) {
+        return text_file_fail(path, errno, error, error_size);
     }
-    if (buf_failed(out)) {
-        snprintf(error, error_size, "%s: out of memory", path);
-        return ERR_NOMEM;
+    struct stat status;
+    int rc = 0;
+    if (fstat(opened, &status) != 0) {
+        rc = text_file_fail(path, errno, error, error_size);
+    } else if (S_ISDIR(status.st_mode)) {
+        snprintf(error, error_size, "%s: is not a regular file but a directory; name a file in it",
+                 path);
+        rc = ERR_INVALID;
+    } else if (!S_ISREG(status.st_mode)) {
+        snprintf(error, error_size, "%s: is not a regular file but a %s; save it to a file", path,
+                 S_ISFIFO(status.st_mode) ? "pipe (FIFO)" : "device");
+        rc = ERR_INVALID;
     }
+    if (rc != 0) {
+        close(opened);
+        return rc;
+    }
+    *fd = opened;
     return 0;
 }
 
 int secret_file_read(const char *path, size_t max_bytes, struct buf *out, char *error,
                      size_t error_size)
 {
-    /* Not blocking: the path may name a FIFO. */
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
-    if (fd < 0) {
-        return fail_open(path, errno, error, error_size);
+    int fd = -1;
+    int rc = secret_file_open(path, &fd, error, error_size);
+    if (rc != 0) {
+        return rc;
     }
-    struct stat status;
-    int rc;
-    if (fstat(fd, &status) != 0) {
-        rc = fail_open(path, errno, error, error_size);
-    } else if (!S_ISREG(status.st_mode)) {
-        snprintf(error, error_size, "%s: is not a regular file", path);
-        rc = ERR_INVALID;
-    } else {
-        rc = secret_file_check_mode(path, status.st_mode, status.st_gid, error, error_size);
-    }
+    rc = secret_file_check_private(fd, path, error, error_size);
     if (rc == 0) {
-        rc = read_all(fd, path, max_bytes, out, error, error_size);
+        rc = text_file_read_fd(fd, path, max_bytes, out, error, error_size);
     }
     close(fd);
     return rc;

@@ -120,11 +120,17 @@ static const char *explain_pem(struct bytes pem, bool is_private)
     if (!is_private && mentions(pem, "BEGIN CERTIFICATE-----")) {
         return "is a certificate; write its public key: openssl x509 -noout -pubkey";
     }
+    if (!is_private && (mentions(pem, "ssh-") || mentions(pem, "ecdsa-sha2-"))) {
+        return "is an SSH public key; convert it: ssh-keygen -e -m PKCS8 -f FILE";
+    }
+    if (!is_private && mentions(pem, "\"kty\"")) {
+        return "is a JSON Web Key; export it as a PEM file with a PUBLIC KEY";
+    }
     if (is_private && mentions(pem, "ENCRYPTED")) {
         return "is encrypted; write it without a password: openssl pkey";
     }
     return is_private ? "is not a PEM file with a PRIVATE KEY"
-                      : "is not a PEM file with a PUBLIC KEY";
+                      : "is not a PEM file with a PUBLIC KEY; write one: openssl pkey -pubout";
 }
 
 static int read_key(struct bytes pem, bool is_private, struct token_key **out, const char **reason)

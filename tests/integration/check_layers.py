@@ -41,8 +41,8 @@ PROGRAM = "daemon"
 # Pairs that may share these headers only.
 ONLY_HEADERS = {
     ("config", "auth"): {"node/auth/settings.h"},
-    ("tls", "auth"): {"node/auth/secret_file.h"},
-    ("ctl", "auth"): {"node/auth/token.h", "node/auth/secret_file.h"},
+    ("tls", "auth"): {"node/auth/pem_file.h", "node/auth/secret_file.h"},
+    ("ctl", "auth"): {"node/auth/token.h", "node/auth/pem_file.h", "node/auth/secret_file.h"},
     ("peer", "raft"): {"node/raft/raft.h"},
     ("frontend_grpc", "dispatch"): {"node/dispatch/dispatch.h", "node/dispatch/frontend.h",
                                     "node/dispatch/login.h"},

@@ -110,21 +110,21 @@ static void test_one_faulty_key_changes_nothing(void **state)
     expect_token(auth, sign_with(&second, "b", claims_at(NOW_S + 60, "")), AUTH_OK, "");
 }
 
-static void test_a_key_file_that_others_can_read_changes_nothing(void **state)
+static void test_a_key_file_that_others_can_write_changes_nothing(void **state)
 {
-    const mode_t modes[] = {0604, 0602, 0666, 0607};
+    const mode_t modes[] = {0646, 0602, 0666, 0607};
     for (size_t i = 0; i < 4; i++) {
         write_file("b.pem", second.public, modes[i]);
-        expect_kept(ERR_ACCESS, "/b.pem: others can read or write it");
+        expect_kept(ERR_ACCESS, "/b.pem: others can write");
     }
     /* The group's bits count when the group is not ours; only root may give a file away. */
     if (geteuid() == 0) {
         char path[256];
         snprintf(path, sizeof(path), "%s/b.pem", dir);
         assert_int_equal(chown(path, 0, 54321), 0);
-        assert_int_equal(chmod(path, 0640), 0);
+        assert_int_equal(chmod(path, 0660), 0);
         expect_kept(ERR_ACCESS, "/b.pem: a group that this process is not in");
-        assert_int_equal(chmod(path, 0600), 0);
+        assert_int_equal(chmod(path, 0644), 0);
         assert_int_equal(auth_reload(auth, settings, error, sizeof(error)), 0);
     }
 }
@@ -311,7 +311,7 @@ int main(void)
         TEST(test_what_is_prepared_counts_when_it_is_committed),
         TEST(test_a_remembered_token_ends_with_its_key),
         TEST(test_one_faulty_key_changes_nothing),
-        TEST(test_a_key_file_that_others_can_read_changes_nothing),
+        TEST(test_a_key_file_that_others_can_write_changes_nothing),
         TEST(test_a_directory_that_others_can_write_changes_nothing),
         TEST(test_an_empty_directory_changes_nothing),
         TEST(test_faulty_users_keep_the_keys_as_they_were),
