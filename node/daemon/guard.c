@@ -1,4 +1,6 @@
 /* Who clients are, what they may do, and the file that keeps what they did. */
+#include "daemon/guard.h"
+
 #include "auth/audit.h"
 #include "auth/auth.h"
 #include "base/address.h"
@@ -9,11 +11,35 @@
 #include <stdio.h>
 #include <string.h>
 
+const char *daemon_peer_tls_name(const struct config *config)
+{
+    const struct config_cluster *cluster = &config->cluster;
+    for (size_t i = 0; i < cluster->peer_count; i++) {
+        if (strcmp(cluster->peers[i].node_id, cluster->node_id) == 0) {
+            return cluster->peers[i].tls_name;
+        }
+    }
+    return cluster->node_id;
+}
+
+static int check_own_certificate(struct daemon *daemon, char *error, size_t error_size)
+{
+    const struct config *config = daemon->config;
+    const struct tls_files files = daemon_peer_tls_files(config);
+    bool is_needed =
+        config->peer_tls.mode == CONFIG_PEER_TLS_REQUIRED && config->cluster.peer_count != 1;
+    return tls_nodes_check_start(daemon->peer_tls, &files, daemon_peer_tls_name(config), is_needed,
+                                 error, error_size);
+}
+
 int daemon_open_guard(struct daemon *daemon, char *error, size_t error_size)
 {
     const struct config *config = daemon->config;
     int fd;
-    int rc = auth_open(&config->auth, &daemon->auth, error, error_size);
+    int rc = daemon->peer_tls != NULL ? check_own_certificate(daemon, error, error_size) : 0;
+    if (rc == 0) {
+        rc = auth_open(&config->auth, &daemon->auth, error, error_size);
+    }
     if (rc != 0 || config->audit_file[0] == '\0') {
         return rc;
     }

@@ -10,6 +10,7 @@
 #include "base/errors.h"
 #include "base/log.h"
 #include "daemon/daemon_internal.h"
+#include "daemon/guard.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -74,12 +75,13 @@ struct reload_figures {
 };
 
 static const struct metric rows[] = {
-    METRIC_ROW(METRIC_GAUGE, reload_figures, certificate_expiry,
-               "certificate_expiry_timestamp_seconds",
-               "When the certificate for clients expires, since 1970; 0: there is none."),
-    METRIC_ROW(METRIC_GAUGE, reload_figures, peer_certificate_expiry,
-               "peer_certificate_expiry_timestamp_seconds",
-               "When the certificate for other nodes expires, since 1970; 0: there is none."),
+    METRIC_ROW(
+        METRIC_GAUGE, reload_figures, certificate_expiry, "certificate_expiry_timestamp_seconds",
+        "When the certificate for clients or an issuer expires, since 1970; 0: there is none."),
+    METRIC_ROW(
+        METRIC_GAUGE, reload_figures, peer_certificate_expiry,
+        "peer_certificate_expiry_timestamp_seconds",
+        "When the certificate for other nodes or an issuer expires, since 1970; 0: there is none."),
     METRIC_ROW(METRIC_COUNTER, reload_figures, file_reloads, "file_reloads_total",
                "Reloads of certificates and other files that took effect."),
     METRIC_ROW(METRIC_COUNTER, reload_figures, file_reloads_failed, "file_reloads_failed_total",
@@ -149,7 +151,8 @@ static int prepare(struct daemon *daemon, bool is_asked, struct candidate *out, 
         rc = tls_prepare(&clients, &out->clients, error, error_size);
     }
     if (rc == 0 && daemon->peer_tls != NULL) {
-        rc = tls_nodes_prepare(&nodes, &out->nodes, error, error_size);
+        rc = tls_nodes_prepare(daemon->peer_tls, &nodes, daemon_peer_tls_name(daemon->config),
+                               &out->nodes, error, error_size);
     }
     if (rc == 0) {
         rc = daemon_prepare_guard(daemon, out->config, &out->rules, &out->audit_fd, error,
@@ -236,7 +239,7 @@ static void report_ignored(const struct config *running, const struct config *re
     }
 }
 
-static void reload(struct daemon *daemon, bool is_asked)
+static int reload(struct daemon *daemon, bool is_asked)
 {
     struct candidate candidate = {.audit_fd = -1};
     char error[CONFIG_ERROR_BYTES_MAX];
@@ -244,21 +247,24 @@ static void reload(struct daemon *daemon, bool is_asked)
     int rc = prepare(daemon, is_asked, &candidate, error, sizeof(error));
     if (atomic_load(&daemon->reload.is_ending)) {
         discard(&candidate);
-        return;
+        return ERR_CLOSED;
     }
     if (rc != 0) {
         discard(&candidate);
         atomic_fetch_add(&daemon->reload.failed, 1);
         daemon_audit_reload(daemon, "FAILED");
         log_error("daemon", "files were not reloaded: the old ones stay in use",
-                  LOG_STR("reason", error), LOG_STR("cause", cause));
-        return;
+                  LOG_STR("reason", error), LOG_STR("cause", cause),
+                  LOG_STR("event", "reload_refused"));
+        return rc;
     }
     report_ignored(daemon->config, candidate.config);
     commit(daemon, &candidate);
     atomic_fetch_add(&daemon->reload.done, 1);
     daemon_audit_reload(daemon, "OK");
-    log_info("daemon", "files were reloaded", LOG_STR("cause", cause));
+    log_info("daemon", "files were reloaded", LOG_STR("cause", cause),
+             LOG_STR("event", "reloaded"));
+    return 0;
 }
 
 /* ---- the thread ---- */
@@ -300,9 +306,10 @@ static void *run_reloads(void *context)
     struct daemon *daemon = context;
     struct daemon_reload *state = &daemon->reload;
     bool is_auth_changed = false;
+    bool is_early = false; /* a certificate was not valid yet: try it again */
     while (!atomic_load(&state->is_ending)) {
         sleep_at_bell(state, LOOK_INTERVAL_NS);
-        bool has_changed = daemon_stamp_files(daemon) != state->stamp ||
+        bool has_changed = is_early || daemon_stamp_files(daemon) != state->stamp ||
                            (auth_has_changed(daemon->auth) && !is_auth_changed);
         if (has_changed && !atomic_load(&state->is_asked)) {
             await_settled(daemon, state);
@@ -310,7 +317,7 @@ static void *run_reloads(void *context)
         bool is_asked = atomic_exchange(&state->is_asked, false);
         if (!atomic_load(&state->is_ending) && (is_asked || has_changed)) {
             state->stamp = daemon_stamp_files(daemon);
-            reload(daemon, is_asked);
+            is_early = reload(daemon, is_asked) == ERR_BUSY;
             is_auth_changed = auth_has_changed(daemon->auth); /* it was not read: reported once */
         }
     }

@@ -158,6 +158,13 @@ static void note_client(struct tls_connection *connection)
     if (cert != NULL) {
         connection->has_client = true;
         connection->client.expires_ms = tls_time_ms(X509_get0_notAfter(cert));
+        const STACK_OF(X509) *chain = SSL_get0_verified_chain(connection->ssl);
+        for (int i = 0; i < sk_X509_num(chain); i++) {
+            int64_t expires_ms = tls_time_ms(X509_get0_notAfter(sk_X509_value(chain, i)));
+            if (expires_ms < connection->client.expires_ms) {
+                connection->client.expires_ms = expires_ms;
+            }
+        }
         tls_first_name(cert, connection->client.name);
         X509_free(cert);
     }

@@ -5,12 +5,12 @@
 #include "base/log.h"
 
 #include <openssl/err.h>
+#include <openssl/x509v3.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #define VERIFY_DEPTH 5
-#define NODE_CHAIN_BYTES_MAX (16 << 10) /* parsed on the thread that reads from the members */
 /* TLS 1.2: forward secrecy and authenticated encryption, as HTTP/2 requires. */
 #define CIPHERS "ECDHE+AESGCM:ECDHE+CHACHA20"
 
@@ -103,7 +103,9 @@ static struct tls_identity *identity_of(const struct tls_material *material)
         free(identity);
         return NULL;
     }
-    *identity = (struct tls_identity){context, material->expires_ms};
+    struct tls_chain chain;
+    tls_chain_build(&chain, material, NULL);
+    *identity = (struct tls_identity){context, tls_chain_expires_ms(&chain)};
     return identity;
 }
 
@@ -120,9 +122,35 @@ struct tls_identity *tls_identity_for_nodes(const struct tls_material *material)
         SSL_CTX_set_verify(identity->context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
                            NULL);
         SSL_CTX_set_cert_verify_callback(identity->context, verify_later, NULL);
-        SSL_CTX_set_max_cert_list(identity->context, NODE_CHAIN_BYTES_MAX);
+        SSL_CTX_set_max_cert_list(identity->context, TLS_NODE_CHAIN_BYTES_MAX);
     }
     return identity;
+}
+
+/* One valid CA is enough: during a rotation the file holds the old one too. */
+static int check_client_cas(const STACK_OF(X509) * cas, const char *path, char *error,
+                            size_t error_size)
+{
+    int rc = 0;
+    for (int i = 0; i < sk_X509_num(cas) && (i == 0 || rc != 0); i++) {
+        const struct tls_chain alone = {.certs = {sk_X509_value(cas, i)}, .count = 1};
+        rc = tls_chain_check_time(&alone, path, error, error_size);
+    }
+    return rc;
+}
+
+/* Looks for what makes the handshakes of clients fail. */
+static int check_for_clients(const struct tls_material *material, const struct tls_files *files,
+                             char *error, size_t error_size)
+{
+    struct tls_chain chain;
+    tls_chain_build(&chain, material, NULL);
+    int rc = tls_chain_check_time(&chain, files->cert_file, error, error_size);
+    if (rc == 0) {
+        rc = tls_check_usage(material->cert, X509_PURPOSE_SSL_SERVER, files->cert_file, error,
+                             error_size);
+    }
+    return rc == 0 ? check_client_cas(material->cas, files->ca_file, error, error_size) : rc;
 }
 
 static int create_identity(const struct tls_files *files, bool is_reload, struct tls_identity **out,
@@ -133,14 +161,15 @@ static int create_identity(const struct tls_files *files, bool is_reload, struct
     if (rc != 0) {
         return rc;
     }
-    char late[512];
-    rc = tls_material_check_time(&material, files->cert_file, late, sizeof(late));
+    char reason[1024];
+    rc = check_for_clients(&material, files, reason, sizeof(reason));
     if (rc != 0 && is_reload) {
-        snprintf(error, error_size, "%s", late);
+        snprintf(error, error_size, "%s", reason);
         goto finish_material;
     }
     if (rc != 0) { /* the node still has its peers, and its clock may be wrong */
-        log_warn("tls", "clients will refuse this node's certificate", LOG_STR("reason", late));
+        log_warn("tls", "clients will refuse this node's certificate, or be refused",
+                 LOG_STR("event", "certificate_unusable"), LOG_STR("reason", reason));
         rc = 0;
     }
     struct tls_identity *identity = identity_of(&material);

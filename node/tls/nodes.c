@@ -20,6 +20,7 @@
 #include <time.h>
 
 #define CHAIN_BYTES_MAX (64u << 10) /* of a certificate that another node shows */
+#define CHAIN_FRAMING_BYTES 64      /* that TLS adds to the certificates of a chain, at most */
 #define VERIFY_DEPTH 5
 /* Verifying costs two signatures, so what was decided is remembered for a while. */
 #define DECISIONS_MAX 16
@@ -36,6 +37,7 @@ struct decision {
 struct tls_node_identity {
     atomic_uint references;
     struct tls_material material;
+    struct tls_chain chain;
     struct tls_node_files files;
     X509_STORE *trusted;
     struct tls_identity *server; /* until tls_nodes_commit() */
@@ -53,20 +55,8 @@ struct tls_nodes {
 
 /* ---- identities ---- */
 
-static void describe_name(const X509_NAME *name, char *out, size_t size)
-{
-    char text[128] = "";
-    if (X509_NAME_get_text_by_NID(name, NID_commonName, text, sizeof(text)) <= 0) {
-        (void)X509_NAME_oneline(name, text, sizeof(text));
-    }
-    for (char *c = text; *c != '\0'; c++) {
-        *c = *c >= ' ' && *c <= '~' ? *c : '?'; /* it may come from a stranger */
-    }
-    snprintf(out, size, "%s", text);
-}
-
-static int create_identity(const struct tls_files *files, bool is_reload,
-                           struct tls_node_identity **out, char *error, size_t error_size)
+static int create_identity(const struct tls_files *files, struct tls_node_identity **out,
+                           char *error, size_t error_size)
 {
     struct tls_node_identity *identity = calloc(1, sizeof(*identity));
     if (identity == NULL) {
@@ -79,15 +69,7 @@ static int create_identity(const struct tls_files *files, bool is_reload,
         free(identity);
         return rc;
     }
-    char late[TLS_REASON_BYTES_MAX];
-    rc = tls_material_check_time(&identity->material, files->cert_file, late, sizeof(late));
-    if (rc != 0 && is_reload) {
-        snprintf(error, error_size, "%s", late);
-        goto discard;
-    }
-    if (rc != 0) {
-        log_warn("tls", "the other nodes will refuse this node", LOG_STR("reason", late));
-    }
+    tls_chain_build(&identity->chain, &identity->material, identity->material.cas);
     identity->trusted = tls_store_of(identity->material.cas);
     if (identity->trusted == NULL) {
         snprintf(error, error_size, "%s: cannot be used: %s", files->ca_file, tls_failure());
@@ -105,8 +87,8 @@ static int create_identity(const struct tls_files *files, bool is_reload,
         .key = buf_text(&identity->material.key_pem),
         .ca = buf_text(&identity->material.ca_pem),
     };
-    describe_name(X509_get_subject_name(sk_X509_value(identity->material.cas, 0)),
-                  identity->ca_name, sizeof(identity->ca_name));
+    tls_describe_name(X509_get_subject_name(sk_X509_value(identity->material.cas, 0)),
+                      identity->ca_name, sizeof(identity->ca_name));
     *out = identity;
     return 0;
 discard:
@@ -122,12 +104,6 @@ void tls_nodes_discard(struct tls_node_identity *identity)
         tls_material_finish(&identity->material);
         free(identity);
     }
-}
-
-int tls_nodes_prepare(const struct tls_files *files, struct tls_node_identity **out, char *error,
-                      size_t error_size)
-{
-    return create_identity(files, true, out, error, error_size);
 }
 
 void tls_nodes_commit(struct tls_nodes *nodes, struct tls_node_identity *identity)
@@ -147,7 +123,7 @@ int tls_nodes_create(const struct tls_files *files, struct tls_nodes **out, char
                      size_t error_size)
 {
     struct tls_node_identity *identity;
-    int rc = create_identity(files, false, &identity, error, error_size);
+    int rc = create_identity(files, &identity, error, error_size);
     if (rc != 0) {
         return rc;
     }
@@ -203,7 +179,7 @@ void tls_nodes_release(const struct tls_node_files *files)
 int64_t tls_nodes_expires_ms(struct tls_nodes *nodes)
 {
     struct tls_node_identity *identity = acquire(nodes);
-    int64_t expires_ms = identity->material.expires_ms;
+    int64_t expires_ms = tls_chain_expires_ms(&identity->chain);
     tls_nodes_discard(identity);
     return expires_ms;
 }
@@ -297,7 +273,7 @@ static void decide(const struct tls_node_identity *identity, struct bytes cert_p
     list_names(cert, &out->names);
     out->is_good = error == 0;
     if (error != 0) {
-        describe_name(X509_get_issuer_name(cert), issuer, sizeof(issuer));
+        tls_describe_name(X509_get_issuer_name(cert), issuer, sizeof(issuer));
         snprintf(out->fault, sizeof(out->fault), "signed by \"%s\": %s", issuer,
                  X509_verify_cert_error_string(error));
     }
@@ -414,4 +390,157 @@ bool tls_names_have(const struct tls_names *names, const char *name,
     snprintf(reason, TLS_REASON_BYTES_MAX, "expected a certificate for %s; came one for %s", name,
              shown);
     return false;
+}
+
+/* ---- this node's own certificate ---- */
+
+/* Why other nodes would refuse it, as bits. */
+enum defect {
+    DEFECT_USAGE = 1,
+    DEFECT_TIME = 2,
+    DEFECT_NAME = 4,
+    DEFECT_CHAIN = 8,
+};
+
+struct own_check {
+    const struct tls_node_identity *identity;
+    const struct tls_files *files;
+    const char *name;
+    char *error;
+    size_t error_size;
+};
+
+/* Returns what another node's verification gives, first of a client and then of a server. */
+static int verify_own(const struct tls_node_identity *identity)
+{
+    const struct tls_material *material = &identity->material;
+    struct bytes chain = buf_bytes(&material->cert_pem);
+    int error = verify(identity, material->cert, chain, TLS_AS_CLIENT);
+    return error != 0 ? error : verify(identity, material->cert, chain, TLS_AS_SERVER);
+}
+
+static int check_usage(const struct own_check *check)
+{
+    X509 *cert = check->identity->material.cert;
+    const char *path = check->files->cert_file;
+    int rc = tls_check_usage(cert, X509_PURPOSE_SSL_CLIENT, path, check->error, check->error_size);
+    return rc != 0 ? rc
+                   : tls_check_usage(cert, X509_PURPOSE_SSL_SERVER, path, check->error,
+                                     check->error_size);
+}
+
+static int check_time(const struct own_check *check)
+{
+    /* An issuer above the trust anchor does not count. */
+    return verify_own(check->identity) == 0
+               ? 0
+               : tls_chain_check_time(&check->identity->chain, check->files->cert_file,
+                                      check->error, check->error_size);
+}
+
+static int check_name(const struct own_check *check)
+{
+    struct tls_names names;
+    char text[TLS_REASON_BYTES_MAX];
+    list_names(check->identity->material.cert, &names);
+    if (tls_names_have(&names, check->name, text)) {
+        return 0;
+    }
+    show_names(&names, text, sizeof(text));
+    snprintf(check->error, check->error_size,
+             "%s: the certificate is for %s, but this node's name is %s; issue it with "
+             "subjectAltName=DNS:%s, or correct tls_name",
+             check->files->cert_file, text, check->name, check->name);
+    return ERR_INVALID;
+}
+
+static int check_chain(const struct own_check *check)
+{
+    const struct tls_material *material = &check->identity->material;
+    int bytes = i2d_X509(material->cert, NULL);
+    for (int i = 0; i < sk_X509_num(material->chain); i++) {
+        bytes += i2d_X509(sk_X509_value(material->chain, i), NULL);
+    }
+    if (bytes > TLS_NODE_CHAIN_BYTES_MAX - CHAIN_FRAMING_BYTES) {
+        snprintf(check->error, check->error_size,
+                 "%s: the chain has %d bytes, and nodes accept %d; leave out certificates or names",
+                 check->files->cert_file, bytes, TLS_NODE_CHAIN_BYTES_MAX - CHAIN_FRAMING_BYTES);
+        return ERR_INVALID;
+    }
+    int error = verify_own(check->identity);
+    bool is_time = error == X509_V_ERR_CERT_HAS_EXPIRED || error == X509_V_ERR_CERT_NOT_YET_VALID;
+    if (error == 0 || (is_time && check_time(check) != 0) ||
+        (error == X509_V_ERR_INVALID_PURPOSE && check_usage(check) != 0)) {
+        return 0; /* these are other defects */
+    }
+    char issuer[64];
+    tls_describe_name(X509_get_issuer_name(material->cert), issuer, sizeof(issuer));
+    snprintf(check->error, check->error_size,
+             "%s: the certificate, signed by \"%s\", is not trusted by the CAs in %s: %s; add its "
+             "CA to ca_file on every node first, and its intermediate CAs to cert_file",
+             check->files->cert_file, issuer, check->files->ca_file,
+             X509_verify_cert_error_string(error));
+    return ERR_INVALID;
+}
+
+/* Checks for the defects in the mask, and explains the first one found. */
+static int check_own(const struct own_check *check, unsigned defects)
+{
+    int rc = (defects & DEFECT_USAGE) != 0 ? check_usage(check) : 0;
+    if (rc == 0 && (defects & DEFECT_NAME) != 0) {
+        rc = check_name(check);
+    }
+    if (rc == 0 && (defects & DEFECT_CHAIN) != 0) {
+        rc = check_chain(check);
+    }
+    return rc == 0 && (defects & DEFECT_TIME) != 0 ? check_time(check) : rc;
+}
+
+/* Refuses the defects in the mask, and logs any other. */
+static int judge_own(const struct own_check *check, unsigned refused)
+{
+    int rc = check_own(check, refused);
+    if (rc == 0 && check_own(check, ~refused) != 0) {
+        log_warn("tls", "nodes with this node's configuration will refuse its certificate",
+                 LOG_STR("event", "peer_certificate_unusable"), LOG_STR("reason", check->error));
+    }
+    return rc;
+}
+
+int tls_nodes_check_start(struct tls_nodes *nodes, const struct tls_files *files, const char *name,
+                          bool is_needed, char *error, size_t error_size)
+{
+    struct tls_node_identity *identity = acquire(nodes);
+    const struct own_check check = {identity, files, name, error, error_size};
+    int rc = judge_own(&check, is_needed ? DEFECT_USAGE : 0);
+    tls_nodes_discard(identity);
+    return rc;
+}
+
+int tls_nodes_prepare(struct tls_nodes *nodes, const struct tls_files *files, const char *name,
+                      struct tls_node_identity **out, char *error, size_t error_size)
+{
+    struct own_check check = {NULL, files, name, error, error_size};
+    unsigned refused = DEFECT_USAGE | DEFECT_TIME | DEFECT_NAME | DEFECT_CHAIN;
+    if (nodes != NULL) {
+        struct tls_node_identity *in_use = acquire(nodes);
+        check.identity = in_use;
+        refused = DEFECT_TIME | (check_usage(&check) == 0 ? DEFECT_USAGE : 0) |
+                  (check_name(&check) == 0 ? DEFECT_NAME : 0) |
+                  (check_chain(&check) == 0 ? DEFECT_CHAIN : 0);
+        tls_nodes_discard(in_use);
+    }
+    struct tls_node_identity *identity;
+    int rc = create_identity(files, &identity, error, error_size);
+    if (rc != 0) {
+        return rc;
+    }
+    check.identity = identity;
+    rc = judge_own(&check, refused);
+    if (rc != 0) {
+        tls_nodes_discard(identity);
+        return rc;
+    }
+    *out = identity;
+    return 0;
 }

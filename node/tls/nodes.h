@@ -1,9 +1,9 @@
 /* TLS between nodes: what this node shows to the others, and whom it believes. Where this node
  * dials, gRPC's C core does the encryption (rpc/tls.c). Any thread may call.
  *
- * The other node's certificate must be signed by a CA of ca_file, be valid now and for the use
- * (serverAuth or clientAuth), and have the other node's name as a DNS name. A refusal says what was
- * expected and what came. */
+ * The other node's certificate must lead to a CA of ca_file, root or intermediate, be valid now and
+ * for the use (serverAuth or clientAuth), and have the other node's name as a DNS name. A refusal
+ * says what was expected and what came. */
 #ifndef RAFTOGRAM_TLS_NODES_H
 #define RAFTOGRAM_TLS_NODES_H
 
@@ -27,10 +27,18 @@ int tls_nodes_create(const struct tls_files *files, struct tls_nodes **out, char
                      size_t error_size);
 /* Accepts NULL. */
 void tls_nodes_destroy(struct tls_nodes *nodes);
-/* As tls_prepare(), tls_commit() and tls_discard(). */
+/* Puts the certificate in use through the check that other nodes apply; `name` is this node's.
+ * Missing key usages are an error if `is_needed`, because no node accepts them. Name, CA and time
+ * are only logged: the other nodes judge these by their own configuration and clock. */
+int tls_nodes_check_start(struct tls_nodes *nodes, const struct tls_files *files, const char *name,
+                          bool is_needed, char *error, size_t error_size);
+/* As tls_prepare(), tls_commit() and tls_discard(). A certificate that fails the check of other
+ * nodes is an error. A wrong usage, name or CA is only logged if the certificate in use has the
+ * same defect, as in a cluster whose nodes trust only each other's certificates. `nodes` is NULL if
+ * none is in use. */
 struct tls_node_identity;
-int tls_nodes_prepare(const struct tls_files *files, struct tls_node_identity **out, char *error,
-                      size_t error_size);
+int tls_nodes_prepare(struct tls_nodes *nodes, const struct tls_files *files, const char *name,
+                      struct tls_node_identity **out, char *error, size_t error_size);
 void tls_nodes_commit(struct tls_nodes *nodes, struct tls_node_identity *identity);
 void tls_nodes_discard(struct tls_node_identity *identity);
 int64_t tls_nodes_expires_ms(struct tls_nodes *nodes);

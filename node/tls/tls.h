@@ -12,8 +12,8 @@
  * that (tls_is_plain()), since only it can answer a call. There is no
  * resumption and no renegotiation: each connection verifies anew, by the certificates of now.
  *
- * Reading order: material.c (files), identity.c (struct tls), connection.c, trust.c (certificates
- * of other nodes), exchange.c (a client for the self-test). */
+ * Reading order: material.c (files), chain.c (validity), identity.c (struct tls), connection.c,
+ * nodes.c (certificates of nodes), exchange.c (a client for the self-test). */
 #ifndef RAFTOGRAM_TLS_H
 #define RAFTOGRAM_TLS_H
 
@@ -48,15 +48,17 @@ struct tls_identity;
 int tls_create(const struct tls_files *files, struct tls **out, char *error, size_t error_size);
 /* Requires that all connections are gone. Accepts NULL. */
 void tls_destroy(struct tls *tls);
-/* First half of a reload: reads the files again and changes nothing. A certificate that has expired
- * is an error. The caller passes `*out` to tls_commit() or tls_discard(). */
+/* First half of a reload: reads the files again and changes nothing. What a start only warns of
+ * is an error here: a chain that has expired or lacks serverAuth, client CAs that have all expired,
+ * and, as ERR_BUSY, a chain that is not valid yet. The caller passes `*out` to tls_commit() or
+ * tls_discard(). */
 int tls_prepare(const struct tls_files *files, struct tls_identity **out, char *error,
                 size_t error_size);
 /* Second half: later connections get `identity`, which it takes. Open ones go on. */
 void tls_commit(struct tls *tls, struct tls_identity *identity);
 /* Accepts NULL. */
 void tls_discard(struct tls_identity *identity);
-/* When the certificate in use expires: milliseconds since 1970. Any thread. */
+/* When the first certificate of the chain in use expires: milliseconds since 1970. Any thread. */
 int64_t tls_expires_ms(struct tls *tls);
 
 /* ---- connections ---- */
@@ -81,7 +83,7 @@ struct tls_connection;
 /* What a verified certificate says of a client. */
 struct tls_client {
     char name[TLS_NAME_BYTES_MAX + 1]; /* its first subject alternative name; "": it has none */
-    int64_t expires_ms;                /* since 1970 */
+    int64_t expires_ms;                /* the earliest of its chain, since 1970 */
 };
 
 /* `fd` is a connected, non-blocking socket, which stays the caller's. Errors: ERR_NOMEM. */

@@ -7,11 +7,16 @@ const openssl = (...args) => execFileSync('openssl', args, { stdio: ['ignore', '
 const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
 
 export class Authority {
-  constructor(dir, name = 'ca') {
+  // With `parent`, an intermediate CA that lives `days`.
+  constructor(dir, name = 'ca', { parent, days = 10 } = {}) {
     this.dir = dir;
     this.name = name;
     this.key = join(dir, `${name}.key`);
     this.cert = join(dir, `${name}.pem`);
+    if (parent) {
+      parent.sign(name, 'basicConstraints=critical,CA:TRUE\nkeyUsage=critical,keyCertSign\n', days);
+      return;
+    }
     openssl('req', '-x509', ...newKey, '-keyout', this.key, '-out', this.cert, '-subj', `/CN=${name}`, '-days', '10',
       '-addext', 'basicConstraints=critical,CA:TRUE', '-addext', 'keyUsage=critical,keyCertSign');
   }
@@ -20,10 +25,14 @@ export class Authority {
 
   // `names` as openssl has them: 'DNS:node1,IP:127.0.0.1'. Days 0: it has expired.
   issue(file, names, { days = 10, usage = 'serverAuth,clientAuth' } = {}) {
+    return this.sign(file, `subjectAltName=${names}\nextendedKeyUsage=${usage}\n`, days);
+  }
+
+  sign(file, extensionsText, days) {
     const base = join(this.dir, file);
     const [key, cert, request, extensions] = ['key', 'pem', 'csr', 'ext'].map((end) => `${base}.${end}`);
     openssl('req', '-new', ...newKey, '-keyout', key, '-out', request, '-subj', `/CN=${file}`);
-    writeFileSync(extensions, `subjectAltName=${names}\nextendedKeyUsage=${usage}\n`);
+    writeFileSync(extensions, extensionsText);
     openssl('x509', '-req', '-in', request, '-CA', this.cert, '-CAkey', this.key, '-CAcreateserial', '-days', `${days}`,
       '-extfile', extensions, '-out', cert);
     return { key, cert, keyPem: readFileSync(key), certPem: readFileSync(cert) };

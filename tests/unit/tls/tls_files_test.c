@@ -60,6 +60,26 @@ static void test_an_expired_certificate_is_no_successor_but_may_start(void **sta
     remove_certificate(&late);
 }
 
+/* ERR_BUSY makes the reload thread try again. */
+static void test_a_certificate_that_is_not_valid_yet_is_no_successor_yet(void **state)
+{
+    struct test_certificate early;
+    make_certificate(&early, "DNS:early", 1, 7200);
+    FILE *file = fopen(early.key_path, "r");
+    EVP_PKEY *key = PEM_read_PrivateKey(file, NULL, NULL, NULL);
+    fclose(file);
+    X509 *cert = sign_certificate(key, "DNS:early", 2, 7200);
+    X509_gmtime_adj(X509_getm_notBefore(cert), 3600);
+    assert_true(X509_sign(cert, key, EVP_sha256()) > 0);
+    file = fopen(early.cert_path, "w");
+    assert_int_equal(PEM_write_X509(file, cert), 1);
+    fclose(file);
+    expect_refused(&early.files, ERR_BUSY, early.cert_path, "not valid before");
+    X509_free(cert);
+    EVP_PKEY_free(key);
+    remove_certificate(&early);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -67,6 +87,7 @@ int main(void)
         cmocka_unit_test(test_a_key_of_another_certificate_is_refused),
         cmocka_unit_test(test_files_that_are_no_certificates_are_refused),
         cmocka_unit_test(test_an_expired_certificate_is_no_successor_but_may_start),
+        cmocka_unit_test(test_a_certificate_that_is_not_valid_yet_is_no_successor_yet),
     };
     log_init(false, LOG_LEVEL_ERROR);
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -65,8 +65,9 @@ static void test_a_foreign_certificate_is_refused_until_a_reload_trusts_it(void 
         assert_non_null(strstr(reason, "expected a certificate for two, signed by \"test\"; came "
                                        "one for two, signed by \"test\": self-signed"));
     }
-    one.files.ca_file = two.cert_path;
-    assert_int_equal(tls_nodes_prepare(&one.files, &identity, reason, sizeof(reason)), 0);
+    two.files.ca_file = two.cert_path;
+    assert_int_equal(tls_nodes_prepare(nodes, &two.files, "two", &identity, reason, sizeof(reason)),
+                     0);
     tls_nodes_commit(nodes, identity);
     assert_true(
         tls_nodes_verify(nodes, cert, (struct bytes){"", 0}, TLS_AS_SERVER, "two", &names, reason));
