@@ -1,12 +1,15 @@
 /* The daemon's command line. See daemon.c for what it runs. */
 #include "base/errors.h"
+#include "base/home.h"
 #include "base/log.h"
 #include "base/random.h"
 #include "base/table_hash.h"
 #include "chat/command.h"
 #include "config/config.h"
+#include "daemon/check.h"
 #include "daemon/daemon.h"
 #include "daemon/restore.h"
+#include "daemon/salvage.h"
 #include "storage/wal.h"
 #include "json/json.h"
 
@@ -28,20 +31,22 @@ struct arguments {
     const char *config_path; /* NULL: the default one */
     const char *dump_path;
     const char *restore_path;
+    const char *salvage_path;
     bool is_dev;
     bool is_check;
 };
 
 static const char usage[] =
-    "Usage: raftogram [-config FILE] [-dev] [-check-config] [-restore FILE] [-dump-log DIR]\n"
-    "                 [-version] [-help]\n"
+    "Usage: raftogram [-config FILE] [-dev] [-check-config] [-restore FILE] [-salvage OUT]\n"
+    "                 [-dump-log DIR] [-version] [-help]\n"
     "\n"
     "One node of a raftogram cluster.\n"
     "\n"
     "  -config FILE    the configuration (default " CONFIG_PATH_DEFAULT "; RAFTOGRAM_CONFIG)\n"
     "  -dev            logs for people instead of JSON (RAFTOGRAM_DEV, any non-empty value)\n"
-    "  -check-config   check the configuration and exit\n"
+    "  -check-config   check the configuration and every file that it names, and exit\n"
     "  -restore FILE   fill the empty data_dir from a backup and exit; then start all nodes\n"
+    "  -salvage OUT    write a backup from the data_dir of a stopped node and exit\n"
     "  -dump-log DIR   print the log in DIR (the data_dir of a stopped node) and exit\n"
     "  -version        print the version and exit\n"
     "  -help           print this and exit\n"
@@ -58,14 +63,56 @@ static bool is_set(const char *name)
     return value != NULL && value[0] != '\0';
 }
 
+/* Expands a `~` that the shell has left, as in -restore=~/file. `*path` may be NULL. */
+static bool expand_path(const char **path, char out[PATH_MAX])
+{
+    if (*path == NULL) {
+        return true;
+    }
+    const char *reason = home_expand(*path, out, PATH_MAX);
+    if (reason != NULL) {
+        fprintf(stderr, "raftogram: \"%s\" %s\n", *path, reason);
+        return false;
+    }
+    *path = out;
+    return true;
+}
+
+/* Returns an exit code, or -1 to continue. */
+static int check_arguments(struct arguments *arguments)
+{
+    static char paths[3][PATH_MAX];
+    const char *out = arguments->salvage_path;
+    if (out != NULL &&
+        (arguments->is_check || arguments->restore_path != NULL || arguments->dump_path != NULL)) {
+        fputs("raftogram: -salvage excludes -check-config, -restore and -dump-log; run one at a "
+              "time\n",
+              stderr);
+        return EXIT_USAGE;
+    }
+    if (out != NULL && (out[0] == '\0' || strcmp(out, "-") == 0)) {
+        fputs("raftogram: -salvage needs the name of a new file; see raftogram -help\n", stderr);
+        return EXIT_USAGE;
+    }
+    bool is_expanded = expand_path(&arguments->dump_path, paths[0]) &&
+                       expand_path(&arguments->restore_path, paths[1]) &&
+                       expand_path(&arguments->salvage_path, paths[2]);
+    return is_expanded ? -1 : EXIT_USAGE;
+}
+
 /* Returns an exit code, or -1 to continue. */
 static int parse_arguments(int argc, char **argv, struct arguments *out)
 {
     static const struct option options[] = {
-        {"config", required_argument, NULL, 'c'},  {"dev", no_argument, NULL, 'd'},
-        {"check-config", no_argument, NULL, 'k'},  {"dump-log", required_argument, NULL, 'l'},
-        {"restore", required_argument, NULL, 'r'}, {"version", no_argument, NULL, 'v'},
-        {"help", no_argument, NULL, 'h'},          {NULL, 0, NULL, 0},
+        {"config", required_argument, NULL, 'c'},
+        {"dev", no_argument, NULL, 'd'},
+        {"check-config", no_argument, NULL, 'k'},
+        {"dump-log", required_argument, NULL, 'l'},
+        {"restore", required_argument, NULL, 'r'},
+        {"version", no_argument, NULL, 'v'},
+        {"help", no_argument, NULL, 'h'},
+        {"salvage", required_argument, NULL, 's'},
+        {NULL, 0, NULL, 0},
     };
     out->config_path = is_set("RAFTOGRAM_CONFIG") ? getenv("RAFTOGRAM_CONFIG") : NULL;
     out->is_dev = is_set("RAFTOGRAM_DEV");
@@ -88,6 +135,9 @@ static int parse_arguments(int argc, char **argv, struct arguments *out)
         case 'r':
             out->restore_path = optarg;
             break;
+        case 's':
+            out->salvage_path = optarg;
+            break;
         case 'v':
             printf("raftogram %s\n", RAFTOGRAM_VERSION);
             return 0;
@@ -107,7 +157,7 @@ static int parse_arguments(int argc, char **argv, struct arguments *out)
                 argv[optind]);
         return EXIT_USAGE;
     }
-    return -1;
+    return check_arguments(out);
 }
 
 static void describe_entry(const struct wal_entry *entry, struct buf *out)
@@ -176,6 +226,47 @@ static int restore(const struct config *config, const char *path, char *error, s
     return rc;
 }
 
+static int salvage(const struct config *config, const char *path, char *error, size_t error_size)
+{
+    struct backup_info info;
+    log_set_level(LOG_LEVEL_ERROR); /* the other lines would describe the temporary copy */
+    int rc = daemon_salvage(&config->cluster, path, &info, error, error_size);
+    if (rc == 0) {
+        printf("%s: salvaged %" PRIu64 " channels, %" PRIu64 " messages and %" PRIu64
+               " keys; last index %" PRIu64 " (term %" PRIu64 ")\n"
+               "Writes of the last moments may be missing, or may never have been acknowledged.\n",
+               path, info.channel_count, info.message_count, info.value_count, info.index,
+               info.term);
+    }
+    return rc;
+}
+
+static int check(const struct config *config, const char *path, char *error, size_t error_size)
+{
+    daemon_let_signals_go();
+    log_set_level(LOG_LEVEL_WARN);
+    int rc = daemon_check_files(config, error, error_size);
+    if (rc == 0) {
+        printf("%s: ok\n", path != NULL ? path : CONFIG_PATH_DEFAULT);
+    }
+    return rc;
+}
+
+static int run(const struct arguments *arguments, const struct config *config, char *error,
+               size_t error_size)
+{
+    if (arguments->is_check) {
+        return check(config, arguments->config_path, error, error_size);
+    }
+    if (arguments->salvage_path != NULL) {
+        return salvage(config, arguments->salvage_path, error, error_size);
+    }
+    log_set_level((enum log_level)config->log.level);
+    return arguments->restore_path != NULL
+               ? restore(config, arguments->restore_path, error, error_size)
+               : daemon_run(config, arguments->config_path, error, error_size);
+}
+
 /* Keys the hash tables that clients fill, so that they cannot prepare colliding keys. */
 static void set_table_keys(void)
 {
@@ -205,17 +296,7 @@ int main(int argc, char **argv)
     if (config_load(arguments.config_path, &config, error, sizeof(error)) != 0) {
         return fail(EXIT_USAGE, error);
     }
-    const char *config_name =
-        arguments.config_path != NULL ? arguments.config_path : CONFIG_PATH_DEFAULT;
-    if (arguments.is_check) {
-        printf("%s: ok\n", config_name);
-        config_destroy(config);
-        return 0;
-    }
-    log_set_level((enum log_level)config->log.level);
-    int rc = arguments.restore_path != NULL
-                 ? restore(config, arguments.restore_path, error, sizeof(error))
-                 : daemon_run(config, arguments.config_path, error, sizeof(error));
+    int rc = run(&arguments, config, error, sizeof(error));
     config_destroy(config);
     if (rc != 0) {
         return fail(EXIT_FAILED, error);

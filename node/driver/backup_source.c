@@ -39,6 +39,9 @@ static uint64_t now_ns(void)
  * the disk is left to others. */
 static void pace(struct backup_source *source)
 {
+    if (source->place->is_offline) {
+        return;
+    }
     uint64_t worked_ns = now_ns() - source->looked_ns;
     rest(worked_ns < REST_NS_MAX ? worked_ns : REST_NS_MAX);
     source->looked_ns = now_ns();
@@ -72,7 +75,7 @@ static int flush(struct backup_source *source, uint64_t index)
 static bool has_room(const struct backup_place *place, uint64_t bytes)
 {
     struct statvfs disk;
-    return statvfs(place->dir->path, &disk) != 0 ||
+    return place->is_offline || statvfs(place->dir->path, &disk) != 0 ||
            (uint64_t)disk.f_bavail * disk.f_frsize >= bytes + ROOM_KEPT_BYTES;
 }
 

@@ -21,6 +21,8 @@ struct backup_place {
     /* How long a copy that leaves unused pages out may take: LMDB reuses no page meanwhile. Then
      * one of all pages is made, which takes no longer than the disk does. 0: five minutes. */
     uint64_t compact_ns_max;
+    /* No node runs on this store: the work neither rests nor leaves room on the disk. */
+    bool is_offline;
 };
 
 struct backup_source {

@@ -122,6 +122,19 @@ void node_config_encode(const struct node *node, const struct raft_config *confi
     append_config(node, KIND_CONFIG, config, out);
 }
 
+int node_config_of_genesis(struct bytes data, struct buf *out, uint8_t cluster_id[CLUSTER_ID_BYTES])
+{
+    const uint8_t *head = data.data;
+    if (data.size <= 2 + CLUSTER_ID_BYTES || head[1] != KIND_GENESIS) {
+        return ERR_CORRUPT;
+    }
+    buf_append_byte(out, head[0]);
+    buf_append_byte(out, KIND_CONFIG);
+    buf_append(out, head + 2, data.size - 2);
+    memcpy(cluster_id, head + 2, CLUSTER_ID_BYTES);
+    return buf_failed(out) ? ERR_NOMEM : 0;
+}
+
 /* ---- decoding ---- */
 
 static struct bytes take_text(struct bytes_reader *reader)

@@ -1,0 +1,156 @@
+/* -check-config: runs the first half of a reload, and opens the data_dir on fs_dry_run(). */
+#include "daemon/check.h"
+
+#include "auth/audit.h"
+#include "auth/auth.h"
+#include "base/errors.h"
+#include "base/log.h"
+#include "daemon/daemon_internal.h"
+#include "daemon/guard.h"
+#include "storage/fs_dry_run.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+/* Where systemd creates a unit's StateDirectory= before it starts the daemon. */
+#define STATE_DIRECTORIES "/var/lib/"
+
+static int check_certificates(const struct config *config, char *error, size_t error_size)
+{
+    const struct tls_files clients = daemon_tls_files(config);
+    const struct tls_files nodes = daemon_peer_tls_files(config);
+    struct tls_identity *for_clients = NULL;
+    struct tls_node_identity *for_nodes = NULL;
+    int rc = 0;
+    if (config->tls.cert_file[0] != '\0') {
+        rc = tls_prepare(&clients, &for_clients, error, error_size);
+    }
+    if (rc == 0 && config->peer_tls.mode != CONFIG_PEER_TLS_OFF) {
+        rc = tls_nodes_prepare(NULL, &nodes, daemon_peer_tls_name(config), &for_nodes, error,
+                               error_size);
+    }
+    tls_discard(for_clients);
+    tls_nodes_discard(for_nodes);
+    return rc;
+}
+
+static int check_auth(const struct config *config, char *error, size_t error_size)
+{
+    struct auth *auth;
+    int rc = auth_open(&config->auth, &auth, error, error_size);
+    if (rc == 0) {
+        auth_close(auth);
+    }
+    return rc;
+}
+
+static bool is_absent(const char *path)
+{
+    return access(path, F_OK) != 0 && errno == ENOENT;
+}
+
+/* Opens the file only if that does not create it. */
+static int check_audit_file(const char *path, char *error, size_t error_size)
+{
+    char copy[PATH_MAX];
+    snprintf(copy, sizeof(copy), "%s", path);
+    if (is_absent(path)) {
+        if (faccessat(AT_FDCWD, dirname(copy), W_OK | X_OK, AT_EACCESS) == 0) {
+            return 0;
+        }
+        snprintf(error, error_size, "%s: cannot be written: %s", path, strerror(errno));
+        return ERR_ACCESS;
+    }
+    int fd;
+    int rc = audit_open_file(path, &fd, error, error_size);
+    if (rc == 0) {
+        close(fd);
+    }
+    return rc;
+}
+
+/* ---- the data_dir ---- */
+
+struct walk {
+    const char *dir;
+    char *error;
+    size_t error_size;
+};
+
+/* A file that is gone meanwhile is no error: the node may be running. */
+static int check_writable(const char *path, const struct walk *walk)
+{
+    struct fs *fs = fs_dry_run();
+    struct fs_file *file;
+    int rc = fs->ops->open(fs, path, FS_OPEN_READ_WRITE, &file);
+    if (rc == 0) {
+        fs->ops->close(fs, file);
+    } else if (rc != ERR_NOT_FOUND) {
+        snprintf(walk->error, walk->error_size,
+                 "%s: cannot be opened: %s; make it readable and writable for this user", path,
+                 error_text(rc));
+        return rc;
+    }
+    return 0;
+}
+
+static int check_entry(void *context, const char *name)
+{
+    const struct walk *walk = context;
+    char path[PATH_MAX + NAME_MAX + 1];
+    snprintf(path, sizeof(path), "%s/%s", walk->dir, name);
+    /* A file system of its own has lost+found, which belongs to root. */
+    return strcmp(name, "lost+found") == 0 ? 0 : check_writable(path, walk);
+}
+
+/* Finds files that another user has left, such as root with -restore or cp. */
+static int check_contents(const struct data_dir *dir, char *error, size_t error_size)
+{
+    struct fs *fs = fs_dry_run();
+    struct walk walk = {dir->path, error, error_size};
+    int rc = check_entry(&walk, DATA_DIR_RESTORED_NAME);
+    const char *const parts[] = {dir->log_path, dir->store_path};
+    for (size_t i = 0; rc == 0 && i < sizeof(parts) / sizeof(parts[0]); i++) {
+        walk.dir = parts[i];
+        rc = check_writable(walk.dir, &walk);
+        if (rc == 0 && !is_absent(walk.dir)) {
+            snprintf(error, error_size, "%s: is not a directory that can be read; check its disk",
+                     walk.dir);
+            rc = fs->ops->list_dir(fs, walk.dir, check_entry, &walk);
+        }
+    }
+    return rc;
+}
+
+static int check_data_dir(const struct config_cluster *cluster, char *error, size_t error_size)
+{
+    struct data_dir dir;
+    const char *path = cluster->data_dir;
+    int rc = data_dir_open(&dir, fs_dry_run(), path, cluster->node_id, error, error_size);
+    if (rc == 0) {
+        rc = check_contents(&dir, error, error_size);
+        data_dir_close(&dir);
+    } else if (rc == ERR_ACCESS && is_absent(path) &&
+               strncmp(path, STATE_DIRECTORIES, strlen(STATE_DIRECTORIES)) == 0) {
+        log_warn("daemon", "this user cannot create the data_dir: the service manager has to",
+                 LOG_STR("event", "data_dir_left_to_service_manager"), LOG_STR("dir", path));
+        rc = 0;
+    }
+    return rc;
+}
+
+int daemon_check_files(const struct config *config, char *error, size_t error_size)
+{
+    int rc = check_certificates(config, error, error_size);
+    if (rc == 0) {
+        rc = check_auth(config, error, error_size);
+    }
+    if (rc == 0 && config->audit_file[0] != '\0') {
+        rc = check_audit_file(config->audit_file, error, error_size);
+    }
+    return rc == 0 ? check_data_dir(&config->cluster, error, error_size) : rc;
+}

@@ -1,0 +1,296 @@
+/* -salvage: starts on a copy of the data_dir as a node would, applies the rest of the log, and
+ * backs the copy up. So a torn last write, an interrupted installation of a snapshot and an older
+ * format are handled by the start-up code. Damage is refused, where a start would repair it. */
+#include "daemon/salvage.h"
+
+#include "base/container.h"
+#include "base/errors.h"
+#include "daemon/work_copy.h"
+#include "driver/backup_source.h"
+#include "driver/boot.h"
+#include "driver/replay.h"
+#include "store/lmdb.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <libgen.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* The copy's map has room for the whole log, whatever limits.store_size is: the store may be full.
+ * Small messages take several times their size in the store. */
+#define MAP_BYTES_PER_LOG_BYTE 16
+#define MAP_SPARE_BYTES (UINT64_C(1) << 30)
+#define REASON_BYTES_MAX 2048
+
+struct salvage {
+    const struct config_cluster *cluster;
+    const char *path; /* of the backup */
+    struct work_copy copy;
+    struct store_lmdb_kind lmdb; /* opens with open_checked() */
+    struct store_kind plain;     /* its own functions */
+    bool is_store_damaged;
+    struct boot boot;
+    struct backup_place place;
+    struct backup_source source;
+    char *error;
+    size_t error_size;
+};
+
+static int look_for_signal(void *context)
+{
+    sigset_t pending;
+    bool is_ended = sigpending(&pending) == 0 &&
+                    (sigismember(&pending, SIGINT) == 1 || sigismember(&pending, SIGTERM) == 1);
+    return is_ended ? ERR_CLOSED : 0;
+}
+
+static const struct backup_watch watch = {.look = look_for_signal};
+
+/* ---- errors ---- */
+
+static int fail_write(const struct salvage *salvage, const char *reason)
+{
+    snprintf(salvage->error, salvage->error_size,
+             "%s: cannot be written: %s; choose a writable directory with room for twice the "
+             "data_dir",
+             salvage->path, reason);
+    return ERR_IO;
+}
+
+static int fail_exists(const struct salvage *salvage)
+{
+    snprintf(salvage->error, salvage->error_size, "%s: exists already; choose another name",
+             salvage->path);
+    return ERR_EXISTS;
+}
+
+/* Reports an error of the copy as one of the data_dir. A remedy in `reason` is replaced, because it
+ * is meant for a start. */
+static int fail(const struct salvage *salvage, int rc, const char *reason)
+{
+    if (rc == ERR_NO_SPACE) {
+        return fail_write(salvage, error_text(rc));
+    }
+    const char *remedy =
+        rc == ERR_CORRUPT   ? "the data is damaged: salvage another node, or start this one on a "
+                              "copy of its data_dir, which repairs or quarantines the damaged part, "
+                              "and salvage that copy"
+        : rc == ERR_VERSION ? "use a newer raftogram"
+        : rc == ERR_FOREIGN ? "use that node's configuration"
+        : rc == ERR_NOMEM   ? "free some memory"
+                            : "check the disk of the backup file";
+    struct buf text = {0};
+    const char *end = strstr(reason, "; ");
+    end = end != NULL ? end : reason + strlen(reason);
+    for (const char *at; (at = strstr(reason, salvage->copy.path)) != NULL && at < end;
+         reason = at + strlen(salvage->copy.path)) {
+        buf_printf(&text, "%.*s%s", (int)(at - reason), reason, salvage->cluster->data_dir);
+    }
+    snprintf(salvage->error, salvage->error_size, "%s%.*s; %s", buf_text(&text),
+             end > reason ? (int)(end - reason) : 0, reason, remedy);
+    buf_finish(&text);
+    return rc;
+}
+
+/* ---- opening the copy ---- */
+
+static int check_log(const struct salvage *salvage)
+{
+    char dir[PATH_MAX + 8];
+    snprintf(dir, sizeof(dir), "%s/log", salvage->copy.path);
+    struct wal *wal;
+    struct wal_report report;
+    int rc = wal_open(&(struct wal_options){.fs = fs_posix(), .dir = dir}, &wal, &report);
+    if (rc == 0) {
+        wal_close(wal);
+        rc = report.condition == WAL_DAMAGED ? ERR_CORRUPT : 0;
+    }
+    char reason[sizeof(dir) + sizeof(report.description) + 8];
+    snprintf(reason, sizeof(reason), "%s: %s", dir,
+             report.description[0] != '\0' ? report.description : error_text(rc));
+    return rc == 0 ? 0 : fail(salvage, rc, reason);
+}
+
+/* Checks every page before LMDB follows it, and hides damage from boot_open(), which would replace
+ * the store. */
+static int open_checked(struct store_kind *kind, const struct store_place *place,
+                        struct store **out, char *error, size_t error_size)
+{
+    struct salvage *salvage = CONTAINER_OF(kind, struct salvage, lmdb.kind);
+    struct store_place checked = *place;
+    checked.is_untrusted = salvage->copy.store_bytes > 0;
+    int rc = salvage->plain.open(kind, &checked, out, error, error_size);
+    salvage->is_store_damaged = rc == ERR_CORRUPT;
+    return rc == ERR_CORRUPT ? ERR_INVALID : rc;
+}
+
+static int open_copy(struct salvage *salvage)
+{
+    salvage->plain = salvage->lmdb.kind;
+    salvage->lmdb.kind.open = open_checked;
+    const struct boot_options options = {
+        .data_dir = salvage->copy.path,
+        .node_id = salvage->cluster->node_id,
+        .is_alone = true, /* no other node fills in what is missing */
+        .store_kind = &salvage->lmdb.kind,
+    };
+    char reason[REASON_BYTES_MAX];
+    int rc = boot_open(&options, &salvage->boot, reason, sizeof(reason));
+    return rc == 0 ? 0 : fail(salvage, salvage->is_store_damaged ? ERR_CORRUPT : rc, reason);
+}
+
+/* ---- the backup ---- */
+
+static int back_up_copy(struct salvage *salvage)
+{
+    struct boot *boot = &salvage->boot;
+    const char *data_dir = salvage->cluster->data_dir;
+    if (wal_last_index(boot->wal) == 0) {
+        snprintf(salvage->error, salvage->error_size,
+                 "%s: holds no data; check cluster.data_dir, or salvage another node", data_dir);
+        return ERR_NOT_FOUND;
+    }
+    char reason[PATH_MAX + 128];
+    int rc = replay_whole_log(boot->wal, boot->chat, &watch);
+    if (rc != 0) {
+        snprintf(reason, sizeof(reason),
+                 "%s: the log cannot be applied after entry %" PRIu64 ": %s", data_dir,
+                 chat_applied(boot->chat), error_text(rc));
+        return fail(salvage, rc, reason);
+    }
+    salvage->place = (struct backup_place){.dir = &boot->dir,
+                                           .chat = boot->chat,
+                                           .store_kind = &salvage->lmdb.kind,
+                                           .is_offline = true};
+    rc = backup_source_open(&salvage->source, &salvage->place, chat_applied(boot->chat), &watch);
+    snprintf(reason, sizeof(reason), "%s: the store cannot be copied: %s", data_dir,
+             error_text(rc));
+    return rc == 0 ? 0 : fail(salvage, rc, reason);
+}
+
+/* Leaves the source open on success. */
+static int open_source(struct salvage *salvage)
+{
+    const struct work_copy *copy = &salvage->copy;
+    store_lmdb_kind_init(&salvage->lmdb, 2 * copy->store_bytes + MAP_SPARE_BYTES +
+                                             MAP_BYTES_PER_LOG_BYTE * copy->log_bytes);
+    store_lmdb_install_fault_handler();
+    int rc = check_log(salvage);
+    if (rc == 0) {
+        rc = open_copy(salvage);
+    }
+    if (rc == 0) {
+        rc = back_up_copy(salvage);
+        boot_close(&salvage->boot);
+    }
+    store_lmdb_kind_finish(&salvage->lmdb);
+    return rc;
+}
+
+static int write_file(struct salvage *salvage, const char *path)
+{
+    struct fs *fs = fs_posix();
+    struct fs_file *file;
+    int rc = fs->ops->open(fs, path, FS_OPEN_CREATE, &file);
+    if (rc != 0) {
+        return fail_write(salvage, error_text(rc));
+    }
+    struct buf piece = {0};
+    for (uint64_t at = 0; rc == 0 && at < salvage->source.bytes; at += piece.size) {
+        buf_reset(&piece);
+        rc = backup_source_read(&salvage->source, &piece);
+        if (rc == 0) {
+            rc = fs->ops->write_at(fs, file, at, piece.data, piece.size);
+        }
+        if (rc == 0) {
+            rc = look_for_signal(NULL);
+        }
+    }
+    if (rc == 0) {
+        rc = fs->ops->sync(fs, file);
+    }
+    buf_finish(&piece);
+    fs->ops->close(fs, file);
+    return rc == 0 || rc == ERR_CLOSED ? rc : fail_write(salvage, error_text(rc));
+}
+
+/* Names the complete file, durably, and never replaces another one. */
+static int publish(const struct salvage *salvage, const char *from, const char *directory)
+{
+    /* NFS lacks RENAME_NOREPLACE, and FAT lacks links. */
+    if (renameat2(AT_FDCWD, from, AT_FDCWD, salvage->path, RENAME_NOREPLACE) != 0 &&
+        (errno == EEXIST || link(from, salvage->path) != 0)) {
+        return errno == EEXIST ? fail_exists(salvage) : fail_write(salvage, strerror(errno));
+    }
+    int rc = fs_posix()->ops->sync_dir(fs_posix(), directory);
+    if (rc != 0) {
+        (void)unlink(salvage->path);
+        return fail_write(salvage, error_text(rc));
+    }
+    return 0;
+}
+
+static int salvage_copy(struct salvage *salvage, const char *directory)
+{
+    int rc = open_source(salvage);
+    if (rc != 0) {
+        return rc;
+    }
+    work_copy_clear(&salvage->copy); /* makes room; the source's file is open */
+    char path[PATH_MAX + 16];
+    snprintf(path, sizeof(path), "%s/backup.partial", salvage->copy.path);
+    rc = write_file(salvage, path);
+    backup_source_close(&salvage->source);
+    return rc == 0 ? publish(salvage, path, directory) : rc;
+}
+
+/* Checks the backup's name, and resolves its directory. */
+static int check_destination(const struct salvage *salvage, char directory[PATH_MAX])
+{
+    struct stat status;
+    if (lstat(salvage->path, &status) == 0) {
+        return fail_exists(salvage);
+    }
+    char path[PATH_MAX];
+    snprintf(path, sizeof(path), "%s", salvage->path);
+    if (realpath(dirname(path), directory) == NULL) {
+        return fail_write(salvage, strerror(errno));
+    }
+    size_t size = realpath(salvage->cluster->data_dir, path) != NULL ? strlen(path) : 0;
+    if (size > 0 && strncmp(directory, path, size) == 0 &&
+        (directory[size] == '/' || directory[size] == '\0')) {
+        snprintf(salvage->error, salvage->error_size,
+                 "%s: is inside the data_dir, which must stay unchanged; choose another directory",
+                 salvage->path);
+        return ERR_INVALID;
+    }
+    return 0;
+}
+
+int daemon_salvage(const struct config_cluster *cluster, const char *path, struct backup_info *out,
+                   char *error, size_t error_size)
+{
+    struct salvage salvage = {
+        .cluster = cluster, .path = path, .error = error, .error_size = error_size};
+    char directory[PATH_MAX];
+    int rc = check_destination(&salvage, directory);
+    if (rc == 0) {
+        rc = work_copy_create(&salvage.copy, cluster->data_dir, path, &watch, error, error_size);
+    }
+    if (rc == 0) {
+        rc = salvage_copy(&salvage, directory);
+        work_copy_destroy(&salvage.copy);
+    }
+    if (rc == 0) {
+        *out = salvage.source.info;
+    } else if (rc == ERR_CLOSED) {
+        snprintf(error, error_size, "%s: interrupted; nothing was written", path);
+    }
+    return rc;
+}

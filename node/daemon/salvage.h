@@ -1,0 +1,19 @@
+/* Writes a backup from the data_dir of a stopped node. */
+#ifndef RAFTOGRAM_DAEMON_SALVAGE_H
+#define RAFTOGRAM_DAEMON_SALVAGE_H
+
+#include "backup/backup.h"
+#include "config/config.h"
+
+#include <stddef.h>
+
+/* Applies the whole log, committed or not, and only reads the data_dir. The work is done in a
+ * temporary directory beside `path`. After an error neither is left, and `error` has one line.
+ *
+ * Requires daemon_hold_signals(): a pending SIGINT or SIGTERM ends it with ERR_CLOSED.
+ * Errors: ERR_LOCKED (the node is running), ERR_EXISTS, ERR_CORRUPT, ERR_NOT_FOUND (no data), and
+ * those of boot_open(). */
+int daemon_salvage(const struct config_cluster *cluster, const char *path, struct backup_info *out,
+                   char *error, size_t error_size);
+
+#endif
