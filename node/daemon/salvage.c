@@ -122,6 +122,7 @@ static int check_log(const struct salvage *salvage)
 static int open_checked(struct store_kind *kind, const struct store_place *place,
                         struct store **out, char *error, size_t error_size)
 {
+    /* NOLINTNEXTLINE(bugprone-casting-through-void): CONTAINER_OF does so for the alignment */
     struct salvage *salvage = CONTAINER_OF(kind, struct salvage, lmdb.kind);
     struct store_place checked = *place;
     checked.is_untrusted = salvage->copy.store_bytes > 0;
