@@ -185,7 +185,8 @@ describe('the documents', () => {
     assert.match(stdout, /^signature +valid$/m);
     const [yaml] = blocks('security', '## Roles', 'yaml');
     const path = join(folder, 'secure.yaml');
-    writeFileSync(path, `${readFileSync(join(ROOT, 'conf/local/node1.yaml'), 'utf8')}\n${yaml}`);
+    writeFileSync(path, `${readFileSync(join(ROOT, 'conf/local/node1.yaml'), 'utf8')}\n${yaml.replaceAll('/etc/raftogram', folder)}`);
+    writeFileSync(join(folder, 'users'), '', { mode: 0o600 }); // -check-config opens every file
     const checked = await run('raftogram', ['-check-config', '-config', path]);
     assert.equal(checked.code, 0, checked.stderr);
   });
