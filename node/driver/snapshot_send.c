@@ -14,6 +14,16 @@ static const char *name_of(const struct node *node, raft_member member)
     return node_name(node, member);
 }
 
+/* Returns the pause after consecutive failures: `first_ns`, doubled for each further one. */
+static uint64_t backoff_ns(uint64_t first_ns, uint32_t failures)
+{
+    uint64_t pause_ns = first_ns;
+    for (uint32_t i = 1; i < failures && pause_ns < NODE_SNAPSHOT_PAUSE_NS_MAX; i++) {
+        pause_ns *= 2;
+    }
+    return pause_ns < NODE_SNAPSHOT_PAUSE_NS_MAX ? pause_ns : NODE_SNAPSHOT_PAUSE_NS_MAX;
+}
+
 /* Snapshots of two nodes must have different ids, even if index and term are equal. */
 static uint64_t new_snapshot_id(struct node *node)
 {
@@ -29,6 +39,20 @@ static bool is_served_useful(const struct node *node)
            node->snapshots.served.index + 1 >= wal_first_index(node->wal);
 }
 
+/* Commands of a newer format leave rows in the store that only their release can read. */
+static uint32_t required_format(const struct node *node)
+{
+    unsigned used = node->formats.log;
+    return used > NODE_SNAPSHOT_PEER_FORMAT ? used : NODE_SNAPSHOT_PEER_FORMAT;
+}
+
+/* An older release would receive the whole snapshot, and then take it for damaged. */
+static bool is_too_old(const struct node *node, raft_member peer)
+{
+    uint32_t format = node->formats.members[peer];
+    return format != 0 && format < required_format(node);
+}
+
 static void make(struct node *node)
 {
     struct node_job *job = node_job_create(NODE_JOB_MAKE, RAFT_NO_MEMBER, 0);
@@ -42,7 +66,7 @@ static void make(struct node *node)
      * when the copy is complete. */
     raft_index durable = chat_durable_applied(node->chat);
     for (raft_member i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
-        if ((node->core.snapshot_wanted >> i & 1u) != 0) {
+        if ((node->core.snapshot_wanted >> i & 1u) != 0 && !is_too_old(node, i)) {
             node_hold_log(node, i, durable, true);
         }
     }
@@ -62,6 +86,7 @@ static void open_to(struct node *node, raft_member peer, raft_term term)
     sending->is_active = true;
     sending->id = node->snapshots.served.id;
     sending->progress_ns = node->now_ns;
+    sending->has_begun = false;
     sending->chunk = 0;
     node->snapshots.served.used_ns = node->now_ns;
     if (!node->compaction.holds[peer].is_transfer ||
@@ -69,9 +94,22 @@ static void open_to(struct node *node, raft_member peer, raft_term term)
         /* Held once only: a peer that never takes a chunk must not hold the log indefinitely. */
         node_hold_log(node, peer, node->snapshots.served.index, true);
     }
-    log_info("node", "sending a snapshot", LOG_STR("peer", name_of(node, peer)),
-             LOG_U64("index", node->snapshots.served.index),
+    log_info("node", "sending a snapshot", LOG_STR("event", "snapshot_sending"),
+             LOG_STR("peer", name_of(node, peer)), LOG_U64("index", node->snapshots.served.index),
              LOG_U64("bytes", node->snapshots.served.bytes));
+}
+
+static void report_too_old(struct node *node, raft_member peer)
+{
+    static const char text[] = "a peer needs a snapshot, but its release cannot read this node's "
+                               "store format; upgrade that node";
+    uint64_t suppressed;
+    if (log_limit_passes(&node->snapshots.faults[peer], node->now_ns, text, &suppressed)) {
+        log_error("node", text, LOG_STR("event", "snapshot_peer_too_old"),
+                  LOG_STR("peer", name_of(node, peer)),
+                  LOG_U64("peer_format", node->formats.members[peer]),
+                  LOG_U64("required_format", required_format(node)));
+    }
 }
 
 static void start_sending(struct node *node)
@@ -86,7 +124,9 @@ static void start_sending(struct node *node)
         if (!is_due || node->snapshots.is_making) {
             continue;
         }
-        if (is_served_useful(node)) {
+        if (is_too_old(node, i)) {
+            report_too_old(node, i);
+        } else if (is_served_useful(node)) {
             open_to(node, i, status.term);
         } else if (node->now_ns >= node->snapshots.make_retry_ns) {
             make(node);
@@ -153,6 +193,14 @@ void node_snapshots_turn(struct node *node)
     node->snapshots.turn_ns = next_look_ns(node);
 }
 
+void node_snapshot_peer_connected(struct node *node, raft_member peer)
+{
+    struct snapshot_sending *sending = &node->snapshots.sendings[peer];
+    uint64_t soon_ns = node->now_ns + NODE_SNAPSHOT_RETRY_NS;
+    sending->failures = 0;
+    sending->retry_ns = sending->retry_ns < soon_ns ? sending->retry_ns : soon_ns;
+}
+
 void node_snapshots_finish(struct node *node)
 {
     buf_finish(&node->snapshots.served.manifest);
@@ -162,13 +210,16 @@ void node_snapshot_made(struct node *node, struct node_job *job)
 {
     node->snapshots.is_making = false;
     if (job->rc != 0) {
-        log_error("node", "a snapshot cannot be created", LOG_STR("reason", job->reason));
-        node->snapshots.make_retry_ns = node->now_ns + NODE_SNAPSHOT_REFUSED_NS;
+        uint64_t pause_ns = backoff_ns(NODE_SNAPSHOT_REFUSED_NS, ++node->snapshots.make_failures);
+        log_error("node", "a snapshot cannot be created", LOG_STR("reason", job->reason),
+                  LOG_U64("retry_ms", pause_ns / NS_PER_MS));
+        node->snapshots.make_retry_ns = node->now_ns + pause_ns;
         if (job->rc == ERR_CORRUPT) {
             chat_set_damaged(node->chat);
         }
         return;
     }
+    node->snapshots.make_failures = 0;
     buf_finish(&node->snapshots.served.manifest);
     node->snapshots.served = (struct snapshot_served){
         .is_known = true,
@@ -192,6 +243,12 @@ void node_snapshot_wants_chunk(struct node *node, const struct peer_event *event
     }
     sending->progress_ns = node->now_ns;
     sending->chunk = event->snapshot_ready.chunk;
+    if (!sending->has_begun) {
+        /* The peer has kept chunks of the previous transfer, so that one was not in vain. */
+        sending->failures = sending->chunk > sending->first_chunk ? 0 : sending->failures;
+        sending->first_chunk = sending->chunk;
+        sending->has_begun = true;
+    }
     node->snapshots.served.used_ns = node->now_ns;
     node_hold_log(node, event->peer, node->snapshots.served.index, true);
     if (!node->snapshots.served.is_known || sending->id != node->snapshots.served.id ||
@@ -236,11 +293,10 @@ void node_snapshot_sending_ended(struct node *node, const struct peer_event *eve
     }
     sending->is_active = false;
     bool is_done = event->snapshot_ended.end == PEER_SNAPSHOT_DONE;
-    /* A transfer that broke off is resumed at once. One that did not begin is repeated after a
-     * pause. */
-    sending->failures = is_done || sending->chunk > 0 ? 0 : sending->failures + 1;
-    bool is_late = event->snapshot_ended.end == PEER_SNAPSHOT_REFUSED || sending->failures > 1;
-    uint64_t pause_ns = is_late ? NODE_SNAPSHOT_REFUSED_NS : NODE_SNAPSHOT_RETRY_NS;
+    bool is_refused = event->snapshot_ended.end == PEER_SNAPSHOT_REFUSED;
+    sending->failures = is_done ? 0 : sending->failures + 1;
+    uint64_t pause_ns = backoff_ns(is_refused ? NODE_SNAPSHOT_REFUSED_NS : NODE_SNAPSHOT_RETRY_NS,
+                                   sending->failures);
     sending->retry_ns = node->now_ns + (is_done ? 0 : pause_ns);
     if (is_done) {
         node_hold_log(node, event->peer, node->snapshots.served.index, true);

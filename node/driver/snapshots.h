@@ -8,9 +8,14 @@
 
 #define NODE_SNAPSHOT_RETRY_NS (500 * NS_PER_MS)
 #define NODE_SNAPSHOT_REFUSED_NS (5 * NS_PER_S)    /* pause after a refused transfer */
+#define NODE_SNAPSHOT_PAUSE_NS_MAX (60 * NS_PER_S) /* limit of the backoff after failures */
 #define NODE_SNAPSHOT_STALL_NS (60 * NS_PER_S)     /* limit of a transfer without progress */
 #define NODE_SNAPSHOT_INSTALL_NS (1800 * NS_PER_S) /* limit of verifying and opening a snapshot */
 #define NODE_SNAPSHOT_KEPT_NS (300 * NS_PER_S)     /* how long an unused snapshot is kept */
+
+/* A snapshot is a copy of the store. Peers announce only their command format, so this is the
+ * oldest one whose release reads today's store format. Raise it when that format changes. */
+#define NODE_SNAPSHOT_PEER_FORMAT 3u
 
 /* The snapshot that this node serves. */
 struct snapshot_served {
@@ -27,8 +32,10 @@ struct snapshot_sending {
     bool is_active; /* the transport has yet to report the end */
     uint64_t epoch;
     uint64_t id;
-    uint32_t chunk;    /* last chunk that the peer asked for */
-    uint32_t failures; /* consecutive failures before the first chunk */
+    bool has_begun;       /* the peer has asked for a chunk in this transfer */
+    uint32_t first_chunk; /* where the latest transfer began */
+    uint32_t chunk;       /* last chunk that the peer asked for */
+    uint32_t failures;    /* consecutive failed transfers of which the peer kept nothing */
     uint64_t progress_ns;
     uint64_t retry_ns;
 };
@@ -45,10 +52,11 @@ struct snapshot_receiving {
 };
 
 struct node_snapshots {
-    struct log_limit faults[CLUSTER_MEMBERS_MAX]; /* snapshot_jobs.c */
+    struct log_limit faults[CLUSTER_MEMBERS_MAX]; /* snapshot_jobs.c, snapshot_send.c */
     /* snapshot_send.c */
     struct snapshot_served served;
     bool is_making;
+    uint32_t make_failures; /* consecutive */
     uint64_t make_retry_ns;
     uint64_t epoch;
     uint64_t count;
@@ -68,6 +76,8 @@ void node_snapshot_job_done(struct node *node, struct node_job *job);
 void node_snapshots_finish(struct node *node);
 /* Begins and ends transfers. Called every turn. */
 void node_snapshots_turn(struct node *node);
+/* Ends the backoff for a peer that has connected again: it may have been repaired or upgraded. */
+void node_snapshot_peer_connected(struct node *node, raft_member peer);
 void node_snapshot_wants_chunk(struct node *node, const struct peer_event *event);
 void node_snapshot_sending_ended(struct node *node, const struct peer_event *event);
 void node_snapshot_made(struct node *node, struct node_job *job);

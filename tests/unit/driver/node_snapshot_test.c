@@ -1,0 +1,199 @@
+/* When a leader sends a snapshot again. The test plays the peer and the thread that runs jobs. */
+#include "node_testing.h"
+
+#include <fcntl.h>
+
+enum { CHUNKS = 100 };
+#define STEP_NS (100 * NS_PER_MS)
+#define NEVER UINT64_MAX
+
+static struct scene {
+    struct net *net;
+    struct node *leader;
+    raft_member peer;
+    struct transport_ops ops;
+    struct node_job *making; /* NULL: no snapshot is being created */
+    uint64_t epoch;          /* of the open transfer; 0: none */
+} scene;
+
+static int open_transfer(struct transport *transport, raft_member to, uint64_t epoch,
+                         raft_term term, struct bytes manifest)
+{
+    scene.epoch = epoch;
+    return 0;
+}
+
+static void take_job(void *context, struct node_job *job)
+{
+    if (job->kind == NODE_JOB_MAKE) {
+        scene.making = job;
+    } else {
+        node_job_destroy(job);
+    }
+}
+
+static int begin(void **state)
+{
+    scene = (struct scene){.net = net_create(), .ops = net_ops};
+    int leader = net_await_leader(scene.net);
+    net_run(scene.net, STEP_NS);
+    scene.leader = scene.net->nodes[leader].node;
+    scene.peer = (leader + 1) % NET_MEMBERS;
+    scene.ops.snapshot_open = open_transfer;
+    scene.net->nodes[leader].transport.ops = &scene.ops;
+    scene.leader->options.submit_job = take_job;
+    return 0;
+}
+
+static int end(void **state)
+{
+    node_job_destroy(scene.making);
+    net_destroy(scene.net);
+    return 0;
+}
+
+/* Returns the milliseconds until the leader opens a transfer or creates a snapshot. */
+static uint64_t await_attempt(void)
+{
+    for (uint64_t waited_ns = 0; waited_ns <= 70 * NS_PER_S; waited_ns += STEP_NS) {
+        scene.leader->core.snapshot_wanted = 1u << scene.peer;
+        node_snapshots_turn(scene.leader);
+        if (scene.epoch != 0 || scene.making != NULL) {
+            return waited_ns / NS_PER_MS;
+        }
+        net_run(scene.net, STEP_NS);
+    }
+    return NEVER;
+}
+
+static void finish_making(int rc)
+{
+    struct node_job *job = scene.making;
+    assert_non_null(job);
+    scene.making = NULL;
+    job->rc = rc;
+    job->make.chunk_count = CHUNKS;
+    node_snapshot_job_done(scene.leader, job);
+}
+
+static void await_first_transfer(void)
+{
+    assert_int_equal(await_attempt(), 0);
+    finish_making(0);
+    assert_int_equal(await_attempt(), 0);
+}
+
+/* The peer asks for the chunks from `first` to `last`; then the transfer ends. */
+static void transfer(uint32_t first, uint32_t last, enum peer_snapshot_end how)
+{
+    assert_int_not_equal(scene.epoch, 0);
+    struct peer_event event = {.peer = scene.peer, .epoch = scene.epoch};
+    scene.epoch = 0;
+    for (uint32_t chunk = first; chunk <= last; chunk++) {
+        event.snapshot_ready.chunk = chunk;
+        node_snapshot_wants_chunk(scene.leader, &event);
+    }
+    memset(&event.snapshot_ended, 0, sizeof(event.snapshot_ended));
+    event.snapshot_ended.end = how;
+    node_snapshot_sending_ended(scene.leader, &event);
+}
+
+static void reconnect_peer(unsigned format)
+{
+    net_isolate(scene.net, scene.peer);
+    scene.net->nodes[scene.peer].command_format = format;
+    net_rejoin(scene.net, scene.peer);
+    net_run(scene.net, NS_PER_MS);
+}
+
+static void test_a_snapshot_that_fails_at_its_end_is_sent_ever_more_rarely(void **state)
+{
+    static const uint64_t pauses_ms[] = {500, 1000, 2000, 4000, 8000, 16000, 32000, 60000, 60000};
+    await_first_transfer();
+    for (size_t i = 0; i < sizeof(pauses_ms) / sizeof(pauses_ms[0]); i++) {
+        transfer(0, CHUNKS, PEER_SNAPSHOT_BROKEN);
+        assert_int_equal(await_attempt(), pauses_ms[i]);
+    }
+    transfer(0, CHUNKS, PEER_SNAPSHOT_DONE);
+    assert_int_equal(await_attempt(), 0);
+    transfer(0, CHUNKS, PEER_SNAPSHOT_BROKEN);
+    assert_int_equal(await_attempt(), 500);
+}
+
+static void test_a_peer_whose_disk_fills_halfway_is_tried_ever_more_rarely(void **state)
+{
+    await_first_transfer();
+    for (uint64_t pause_ms = 5000; pause_ms <= 40000; pause_ms *= 2) {
+        transfer(0, CHUNKS / 2, PEER_SNAPSHOT_REFUSED);
+        assert_int_equal(await_attempt(), pause_ms);
+    }
+}
+
+static void test_a_transfer_that_makes_progress_is_resumed_without_backoff(void **state)
+{
+    await_first_transfer();
+    for (uint32_t chunk = 0; chunk < CHUNKS; chunk += 10) {
+        transfer(chunk, chunk + 10, PEER_SNAPSHOT_BROKEN);
+        assert_int_equal(await_attempt(), 500);
+    }
+}
+
+static void test_a_peer_that_connects_again_ends_the_backoff(void **state)
+{
+    await_first_transfer();
+    for (int i = 0; i < 4; i++) {
+        transfer(0, CHUNKS, PEER_SNAPSHOT_REFUSED);
+        assert_int_not_equal(await_attempt(), NEVER);
+    }
+    transfer(0, CHUNKS, PEER_SNAPSHOT_REFUSED);
+    reconnect_peer(COMMAND_FORMAT_VERSION);
+    assert_in_range(await_attempt(), 0, 500);
+}
+
+static void test_a_snapshot_that_cannot_be_created_is_tried_ever_more_rarely(void **state)
+{
+    assert_int_equal(await_attempt(), 0);
+    for (uint64_t pause_ms = 5000; pause_ms <= 40000; pause_ms *= 2) {
+        finish_making(ERR_NO_SPACE);
+        assert_int_equal(await_attempt(), pause_ms);
+    }
+}
+
+static void test_a_peer_that_cannot_read_the_store_gets_no_snapshot_until_it_can(void **state)
+{
+    reconnect_peer(COMMAND_FORMAT_OLDEST);
+    assert_int_equal(await_attempt(), NEVER);
+    reconnect_peer(COMMAND_FORMAT_VERSION);
+    await_first_transfer();
+}
+
+static void test_a_peer_gets_no_snapshot_once_the_log_has_a_format_that_it_lacks(void **state)
+{
+    struct net_call call;
+    const struct command command = {.kind = COMMAND_CREATE_CHANNEL,
+                                    .has_retention = true,
+                                    .retention = {.max_age_ms = 1000, .expire_newest = true}};
+    net_call_command(scene.net, scene.leader->self, &call, &command);
+    net_run(scene.net, STEP_NS);
+    assert_int_equal(call.request.outcome, NODE_OK);
+    net_finish_call(&call);
+    reconnect_peer(NODE_SNAPSHOT_PEER_FORMAT);
+    assert_int_equal(await_attempt(), NEVER);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+    log_set_fd(open("/dev/null", O_WRONLY));
+    const struct CMUnitTest tests[] = {
+        TEST(test_a_snapshot_that_fails_at_its_end_is_sent_ever_more_rarely),
+        TEST(test_a_peer_whose_disk_fills_halfway_is_tried_ever_more_rarely),
+        TEST(test_a_transfer_that_makes_progress_is_resumed_without_backoff),
+        TEST(test_a_peer_that_connects_again_ends_the_backoff),
+        TEST(test_a_snapshot_that_cannot_be_created_is_tried_ever_more_rarely),
+        TEST(test_a_peer_that_cannot_read_the_store_gets_no_snapshot_until_it_can),
+        TEST(test_a_peer_gets_no_snapshot_once_the_log_has_a_format_that_it_lacks),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
