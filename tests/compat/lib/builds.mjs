@@ -1,0 +1,99 @@
+// The builds that the tests compare: today's, and each release that ../run has built.
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { readFileSync, readdirSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { BUILD, Cluster, ROOT } from '../../integration/lib/cluster.mjs';
+
+// Loads a package of the integration tests.
+export const require = createRequire(join(ROOT, 'tests/integration/package.json'));
+const protobuf = require('protobufjs');
+
+class Build {
+  constructor(name, programs, source) {
+    this.name = name;
+    this.programs = programs;
+    this.source = source;
+    this.daemon = join(programs, 'raftogram');
+    this.ctl = join(programs, 'raftogramctl');
+    this.protoFiles = this.files('proto', /\.proto$/);
+    this.protos = new protobuf.Root();
+    this.protos.resolvePath = (_, file) => join(file.startsWith('google/protobuf') ? '/usr/include' : join(source, 'proto'), file);
+    this.protos.loadSync(this.protoFiles, { keepCase: true }).resolveAll();
+  }
+
+  read(path) { return readFileSync(join(this.source, path), 'utf8'); }
+
+  // The source files below `folder` whose names match, relative to it.
+  files(folder, pattern) {
+    return readdirSync(join(this.source, folder), { withFileTypes: true }).flatMap((entry) => {
+      if (entry.isDirectory()) return this.files(join(folder, entry.name), pattern).map((file) => join(entry.name, file));
+      return pattern.test(entry.name) ? [entry.name] : [];
+    });
+  }
+
+  // True if the build has this method of raftogram.v1.
+  has(method) {
+    return ['Messenger', 'Cluster'].some((service) => method in this.protos.lookupService(`raftogram.v1.${service}`).methods);
+  }
+
+  get hasLogins() { return /^auth:/m.test(this.read('conf/config.yaml.dist')); }
+
+  // The newest command format that it understands.
+  get format() { return Number(/#define COMMAND_FORMAT_VERSION (\d+)/.exec(this.read('node/chat/command.h'))[1]); }
+}
+
+export const TODAY = new Build('today', BUILD, ROOT);
+
+export const RELEASES = TODAY.read('tests/compat/releases').match(/^[0-9a-f]{40}/gm).map((commit) => {
+  const name = commit.slice(0, 7);
+  const dir = join(ROOT, 'build-compat', name);
+  return new Build(name, dir, join(dir, 'source'));
+});
+
+// A cluster of this build that is not started yet. It ends with the test `t`.
+export async function createCluster(t, build, options) {
+  const cluster = await Cluster.create(options);
+  t.after(() => cluster.destroy());
+  for (const node of cluster.nodes) node.program = build.daemon;
+  return cluster;
+}
+
+export async function start(cluster) {
+  cluster.startAll();
+  await cluster.leader();
+  await Promise.all(cluster.nodes.map((node) => cluster.ready(node)));
+  return cluster;
+}
+
+export async function stop(cluster) {
+  const results = await Promise.all(cluster.running.map((node) => cluster.stopNode(node.index)));
+  for (const { code } of results) assert.equal(code, 0, cluster.logs());
+  cluster.closeClients();
+}
+
+// A node that cannot read its data may replace it with that of its peers, which would hide the failure.
+export function assertNothingQuarantined(node) {
+  assert.deepEqual(readdirSync(node.dataDir).filter((name) => name.startsWith('damaged-')), [], node.process.stderr);
+}
+
+// Runs a program to its end. `isEnough(stdout)` ends one that would go on, with SIGINT.
+export function execute(program, args, { input = '', env = {}, cwd, isEnough } = {}) {
+  const child = spawn(program, args, { env: { PATH: process.env.PATH, ...env }, cwd, timeout: 60000 });
+  const output = { stdout: '', stderr: '' };
+  for (const name of Object.keys(output)) child[name].setEncoding('utf8').on('data', (text) => { output[name] += text; });
+  child.stdout.on('data', () => { if (!child.killed && isEnough?.(output.stdout)) child.kill('SIGINT'); });
+  child.stdin.on('error', () => {}).end(input); // it may end without reading
+  return new Promise((done, fail) => {
+    child.on('error', fail);
+    child.on('close', (code) => done({ code, ...output }));
+  });
+}
+
+// The output of a program that must succeed.
+export async function succeed(program, args, options) {
+  const { code, stdout, stderr } = await execute(program, args, options);
+  assert.equal(code, 0, `${program} ${args.join(' ')}: ${stderr}`);
+  return stdout;
+}

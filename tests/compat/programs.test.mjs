@@ -1,0 +1,65 @@
+// A program written against a release keeps working. The same steps run against the release and against today's build,
+// and everything that they observe of the release must still hold.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { EXCEPTIONS } from './exceptions.mjs';
+import { RELEASES, TODAY, createCluster, start } from './lib/builds.mjs';
+import { ReleaseClient } from './lib/client.mjs';
+import { Facts } from './lib/facts.mjs';
+import { observeCtl, observeDaemon, observeFlags, observeHttp, observeLostQuorum, observeProtos, observeScript } from './lib/observe.mjs';
+import { runWorkload } from './lib/workload.mjs';
+
+// Every key that the release documents, apart from the section `cluster`.
+const allKeys = (release) => release.read('conf/config.yaml.dist').replace(/^cluster:\n(^( .*|#.*)?\n)*/m, '');
+
+async function observeClients(facts, release, tools, cluster) {
+  await observeScript(facts, tools, cluster);
+  await observeCtl(facts, release, tools, cluster);
+}
+
+// The daemon, raftogramctl and raftogram.js of one build.
+async function observeBuild(t, release, build) {
+  const facts = new Facts();
+  observeProtos(facts, build);
+  await observeFlags(facts, release, build);
+  const cluster = await start(await createCluster(t, build, { extra: allKeys(release) }));
+  await observeClients(facts, release, build, cluster);
+  await cluster.leader();
+  facts.addValue('gRPC', await runWorkload(new ReleaseClient(release, cluster), 'grpc', { withExpiry: false }));
+  await observeHttp(facts, release, cluster);
+  await observeDaemon(facts, release, build, cluster);
+  await observeLostQuorum(facts, build, cluster);
+  return facts;
+}
+
+const without = (broken, exceptions) =>
+  Object.fromEntries(Object.entries(broken).filter(([name]) => !exceptions.some(({ facts }) => facts?.test(name))));
+
+for (const release of RELEASES) {
+  const exceptions = EXCEPTIONS[release.name] ?? [];
+
+  test(`programs written for ${release.name}`, async (t) => {
+    const then = await observeBuild(t, release, release);
+    t.diagnostic(`${then.size} facts`);
+
+    await t.test("today's interfaces include those of the release", async () => {
+      const broken = then.brokenBy(await observeBuild(t, release, TODAY));
+      assert.deepEqual(without(broken, exceptions), {});
+      const unused = exceptions.filter(({ facts }) => facts && !Object.keys(broken).some((name) => facts.test(name)));
+      assert.deepEqual(unused, [], 'exceptions that are no longer needed');
+    });
+
+    await t.test("its raftogramctl and raftogram.js work against today's daemon", async () => {
+      const now = new Facts();
+      await observeClients(now, release, release, await start(await createCluster(t, TODAY)));
+      const ofClients = new Facts([...then].filter(([name]) => /^raftogram\.js |^raftogramctl (?!.* without a quorum).*: /.test(name)));
+      assert.deepEqual(without(ofClients.brokenBy(now), exceptions), {});
+    });
+  });
+
+  test(`docs/upgrading.md lists the exceptions for ${release.name}`, () => {
+    const section = TODAY.read('docs/upgrading.md').split(/^## /m).find((text) => text.startsWith(`Incompatible changes since ${release.name}`));
+    const subjects = [...(section ?? '').matchAll(/^\| (.+?) \|/gm)].map(([, subject]) => subject).slice(1);
+    assert.deepEqual(subjects, exceptions.map(({ subject }) => subject));
+  });
+}

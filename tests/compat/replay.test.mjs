@@ -1,0 +1,93 @@
+// A stored command never changes its meaning: a release's log, applied by today's daemon, gives the release's hashes.
+import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { freePorts, until } from '../integration/lib/cluster.mjs';
+import { always } from '../integration/lib/faults.mjs';
+import { parseMetrics, valueOf } from '../integration/lib/prometheus.mjs';
+import { RELEASES, TODAY, assertNothingQuarantined, createCluster, succeed } from './lib/builds.mjs';
+import { ReleaseClient } from './lib/client.mjs';
+import { writeHistory } from './lib/workload.mjs';
+
+const namesIn = (text, pattern) => [...new Set([...text.matchAll(pattern)].map(([, name]) => name.toLowerCase()))];
+
+// The kinds, fields and options that the release's source defines and that `-dump-log` does not show.
+async function findUncovered(release, node) {
+  const dump = await succeed(release.daemon, ['-dump-log', node.dataDir]);
+  const source = release.read('node/chat/command.c');
+  const kinds = namesIn(/enum command_kind \{[^}]*\}/.exec(release.read('node/chat/command.h'))[0], /COMMAND_(\w+) = /g);
+  const fields = namesIn(source, /FIELD\((\w+), COMMAND_/g);
+  const options = namesIn(source, /case OPTION_(\w+):/g)
+    .map((option) => new RegExp(`\\[OPTION_${option}\\] = "(\\w+)"`, 'i').exec(source)?.[1] ?? 'option');
+  assert.ok(kinds.length > 0 && fields.length > 0 && (options.length > 0 || release.format === 1), 'the source is understood');
+  return [
+    ...kinds.filter((kind) => !dump.includes(`${kind} timestamp_ms=`)),
+    ...[...fields, ...options].filter((name) => !new RegExp(` ${name}(_bytes)?=([1-9]|"[^"])`).test(dump)),
+  ];
+}
+
+// Adds a learner that never starts, moves it and removes it.
+async function changeMembers(client) {
+  const [raftAddr, grpcAddr, httpAddr] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const change = (method, request) => until(method, () => client.call(method, { nodeId: 'learner', ...request }));
+  await change('AddMember', { raftAddr, grpcAddr });
+  await change('UpdateMember', { raftAddr, grpcAddr, httpAddr });
+  await change('RemoveMember');
+}
+
+async function storedIndex(cluster, node) {
+  const response = await fetch(`http://${node.http}/metrics`, { headers: cluster.metadata });
+  return valueOf(parseMetrics(await response.text()), 'raftogram_durable_applied_index');
+}
+
+// Stops both nodes at the same log index, and returns the hashes in their stores.
+async function hashesOf(cluster, nodes) {
+  await until('both stores to have the whole log', async () => {
+    const { lastIndex } = await cluster.status(await cluster.leader());
+    const stored = await Promise.all(nodes.map((node) => storedIndex(cluster, node)));
+    return stored.every((index) => index === Number(lastIndex));
+  }, { every: 100 });
+  await Promise.all(nodes.map((node) => cluster.stopNode(node.index)));
+  const tool = join(TODAY.programs, 'raftogram-store-hashes');
+  return Promise.all(nodes.map(async (node) => JSON.parse(await succeed(tool, [join(node.dataDir, 'store')]))));
+}
+
+for (const release of RELEASES) {
+  test(`the log of ${release.name} gives the same hashes today`, async (t) => {
+    const cluster = await createCluster(t, release);
+    const client = new ReleaseClient(release, cluster);
+    await writeHistory(client);
+    if (release.has('AddMember')) await changeMembers(client);
+    // Some commands are the leader's own, and it proposes them only every 30 s.
+    await until('a log with every kind, field and option of the release', async () => {
+      assert.deepEqual(await findUncovered(release, await cluster.leader()), []);
+      return true;
+    }, { timeout: 100000, every: 1000 });
+
+    // A node without a store replays its log from the first entry.
+    const [replaying, witness] = cluster.followersOf(await cluster.leader());
+    await cluster.stopNode(replaying.index);
+    rmSync(join(replaying.dataDir, 'store'), { recursive: true });
+    replaying.program = TODAY.daemon;
+    cluster.startNode(replaying.index);
+    await cluster.ready(replaying);
+    assert.equal((await cluster.status(replaying)).firstIndex, '1', 'it has replayed the log, not installed a snapshot');
+    if (release.has('Verify')) {
+      // Here the release computes its state hash itself.
+      const { members } = await client.call('Verify');
+      assert.deepEqual(members.map(({ error }) => error), ['', '', '']);
+      always(() => assert.equal(new Set(members.map(({ stateHash }) => stateHash)).size, 1, JSON.stringify(members)));
+    }
+
+    const [now, then] = await hashesOf(cluster, [replaying, witness]);
+    assert.equal(now.appliedIndex, then.appliedIndex);
+    assert.equal(now.writesFrom, 0, 'the hash of the writes covers the whole workload');
+    always(() => {
+      assertNothingQuarantined(replaying);
+      assert.equal(now.results, then.results, 'the hash of all results');
+      assert.equal(now.state, then.state, 'the hash of the state');
+      if (release.format > 1) assert.equal(now.writes, then.writes, 'the hash of all writes');
+    });
+  });
+}
