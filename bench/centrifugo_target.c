@@ -85,7 +85,7 @@ int centrifugo_target_create(const struct options *options, struct target **out)
         .socket_count = 1,
         .path = CENTRIFUGO_PATH,
     };
-    struct socket_events events = {on_open, on_data, on_closed, target};
+    struct socket_events events = {on_open, on_data, on_closed, target, NULL};
     int rc = socket_pool_create(&pool_options, &events, &target->pool);
     if (rc != 0) {
         destroy(&target->base);

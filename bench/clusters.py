@@ -65,13 +65,13 @@ class Cluster:
     name = ""
     ports_per_node = 0
 
-    def __init__(self, folder):
+    def __init__(self, folder, nodes=NODES) -> None:
         self.folder = pathlib.Path(folder) / self.name
         self.folder.mkdir(parents=True)
-        self.processes = [None] * NODES
-        ports = free_ports(NODES * self.ports_per_node)
+        self.processes: list = [None] * nodes
+        ports = free_ports(nodes * self.ports_per_node)
         self.ports = [ports[i * self.ports_per_node:(i + 1) * self.ports_per_node]
-                      for i in range(NODES)]
+                      for i in range(nodes)]
         self.started_ns = 0
 
     # What a system tells of itself.
@@ -82,7 +82,7 @@ class Cluster:
         """The index of the node that leads, or None."""
         raise NotImplementedError
 
-    def address(self, index):
+    def address(self, index) -> str:
         """Where the load generator's writes go."""
         return f"{HOST}:{self.ports[index][0]}"
 
@@ -97,15 +97,15 @@ class Cluster:
             cwd=self.folder, start_new_session=True)
         log.close()
 
-    def start(self):
+    def start(self) -> None:
         self.started_ns = time.monotonic_ns()
         for index in range(len(self.processes)):
             self.start_node(index)
 
-    def signal_node(self, index, number):
+    def signal_node(self, index, number) -> None:
         self.processes[index].send_signal(number)
 
-    def await_end(self, index, seconds=20.0):
+    def await_end(self, index, seconds=20.0) -> int:
         try:
             return self.processes[index].wait(seconds)
         except subprocess.TimeoutExpired:
@@ -113,7 +113,7 @@ class Cluster:
             self.processes[index].wait()
             raise Failure(f"{self.name} node{index + 1} did not end within {seconds:.0f} s")
 
-    def stop(self):
+    def stop(self) -> None:
         for process in self.processes:
             if process is not None and process.poll() is None:
                 process.kill()
@@ -121,36 +121,36 @@ class Cluster:
             if process is not None:
                 process.wait()
 
-    def remove(self):
+    def remove(self) -> None:
         self.stop()
         shutil.rmtree(self.folder, ignore_errors=True)
 
-    def check_alive(self):
+    def check_alive(self) -> None:
         for index, process in enumerate(self.processes):
             if process is not None and process.poll() is not None:
                 log = (self.folder / f"node{index + 1}.log").read_text(errors="replace")
                 raise Failure(f"{self.name} node{index + 1} ended with {process.returncode}: "
                               f"{log[-600:]}")
 
-    def await_leader(self, seconds=30.0):
+    def await_leader(self, seconds=30.0) -> int:
         def condition():
             self.check_alive()
             return self.leader()
         return await_condition(f"a leader of {self.name}", condition, seconds)
 
-    def await_whole(self, seconds=30.0):
+    def await_whole(self, seconds=30.0) -> None:
         """After a restart: there is a leader, and the node that came back takes part."""
         self.await_leader(seconds)
 
     def addresses(self, first=None):
         """All addresses, those of `first` in front."""
-        order = list(range(NODES))
+        order = list(range(len(self.processes)))
         if first is not None:
             order = [first] + [index for index in order if index != first]
         return ",".join(self.address(index) for index in order)
 
     # What it uses.
-    def cpu_seconds(self):
+    def cpu_seconds(self) -> list[float]:
         """Of each node's living threads."""
         return [sum(int(path.read_text().split()[0])
                     for path in pathlib.Path(f"/proc/{process.pid}/task").glob("*/schedstat")) / 1e9
@@ -163,7 +163,7 @@ class Cluster:
 
     def disk_bytes(self):
         """What each node's directory occupies."""
-        return [folder_bytes(self.data_dir(index)) for index in range(NODES)]
+        return [folder_bytes(self.data_dir(index)) for index in range(len(self.processes))]
 
     def store_bytes(self):
         """The part of it that stays when the log has been compacted; None if that is not told
@@ -195,9 +195,10 @@ class Raftogram(Cluster):
     name = "raftogram"
     ports_per_node = 3  # gRPC, HTTP, between nodes
 
-    def __init__(self, folder, daemon, name="raftogram"):
+    def __init__(self, folder, daemon, name="raftogram", nodes=NODES, settings="") -> None:
+        """`settings`: more sections of each node's configuration."""
         self.name = name
-        super().__init__(folder)
+        super().__init__(folder, nodes)
         self.daemon = daemon
         peers = "\n".join(
             f"    - {{node_id: node{i + 1}, raft_addr: \"{HOST}:{p[2]}\", "
@@ -208,19 +209,19 @@ class Raftogram(Cluster):
                 f"cluster:\n  node_id: node{i + 1}\n"
                 f"  raft_bind_addr: {HOST}:{port[2]}\n  grpc_bind_addr: {HOST}:{port[0]}\n"
                 f"  health_bind_addr: {HOST}:{port[1]}\n  data_dir: {self.data_dir(i)}\n"
-                f"  peers:\n{peers}\n")
+                f"  peers:\n{peers}\n{settings}")
 
     def command(self, index):
         return [self.daemon, "-config", str(self.folder / f"node{index + 1}.yaml")]
 
-    def http_address(self, index):
+    def http_address(self, index) -> str:
         return f"{HOST}:{self.ports[index][1]}"
 
     def http_addresses(self):
-        return ",".join(self.http_address(index) for index in range(NODES))
+        return ",".join(self.http_address(index) for index in range(len(self.processes)))
 
     def leader(self):
-        for index in range(NODES):
+        for index in range(len(self.processes)):
             if self.processes[index].poll() is None:
                 health = http_json(f"http://{self.http_address(index)}/health")
                 if health is not None and health.get("is_leader"):
@@ -234,14 +235,14 @@ class Raftogram(Cluster):
         except (OSError, urllib.error.URLError):
             return False
 
-    def await_whole(self, seconds=30.0):
+    def await_whole(self, seconds=30.0) -> None:
         self.await_leader(seconds)
         await_condition("all raftogram nodes to be ready",
-                        lambda: all(self.is_ready(index) for index in range(NODES)), seconds)
+                        lambda: all(self.is_ready(index) for index in range(len(self.processes))), seconds)
 
     def store_bytes(self):
         totals = []
-        for index in range(NODES):
+        for index in range(len(self.processes)):
             stores = [path for path in self.data_dir(index).rglob("*.mdb")
                       if path.name != "lock.mdb"]
             totals.append(sum(path.stat().st_blocks * 512 for path in stores))
@@ -268,7 +269,7 @@ class Etcd(Cluster):
                 "--initial-cluster-token", "bench", "--logger", "zap", "--log-level", "error"]
 
     def leader(self):
-        for index in range(NODES):
+        for index in range(len(self.processes)):
             if self.processes[index].poll() is None:
                 status = http_json(f"http://{self.address(index)}/v3/maintenance/status", {})
                 if status and status.get("leader") == status["header"]["member_id"]:
@@ -282,10 +283,9 @@ class Centrifugo(Cluster):
     name = "centrifugo"
     ports_per_node = 1
 
-    def __init__(self, folder, program):
-        super().__init__(folder)
+    def __init__(self, folder, program) -> None:
+        super().__init__(folder, nodes=1)
         self.program = program
-        self.processes = [None]
         (self.folder / "config.json").write_text(json.dumps({
             "http_server": {"address": HOST, "port": self.ports[0][0]},
             "client": {"insecure": True, "ping_interval": "1h"},
@@ -331,7 +331,7 @@ class Nats(Cluster):
         return ",".join(f"{HOST}:{port[2]}" for port in self.ports)
 
     def leader(self):
-        for index in range(NODES):
+        for index in range(len(self.processes)):
             if self.processes[index].poll() is not None:
                 continue
             name = stream_leader(self.ports[index][0])

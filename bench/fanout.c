@@ -276,7 +276,7 @@ static int connect_subscribers(struct fanout *fanout)
         .subprotocol = fanout->kind == SUBSCRIBE_RAFTOGRAM ? "raftogram.v1.json" : NULL,
         .is_binary = is_nats(fanout),
     };
-    struct socket_events events = {on_open, on_data, on_closed, fanout};
+    struct socket_events events = {on_open, on_data, on_closed, fanout, NULL};
     return socket_pool_create(&options, &events, &fanout->pool);
 }
 

@@ -19,7 +19,7 @@ static json_t *microseconds(uint64_t ns)
     return json_real((double)(ns / 100) / 10);
 }
 
-static json_t *latencies(const struct histogram *histogram)
+json_t *report_latencies(const struct histogram *histogram)
 {
     json_t *object = json_object();
     set(object, "count", json_integer((json_int_t)histogram->count));
@@ -89,7 +89,7 @@ void report_print(const struct options *options, const struct load_result *resul
     set(object, "messagesPerOperation", json_integer(options->messages_per_operation));
     uint64_t messages = result->measured_ok * options->messages_per_operation;
     set(object, "messages", json_real(per_second(messages, result->measured_ns)));
-    set(object, "latencyUs", latencies(&result->latency));
+    set(object, "latencyUs", report_latencies(&result->latency));
     set(object, "outcomes", outcomes(result));
     if (result->first_error[0] != '\0') {
         /* The text of an error may be cut inside a character. */
@@ -101,7 +101,7 @@ void report_print(const struct options *options, const struct load_result *resul
     if (fanout != NULL) {
         set(object, "subscribers", json_integer(options->subscribers));
         set(object, "deliveries", json_real(per_second(fanout->delivered, result->measured_ns)));
-        set(object, "deliveryUs", latencies(&fanout->delivery));
+        set(object, "deliveryUs", report_latencies(&fanout->delivery));
         set(object, "surplus", json_integer((json_int_t)fanout->surplus));
         set(object, "lostConnections", json_integer(fanout->lost_connections));
     }

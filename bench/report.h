@@ -5,10 +5,14 @@
 #include "bench/load.h"
 #include "bench/targets.h"
 
+#include <jansson.h>
+
 /* `fanout` is NULL for other work. */
 void report_print(const struct options *options, const struct load_result *result,
                   const struct fanout_result *fanout);
 /* Of the works that end with the first success. */
 void report_print_first(const struct options *options, uint64_t done_ns);
+/* Returns a new object: the count, and quantiles in microseconds. */
+json_t *report_latencies(const struct histogram *histogram);
 
 #endif

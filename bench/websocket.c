@@ -4,13 +4,15 @@
 
 #include "base/address.h"
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/errors.h"
 #include "base/list.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <netdb.h>
 #include <netinet/tcp.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -19,17 +21,17 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
-#include <sys/time.h>
 #include <unistd.h>
 
 #define RECEIVE_BYTES (256u << 10)
 #define EVENTS_AT_ONCE 64
 #define HEAD_BYTES_MAX 4096
-#define HANDSHAKE_SECONDS 5
 #define OUT_BYTES_MAX (64u << 20)
 #define FRAME_HEADER_MAX 10
 #define CONTROL_BYTES_MAX 125
 #define MASK_BYTES 4
+#define FIRST_SOURCE 0x7f010001u /* 127.1.0.1 */
+#define SOCKETS_PER_SOURCE 32
 
 /* Key and answer of the example in RFC 6455, 1.3. They need not be secret here. */
 #define HANDSHAKE_KEY "dGhlIHNhbXBsZSBub25jZQ=="
@@ -37,10 +39,14 @@
 
 enum opcode { OPCODE_TEXT = 1, OPCODE_BINARY = 2, OPCODE_CLOSE = 8, OPCODE_PING = 9, OPCODE_PONG };
 
+enum state { STATE_CLOSED, STATE_CONNECTING, STATE_UPGRADING, STATE_OPEN };
+
 struct socket {
     struct socket_pool *pool;
-    int fd; /* -1: not connected */
-    bool is_over;
+    int fd;           /* -1: not connected */
+    SSL *tls;         /* NULL: none */
+    enum state state; /* written under the pool's lock */
+    struct buf head;  /* the response to the upgrade request, as far as it has come */
     bool wants_write; /* as registered with epoll */
 
     /* The frame that is being received. */
@@ -66,25 +72,69 @@ struct socket_pool {
     struct list dirty;
     struct socket *sockets;
     uint8_t *received; /* RECEIVE_BYTES */
+    SSL_CTX *tls;      /* NULL: none */
 };
 
-static void close_socket(struct socket *socket)
+static void set_state(struct socket *socket, enum state state)
 {
-    if (socket->is_over) {
-        return;
-    }
-    struct socket_pool *pool = socket->pool;
-    pthread_mutex_lock(&pool->lock);
-    socket->is_over = true;
+    pthread_mutex_lock(&socket->pool->lock);
+    socket->state = state;
+    pthread_mutex_unlock(&socket->pool->lock);
+}
+
+static void release(struct socket *socket)
+{
+    SSL_free(socket->tls);
+    socket->tls = NULL;
     if (socket->fd >= 0) {
         close(socket->fd);
         socket->fd = -1;
     }
+    buf_finish(&socket->head);
     buf_finish(&socket->out);
+    socket->out_sent = 0;
+    socket->header_bytes = 0;
+    socket->state = STATE_CLOSED;
+}
+
+void socket_close(struct socket *socket)
+{
+    if (socket->state == STATE_CLOSED) {
+        return;
+    }
+    struct socket_pool *pool = socket->pool;
+    pthread_mutex_lock(&pool->lock);
+    release(socket);
     pthread_mutex_unlock(&pool->lock);
     if (!pool->is_ending) {
         pool->events.on_closed(pool->events.context, socket);
     }
+}
+
+/* Turns what an OpenSSL call returned into a result and an errno like those of send(). */
+static ssize_t tls_result(const struct socket *socket, int rc)
+{
+    if (rc > 0) {
+        return rc;
+    }
+    int error = SSL_get_error(socket->tls, rc);
+    ERR_clear_error();
+    errno = error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE ? EAGAIN : EIO;
+    return -1;
+}
+
+static ssize_t write_some(struct socket *socket, const void *data, size_t size)
+{
+    return socket->tls == NULL ? send(socket->fd, data, size, MSG_NOSIGNAL)
+                               : tls_result(socket, SSL_write(socket->tls, data, (int)size));
+}
+
+/* A TLS record always fits, so OpenSSL keeps back nothing that epoll would not report. */
+static ssize_t read_some(struct socket *socket)
+{
+    uint8_t *to = socket->pool->received;
+    return socket->tls == NULL ? recv(socket->fd, to, RECEIVE_BYTES, 0)
+                               : tls_result(socket, SSL_read(socket->tls, to, RECEIVE_BYTES));
 }
 
 /* ---- sending ---- */
@@ -126,8 +176,8 @@ static void watch(struct socket *socket, bool wants_write)
 static bool write_out(struct socket *socket)
 {
     while (socket->out_sent < socket->out.size) {
-        ssize_t sent = send(socket->fd, socket->out.data + socket->out_sent,
-                            socket->out.size - socket->out_sent, MSG_NOSIGNAL);
+        ssize_t sent = write_some(socket, socket->out.data + socket->out_sent,
+                                  socket->out.size - socket->out_sent);
         if (sent < 0 && errno == EAGAIN) {
             watch(socket, true);
             return true;
@@ -146,10 +196,10 @@ static bool write_out(struct socket *socket)
 static void flush(struct socket *socket)
 {
     pthread_mutex_lock(&socket->pool->lock);
-    bool is_sound = socket->fd < 0 || write_out(socket);
+    bool is_sound = socket->state < STATE_UPGRADING || write_out(socket);
     pthread_mutex_unlock(&socket->pool->lock);
     if (!is_sound) {
-        close_socket(socket);
+        socket_close(socket);
     }
 }
 
@@ -172,7 +222,7 @@ static void queue(struct socket *socket, enum opcode opcode, struct bytes payloa
     pthread_mutex_lock(&pool->lock);
     bool is_wake_needed =
         list_is_empty(&pool->dirty) && !pthread_equal(pthread_self(), pool->thread);
-    if (!socket->is_over) {
+    if (socket->state == STATE_OPEN) {
         CHECK(socket->out.size + payload.size < OUT_BYTES_MAX);
         append_frame(&socket->out, opcode, payload);
         if (list_is_empty(&socket->dirty_link)) {
@@ -238,6 +288,9 @@ static bool take_control(struct socket *socket, struct bytes piece, enum opcode 
     }
     if (opcode == OPCODE_PING) {
         queue(socket, OPCODE_PONG, (struct bytes){socket->control, socket->control_bytes});
+        if (socket->pool->events.on_ping != NULL) {
+            socket->pool->events.on_ping(socket->pool->events.context, socket);
+        }
     }
     return opcode != OPCODE_CLOSE;
 }
@@ -260,7 +313,7 @@ static bool take_payload(struct socket *socket, const uint8_t **at, const uint8_
     struct socket_pool *pool = socket->pool;
     pool->events.on_data(pool->events.context, socket, piece,
                          is_final && socket->payload_left == 0);
-    return true;
+    return socket->state == STATE_OPEN;
 }
 
 static bool is_in_payload(const struct socket *socket)
@@ -268,15 +321,36 @@ static bool is_in_payload(const struct socket *socket)
     return socket->header_bytes > 0 && socket->header_bytes == header_size(socket);
 }
 
+/* Takes the response to the upgrade request, which frames may follow. False: it is a refusal. */
+static bool take_head(struct socket *socket, const uint8_t **at, const uint8_t *end)
+{
+    size_t before = socket->head.size;
+    buf_append(&socket->head, *at, (size_t)(end - *at));
+    const char *head = buf_text(&socket->head);
+    const char *blank = strstr(head, "\r\n\r\n");
+    if (blank == NULL) {
+        *at = end;
+        return !buf_failed(&socket->head) && socket->head.size < HEAD_BYTES_MAX;
+    }
+    if (strncmp(head, "HTTP/1.1 101 ", 13) != 0 || strstr(head, HANDSHAKE_ACCEPT) == NULL) {
+        return false;
+    }
+    *at += (size_t)(blank - head) + 4 - before;
+    buf_finish(&socket->head);
+    set_state(socket, STATE_OPEN);
+    socket->pool->events.on_open(socket->pool->events.context, socket);
+    return socket->state == STATE_OPEN;
+}
+
 static void receive(struct socket *socket)
 {
-    ssize_t size = recv(socket->fd, socket->pool->received, RECEIVE_BYTES, 0);
+    ssize_t size = read_some(socket);
     if (size < 0 && (errno == EAGAIN || errno == EINTR)) {
         return;
     }
     const uint8_t *at = socket->pool->received;
     const uint8_t *end = at + (size > 0 ? size : 0);
-    bool is_sound = size > 0;
+    bool is_sound = size > 0 && (socket->state == STATE_OPEN || take_head(socket, &at, end));
     while (is_sound && (is_in_payload(socket) || take_header(socket, &at, end))) {
         is_sound = take_payload(socket, &at, end);
         if (socket->payload_left > 0) {
@@ -284,13 +358,29 @@ static void receive(struct socket *socket)
         }
     }
     if (!is_sound) {
-        close_socket(socket);
+        socket_close(socket);
     }
 }
 
 /* ---- connecting ---- */
 
-static int connect_to(const char *text)
+/* One source address has too few ports, and the search for a free one slows down long before. */
+static bool bind_source(int fd, const struct addrinfo *target, size_t index)
+{
+    const struct sockaddr_in *to = (const void *)target->ai_addr;
+    if (target->ai_family != AF_INET || ntohl(to->sin_addr.s_addr) >> 24 != IN_LOOPBACKNET) {
+        return true;
+    }
+    const struct sockaddr_in from = {
+        .sin_family = AF_INET,
+        .sin_addr.s_addr = htonl(FIRST_SOURCE + (uint32_t)(index / SOCKETS_PER_SOURCE)),
+    };
+    const int on = 1;
+    (void)setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof(on));
+    return bind(fd, (const struct sockaddr *)&from, sizeof(from)) == 0;
+}
+
+static int connect_to(const char *text, bool has_many_sources, size_t index)
 {
     struct address address;
     struct addrinfo *found = NULL;
@@ -303,14 +393,14 @@ static int connect_to(const char *text)
     if (getaddrinfo(address.host, port, &hints, &found) != 0) {
         return -1;
     }
-    int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    const struct timeval patience = {.tv_sec = HANDSHAKE_SECONDS};
+    int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     const int on = 1;
     if (fd >= 0) {
-        (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
         (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
     }
-    if (fd >= 0 && connect(fd, found->ai_addr, found->ai_addrlen) != 0) {
+    if (fd >= 0 &&
+        ((has_many_sources && !bind_source(fd, found, index)) ||
+         (connect(fd, found->ai_addr, found->ai_addrlen) != 0 && errno != EINPROGRESS))) {
         close(fd);
         fd = -1;
     }
@@ -318,61 +408,50 @@ static int connect_to(const char *text)
     return fd;
 }
 
-/* Reads byte by byte up to the end of the head of the answer, because frames follow it. */
-static bool read_accept(int fd)
+static void append_upgrade(struct buf *out, const struct socket_pool_options *options,
+                           const char *host)
 {
-    char head[HEAD_BYTES_MAX + 1];
-    size_t size = 0;
-    while (size < HEAD_BYTES_MAX && recv(fd, head + size, 1, 0) == 1) {
-        head[++size] = '\0';
-        if (size >= 4 && memcmp(head + size - 4, "\r\n\r\n", 4) == 0) {
-            return strncmp(head, "HTTP/1.1 101 ", 13) == 0 &&
-                   strstr(head, HANDSHAKE_ACCEPT) != NULL;
-        }
-    }
-    return false;
-}
-
-static bool shake_hands(struct socket *socket, const char *host)
-{
-    const struct socket_pool_options *options = &socket->pool->options;
-    struct buf request = {0};
-    buf_printf(&request,
+    buf_printf(out,
                "GET %s HTTP/1.1\r\nHost: %s\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
                "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: " HANDSHAKE_KEY "\r\n",
                options->path, host);
     if (options->subprotocol != NULL) {
-        buf_printf(&request, "Sec-WebSocket-Protocol: %s\r\n", options->subprotocol);
+        buf_printf(out, "Sec-WebSocket-Protocol: %s\r\n", options->subprotocol);
     }
-    buf_append_text(&request, "\r\n");
-    bool is_sent = !buf_failed(&request) && send(socket->fd, request.data, request.size,
-                                                 MSG_NOSIGNAL) == (ssize_t)request.size;
-    buf_finish(&request);
-    return is_sent && read_accept(socket->fd);
+    buf_append_text(out, "\r\n");
+    CHECK(!buf_failed(out));
 }
 
-static bool open_socket(struct socket *socket, const char *text)
+void socket_dial(struct socket *socket, const char *address)
 {
-    socket->fd = connect_to(text);
-    if (socket->fd < 0 || !shake_hands(socket, text)) {
-        return false;
+    struct socket_pool *pool = socket->pool;
+    CHECK(socket->state == STATE_CLOSED);
+    set_state(socket, STATE_CONNECTING);
+    append_upgrade(&socket->out, &pool->options, address);
+    socket->fd = connect_to(address, pool->options.has_many_sources, socket_index(socket));
+    socket->wants_write = true;
+    struct epoll_event event = {.events = EPOLLIN | EPOLLOUT, .data.ptr = socket};
+    bool is_sound =
+        socket->fd >= 0 && epoll_ctl(pool->epoll_fd, EPOLL_CTL_ADD, socket->fd, &event) == 0;
+    if (is_sound && pool->tls != NULL) {
+        socket->tls = SSL_new(pool->tls);
+        is_sound = socket->tls != NULL && SSL_set_fd(socket->tls, socket->fd) == 1;
     }
-    int flags = fcntl(socket->fd, F_GETFL);
-    struct epoll_event event = {.events = EPOLLIN, .data.ptr = socket};
-    return fcntl(socket->fd, F_SETFL, flags | O_NONBLOCK) == 0 &&
-           epoll_ctl(socket->pool->epoll_fd, EPOLL_CTL_ADD, socket->fd, &event) == 0;
+    if (!is_sound) {
+        socket_close(socket);
+    }
 }
 
-static void dial_all(struct socket_pool *pool)
+/* A connection that was refused shows in the first write. */
+static void continue_connecting(struct socket *socket)
 {
-    for (size_t i = 0; i < pool->options.socket_count && !pool->is_ending; i++) {
-        struct socket *socket = &pool->sockets[i];
-        if (open_socket(socket, pool->options.addresses[i % pool->options.address_count])) {
-            pool->events.on_open(pool->events.context, socket);
-            flush_dirty(pool);
-        } else {
-            close_socket(socket);
-        }
+    if (socket->tls == NULL || tls_result(socket, SSL_connect(socket->tls)) > 0) {
+        set_state(socket, STATE_UPGRADING);
+        flush(socket);
+    } else if (errno == EAGAIN) {
+        watch(socket, SSL_want_write(socket->tls));
+    } else {
+        socket_close(socket);
     }
 }
 
@@ -386,6 +465,10 @@ static void handle(struct socket_pool *pool, const struct epoll_event *event)
         (void)eventfd_read(pool->wake_fd, &count);
         return;
     }
+    if (socket->state == STATE_CONNECTING) {
+        continue_connecting(socket);
+        return;
+    }
     if ((event->events & EPOLLOUT) != 0) {
         flush(socket);
     }
@@ -394,17 +477,39 @@ static void handle(struct socket_pool *pool, const struct epoll_event *event)
     }
 }
 
+void socket_pool_poll(struct socket_pool *pool, uint64_t timeout_ns)
+{
+    struct epoll_event events[EVENTS_AT_ONCE];
+    const struct timespec timeout = {(time_t)(timeout_ns / NS_PER_S),
+                                     (long)(timeout_ns % NS_PER_S)};
+    flush_dirty(pool);
+    int count = timeout_ns == UINT64_MAX
+                    ? epoll_wait(pool->epoll_fd, events, EVENTS_AT_ONCE, -1)
+                    : epoll_pwait2(pool->epoll_fd, events, EVENTS_AT_ONCE, &timeout, NULL);
+    CHECK(count >= 0 || errno == EINTR);
+    for (int i = 0; i < count; i++) {
+        handle(pool, &events[i]);
+    }
+}
+
+/* Connects one socket after the other. */
+static void dial_all(struct socket_pool *pool)
+{
+    for (size_t i = 0; i < pool->options.socket_count && !pool->is_ending; i++) {
+        struct socket *socket = &pool->sockets[i];
+        socket_dial(socket, pool->options.addresses[i % pool->options.address_count]);
+        while (socket->state != STATE_OPEN && socket->state != STATE_CLOSED && !pool->is_ending) {
+            socket_pool_poll(pool, UINT64_MAX);
+        }
+    }
+}
+
 static void *run(void *context)
 {
     struct socket_pool *pool = context;
     dial_all(pool);
     while (!pool->is_ending) {
-        struct epoll_event events[EVENTS_AT_ONCE];
-        flush_dirty(pool);
-        int count = epoll_wait(pool->epoll_fd, events, EVENTS_AT_ONCE, -1);
-        for (int i = 0; i < count; i++) {
-            handle(pool, &events[i]);
-        }
+        socket_pool_poll(pool, UINT64_MAX);
     }
     return NULL;
 }
@@ -412,11 +517,11 @@ static void *run(void *context)
 static void free_pool(struct socket_pool *pool)
 {
     for (size_t i = 0; pool->sockets != NULL && i < pool->options.socket_count; i++) {
-        if (pool->sockets[i].fd >= 0) {
-            close(pool->sockets[i].fd);
+        if (pool->sockets[i].state != STATE_CLOSED) {
+            release(&pool->sockets[i]);
         }
-        buf_finish(&pool->sockets[i].out);
     }
+    SSL_CTX_free(pool->tls);
     if (pool->epoll_fd >= 0) {
         close(pool->epoll_fd);
     }
@@ -443,6 +548,19 @@ static int start(struct socket_pool *pool)
     if (pool->epoll_fd < 0 || pool->wake_fd < 0 ||
         epoll_ctl(pool->epoll_fd, EPOLL_CTL_ADD, pool->wake_fd, &event) != 0) {
         return ERR_IO;
+    }
+    if (pool->options.has_tls) {
+        pool->tls = SSL_CTX_new(TLS_client_method());
+        if (pool->tls == NULL) {
+            return ERR_NOMEM;
+        }
+        SSL_CTX_set_mode(pool->tls, SSL_MODE_ENABLE_PARTIAL_WRITE |
+                                        SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
+                                        SSL_MODE_RELEASE_BUFFERS);
+    }
+    if (pool->options.is_polled) {
+        pool->thread = pthread_self();
+        return 0;
     }
     return pthread_create(&pool->thread, NULL, run, pool) == 0 ? 0 : ERR_IO;
 }
@@ -477,8 +595,10 @@ void socket_pool_destroy(struct socket_pool *pool)
         return;
     }
     pool->is_ending = true;
-    (void)eventfd_write(pool->wake_fd, 1);
-    pthread_join(pool->thread, NULL);
+    if (!pool->options.is_polled) {
+        (void)eventfd_write(pool->wake_fd, 1);
+        pthread_join(pool->thread, NULL);
+    }
     free_pool(pool);
 }
 

@@ -223,7 +223,7 @@ int websocket_target_create(const struct options *options, struct target **out)
         .path = "/ws",
         .subprotocol = "raftogram.v1.json",
     };
-    struct socket_events events = {on_open, on_data, on_closed, target};
+    struct socket_events events = {on_open, on_data, on_closed, target, NULL};
     int rc = socket_pool_create(&pool_options, &events, &target->pool);
     if (rc != 0) {
         websocket_destroy(&target->base);
