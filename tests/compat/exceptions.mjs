@@ -9,6 +9,8 @@ export const EXCEPTIONS = {
     { subject: '`0.0.0.0`' },
     { subject: '`raftogramctl put KEY -`', facts: /^raftogramctl get dash: json.0.value$/ },
     { subject: '`raftogramctl send CHANNEL -`', facts: /^raftogramctl send blank -:/ },
+    { subject: 'Empty arguments', facts: /^raftogramctl (send|create) with an empty argument:/ },
+    { subject: '`raftogramctl history -limit N -all`', facts: /^raftogramctl history general -limit 1 -all:/ },
     { subject: 'Exit code of `raftogramctl status`', facts: /^raftogramctl status without a quorum: exit code$/ },
     { subject: 'Default author', facts: /^raftogramctl history anonymous: json.0.authorId$/ },
     { subject: 'Bash completion' },
