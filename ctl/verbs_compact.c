@@ -78,13 +78,37 @@ static bool is_member(const Raftogram__V1__StatusResponse *status, const char *n
     return false;
 }
 
+/* Without the permission for Status the members are unknown, so only -addr can be compacted. */
+static int compact_addresses(struct cluster *cluster, const struct arguments *arguments)
+{
+    complain("without the permission status, only the nodes in -addr are compacted");
+    int code = EXIT_DONE;
+    for (size_t i = 0; i < arguments->address_count && code == EXIT_DONE; i++) {
+        Raftogram__V1__Member member = RAFTOGRAM__V1__MEMBER__INIT;
+        member.node_id = arguments->addresses[i];
+        member.grpc_addr = arguments->addresses[i];
+        code = compact_node(cluster, arguments, &member);
+    }
+    return code;
+}
+
 static int run_compact(struct cluster *cluster, const struct arguments *arguments)
 {
     struct node_answer answers[CLUSTER_ADDRESSES_MAX];
     size_t count = cluster_ask_all(cluster, ASK_TIMEOUT_MS, answers);
     const struct node_answer *leader = cluster_find_leader(answers, count);
+    bool has_status = false;
+    bool is_forbidden = false;
+    for (size_t i = 0; i < count; i++) {
+        has_status = has_status || answers[i].status != NULL;
+        is_forbidden = is_forbidden || answers[i].answer.code == GRPC_STATUS_PERMISSION_DENIED;
+    }
     int code;
-    if (leader == NULL) {
+    if (!has_status && is_forbidden && arguments->operand_count == 0) {
+        code = compact_addresses(cluster, arguments);
+    } else if (!has_status) {
+        code = cluster_report_failures(answers, count);
+    } else if (leader == NULL) {
         complain(NO_QUORUM_TEXT "nothing is compacted while no node leads");
         code = EXIT_UNAVAILABLE;
     } else if (arguments->operand_count > 0 && !is_member(leader->status, arguments->operands[0])) {

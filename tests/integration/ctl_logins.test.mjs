@@ -82,6 +82,7 @@ describe('with tokens', () => {
       await run('status', 'verify');
       await run('status', 'member', 'list');
       await run('backup', 'backup', 'save', join(dir, `${side}.backup`));
+      assert.match((await run('operate', 'compact')).stdout, /compacted/);
       await run('operate', 'transfer-leader', leader.id);
       await run('operate', 'member', 'update', `${follower.id}=${follower.raft},${follower.grpc},${follower.http}`);
       for (const args of [['add', `${leader.id}=127.0.0.1:1,127.0.0.1:2`], ['remove', 'nobody'], ['replace', 'nobody', 'new=127.0.0.1:1,127.0.0.1:2']]) {
@@ -93,7 +94,7 @@ describe('with tokens', () => {
 
   test('a missing permission is a refusal, not an unavailable cluster', async () => {
     await cluster.client(leader).createChannel({ channelId: 'a' });
-    for (const args of [['status'], ['verify'], ['member', 'list'], ['transfer-leader'], ['tail', 'a'], ['tail', 'a', '-live'],
+    for (const args of [['status'], ['verify'], ['member', 'list'], ['transfer-leader'], ['compact'], ['tail', 'a'], ['tail', 'a', '-live'],
       ['put', 'k1', 'v'], ['backup', 'save', join(dir, 'refused')]]) {
       const { stderr } = await ctl([...args, ...as('send')], { code: 1 });
       assert.match(stderr, /no role of ann allows|permission/, args.join(' '));
