@@ -1,6 +1,7 @@
 /* Reads the files of -ca, -cert, -key and -token-file. */
 #include "credentials.h"
 
+#include "auth/pem_file.h"
 #include "auth/secret_file.h"
 #include "base/errors.h"
 #include "base/text_file.h"
@@ -13,7 +14,6 @@
 #include <sys/stat.h>
 
 #define SYSTEM_CAS "system"
-#define PEM_BYTES_MAX (1u << 20)
 #define ERROR_BYTES (2 * PATH_MAX + 512)
 
 /* ---- the token ---- */
@@ -97,29 +97,18 @@ static bool has_ca_file(const struct credential_files *files)
     return files->ca != NULL && strcmp(files->ca, SYSTEM_CAS) != 0;
 }
 
-static int read_certificates(const char *path, struct buf *out, char *error)
-{
-    int rc = text_file_read(path, PEM_BYTES_MAX, out, error, ERROR_BYTES);
-    if (rc == 0 && strstr(buf_text(out), "-----BEGIN CERTIFICATE-----") == NULL) {
-        snprintf(error, ERROR_BYTES, "%s: has no certificate in PEM", path);
-        rc = ERR_INVALID;
-    }
-    return rc;
-}
-
 /* Returns the flags whose file is invalid, with `error` written, or NULL. */
 static const char *read_files(struct credentials *credentials, char *error)
 {
     const struct credential_files *files = &credentials->files;
-    if (has_ca_file(files) && read_certificates(files->ca, &credentials->ca, error) != 0) {
+    if (has_ca_file(files) &&
+        pem_file_read_certificates(files->ca, &credentials->ca, error, ERROR_BYTES) != 0) {
         return "-ca";
     }
-    if (files->cert != NULL && read_certificates(files->cert, &credentials->cert, error) != 0) {
-        return "-cert";
-    }
-    if (files->cert != NULL &&
-        secret_file_read(files->key, PEM_BYTES_MAX, &credentials->key, error, ERROR_BYTES) != 0) {
-        return "-key";
+    if (files->cert != NULL && pem_file_read_pair(files->cert, files->key, &credentials->cert,
+                                                  &credentials->key, error, ERROR_BYTES) != 0) {
+        size_t size = strlen(files->key);
+        return strncmp(error, files->key, size) == 0 && error[size] == ':' ? "-key" : "-cert";
     }
     if (files->token != NULL && read_token(files->token, &credentials->authorization, error) != 0) {
         return "-token-file";

@@ -1,5 +1,5 @@
 /* The verb token: makes and reads tokens for a PEM key. It asks no cluster. */
-#include "auth/secret_file.h"
+#include "auth/pem_file.h"
 #include "auth/token.h"
 #include "base/clock.h"
 #include "base/errors.h"
@@ -31,7 +31,7 @@ static int read_private_key(const char *path, struct token_key **out)
     char error[PATH_MAX + 512];
     struct buf pem = {0};
     const char *reason = "out of memory";
-    int rc = secret_file_read(path, TOKEN_KEY_BYTES_MAX, &pem, error, sizeof(error));
+    int rc = pem_file_read_private_key(path, &pem, error, sizeof(error));
     if (rc != 0) {
         complain("%s", error);
     } else {

@@ -1,5 +1,6 @@
 // raftogramctl with logins: least roles, credentials that expire, and errors that name their cause.
 import assert from 'node:assert/strict';
+import { createPrivateKey } from 'node:crypto';
 import { mkdtempSync, renameSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -177,7 +178,13 @@ ${authSection(new Issuer(dir), '  certificate_roles: {ops: [admin]}\n')}`,
   });
 
   test('a bad key or certificate is named, and the cluster is not blamed', async () => {
+    const encrypted = createPrivateKey(good.keyPem).export({ type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase: 'secret' });
+    const damaged = save(dir, 'damaged.pem', '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n');
     for (const [flags, cause] of [
+      [showing({ ...good, key: save(dir, 'encrypted.key', encrypted) }), /-key: .*encrypted/],
+      [showing({ ...good, key: ca.key }), /-(key|cert): .*ca\.key/],
+      [showing({ ...good, cert: damaged }), /-cert: /],
+      [[...showing(good), '-ca', damaged], /-ca: /],
       [showing(new Authority(dir, 'other').issue('foreign', 'DNS:ops')), /-cert/],
       [showing(ca.issue('expired', 'DNS:ops', { days: 0 })), /-cert/],
       [showing(ca.issue('for-servers', 'DNS:ops', { usage: 'serverAuth' })), /-cert/],
