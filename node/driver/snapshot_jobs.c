@@ -131,7 +131,8 @@ static int read_all_rows(struct node_files *files, struct store *store)
 static int verify_copy(struct node_files *files, struct store_meta *meta, struct node_job *job)
 {
     struct store *store = NULL;
-    const struct store_place place = {.dir = files->dir->snapshots_path, .is_untrusted = true};
+    const struct store_place place = {
+        .dir = files->dir->snapshots_path, .is_untrusted = true, .is_read_only = true};
     int rc = files->store_kind->open(files->store_kind, &place, &store, job->reason,
                                      sizeof(job->reason));
     if (rc != 0) {
