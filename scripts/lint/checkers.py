@@ -35,8 +35,17 @@ class Job(NamedTuple):
         return self.findings(result.returncode, result.stdout)
 
 
-def clang_tidy(files: list[Path], build: Path, scratch: Path) -> list[Job]:
+def clang_tidy(files: list[Path], exempt: set[Path], build: Path, scratch: Path) -> list[Job]:
     """A header is checked as a file of its own, with the flags of a similar source file."""
+    exempt_paths = {file.resolve() for file in exempt}
+
+    def findings(code: int, output: str) -> str:
+        """The analyzer follows calls into included files: drops the findings that lie in exempt ones."""
+        _, *errors = re.split(r"^(?=.+:\d+:\d+: error: )", output, flags=re.MULTILINE)
+        kept = [error for error in errors
+                if Path(error.partition(":")[0]).resolve() not in exempt_paths or "[clang-analyzer-" not in error]
+        return "".join(kept) if errors else by_exit_code(code, output)
+
     if not files:
         return []
     # A file that several targets compile is checked once, with the flags of the first.
@@ -45,7 +54,7 @@ def clang_tidy(files: list[Path], build: Path, scratch: Path) -> list[Job]:
     (scratch / "compile_commands.json").write_text(json.dumps(list(first.values())))
     # Warnings are the compiler's job, and fortified headers hide library calls from the checks.
     options = [f"--config-file={ROOT}/.clang-tidy", "--quiet", "--extra-arg=-w", "--extra-arg=-U_FORTIFY_SOURCE"]
-    return [Job("clang-tidy", ["clang-tidy-19", "-p", scratch, *options, file]) for file in files]
+    return [Job("clang-tidy", ["clang-tidy-19", "-p", scratch, *options, file], findings) for file in files]
 
 
 def eslint(files: list[Path]) -> list[Job]:

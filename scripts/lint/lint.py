@@ -30,7 +30,7 @@ def plan_jobs(files: list[Path], exempt_files: set[Path], build: Path, scratch: 
         *checkers.shellcheck(linted["shell"]),
         *checkers.gofmt(linted["go"]),
         *checkers.go_vet(linted["go"]),
-        *checkers.clang_tidy(linted["c"], build, scratch),
+        *checkers.clang_tidy(linted["c"], exempt_files, build, scratch),
     ]
 
 
