@@ -318,8 +318,8 @@ static int run_send(struct cluster *cluster, const struct arguments *arguments)
         return EXIT_USAGE;
     }
     const char *text = arguments->operands[1];
-    if (text[0] == '\0') {
-        complain("the text is empty; see raftogramctl send -h");
+    if (text[0] == '\0' && arguments->id == NULL) {
+        complain("the text is empty; to send an empty message, give -id");
         return EXIT_USAGE;
     }
     if (strcmp(text, "-") != 0) {

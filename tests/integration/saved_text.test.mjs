@@ -80,7 +80,8 @@ test('send - and put - take stdin byte for byte', async () => {
   assert.equal((await cluster.client(node).read('k')).value, input);
 });
 
-test('empty stdin is a message only with -id', async () => {
+test('empty stdin or text is a message only with -id', async () => {
+  assert.deepEqual((await send(['', '-id', 'y'])).payloads.map(String), ['']);
   assert.deepEqual((await send(['-', '-id', 'x'], { input: '' })).payloads.map(String), ['']);
   assert.deepEqual((await send(['-'], { input: '', code: 2 })).payloads, []);
 });
