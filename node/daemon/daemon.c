@@ -454,7 +454,8 @@ static void notice_damage(struct daemon *daemon, uint64_t now_ns)
         (!chat_is_damaged(daemon->boot.chat) && !is_outvoted)) {
         return;
     }
-    log_error("daemon", "the store is damaged: this node ends and is repaired at its next start");
+    log_error("daemon", "the store is damaged: this node ends and is repaired at its next start",
+              LOG_STR("event", "store_damage_exit"));
     struct chat_backing *backing = chat_hold_store(daemon->boot.chat);
     struct store *store = chat_backing_store(backing);
     if (is_outvoted) {

@@ -30,6 +30,7 @@ static int apply_config(struct node *node, const struct wal_entry *entry)
         node_log_change(node, &before);
     } else {
         log_info("node", "a member's new data_dir is admitted",
+                 LOG_STR("event", "data_dir_admitted"),
                  LOG_STR("member", node_name(node, change.member)));
     }
     return 0;

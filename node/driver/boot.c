@@ -136,7 +136,8 @@ static int replace_log(struct boot *boot, const struct boot_options *options, bo
     if (rc != 0) {
         return rc;
     }
-    log_warn("boot", "the log is set aside: recovering from the other nodes");
+    log_warn("boot", "the log is set aside: recovering from the other nodes",
+             LOG_STR("event", "log_set_aside"));
     return begin_recovering(boot, options, &old, error, error_size);
 }
 
@@ -145,13 +146,14 @@ static int mend_log(struct boot *boot, const struct boot_options *options,
 {
     struct store_meta meta;
     chat_get_meta(boot->chat, &meta);
-    log_error("boot", "the log is damaged", LOG_STR("where", report->description),
-              LOG_U64("first_index", report->damage_first),
+    log_error("boot", "the log is damaged", LOG_STR("event", "log_damaged"),
+              LOG_STR("where", report->description), LOG_U64("first_index", report->damage_first),
               LOG_U64("last_index", report->damage_last),
               LOG_U64("durable_applied", meta.applied_index));
     if (report->has_hard_state && report->damage_last <= meta.applied_index &&
         wal_drop_damaged_prefix(boot->wal, meta.applied_index, meta.applied_term) == 0) {
-        log_warn("boot", "the damaged part was in the store already: nothing is lost");
+        log_warn("boot", "the damaged part was in the store already: nothing is lost",
+                 LOG_STR("event", "log_damage_dropped"));
         return 0;
     }
     if (options->is_alone) {
@@ -185,7 +187,8 @@ static bool is_outvoted(struct boot *boot)
 static int mend_store(struct boot *boot, const struct boot_options *options,
                       const struct wal_report *report, char *error, size_t error_size)
 {
-    log_error("boot", "the store is damaged", LOG_STR("reason", error));
+    log_error("boot", "the store is damaged", LOG_STR("event", "store_damaged"),
+              LOG_STR("reason", error));
     /* An empty log beside a store with entries means that the log was lost. */
     /* If most nodes disagree with this one, the log may already be wrong. */
     bool is_log_whole = report->condition != WAL_DAMAGED && report->condition != WAL_NEW &&
@@ -205,9 +208,11 @@ static int mend_store(struct boot *boot, const struct boot_options *options,
         return rc;
     }
     if (is_log_whole) {
-        log_warn("boot", "the store is set aside: the log is replayed from its beginning");
+        log_warn("boot", "the store is set aside: the log is replayed from its beginning",
+                 LOG_STR("event", "store_set_aside"));
     } else {
-        log_warn("boot", "log and store are set aside: recovering from the other nodes");
+        log_warn("boot", "log and store are set aside: recovering from the other nodes",
+                 LOG_STR("event", "log_and_store_set_aside"));
         rc = begin_recovering(boot, options, &old, error, error_size);
     }
     return rc == 0 ? open_store(boot, options, error, error_size) : rc;
@@ -410,7 +415,7 @@ static int open_all(const struct boot_options *options, struct boot *boot, char 
     }
     if (report.condition == WAL_TORN) {
         log_info("boot", "an unfinished last write was cut off: nothing of it was acknowledged",
-                 LOG_STR("where", report.description));
+                 LOG_STR("event", "log_tail_cut"), LOG_STR("where", report.description));
     }
     bool is_mended = false;
     say_if_store_is_missing(boot);

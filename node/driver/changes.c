@@ -222,17 +222,22 @@ void node_log_change(const struct node *node, const struct raft_config *before)
         bool was_member = raft_has(raft_config_members(before), i);
         bool is_member = raft_has(raft_config_members(now), i);
         const char *text = NULL;
+        const char *event = NULL;
         if (!was_member && is_member) {
             text = "a member was added: it votes once it has caught up";
+            event = "member_added";
         } else if (was_member && !is_member) {
             text = "a member was removed";
+            event = "member_removed";
         } else if (raft_has(now->voters, i) && !raft_has(before->voters, i)) {
             text = "a member has caught up, and votes";
+            event = "member_promoted";
         } else if (is_member && before->has_addresses && now->who[i] != before->who[i]) {
             text = "a member has other addresses";
+            event = "member_moved";
         }
         if (text != NULL) {
-            log_info("node", text, LOG_STR("member", node_name(node, i)),
+            log_info("node", text, LOG_STR("event", event), LOG_STR("member", node_name(node, i)),
                      LOG_STR("raft_addr", is_member ? now->who[i]->raft_addr : NULL),
                      LOG_I64("voters", __builtin_popcount(now->voters)));
         }

@@ -58,6 +58,7 @@ static void set_diverged(struct node *node, bool is_diverged, raft_index index)
     log_limit_reset(&node->checkpoints.news);
     if (log_limit_passes(&node->checkpoints.news, node->now_ns, text, &suppressed)) {
         LOG_AT(is_diverged ? LOG_LEVEL_ERROR : LOG_LEVEL_INFO, "node", text,
+               LOG_STR("event", is_diverged ? "state_diverged" : "state_agreed"),
                LOG_U64("index", index), LOG_U64("suppressed", suppressed));
     }
     node_update_eligible(node);

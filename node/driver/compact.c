@@ -85,7 +85,8 @@ static void compact(struct node *node, raft_index target)
     /* Entries may leave the log only after the store has them durably. */
     CHECK(wal_first_index(node->wal) <= chat_durable_applied(node->chat) + 1);
     if (wal_first_index(node->wal) != first) {
-        log_info("node", "the log is compacted", LOG_U64("first_index", wal_first_index(node->wal)),
+        log_info("node", "the log is compacted", LOG_STR("event", "log_compacted"),
+                 LOG_U64("first_index", wal_first_index(node->wal)),
                  LOG_U64("last_index", wal_last_index(node->wal)));
     }
     node_write_upkeep(node, NODE_WRITE_CUT, write);

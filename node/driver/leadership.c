@@ -23,7 +23,8 @@ bool node_follow_leader(struct node *node)
         }
         if (before != RAFT_NO_MEMBER) {
             node->leadership.leaderless_since_ns = node->now_ns;
-            log_info("node", "no leader", LOG_U64("term", status.term));
+            log_info("node", "no leader", LOG_STR("event", "no_leader"),
+                     LOG_U64("term", status.term));
         }
         return true;
     }

@@ -57,7 +57,8 @@ static void set_full(struct node *node, bool is_full)
     node->log_room.is_full = is_full;
     node->is_changed = true;
     if (is_full) {
-        log_error("node", "no room for the log on the disk: refusing writes");
+        log_error("node", "no room for the log on the disk: refusing writes",
+                  LOG_STR("event", "log_full"));
     } else {
         log_info("node", "the disk has room for the log again");
     }

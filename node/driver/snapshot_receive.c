@@ -155,7 +155,7 @@ void node_snapshot_taken_up(struct node *node, const struct node_job *job)
         return;
     }
     if (job->receive.next_chunk > 0) {
-        log_info("node", "a snapshot goes on where it ended",
+        log_info("node", "a snapshot goes on where it ended", LOG_STR("event", "snapshot_resumed"),
                  LOG_U64("chunk", job->receive.next_chunk));
     }
     const struct peer_snapshot_answer go_on = {.next_chunk = job->receive.next_chunk};
@@ -292,8 +292,8 @@ static void install(struct node *node, struct node_job *job)
     chat_announce_replacement(node->chat, false);
     tell_core(node);
     CHECK(chat_durable_applied(node->chat) + 1 == wal_first_index(node->wal));
-    log_info("node", "a snapshot is installed", LOG_U64("index", receiving->index),
-             LOG_U64("term", receiving->term));
+    log_info("node", "a snapshot is installed", LOG_STR("event", "snapshot_installed"),
+             LOG_U64("index", receiving->index), LOG_U64("term", receiving->term));
     stop_receiving(node, PEER_SNAPSHOT_DONE, NULL);
     node->is_changed = true;
 }

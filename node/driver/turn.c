@@ -111,8 +111,9 @@ static void warn_of_message(struct node *node, raft_member from, const struct ra
     uint64_t suppressed;
     if (log_limit_passes(&node->turns.message_faults[from], node->now_ns, reason, &suppressed)) {
         log_warn("node", "a peer sent a message that no correct node sends",
-                 LOG_STR("peer", node_name(node, from)), LOG_STR("reason", reason),
-                 LOG_U64("kind", message->kind), LOG_U64("suppressed", suppressed));
+                 LOG_STR("event", "invalid_peer_message"), LOG_STR("peer", node_name(node, from)),
+                 LOG_STR("reason", reason), LOG_U64("kind", message->kind),
+                 LOG_U64("suppressed", suppressed));
     }
 }
 

@@ -3,12 +3,17 @@ import { existsSync, mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync 
 import { join } from 'node:path';
 import { setClock } from '../integration/lib/clock.mjs';
 import { Cluster, Process, delay, isFree, until } from '../integration/lib/cluster.mjs';
+import { entries, events } from '../integration/lib/log.mjs';
 import { mountDisk, resizeDisk, unmountDisk } from '../integration/lib/needs.mjs';
 import { CONTROL_BYTES, FAULTY_DISK, setControl } from './disk/faulty_disk.mjs';
 import { clear, cutPower } from './disk/powercut.mjs';
 import { Proxy } from './proxy.mjs';
 
 export { delay, until };
+
+const DAMAGE_EVENTS = ['log_damaged', 'store_damaged', 'store_damage_exit', 'row_damaged', 'rows_missing'];
+// A node that cannot read a page of its store exits at once, with a plain line that names the file.
+const STORE_FAULT = /^raftogram: \S+\.mdb: .*/m;
 
 // No node outlives us, whatever ends us.
 const TIED = existsSync('/usr/bin/setpriv') ? ['/usr/bin/setpriv', '--pdeathsig', 'KILL'] : [];
@@ -181,22 +186,24 @@ export class ChaosCluster extends Cluster {
   // What the node's log says of damage, behind `from`.
   damageSigns(node, from) {
     const text = readFileSync(node.logPath, 'utf8').slice(from);
-    return text.split('\n').find((line) => /set aside|nothing is lost|damaged|checked at the next start/.test(line)) ?? null;
+    const [entry] = events(text, DAMAGE_EVENTS);
+    return entry ? JSON.stringify(entry) : text.match(STORE_FAULT)?.[0] ?? null;
   }
 
-  // Those that were not asked for before.
-  newLines(node) {
+  // The log entries that were not asked for before.
+  newEntries(node) {
     const text = readFileSync(node.logPath, 'utf8');
-    const lines = text.slice(node.readTo ?? 0).split('\n');
-    node.readTo = text.length;
-    return lines;
+    const from = node.readTo ?? 0;
+    node.readTo = text.lastIndexOf('\n') + 1;
+    return entries(text.slice(from));
   }
 
   // How often the nodes' logs tell of each of `signs`.
   countSigns(signs, counts) {
     for (const node of this.nodes) {
       const text = existsSync(node.logPath) ? readFileSync(node.logPath, 'utf8') : '';
-      for (const sign of signs) counts[sign] = (counts[sign] ?? 0) + text.split(`"msg":"${sign}`).length - 1;
+      for (const sign of signs) counts[sign] ??= 0;
+      for (const { event } of events(text, signs)) counts[event]++;
     }
   }
 

@@ -189,13 +189,13 @@ async function checkMade(world) {
 }
 
 // What no log may ever say, whatever the faults.
-const NEVER = /no correct node sends|differs from the leader's/;
+const NEVER = ['invalid_peer_message', 'state_diverged'];
 
 // No power cut looks like damage: it only takes what was never synced.
 function checkLogs(world) {
   for (const node of world.cluster.nodes) {
-    const never = world.cluster.newLines(node).find((line) => NEVER.test(line));
-    if (never) world.report('the log tells of a bug', `${node.id}: ${never}`);
+    const never = world.cluster.newEntries(node).find(({ event }) => NEVER.includes(event));
+    if (never) world.report('the log tells of a bug', `${node.id}: ${JSON.stringify(never)}`);
     if (node.isDamaged || node.cutAt === undefined) continue;
     const found = world.cluster.damageSigns(node, node.cutAt);
     if (found) world.report('a power cut taken for damage', `${node.id}: ${found}`);

@@ -49,10 +49,9 @@ const stats = {
 };
 
 // What the nodes did about it, by their own logs.
-const SIGNS = ['a snapshot is installed', 'a snapshot goes on where it ended', 'the log is compacted', 'an unfinished last write was cut off',
-  'the log is damaged', 'the store is damaged', 'the damaged part was in the store already', 'the log is set aside',
-  'the store is set aside', 'log and store are set aside', "a member's new data_dir is admitted", 'no room for the log on the disk', 'no leader',
-  'a member was added', 'a member was removed'];
+const SIGNS = ['snapshot_installed', 'snapshot_resumed', 'log_compacted', 'log_tail_cut', 'log_damaged', 'store_damaged',
+  'log_damage_dropped', 'log_set_aside', 'store_set_aside', 'log_and_store_set_aside', 'data_dir_admitted', 'log_full', 'no_leader',
+  'member_added', 'member_removed'];
 
 let current = null;
 let isInterrupted = false;
