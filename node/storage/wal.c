@@ -169,6 +169,20 @@ uint64_t wal_bytes(const struct wal *wal)
     return bytes;
 }
 
+uint64_t wal_segment_bytes(const struct wal *wal)
+{
+    return wal->segment_bytes;
+}
+
+uint64_t wal_sealed_bytes(const struct wal *wal)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i + 1 < wal->segment_count; i++) {
+        bytes += wal->segments[i].size;
+    }
+    return bytes;
+}
+
 void wal_get_stats(const struct wal *wal, struct wal_stats *out)
 {
     *out = wal->stats;
@@ -525,6 +539,14 @@ static uint64_t last_index_below(const struct wal *wal, uint64_t sequence)
         }
     }
     return wal->index.base + low;
+}
+
+uint64_t wal_sealed_index(const struct wal *wal)
+{
+    CHECK(!wal_has_staged(wal));
+    return wal->segment_count == 0
+               ? wal->index.base
+               : last_index_below(wal, wal->segments[wal->segment_count - 1].sequence);
 }
 
 /* Begins the write that makes segment `keep` the first one, with the entries after `base`. */

@@ -103,6 +103,13 @@ uint64_t wal_term(const struct wal *wal, uint64_t index);
 uint64_t wal_fit(const struct wal *wal, uint64_t first, uint64_t last_max, uint64_t bytes_max,
                  uint64_t *bytes);
 uint64_t wal_bytes(const struct wal *wal); /* on disk */
+/* Returns the size of a regular segment. */
+uint64_t wal_segment_bytes(const struct wal *wal);
+/* Returns the size of the sealed segments: all before the current one. */
+uint64_t wal_sealed_bytes(const struct wal *wal);
+/* Returns the last index in a sealed segment; first - 1 if they have none. wal_compact() with this
+ * index removes them all, and starts no segment. Nothing may be staged. */
+uint64_t wal_sealed_index(const struct wal *wal);
 
 /* Staging collects what the next wal_commit() writes. An entry must be at last + 1, or at an
  * existing index: then it replaces that entry and all later ones. The data is copied.

@@ -17,6 +17,9 @@
 /* Rows that a commit sweeps: so many for each message that it adds, and some more. For each message
  * that goes it looks at three: the message's own, and two client ids. */
 enum { SWEEP_ROWS_A_MESSAGE = 4, SWEEP_ROWS = 256 };
+enum { FREEING_STEPS = 3, FREEING_ROWS = 4096 }; /* after a commit that did not fit */
+/* The part of the map that new rows never get. */
+enum { KEPT_SHARE = 32, KEPT_BYTES_MAX = 1 << 20 };
 
 /* ---- channels and values ---- */
 
@@ -392,11 +395,11 @@ static int write_rows(struct store_writer *writer, const struct store_batch *bat
     return rc == 0 ? put_values(writer, batch) : rc;
 }
 
-static int write_batch(struct store_writer *writer, const struct store_batch *batch)
+static int write_batch(struct store_writer *writer, const struct store_batch *batch, bool sweeps)
 {
     int rc = write_rows(writer, batch);
     bool is_swept;
-    if (rc == 0) {
+    if (rc == 0 && sweeps) {
         /* Of a message that was trimmed before its commit, only the id comes. */
         uint64_t added = batch->message_count + batch->client_id_count;
         rc = store_sweep_rows(writer, SWEEP_ROWS_A_MESSAGE * added + SWEEP_ROWS, &is_swept);
@@ -419,14 +422,69 @@ static int write_batch(struct store_writer *writer, const struct store_batch *ba
     return store_state_write(writer->store, writer->txn, &writer->state);
 }
 
+/* Returns the size of the pages that hold rows, as the transaction sees them. */
+static uint64_t row_page_bytes(const struct store_writer *writer)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < ROW_DATABASES; i++) {
+        MDB_stat stat;
+        if (mdb_stat(writer->txn, writer->store->databases[i], &stat) == 0) {
+            bytes += (stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages) *
+                     stat.ms_psize;
+        }
+    }
+    return bytes;
+}
+
+/* A follower stores what a leader with more space accepts. It must keep the pages that a purge and
+ * its sweep need. */
+static bool takes_last_pages(const struct store_writer *writer, const struct store_batch *batch,
+                             uint64_t bytes_before)
+{
+    uint64_t limit = atomic_load(&writer->store->bytes_max);
+    uint64_t kept = limit / KEPT_SHARE < KEPT_BYTES_MAX ? limit / KEPT_SHARE : KEPT_BYTES_MAX;
+    uint64_t bytes = row_page_bytes(writer);
+    bool has_rows = batch->message_count > 0 ||
+                    batch->meta->value_count > writer->store->state.meta.value_count;
+    return has_rows && bytes > bytes_before && bytes + kept > limit;
+}
+
+static int try_commit(struct lmdb_store *store, const struct store_batch *batch, bool sweeps)
+{
+    struct store_writer writer;
+    int rc = store_writer_begin(&writer, store);
+    if (rc != 0) {
+        return rc;
+    }
+    uint64_t bytes_before = row_page_bytes(&writer);
+    rc = write_batch(&writer, batch, sweeps);
+    if (rc == 0 && takes_last_pages(&writer, batch, bytes_before)) {
+        rc = ERR_NO_SPACE;
+    }
+    return store_writer_end(&writer, rc);
+}
+
+/* Removing rows takes pages before it frees any, and LMDB reuses the pages that a transaction has
+ * freed only after the next one. So a nearly full store sweeps in transactions of their own. */
+static int free_pages(struct lmdb_store *store)
+{
+    int rc = 0;
+    for (int i = 0; i < FREEING_STEPS && rc == 0; i++) {
+        bool is_swept;
+        store->sweep.is_clean = false; /* a transaction even without rows */
+        rc = store_sweep(&store->store, FREEING_ROWS, &is_swept);
+    }
+    return rc == ERR_NO_SPACE ? 0 : rc;
+}
+
 int store_commit(struct store *base, const struct store_batch *batch)
 {
     struct lmdb_store *store = (struct lmdb_store *)base;
     uint64_t begin = clock_monotonic_ns(clock_system());
-    struct store_writer writer;
-    int rc = store_writer_begin(&writer, store);
-    if (rc == 0) {
-        rc = store_writer_end(&writer, write_batch(&writer, batch));
+    int rc = try_commit(store, batch, true);
+    if (rc == ERR_NO_SPACE) {
+        rc = free_pages(store);
+        rc = rc == 0 ? try_commit(store, batch, false) : rc;
     }
     if (rc != 0) {
         return rc;

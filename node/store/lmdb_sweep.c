@@ -463,13 +463,8 @@ int store_sweep_rows(struct store_writer *writer, uint64_t rows_max, bool *is_do
     return rc;
 }
 
-int store_sweep(struct store *base, uint64_t rows_max, bool *is_done)
+static int try_sweep(struct lmdb_store *store, uint64_t rows_max, bool *is_done)
 {
-    struct lmdb_store *store = (struct lmdb_store *)base;
-    *is_done = store->sweep.is_clean && !store->sweep.is_running;
-    if (*is_done) {
-        return 0;
-    }
     struct store_writer writer;
     bool is_end = false;
     int rc = store_writer_begin(&writer, store);
@@ -483,6 +478,27 @@ int store_sweep(struct store *base, uint64_t rows_max, bool *is_done)
     rc = store_writer_end(&writer, rc);
     if (rc == 0) {
         *is_done = is_end;
+    }
+    return rc;
+}
+
+int store_sweep(struct store *base, uint64_t rows_max, bool *is_done)
+{
+    struct lmdb_store *store = (struct lmdb_store *)base;
+    *is_done = store->sweep.is_clean && !store->sweep.is_running;
+    if (*is_done) {
+        return 0;
+    }
+    /* Each page that a step changes is copied first: a nearly full store takes smaller steps. */
+    int rc = try_sweep(store, rows_max, is_done);
+    if (rc == ERR_NO_SPACE) {
+        /* LMDB reuses the pages that a transaction has freed only after the next one. */
+        rc = try_sweep(store, 0, is_done);
+        rc = rc == 0 ? try_sweep(store, rows_max, is_done) : rc;
+    }
+    while (rc == ERR_NO_SPACE && rows_max > 1) {
+        rows_max = (rows_max + 7) / 8;
+        rc = try_sweep(store, rows_max, is_done);
     }
     return rc;
 }
