@@ -68,6 +68,10 @@ void chat_apply_end(struct chat *chat);
 /* Ends the generation at the last entry, so that the store will be exactly there once:
  * chat_take_cut(). Between batches. False: an earlier generation is still being written. */
 bool chat_cut(struct chat *chat);
+/* Merges a generation that the store has refused into the active one, so that one commit covers
+ * both and leaves out what was trimmed or deleted since. Between batches. False: a flush is
+ * running, or memory is short; try again later. */
+bool chat_thaw(struct chat *chat);
 /* True if the overlay is at its bound: propose nothing until a flush has reduced it. */
 bool chat_is_full(const struct chat *chat);
 /* True if the reserve for entries that were already proposed is used up as well: apply nothing. */

@@ -136,6 +136,20 @@ void dedupe_take_back(struct dedupe *dedupe, uint64_t channel_number,
     }
 }
 
+int dedupe_add_older(struct dedupe *dedupe, const struct dedupe *older)
+{
+    int rc = 0;
+    for (size_t i = 0; i < older->capacity && rc == 0; i++) {
+        const struct dedupe_entry *entry = &older->slots[i];
+        const struct dedupe_key *key = &entry->key;
+        uint64_t newer;
+        if (entry->sequence != 0 && !dedupe_find(dedupe, key->channel_number, &key->id, &newer)) {
+            rc = dedupe_add(dedupe, key->channel_number, &key->id, entry->sequence);
+        }
+    }
+    return rc;
+}
+
 void dedupe_finish(struct dedupe *dedupe)
 {
     free(dedupe->slots);

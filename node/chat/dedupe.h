@@ -33,6 +33,8 @@ void dedupe_prefetch(const struct dedupe *dedupe, uint64_t channel_number,
 /* Takes back the last dedupe_add() of this id. */
 void dedupe_take_back(struct dedupe *dedupe, uint64_t channel_number,
                       const struct client_id_digest *id);
+/* Adds the ids of `older` that the set lacks. Errors: ERR_NOMEM (some may have been added). */
+int dedupe_add_older(struct dedupe *dedupe, const struct dedupe *older);
 void dedupe_finish(struct dedupe *dedupe);
 
 #endif

@@ -69,6 +69,19 @@ bool chat_cut(struct chat *chat)
     return is_here;
 }
 
+bool chat_thaw(struct chat *chat)
+{
+    if (pthread_mutex_trylock(&chat->flush_lock) != 0) {
+        return false;
+    }
+    pthread_mutex_lock(&chat->lock);
+    CHECK(!chat->is_batch_open);
+    bool is_thawed = chat->overlay.frozen == NULL || overlay_thaw(&chat->overlay) == 0;
+    pthread_mutex_unlock(&chat->lock);
+    pthread_mutex_unlock(&chat->flush_lock);
+    return is_thawed;
+}
+
 bool chat_take_cut(struct chat *chat, uint64_t *index)
 {
     pthread_mutex_lock(&chat->lock);

@@ -685,6 +685,88 @@ struct generation *overlay_detach_frozen(struct overlay *overlay)
     return frozen;
 }
 
+/* Makes the active generation's lists large enough for those of the frozen one too. */
+static int reserve_merge(struct generation *active, const struct generation *frozen)
+{
+    size_t message_count = active->message_count + frozen->message_count + 1;
+    struct store_message *messages = realloc(active->messages, message_count * sizeof(*messages));
+    if (messages == NULL) {
+        return ERR_NOMEM;
+    }
+    active->messages = messages;
+    active->message_capacity = message_count;
+    size_t channel_count = active->channel_count + frozen->channel_count + 1;
+    struct listed_channel *channels = realloc(active->channels, channel_count * sizeof(*channels));
+    if (channels == NULL) {
+        return ERR_NOMEM;
+    }
+    active->channels = channels;
+    active->channel_capacity = channel_count;
+    return 0;
+}
+
+static void merge_channels(struct generation *active, const struct generation *frozen)
+{
+    for (size_t i = 0; i < frozen->channel_count; i++) {
+        struct listed_channel listed = frozen->channels[i];
+        if (listed.channel->generation == active->number) {
+            listed.channel->pins--;
+            continue;
+        }
+        listed.channel->generation = active->number;
+        listed.channel->generation_slot = active->channel_count;
+        listed.name = name_ref(listed.name);
+        active->channels[active->channel_count++] = listed;
+    }
+}
+
+/* Moves the nodes whose keys `newer` lacks, and returns their number. */
+static size_t merge_ordered(struct ordered *newer, struct ordered *older)
+{
+    size_t count = 0;
+    struct ordered_node *next = ordered_first(older);
+    while (next != NULL) {
+        struct ordered_node *node = next;
+        next = ordered_next(node);
+        if (ordered_find(newer, node->key) == NULL) {
+            ordered_remove(older, node);
+            ordered_insert(newer, node);
+            count++;
+        }
+    }
+    return count;
+}
+
+int overlay_thaw(struct overlay *overlay)
+{
+    struct generation *active = overlay->active;
+    struct generation *frozen = overlay->frozen;
+    CHECK(list_is_empty(&active->changed_values));
+    int rc = reserve_merge(active, frozen);
+    if (rc == 0) {
+        rc = dedupe_add_older(&active->dedupe, &frozen->dedupe);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    if (frozen->message_count > 0) {
+        memmove(active->messages + frozen->message_count, active->messages,
+                active->message_count * sizeof(*active->messages));
+        memcpy(active->messages, frozen->messages,
+               frozen->message_count * sizeof(*active->messages));
+    }
+    active->message_count += frozen->message_count;
+    merge_channels(active, frozen);
+    active->value_count += merge_ordered(&active->values, &frozen->values);
+    active->erased_count += merge_ordered(&active->erased, &frozen->erased);
+    active->entry_count += frozen->entry_count;
+    active->data_bytes += frozen->data_bytes;
+    active->memory_bytes += frozen->memory_bytes;
+    overlay->frozen = NULL;
+    generation_destroy(frozen);
+    return 0;
+}
+
 void overlay_settle_channel(struct overlay *overlay, struct overlay_channel *channel,
                             uint64_t last_sequence, size_t message_bytes)
 {

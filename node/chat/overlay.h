@@ -238,6 +238,9 @@ void overlay_freeze(struct overlay *overlay, struct generation *next,
                     const struct store_meta *meta);
 /* After the commit: takes the frozen generation away. Its channels are still pinned. */
 struct generation *overlay_detach_frozen(struct overlay *overlay);
+/* Merges the frozen generation, which nobody is writing, into the active one. Between batches.
+ * Errors: ERR_NOMEM (both remain valid). */
+int overlay_thaw(struct overlay *overlay);
 /* What a message counts as part of a tail. */
 size_t overlay_message_bytes(const struct message *message);
 /* Turns messages of a detached generation's channel, which still pins it, into tail: those up to
