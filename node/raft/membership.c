@@ -371,10 +371,21 @@ static bool is_heard(const struct raft *raft, raft_member i)
             raft->now_ns - member->contact_ns < raft->election_timeout_ns);
 }
 
+/* A full member is sent one entry at a time, and takes small ones into its reserve. */
+static bool is_full_but_level(const struct raft *raft, const struct member *member)
+{
+    return member->is_full && member->progress == PROGRESS_PROBE &&
+           member->match_index >= raft->commit_index;
+}
+
+/* A full member counts only where growth is refused already, so that the change makes nothing
+ * worse. */
 static bool takes_entries(const struct raft *raft, raft_member i)
 {
     const struct member *member = &raft->members[i];
-    return i == raft->self || (!member->is_full && member->progress != PROGRESS_SNAPSHOT);
+    bool is_cluster_full = raft->is_full || raft_is_majority_full(raft);
+    return i == raft->self || (!member->is_full && member->progress != PROGRESS_SNAPSHOT) ||
+           (is_cluster_full && is_full_but_level(raft, member));
 }
 
 /* Whether a majority of `voters` could commit an entry now. */
@@ -424,7 +435,8 @@ static bool admit(struct raft *raft)
         }
         /* It holds, durably, all that may ever have counted on the old incarnation; the second
          * time also the first ADMIT, so that it knows that it may vote. */
-        if (member->progress == PROGRESS_REPLICATE && member->match_index >= raft->commit_index) {
+        if ((member->progress == PROGRESS_REPLICATE && member->match_index >= raft->commit_index) ||
+            is_full_but_level(raft, member)) {
             struct raft_change change = {
                 .kind = RAFT_CHANGE_ADMIT, .member = i, .incarnation = member->incarnation};
             raft_stage_own(raft, &change);
@@ -439,10 +451,12 @@ static bool admit(struct raft *raft)
 static bool is_ready_to_vote(const struct raft *raft, raft_member i)
 {
     const struct member *member = &raft->members[i];
-    return is_heard(raft, i) && member->progress == PROGRESS_REPLICATE &&
+    bool is_fit =
+        member->progress == PROGRESS_REPLICATE && !member->is_full && !member->cannot_lead;
+    /* Where the data fills the leader too, a full successor is as good as any. */
+    return is_heard(raft, i) && (is_fit || (raft->is_full && is_full_but_level(raft, member))) &&
            member->match_index >= raft->newest.joined[i] &&
-           member->match_index + RAFT_PROMOTE_LAG >= raft->commit_index && !member->is_full &&
-           !member->cannot_lead;
+           member->match_index + RAFT_PROMOTE_LAG >= raft->commit_index;
 }
 
 /* Removes a voter once its successor is one. A voter that is gone already only raises the majority
