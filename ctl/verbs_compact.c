@@ -19,6 +19,15 @@ static size_t find_address(const struct cluster *cluster, const char *address)
     return i;
 }
 
+/* Warns of the folders that a node has not erased. */
+static void report_damaged(const char *node_id, const Raftogram__V1__CompactResponse *response)
+{
+    for (size_t i = 0; i < response->n_damaged_folders; i++) {
+        complain("%s: %s is not erased and may hold deleted data: remove it by hand", node_id,
+                 response->damaged_folders[i]);
+    }
+}
+
 /* Returns an exit code. */
 static int compact_node(struct cluster *cluster, const struct arguments *arguments,
                         const Raftogram__V1__Member *member)
@@ -38,9 +47,11 @@ static int compact_node(struct cluster *cluster, const struct arguments *argumen
     if (response == NULL) {
         char subject[CLUSTER_SUBJECT_BYTES_MAX];
         cluster_describe("node", member->node_id, subject);
-        complain("%s%s", subject, answer.message);
+        complain("%s%s%s%s%s", subject, answer.message, answer.reason[0] != '\0' ? " (" : "",
+                 answer.reason, answer.reason[0] != '\0' ? ")" : "");
         return answer.is_unconnected ? EXIT_UNAVAILABLE : EXIT_REFUSED;
     }
+    report_damaged(member->node_id, (const Raftogram__V1__CompactResponse *)response);
     protobuf_c_message_free_unpacked(response, NULL);
     if (!arguments->is_json) {
         printf("%s compacted\n", member->node_id);
@@ -127,11 +138,13 @@ static int run_compact(struct cluster *cluster, const struct arguments *argument
 const struct verb verb_compact = {
     .name = "compact",
     .synopsis = "[NODE]",
-    .summary = "Gives back the disk space of deleted data",
+    .summary = "Erases deleted data and gives back its disk space",
     .help =
-        "Each node rewrites its store while it serves: one after the other, the leader last. It\n"
-        "needs room for a second copy of what is stored. A node does the same by itself when\n"
-        "more than half of a store of 1 GiB or more is free.\n"
+        "Each node rewrites its store and cuts its log while it serves: one after the other, the\n"
+        "leader last. Afterwards none of its files holds what was deleted, purged or trimmed\n"
+        "before, except damaged-* folders, which are reported. A node needs space for a second\n"
+        "copy of the live data. It rewrites its store by itself when more than half of 1 GiB or\n"
+        "more is free, and after a purge that leaves it full.\n"
         "\n"
         "Examples:\n"
         "  raftogramctl compact\n"

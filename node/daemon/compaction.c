@@ -5,31 +5,33 @@
  * are wrong cost speed, not safety. A leader lets a whole round of slots pass first. Slots are
  * longer for larger stores, in powers of two, so that members with about the same agree. */
 #include "base/clock.h"
+#include "base/errors.h"
 #include "base/log.h"
-#include "daemon/daemon_internal.h"
+#include "daemon/reserve.h"
 
 #include <string.h>
-#include <sys/statvfs.h>
 
 #define LOOK_INTERVAL_NS (5 * NS_PER_S)
 #define SLOT_MS_MIN 30000u
 #define SLOT_BYTES (UINT64_C(1) << 30) /* that a compaction copies in the shortest slot, easily */
 #define STORE_BYTES_MIN (UINT64_C(1) << 30)
+#define RESCUE_DELAY_NS (300 * NS_PER_MS) /* for the node to notice what the sweep has freed */
+#define RESCUE_RESTS 10 /* after a rescue the node rests so many times as long as it took */
 
-uint64_t daemon_free_bytes(const char *path)
-{
-    struct statvfs stat;
-    return statvfs(path, &stat) == 0 ? (uint64_t)stat.f_bavail * stat.f_frsize : UINT64_MAX;
-}
-
-/* Sets `slot_ms` to how long a compaction may take. */
-static bool is_worth_it(struct daemon *daemon, uint64_t *slot_ms)
+static struct store_stats get_stats(struct daemon *daemon)
 {
     struct chat_backing *backing = chat_hold_store(daemon->boot.chat);
     struct store *store = chat_backing_store(backing);
     struct store_stats stats;
     store->ops->get_stats(store, &stats);
     chat_release_store(daemon->boot.chat, backing);
+    return stats;
+}
+
+/* Sets `slot_ms` to how long a compaction may take. */
+static bool is_worth_it(struct daemon *daemon, uint64_t *slot_ms)
+{
+    const struct store_stats stats = get_stats(daemon);
     *slot_ms = SLOT_MS_MIN;
     for (uint64_t left = stats.bytes_used - stats.bytes_free; left > SLOT_BYTES; left /= 2) {
         *slot_ms *= 2;
@@ -43,6 +45,66 @@ static void compacted(void *context, int rc, const char *reason)
     (void)rc; /* logged already; the next slot tries again */
     (void)reason;
     atomic_store(&daemon->compaction.is_running, false);
+}
+
+/* Unlike Compact it leaves the log alone, so that no follower is forced to a snapshot. */
+static void begin_compaction(struct daemon *daemon)
+{
+    struct node_job *job = node_job_create(NODE_JOB_COMPACT, RAFT_NO_MEMBER, 0);
+    if (job != NULL) {
+        job->rc = ERR_CLOSED; /* unless it runs */
+        job->compact.done = compacted;
+        job->compact.context = daemon;
+        atomic_store(&daemon->compaction.is_running, true);
+        daemon_submit_job(daemon, job);
+    }
+}
+
+/* True if the volume has no space for a snapshot or a backup while most of the store is free. */
+static bool is_volume_wasted(struct daemon *daemon)
+{
+    const struct store_stats stats = get_stats(daemon);
+    struct node_volume volume;
+    return stats.bytes_free > stats.bytes_used / 2 && daemon_measure_volume(daemon, &volume) &&
+           volume.free_bytes < stats.bytes_used;
+}
+
+uint64_t daemon_rescue_store(struct daemon *daemon, uint64_t now_ns)
+{
+    struct daemon_compaction *compaction = &daemon->compaction;
+    if (atomic_load(&compaction->is_running)) {
+        return now_ns + RESCUE_DELAY_NS;
+    }
+    if (compaction->rescue_ns != 0) {
+        compaction->rest_until_ns = now_ns + RESCUE_RESTS * (now_ns - compaction->rescue_ns);
+        compaction->rescue_ns = 0;
+    }
+    struct node_status status;
+    node_get_status(daemon->node, &status);
+    /* A commit also fails if the free pages are too scattered for a large value. */
+    uint64_t index = status.rescue_index;
+    if (status.is_store_stuck && status.durable_applied_index > index) {
+        index = status.durable_applied_index;
+    }
+    bool is_flushed = status.is_store_stuck || status.durable_applied_index >= index;
+    if (index <= compaction->rescued_index || !is_flushed) {
+        compaction->rest_until_ns =
+            compaction->rest_until_ns > now_ns ? compaction->rest_until_ns : 0;
+        return status.is_store_full ? now_ns + RESCUE_DELAY_NS : UINT64_MAX;
+    }
+    if (compaction->rest_until_ns == 0) {
+        compaction->rest_until_ns = now_ns + RESCUE_DELAY_NS;
+    }
+    if (now_ns < compaction->rest_until_ns) {
+        return compaction->rest_until_ns;
+    }
+    compaction->rescued_index = index;
+    if (status.is_store_full || is_volume_wasted(daemon)) {
+        log_info("store", "compacting the store to regain space", LOG_STR("event", "store_rescue"));
+        compaction->rescue_ns = now_ns;
+        begin_compaction(daemon);
+    }
+    return now_ns + RESCUE_DELAY_NS;
 }
 
 /* Whether it is this node's turn. Members take turns in the order of their ids. */
@@ -84,11 +146,8 @@ uint64_t daemon_consider_compaction(struct daemon *daemon, uint64_t now_ns)
     node_get_status(daemon->node, &status);
     if (status.is_ready && is_early && is_turn(daemon, slot, &status)) {
         log_info("store", "most of the store is free: compacting it", LOG_U64("slot", slot));
-        atomic_store(&compaction->is_running, true);
         compaction->since_slot = 0;
-        if (daemon_compact(daemon, compacted, daemon) != 0) {
-            atomic_store(&compaction->is_running, false);
-        }
+        begin_compaction(daemon);
     }
     return compaction->next_ns;
 }

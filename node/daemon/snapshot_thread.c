@@ -1,6 +1,8 @@
 /* The snapshot thread: runs the node's jobs. */
 #include "base/errors.h"
 #include "daemon/daemon_internal.h"
+#include "daemon/reserve.h"
+#include "store/rewrite.h"
 
 #include <sys/resource.h>
 #include <time.h>
@@ -17,15 +19,7 @@ void daemon_submit_job(void *context, struct node_job *job)
 int daemon_compact(void *context, void (*done)(void *work, int rc, const char *reason), void *work)
 {
     struct daemon *daemon = context;
-    struct node_job *job = node_job_create(NODE_JOB_COMPACT, RAFT_NO_MEMBER, 0);
-    if (job == NULL) {
-        return ERR_NOMEM;
-    }
-    job->rc = ERR_CLOSED; /* unless it runs */
-    job->compact.done = done;
-    job->compact.context = work;
-    daemon_submit_job(daemon, job);
-    return 0;
+    return node_erase(daemon->node, done, work);
 }
 
 static void *run_jobs(void *context)
@@ -41,12 +35,10 @@ static void *run_jobs(void *context)
         struct list *link;
         while ((link = list_pop_front(&jobs)) != NULL) {
             struct node_job *job = LIST_ENTRY(link, struct node_job, link);
-            if (job->kind == NODE_JOB_COMPACT && !atomic_load(&daemon->is_job_thread_stopping)) {
-                daemon_await_sweep(daemon); /* else what was just purged would be copied */
-            }
             if (!atomic_load(&daemon->is_job_thread_stopping)) {
                 node_job_run(&daemon->files, job);
             }
+            daemon_end_loan(daemon);
             node_post_job(daemon->node, job);
         }
     }
@@ -56,7 +48,10 @@ static void *run_jobs(void *context)
 int daemon_start_jobs(struct daemon *daemon)
 {
     node_files_init(&daemon->files, &daemon->boot.dir, daemon->boot.chat, &daemon->store.kind);
-    daemon->files.free_bytes = daemon_free_bytes;
+    daemon->files.make_space = daemon_lend_reserve;
+    daemon->files.space_context = daemon;
+    daemon->files.rewrite = store_lmdb_rewrite;
+    daemon->files.rewritten_bytes = store_lmdb_rewritten_bytes;
     /* What a compaction has left that was interrupted. */
     (void)snapshot_clear_dir(daemon->boot.dir.fs, daemon->boot.dir.compacted_path);
     int rc = mailbox_init(&daemon->jobs);
@@ -77,7 +72,6 @@ void daemon_cancel_jobs(struct daemon *daemon)
 {
     if (daemon->has_job_thread && !atomic_exchange(&daemon->is_job_thread_stopping, true)) {
         node_files_cancel(&daemon->files);
-        daemon_end_sweep_wait(daemon);
         mailbox_wake(&daemon->jobs);
     }
 }

@@ -3,6 +3,7 @@
 #include "base/errors.h"
 #include "base/log.h"
 #include "daemon/daemon_internal.h"
+#include "daemon/reserve.h"
 
 #include <time.h>
 
@@ -15,7 +16,6 @@
 #define SWEEP_INTERVAL_NS (20 * NS_PER_MS) /* between two steps, of so many rows: */
 #define SWEEP_ROWS 4096
 #define SWEEP_BUSY_INTERVAL_NS (100 * NS_PER_MS)
-#define SWEEP_WAIT_S 20
 #define LEARN_INTERVAL_NS (10 * NS_PER_MS) /* between two steps, of so many client ids: */
 #define LEARN_ROWS 4096
 
@@ -66,51 +66,29 @@ static void report_state(struct daemon *daemon)
     }
 }
 
-void daemon_await_sweep(struct daemon *daemon)
-{
-    struct daemon_sweep *awaited = &daemon->awaited_sweep;
-    struct timespec until;
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += SWEEP_WAIT_S;
-    atomic_store(&awaited->index, chat_applied(daemon->boot.chat));
-    daemon_flush_store(daemon);
-    while (atomic_load(&awaited->index) != 0 && !atomic_load(&daemon->is_job_thread_stopping) &&
-           sem_clockwait(&awaited->done, CLOCK_MONOTONIC, &until) == 0) {
-    }
-    atomic_store(&awaited->index, 0);
-}
-
-void daemon_end_sweep_wait(struct daemon *daemon)
-{
-    atomic_store(&daemon->awaited_sweep.index, 0);
-    sem_post(&daemon->awaited_sweep.done);
-}
-
 /* Removes rows that trimmed messages have left and that the commits have not removed. Returns when
- * to go on. A lack of room is that of the next flush, too, which reports it. */
-static uint64_t sweep(struct daemon *daemon, uint64_t now_ns, bool is_idle, int flush_rc)
+ * to go on; UINT64_MAX: none is left. Sets `rc` to the result of the last attempt. */
+static uint64_t sweep(struct daemon *daemon, uint64_t now_ns, bool is_idle, int *rc)
 {
-    uint64_t awaited = atomic_load(&daemon->awaited_sweep.index);
-    if (awaited == 0 && now_ns < daemon->sweep_ns) {
+    bool is_urgent = *rc == 0 && node_is_sweep_urgent(daemon->node);
+    if (!is_urgent && now_ns < daemon->sweep_ns) {
         return daemon->sweep_ns;
     }
     bool is_done = true;
-    int rc = chat_sweep(daemon->boot.chat, SWEEP_ROWS, &is_done);
-    if (rc == ERR_IO) { /* a failed sync is not repeated: the process ends */
-        atomic_store(&daemon->store_error, rc);
+    uint64_t index = chat_durable_applied(daemon->boot.chat);
+    *rc = chat_sweep(daemon->boot.chat, SWEEP_ROWS, &is_done);
+    if (*rc == ERR_IO) { /* a failed sync is not repeated: the process ends */
+        atomic_store(&daemon->store_error, *rc);
         mailbox_wake(&daemon->bell);
     }
-    bool is_flushed = flush_rc != 0 || chat_durable_applied(daemon->boot.chat) >= awaited;
-    if (awaited != 0 && (rc != 0 || (is_done && is_flushed))) {
-        daemon_end_sweep_wait(daemon);
-    }
-    if (rc == 0 && is_done) {
+    if (*rc == 0 && is_done) {
+        node_set_swept(daemon->node, index);
         return UINT64_MAX;
     }
     uint64_t pause_ns = is_idle ? SWEEP_INTERVAL_NS : SWEEP_BUSY_INTERVAL_NS;
-    if (rc != 0) {
+    if (*rc != 0) {
         pause_ns = STORE_RETRY_NS;
-    } else if (awaited != 0) {
+    } else if (is_urgent) {
         pause_ns = 0;
     }
     daemon->sweep_ns = clock_monotonic_ns(clock_system()) + pause_ns;
@@ -131,7 +109,7 @@ static bool learn_ids(struct daemon *daemon, uint64_t now_ns)
 }
 
 /* Handles a flush's result. False: the store can no longer be written. */
-static bool note_flush(struct daemon *daemon, int rc, int last)
+static bool note_flush(struct daemon *daemon, int rc, int last, int sweep_rc)
 {
     if (rc == ERR_CORRUPT) {
         /* The node's next turn marks the damage. The process ends after it has handed over
@@ -147,9 +125,9 @@ static bool note_flush(struct daemon *daemon, int rc, int last)
     }
     if (rc != 0 && last == 0) {
         log_error("store", "cannot write to the store; trying again",
-                  LOG_STR("reason", error_text(rc)));
+                  LOG_STR("event", "store_commit_failed"), LOG_STR("reason", error_text(rc)));
     }
-    node_set_store_full(daemon->node, rc == ERR_NO_SPACE);
+    node_set_store_full(daemon->node, rc == ERR_NO_SPACE || sweep_rc == ERR_NO_SPACE);
     node_wake(daemon->node); /* it may be waiting for the overlay to shrink */
     return true;
 }
@@ -172,11 +150,18 @@ static void *run_store(void *context)
     struct list none;
     list_init(&none);
     int last = 0;
+    int sweep_rc = 0;
     while (!atomic_load(&daemon->is_store_stopping) && atomic_load(&daemon->store_error) == 0) {
         uint64_t now_ns = clock_monotonic_ns(clock_system());
         bool is_wanted = atomic_exchange(&daemon->is_flush_wanted, false);
         int rc = chat_flush(chat, is_wanted ? CHAT_FLUSH_NOW : CHAT_FLUSH_IF_DUE, now_ns);
-        if (!note_flush(daemon, rc, last)) {
+        if (daemon_keep_reserve(daemon, now_ns, rc == ERR_NO_SPACE || sweep_rc == ERR_NO_SPACE)) {
+            daemon_flush_store(daemon);
+            daemon->sweep_ns = 0;
+            sweep_rc = 0;
+            rc = rc == ERR_NO_SPACE ? last : rc; /* the next attempt tells */
+        }
+        if (!note_flush(daemon, rc, last, sweep_rc)) {
             return NULL;
         }
         report_state(daemon);
@@ -188,10 +173,14 @@ static void *run_store(void *context)
         next_ns = next_ns < daemon->scrub_ns ? next_ns : daemon->scrub_ns;
         uint64_t ageing_ns = ageing_step(&daemon->ageing, now_ns);
         next_ns = next_ns < ageing_ns ? next_ns : ageing_ns;
+        uint64_t sweep_ns = sweep(daemon, now_ns, is_idle, &sweep_rc);
+        next_ns = next_ns < sweep_ns ? next_ns : sweep_ns;
+        if (sweep_ns == UINT64_MAX || sweep_rc == ERR_NO_SPACE) {
+            uint64_t rescue_ns = daemon_rescue_store(daemon, now_ns);
+            next_ns = next_ns < rescue_ns ? next_ns : rescue_ns;
+        }
         uint64_t compaction_ns = daemon_consider_compaction(daemon, now_ns);
         next_ns = next_ns < compaction_ns ? next_ns : compaction_ns;
-        uint64_t sweep_ns = sweep(daemon, now_ns, is_idle, rc);
-        next_ns = next_ns < sweep_ns ? next_ns : sweep_ns;
         if (learn_ids(daemon, now_ns)) {
             next_ns = next_ns < daemon->learn_ns ? next_ns : daemon->learn_ns;
         }
@@ -213,7 +202,7 @@ int daemon_start_store(struct daemon *daemon)
     if (rc != 0) {
         return rc;
     }
-    sem_init(&daemon->awaited_sweep.done, 0, 0);
+    node_set_volume(daemon->node, daemon_measure_volume, daemon);
     chat_set_flush_wanted(daemon->boot.chat, wake_store, daemon);
     if (pthread_create(&daemon->store_thread, NULL, run_store, daemon) != 0) {
         chat_set_flush_wanted(daemon->boot.chat, NULL, NULL);

@@ -28,17 +28,32 @@ static void end(struct dispatch *dispatch)
     atomic_store(&dispatch->is_backup_running, false);
 }
 
+struct watched {
+    struct dispatch_stream *stream;
+    uint64_t index; /* that the backup covers */
+};
+
 static int look(void *context)
 {
-    return stream_is_over(context) ? ERR_CLOSED : 0;
+    const struct watched *watched = context;
+    struct dispatch *dispatch = stream_dispatch(watched->stream);
+    if (stream_is_over(watched->stream)) {
+        return ERR_CLOSED;
+    }
+    if (chat_durable_applied(dispatch->chat) >= watched->index) {
+        return 0;
+    }
+    struct node_status status;
+    node_get_status(dispatch->node, &status);
+    return status.is_store_stuck ? ERR_NO_SPACE : 0;
 }
 
 static void set_status(const struct dispatch_stream *stream, int rc, struct dispatch_status *status)
 {
     if (rc == ERR_NO_SPACE) {
-        dispatch_status_set(
-            status, DISPATCH_RESOURCE_EXHAUSTED, "DISK_FULL",
-            "no room on this node's disk for a copy of its store: ask another node");
+        dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, "DISK_FULL",
+                            "this node's disk has no space for its last writes or for a copy of "
+                            "its store: purge data, add space, or ask another node");
     } else if (rc == ERR_TIMEOUT) {
         dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
                             "this node does not write its store: ask another node");
@@ -104,11 +119,14 @@ static void run(struct dispatch_stream *stream, const ProtobufCMessage *request,
     if (!stream_await_read(stream, status)) {
         return;
     }
-    const struct backup_watch watch = {.look = look, .context = stream};
     struct backup_source source;
     uint64_t begun_ns = clock_monotonic_ns(clock_system());
-    int rc = backup_source_open(&source, dispatch->options.backups, chat_applied(dispatch->chat),
-                                &watch);
+    uint64_t index = chat_applied(dispatch->chat);
+    struct watched watched = {.stream = stream, .index = index};
+    const struct backup_watch watch = {.look = look, .context = &watched};
+    atomic_fetch_add(&dispatch->backup_copy_steps, 1);
+    int rc = backup_source_open(&source, dispatch->options.backups, index, &watch);
+    atomic_fetch_add(&dispatch->backup_copy_steps, 1);
     if (rc == 0) {
         log_info(
             "backup", "a backup is read", LOG_U64("index", source.info.index),

@@ -172,8 +172,14 @@ void dispatch_status_of_outcome(struct dispatch *dispatch, const struct node_req
                             "too much is in flight: try again later");
         break;
     case NODE_DISK_FULL:
-        dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, "DISK_FULL",
-                            "the disk of the leader, or of a majority, is full");
+        if (request->kind == NODE_REQUEST_READ) { /* UNAVAILABLE makes clients fail over */
+            dispatch_status_set(status, DISPATCH_UNAVAILABLE, "DISK_FULL",
+                                "this node cannot keep up because its disk is full: use another");
+        } else {
+            dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, "DISK_FULL",
+                                "the disk or store of the leader, or of a majority, is full: purge "
+                                "or delete data, or add space");
+        }
         break;
     case NODE_DEADLINE:
         dispatch_status_set(status, DISPATCH_DEADLINE_EXCEEDED, NULL, "the deadline passed");

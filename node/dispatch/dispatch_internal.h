@@ -124,6 +124,7 @@ struct dispatch {
     pthread_cond_t stream_ended;
     size_t stream_count; /* under stream_lock: threads of streams.c */
     atomic_bool is_backup_running;
+    atomic_uint backup_copy_steps; /* odd while a backup has a file in the data_dir */
     struct dispatch_slow slow;
     struct latency durations[DISPATCH_METHOD_COUNT]; /* of unary calls; slow.c's */
 };

@@ -125,63 +125,6 @@ static void list_keys_read(struct work *work)
     dispatch_finish_work(work, &response.base);
 }
 
-/* ---- Compact ---- */
-
-static bool compact_prepare(struct work *work)
-{
-    work->is_local = true;
-    return true;
-}
-
-static void set_compact_status(struct dispatch_status *status, int rc, const char *reason)
-{
-    switch (rc) {
-    case 0:
-        break;
-    case ERR_NO_SPACE:
-        dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, "DISK_FULL",
-                            "no room for a copy of the store: %s", reason);
-        break;
-    case ERR_CLOSED:
-        dispatch_status_set(status, DISPATCH_UNAVAILABLE, "DRAINING",
-                            "the node is stopping, or has got another store: the old one is kept");
-        break;
-    case ERR_CORRUPT:
-        dispatch_status_set(status, DISPATCH_DATA_LOSS, "CORRUPT", "the copy is damaged: %s",
-                            reason);
-        break;
-    default:
-        dispatch_status_set(status, DISPATCH_INTERNAL, NULL, "the store is not compacted: %s",
-                            reason);
-        break;
-    }
-}
-
-static void compacted(void *context, int rc, const char *reason)
-{
-    struct work *work = context;
-    set_compact_status(&work->call->status, rc, reason);
-    work->request.outcome = NODE_OK;
-    work->request.done(&work->request);
-}
-
-/* Called twice: to begin, and to answer. */
-static void compact_applied(struct work *work)
-{
-    const struct dispatch_options *options = &work->dispatch->options;
-    if (work->is_local) {
-        work->is_local = false;
-        int rc = options->compact(options->context, compacted, work);
-        if (rc != 0) {
-            work_finish_with_error(work, rc);
-        }
-        return;
-    }
-    Raftogram__V1__CompactResponse response = RAFTOGRAM__V1__COMPACT_RESPONSE__INIT;
-    dispatch_finish_work(work, work->call->status.code == DISPATCH_OK ? &response.base : NULL);
-}
-
-const struct method_handler dispatch_handle_compact = {compact_prepare, compact_applied, NULL};
 const struct method_handler dispatch_handle_status = {status_prepare, status_applied, NULL};
 const struct method_handler dispatch_handle_transfer_leadership = {transfer_prepare,
                                                                    transfer_applied, NULL};

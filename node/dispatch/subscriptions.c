@@ -352,11 +352,13 @@ void subscription_sweep(struct reader *reader, uint64_t now_ns)
                             "this node is shutting down: subscribe on another");
     } else if (leaderless_since_ns != 0 &&
                now_ns > leaderless_since_ns + SUBSCRIPTION_LEADERLESS_NS) {
-        dispatch_status_set(&status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
+        dispatch_status_set(&status, DISPATCH_UNAVAILABLE,
+                            node.is_blocked_by_disk ? "DISK_FULL" : "NO_QUORUM",
                             "this node has had no leader for 10 s");
     } else if (node.still_since_ns != 0 &&
                now_ns > node.still_since_ns + SUBSCRIPTION_LEADERLESS_NS) {
-        dispatch_status_set(&status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
+        dispatch_status_set(&status, DISPATCH_UNAVAILABLE,
+                            node.is_log_full || node.is_store_full ? "DISK_FULL" : "NO_QUORUM",
                             "this node has stayed at entry %llu for 10 s while %llu are committed: "
                             "subscribe on another",
                             (unsigned long long)node.applied_index,

@@ -386,9 +386,16 @@ static void run(void *context)
         answer(work, index);
         return;
     }
-    dispatch_status_set(&work->call->status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
-                        "no index could be agreed on: no leader answers, or the store is not "
-                        "written");
+    struct node_status node;
+    node_get_status(dispatch->node, &node);
+    if (node.is_store_stuck || node.is_blocked_by_disk || node.is_majority_full) {
+        dispatch_status_set(&work->call->status, DISPATCH_RESOURCE_EXHAUSTED, "DISK_FULL",
+                            "no index could be agreed on because a disk or store is full");
+    } else {
+        dispatch_status_set(&work->call->status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
+                            "no index could be agreed on: no leader answers, or the store is not "
+                            "written");
+    }
     dispatch_finish_work(work, NULL);
 }
 

@@ -128,6 +128,38 @@ void node_cut_for_room(struct node *node, bool keeps_trailing)
     }
 }
 
+void node_cut_sealed(struct node *node)
+{
+    if (node->options.snapshot_interval_ns == 0 || wal_has_staged(node->wal) ||
+        wal_is_writing(node->wal) || node->fatal[0] != '\0' || !knows_followers(node)) {
+        return;
+    }
+    hold_for_followers(node);
+    uint64_t before = wal_sealed_bytes(node->wal);
+    raft_index target = lower(wal_sealed_index(node->wal), chat_durable_applied(node->chat));
+    compact(node, held_back(node, target));
+    node_finish_save(node);
+    if (wal_sealed_bytes(node->wal) < before && node->fatal[0] == '\0' &&
+        !node->log_room.is_spare_ordered) {
+        node_maintain_log_now(node); /* before another program takes the space */
+    }
+}
+
+void node_cut_through(struct node *node, raft_index index, bool spares_followers)
+{
+    CHECK(index <= chat_durable_applied(node->chat));
+    node_save_now(node); /* no part of the log is cut while it is written */
+    if (node->fatal[0] != '\0' || wal_has_staged(node->wal)) {
+        return;
+    }
+    raft_index sealed = wal_sealed_index(node->wal);
+    raft_index target = lower(sealed > index ? sealed : index, chat_durable_applied(node->chat));
+    hold_for_followers(node);
+    if (!spares_followers || (knows_followers(node) && held_back(node, target) == target)) {
+        compact(node, target);
+    }
+}
+
 /* Returns how many entries are kept behind the last one. Entries of many messages are large: then
  * only as many as fill half of what the log may have. */
 static raft_index trailing_entries(const struct node *node)

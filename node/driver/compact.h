@@ -35,6 +35,13 @@ void node_compaction_init(struct node *node);
 void node_compact(struct node *node);
 /* Compacts at once, because the disk is full. Does nothing while entries are staged. */
 void node_cut_for_room(struct node *node, bool keeps_trailing);
+/* Removes the sealed segments that neither the store nor a follower needs, and creates the spare.
+ */
+void node_cut_sealed(struct node *node);
+/* Takes a step toward a log that has nothing up to `index`, which the store must hold: seals the
+ * segment that has it, or removes that one once the store holds all of it. If `spares_followers`,
+ * keeps what followers need. */
+void node_cut_through(struct node *node, raft_index index, bool spares_followers);
 /* Keeps the entries after `index` for a peer that makes progress, for NODE_HOLD_NS. */
 void node_hold_log(struct node *node, raft_member member, raft_index index, bool is_transfer);
 void node_release_log(struct node *node, raft_member member); /* keeps nothing for it any more */

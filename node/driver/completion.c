@@ -28,8 +28,19 @@ void node_begin_completions(struct node *node)
     node->requests.completing_ns = 0;
 }
 
+/* True if the failure is the result of a full disk. */
+static bool is_due_to_disk(const struct node *node, enum node_outcome outcome)
+{
+    if (outcome == NODE_STANDS_STILL) {
+        return !node->snapshots.receiving.is_active &&
+               (node->space.is_full || node->log_room.is_full);
+    }
+    return outcome == NODE_NO_QUORUM && node->space.is_blocked;
+}
+
 void node_finish_request(struct node *node, struct node_request *request, enum node_outcome outcome)
 {
+    outcome = is_due_to_disk(node, outcome) ? NODE_DISK_FULL : outcome;
     /* An outcome that says "nothing was proposed" is true only for the last attempt. */
     bool is_unknown = request->is_unsure && outcome != NODE_OK && outcome != NODE_DEADLINE;
     request->outcome = is_unknown ? NODE_COMMIT_UNKNOWN : outcome;

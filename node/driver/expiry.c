@@ -26,6 +26,9 @@ void node_expire(struct node *node)
     }
     node_reset_expiry(node);
     enum node_outcome waiting = node_leads(node) ? NODE_DEADLINE : NODE_NO_QUORUM;
+    if (node->space.is_holding && (node->space.is_full || node->space.is_refusing)) {
+        waiting = NODE_DISK_FULL;
+    }
     expire_list(node, &node->requests.waiting, waiting);
     expire_list(node, &node->requests.pending, NODE_COMMIT_UNKNOWN);
     expire_list(node, &node->requests.forwarded, NODE_COMMIT_UNKNOWN);
@@ -55,6 +58,7 @@ static void close_inbox(struct node *node)
 void node_fail_all(struct node *node)
 {
     close_inbox(node);
+    node_fail_erasures(node);
     node_take_ready_reads(node);
     node_finish_requests(node, &node->requests.waiting, NODE_DRAINING);
     node_finish_requests(node, &node->requests.pending, NODE_COMMIT_UNKNOWN);

@@ -48,24 +48,25 @@ void node_update_eligible(struct node *node)
 {
     bool is_sound = !node->checkpoints.is_diverged && !node->drain.is_active &&
                     !node->leadership.is_store_damaged;
-    bool is_eligible = is_sound && !node->log_room.is_full && !node->leadership.is_stalled &&
-                       !node->leadership.is_log_hanging;
+    bool is_full = node->log_room.is_full || node->space.is_full;
+    bool is_eligible =
+        is_sound && !is_full && !node->leadership.is_stalled && !node->leadership.is_log_hanging;
     /* The campaign and the first entry of a new leader are written into the slack. */
     bool is_last_resort =
         is_sound && !is_eligible && wal_has_room(node->wal, NODE_LOG_SLACK_BYTES / 2);
     if (is_eligible == node->leadership.is_eligible &&
         is_last_resort == node->leadership.is_last_resort &&
-        node->log_room.is_full == node->leadership.was_log_full) {
+        is_full == node->leadership.was_log_full) {
         return;
     }
     node->leadership.is_eligible = is_eligible;
     node->leadership.is_last_resort = is_last_resort;
-    node->leadership.was_log_full = node->log_room.is_full;
+    node->leadership.was_log_full = is_full;
     struct raft_event event = {
         .kind = RAFT_EVENT_ELIGIBLE,
         .eligible = {.is_eligible = is_eligible,
                      .is_last_resort = is_last_resort,
-                     .is_full = node->log_room.is_full},
+                     .is_full = is_full},
     };
     (void)node_step(node, &event);
 }
@@ -198,7 +199,10 @@ void node_settle_transfers(struct node *node)
         node_finish_requests(node, &node->requests.transfers,
                              NODE_NOT_LEADER); /* other targets were asked for */
     } else if (leads && node->core.is_transfer_over) {
-        finish_transfers(node, node->leadership.transfer_target, NODE_BAD_TARGET);
+        bool is_all_full =
+            node->leadership.transfer_target == RAFT_NO_MEMBER && raft_is_majority_full(node->raft);
+        finish_transfers(node, node->leadership.transfer_target,
+                         is_all_full ? NODE_DISK_FULL : NODE_BAD_TARGET);
         if (!list_is_empty(&node->requests.transfers)) {
             node_start_transfer(node,
                                 LIST_ENTRY(node->requests.transfers.next, struct node_request, link)

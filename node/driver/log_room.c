@@ -188,6 +188,9 @@ static uint64_t bytes_for_entries(const struct node *node, const struct raft_mes
 static bool has_room_for_entries(struct node *node, const struct raft_message *message)
 {
     uint64_t bytes = bytes_for_entries(node, message);
+    if (bytes > 0 && node_must_flush_first(node, bytes)) {
+        return false;
+    }
     if (bytes == 0 || wal_has_room(node->wal, bytes + wal_staged_bytes(node->wal))) {
         return true;
     }

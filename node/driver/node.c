@@ -221,6 +221,7 @@ int node_create(const struct node_options *options, struct node **out, char *err
     node_progress_init(node);
     node_clocks_init(node);
     node_compaction_init(node);
+    node_erasure_init(node);
     node_status_init(node);
     node->entry_scratch = calloc(RAFT_APPEND_ENTRIES_MAX, sizeof(*node->entry_scratch));
     int rc = node->entry_scratch == NULL

@@ -255,9 +255,35 @@ void node_post_job(struct node *node, struct node_job *job);
 /* Asks for a turn. Any thread. */
 void node_wake(struct node *node);
 
-/* Reports whether the store has room. Any thread. While it has none, writes without room get
- * NODE_DISK_FULL instead of NODE_OVERLOADED. */
+/* Reports whether the store's last commit has failed for lack of space. Any thread. The node is
+ * full meanwhile (space.h). */
 void node_set_store_full(struct node *node, bool is_full);
+/* Reports that the store has nothing left to sweep, and was at `index` or later when it found that.
+ * Any thread. */
+void node_set_swept(struct node *node, uint64_t index);
+/* True while something waits for the sweep, which should then not pause. Any thread. */
+bool node_is_sweep_urgent(const struct node *node);
+
+/* The volume of the data_dir. */
+struct node_volume {
+    uint64_t total_bytes;
+    uint64_t free_bytes;  /* with what the node holds in reserve */
+    uint64_t store_bytes; /* that the store's file takes */
+};
+/* Returns false if the volume cannot be measured now. Called on the node's thread. */
+typedef bool (*node_measure_fn)(void *context, struct node_volume *out);
+/* Before the first turn. Without it only the store's own limit counts. */
+void node_set_volume(struct node *node, node_measure_fn measure, void *context);
+/* Returns how much of a volume is reserved for writes that free space. */
+uint64_t node_volume_reserve(uint64_t volume_bytes, uint64_t segment_bytes);
+
+/* Removes from all files of the node what was deleted by the entries applied so far (erasure.h).
+ * Any thread. `done` runs once on the node's thread, with 0, ERR_NO_SPACE, ERR_CLOSED, ERR_BUSY (a
+ * snapshot arrived), ERR_TIMEOUT, ERR_CORRUPT, ERR_NOMEM or ERR_IO; `reason` is valid during the
+ * call. Errors, after which it does not run: ERR_FULL (too many callers wait), ERR_CLOSED,
+ * ERR_NOMEM. */
+typedef void (*node_erased_fn)(void *context, int rc, const char *reason);
+int node_erase(struct node *node, node_erased_fn done, void *context);
 
 /* Starts draining. Any thread. Leadership is handed over, and accepted requests complete. Later
  * writes get NODE_NOT_LEADER, or NODE_DRAINING if no node leads. */
@@ -311,9 +337,14 @@ struct node_status {
     bool is_caught_up;
     bool is_draining;
     bool is_store_damaged;
-    bool is_diverged;   /* its state differs from the leader's, and no majority agrees with it */
-    bool is_log_full;   /* no room on the disk */
-    bool is_store_full; /* no room on the disk, or store_size is reached */
+    bool is_diverged;    /* its state differs from the leader's, and no majority agrees with it */
+    bool is_log_full;    /* no room on the disk */
+    bool is_store_full;  /* only the reserve is left, of the disk or of store_size */
+    bool is_store_stuck; /* its last commit has failed for lack of space */
+    bool is_blocked_by_disk;    /* it is full and reaches a quorum: if no node leads, that is why */
+    bool is_majority_full;      /* known to the leader only */
+    bool needs_log_segment;     /* the log should get a segment out of the volume's reserve */
+    raft_index rescue_index;    /* the last command that freed space while the node was full */
     uint64_t requests_pending;  /* of every kind */
     uint64_t proposals_pending; /* commands, forwarded ones among them */
     uint64_t proposals_total;

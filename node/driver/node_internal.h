@@ -15,6 +15,7 @@
 #include "driver/creation.h"
 #include "driver/directory.h"
 #include "driver/drain.h"
+#include "driver/erasure.h"
 #include "driver/expiry.h"
 #include "driver/formats.h"
 #include "driver/forward.h"
@@ -32,6 +33,7 @@
 #include "driver/restored.h"
 #include "driver/save.h"
 #include "driver/snapshots.h"
+#include "driver/space.h"
 #include "driver/status.h"
 #include "driver/step.h"
 #include "driver/turn.h"
@@ -82,7 +84,9 @@ struct node {
     struct node_drain drain;
     struct node_progress progress;
     struct node_log_room log_room;
+    struct node_space space;
     struct node_compaction compaction;
+    struct node_erasure erasure;
     struct node_checkpoints checkpoints;
     struct node_cut cut;
     struct node_snapshots snapshots;

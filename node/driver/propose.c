@@ -50,6 +50,14 @@ static uint32_t fill_batch(struct node *node, raft_index first, int64_t wall_ms,
         if (node_stop_in_chain(node, request) || node_refuse_too_new(node, request)) {
             continue;
         }
+        enum node_space_verdict verdict = node_judge_space(node, request, cost);
+        if (verdict == NODE_SPACE_REFUSE) {
+            node_finish_request(node, request, NODE_DISK_FULL);
+            continue;
+        }
+        if (verdict == NODE_SPACE_WAIT) {
+            break;
+        }
         if (command_is_of_kind(request->command, request->command_size, COMMAND_CREATE_CHANNEL)) {
             node_complete_creation(node, request, wall_ms);
         }
@@ -107,10 +115,8 @@ static void propose_batch(struct node *node, int64_t wall_ms)
 
 static void propose(struct node *node)
 {
-    if (chat_is_full(node->chat)) {
-        node_finish_requests(node, &node->requests.waiting,
-                             atomic_load(&node->inbox.is_store_full) ? NODE_DISK_FULL
-                                                                     : NODE_OVERLOADED);
+    if (chat_is_full(node->chat) && !atomic_load(&node->inbox.is_store_full)) {
+        node_finish_requests(node, &node->requests.waiting, NODE_OVERLOADED);
         return;
     }
     if (node_hasten_spare(node)) {
@@ -118,14 +124,14 @@ static void propose(struct node *node)
     }
     const struct node_request *first =
         LIST_ENTRY(node->requests.waiting.next, struct node_request, link);
-    if (!node_has_room_for_batch(node, first->command_size) || !node_has_majority_room(node)) {
-        node_finish_requests(node, &node->requests.waiting, NODE_DISK_FULL);
-        return;
-    }
+    node_begin_admitting(node, node_has_room_for_batch(node, first->command_size) &&
+                                   node_has_majority_room(node));
     /* The check of the room may change it. */
     bool may_propose = raft_can_propose(node->raft) == RAFT_PROPOSE_NOW;
+    /* While it refuses, it admits a command only if none is outstanding. */
+    bool may_go = node->space.is_refusing || may_be_outstanding(node, cost_of(first));
     int64_t wall_ms;
-    if (may_propose && may_be_outstanding(node, cost_of(first)) && node_log_time(node, &wall_ms)) {
+    if (may_propose && may_go && node_log_time(node, &wall_ms)) {
         propose_batch(node, wall_ms);
     }
 }
@@ -242,6 +248,9 @@ uint64_t node_push_ns(const struct node *node)
     if (raft_can_propose(node->raft) == RAFT_PROPOSE_NOW) {
         const struct node_request *first =
             LIST_ENTRY(node->requests.waiting.next, struct node_request, link);
+        if (node->space.is_holding) {
+            return node->now_ns + NODE_SPACE_RETRY_NS;
+        }
         int64_t wall_ms;
         bool may_go = !node->log_room.is_awaited && may_be_outstanding(node, cost_of(first)) &&
                       node_log_time(node, &wall_ms);

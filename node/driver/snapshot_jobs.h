@@ -65,6 +65,7 @@ struct node_job {
         } complete;
         struct wal_spare spare;
         struct {
+            bool is_erasing; /* first removes the files of served and received snapshots */
             /* Called on the node's thread with the result; may be NULL. */
             void (*done)(void *context, int rc, const char *reason);
             void *context;
@@ -87,8 +88,13 @@ struct node_files {
     struct fs_file *served_file; /* NULL: no snapshot is served */
     struct snapshot_incoming incoming;
     bool is_receiving;
-    /* Returns the bytes that the disk of `path` has left. NULL: not known. */
-    uint64_t (*free_bytes)(const char *path);
+    /* For compactions. Returns the bytes that the volume has left, with its reserve, and releases
+     * as much of that as `bytes` need if they fit. NULL: not known. */
+    uint64_t (*make_space)(void *context, uint64_t bytes);
+    void *space_context;
+    /* As in store/rewrite.h. NULL: store_kind.copy leaves nothing that was deleted. */
+    int (*rewrite)(struct store *store, const char *dir, const atomic_bool *is_cancelled);
+    int (*rewritten_bytes)(struct store *store, uint64_t bytes_max, uint64_t *out);
 };
 
 void node_files_init(struct node_files *files, struct data_dir *dir, struct chat *chat,

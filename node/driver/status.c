@@ -33,6 +33,17 @@ static bool is_caught_up(const struct node *node, const struct raft_status *stat
            node->applied_index + NODE_CAUGHT_UP_LAG_MAX >= node->progress.heard_commit;
 }
 
+/* True if the log cannot free a segment by itself, and cannot do its work without one. While growth
+ * is refused anyway, the rest of the current segment lasts long. */
+static bool needs_log_segment(const struct node *node)
+{
+    if (!wal_lacks_spare(node->wal) || wal_sealed_bytes(node->wal) > 0) {
+        return false;
+    }
+    return node->erasure.step == ERASURE_LOG || (node->log_room.is_full && !node->space.is_full) ||
+           !wal_has_room(node->wal, 4 * (uint64_t)NODE_LOG_SLACK_BYTES);
+}
+
 void node_publish_status(struct node *node)
 {
     struct node_status status = {
@@ -53,8 +64,13 @@ void node_publish_status(struct node *node)
         .is_draining = node->drain.is_active,
         .is_store_damaged = node->leadership.is_store_damaged,
         .is_diverged = node->checkpoints.is_diverged,
-        .is_log_full = node->log_room.is_full,
-        .is_store_full = atomic_load(&node->inbox.is_store_full),
+        .is_log_full = node->log_room.is_full || node->space.is_volume_full,
+        .is_store_full = node->space.is_full,
+        .is_store_stuck = atomic_load(&node->inbox.is_store_full),
+        .is_blocked_by_disk = node->space.is_blocked,
+        .is_majority_full = raft_is_majority_full(node->raft),
+        .needs_log_segment = needs_log_segment(node),
+        .rescue_index = node->space.rescue_index,
         .requests_pending = atomic_load(&node->inbox.requests_live),
         .proposals_total = node->counters.proposals_total,
         .proposals_pending = node->counters.proposals_pending,

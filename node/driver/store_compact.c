@@ -9,11 +9,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define VERIFY_ROWS 10000u     /* rows between two checks of is_cancelled */
-#define ROOM_BYTES (64u << 20) /* for the journal, and what is written meanwhile */
-#define RECORD_HEAD_BYTES 16u  /* size, checksum */
-#define ROUNDS_MAX 100         /* through the journal, before the last one */
-#define NEAR_BYTES (1u << 20)  /* of the journal, left for the last one */
+#define VERIFY_ROWS 10000u /* rows between two checks of is_cancelled */
+/* For the journal, and what is written meanwhile: an eighth of the store within these limits. */
+#define MARGIN_BYTES_MIN (256u << 10)
+#define MARGIN_BYTES_MAX (64u << 20)
+#define RECORD_HEAD_BYTES 16u /* size, checksum */
+#define ROUNDS_MAX 100        /* through the journal, before the last one */
+#define NEAR_BYTES (1u << 20) /* of the journal, left for the last one */
 
 struct compaction {
     struct chat_follower follower; /* first */
@@ -116,17 +118,35 @@ static int remove_file(struct node_files *files, const char *name)
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
-static int check_room(struct node_files *files, struct store *store, char *reason, size_t size)
+static uint64_t with_margin(uint64_t bytes)
 {
+    uint64_t margin = MARGIN_BYTES_MIN + bytes / 8;
+    return bytes + (margin < MARGIN_BYTES_MAX ? margin : MARGIN_BYTES_MAX);
+}
+
+static int make_space(struct node_files *files, struct store *store, char *reason, size_t size)
+{
+    if (files->make_space == NULL) {
+        return 0;
+    }
     struct store_stats stats;
     store->ops->get_stats(store, &stats);
-    uint64_t needed = stats.bytes_used - stats.bytes_free + ROOM_BYTES;
-    uint64_t left = files->free_bytes != NULL ? files->free_bytes(files->dir->path) : UINT64_MAX;
+    uint64_t needed = with_margin(stats.bytes_used - stats.bytes_free);
+    uint64_t left = files->make_space(files->space_context, needed);
+    uint64_t packed;
+    /* The pages in use may be mostly empty. */
+    if (left < needed && files->rewritten_bytes != NULL &&
+        files->rewritten_bytes(store, left, &packed) == 0) {
+        needed = with_margin(packed);
+        left = files->make_space(files->space_context, needed);
+    }
     if (left >= needed) {
         return 0;
     }
-    snprintf(reason, size, "it needs %llu MiB, the disk has %llu MiB left",
-             (unsigned long long)(needed >> 20), (unsigned long long)(left >> 20));
+    snprintf(
+        reason, size,
+        "a copy of the store needs %llu MiB, the disk has %llu MiB left: purge data or add space",
+        (unsigned long long)((needed + (1u << 20) - 1) >> 20), (unsigned long long)(left >> 20));
     return ERR_NO_SPACE;
 }
 
@@ -137,7 +157,9 @@ static int make_copy(struct compaction *compaction, struct store *store, char *r
     struct store_kind *kind = files->store_kind;
     char path[PATH_MAX + 16];
     snprintf(path, sizeof(path), "%s/" SNAPSHOT_DATA_NAME, files->dir->compacted_path);
-    int rc = kind->copy(kind, store, path);
+    int rc = files->rewrite != NULL
+                 ? files->rewrite(store, files->dir->compacted_path, &files->is_cancelled)
+                 : kind->copy(kind, store, path);
     if (rc != 0) {
         return rc == ERR_IO ? ERR_NO_SPACE : rc; /* a copy that failed has no file */
     }
@@ -211,22 +233,44 @@ static int open_journal(struct compaction *compaction)
     return rc == 0 ? dir->fs->ops->open(dir->fs, path, FS_OPEN_CREATE, &compaction->journal) : rc;
 }
 
+static int report_failure(int rc, const char *reason)
+{
+    log_warn("store", "the store is not compacted",
+             LOG_STR("reason", reason[0] != '\0' ? reason : error_text(rc)));
+    return rc;
+}
+
+int node_remove_snapshot_files(struct node_files *files)
+{
+    struct fs *fs = files->dir->fs;
+    const char *dirs[] = {files->dir->snapshots_path, files->dir->incoming_path};
+    int rc = 0;
+    for (size_t i = 0; i < sizeof(dirs) / sizeof(dirs[0]) && rc == 0; i++) {
+        rc = snapshot_clear_dir(fs, dirs[i]);
+        rc = rc == 0 ? fs->ops->sync_dir(fs, dirs[i]) : rc;
+        rc = rc == ERR_NOT_FOUND ? 0 : rc;
+    }
+    return rc;
+}
+
 int node_compact_store(struct node_files *files, char *reason, size_t reason_size)
 {
     struct compaction compaction = {.follower.committed = committed, .files = files};
     struct fs *fs = files->dir->fs;
-    int rc = open_journal(&compaction);
-    if (rc != 0) {
-        return rc == ERR_IO ? ERR_NO_SPACE : rc;
-    }
-    struct chat_backing *backing = chat_follow_store(files->chat, &compaction.follower);
+    struct chat_backing *backing = chat_hold_store(files->chat);
     struct store_stats before, after;
     struct store *store = chat_backing_store(backing);
     store->ops->get_stats(store, &before);
-    rc = check_room(files, store, reason, reason_size);
+    int rc = make_space(files, store, reason, reason_size);
+    chat_release_store(files->chat, backing);
     if (rc == 0) {
-        rc = replace_store(&compaction, backing, reason, reason_size);
+        rc = open_journal(&compaction);
     }
+    if (rc != 0) {
+        return report_failure(rc == ERR_IO ? ERR_NO_SPACE : rc, reason);
+    }
+    backing = chat_follow_store(files->chat, &compaction.follower);
+    rc = replace_store(&compaction, backing, reason, reason_size);
     chat_unfollow_store(files->chat);
     chat_release_store(files->chat, backing);
     fs->ops->close(fs, compaction.journal);
@@ -237,9 +281,7 @@ int node_compact_store(struct node_files *files, char *reason, size_t reason_siz
     (void)remove_file(files, "journal");
     if (rc != 0) {
         (void)remove_file(files, SNAPSHOT_DATA_NAME);
-        log_warn("store", "the store is not compacted",
-                 LOG_STR("reason", reason[0] != '\0' ? reason : error_text(rc)));
-        return rc;
+        return report_failure(rc, reason);
     }
     backing = chat_hold_store(files->chat);
     store = chat_backing_store(backing);

@@ -81,11 +81,11 @@ describe('a node whose disk is full', needs(canMount(), 'may not mount'), () => 
     }, { timeout: 60000 });
     const begin = Date.now();
     const { code, reason } = await refusal(cluster.client(full).history({ channelId: 'c' }, { deadline: 20000, patience: 0 }));
-    assert.deepEqual({ code, reason }, { code: 'UNAVAILABLE', reason: 'NO_QUORUM' });
+    assert.deepEqual({ code, reason }, { code: 'UNAVAILABLE', reason: 'DISK_FULL' });
     assert.ok(Date.now() - begin < 9000, 'it does not wait as long as it may');
     await until('its subscription to end', () => subscription.isEnded);
     assert.equal(subscription.error.code, grpc.status.UNAVAILABLE);
-    assert.equal(errorDetails(subscription.error).info.reason, 'NO_QUORUM');
+    assert.equal(errorDetails(subscription.error).info.reason, 'DISK_FULL');
     assert.match(subscription.error.details, /has stayed at entry \d+ for 10 s/);
     assert.ok((await cluster.client(other).history({ channelId: 'c' })).messages.length > 0);
   });

@@ -232,6 +232,7 @@ static void run_store(struct sim *sim, struct sim_event *event)
     }
     if (!node->is_dying) {
         node_set_store_full(node->node, rc == ERR_NO_SPACE);
+        node_set_swept(node->node, chat_durable_applied(chat));
         uint64_t next_ns = chat_flush_deadline_ns(chat, local_ns);
         uint64_t latest_ns = local_ns + (rc == 0 ? CHAT_GENERATION_AGE_NS : 200 * MS);
         next_ns = next_ns < latest_ns && rc == 0 ? next_ns : latest_ns;
@@ -369,9 +370,56 @@ static void submit_job(void *context, struct node_job *job)
     }
 }
 
+struct erasure_call {
+    struct sim_node *node;
+    uint64_t index; /* applied when it was made */
+};
+
+static void erased(void *context, int rc, const char *reason)
+{
+    struct erasure_call *call = context;
+    struct sim_node *node = call->node;
+    sim_trace(node->sim, "%s has erased up to %llu: %d %s", node->name,
+              (unsigned long long)call->index, rc, reason);
+    if (rc == 0 && wal_first_index(node->boot.wal) <= call->index) {
+        sim_violation(node->sim, "%s keeps entries that it has reported as erased", node->name);
+    }
+    free(call);
+}
+
+static void erase(struct sim_node *node)
+{
+    struct erasure_call *call = malloc(sizeof(*call));
+    CHECK(call != NULL);
+    *call = (struct erasure_call){.node = node, .index = chat_applied(node->boot.chat)};
+    if (node_erase(node->node, erased, call) != 0) {
+        free(call);
+    }
+    sim_node_wake(node);
+}
+
+/* A disk that is limited reports any amount around the reserve. */
+static bool measure_volume(void *context, struct node_volume *out)
+{
+    struct sim_node *node = context;
+    uint64_t segment = wal_segment_bytes(node->boot.wal);
+    struct chat_backing *backing = chat_hold_store(node->boot.chat);
+    struct store *store = chat_backing_store(backing);
+    struct store_stats stats;
+    store->ops->get_stats(store, &stats);
+    chat_release_store(node->boot.chat, backing);
+    *out = (struct node_volume){
+        .total_bytes = 10 * segment,
+        .free_bytes = node->disk.is_limited ? sim_below(node->sim, 6 * segment) : UINT32_MAX,
+        .store_bytes = stats.bytes_used};
+    return true;
+}
+
 void sim_node_compact(struct sim_node *node)
 {
-    if (node->is_up) {
+    if (node->is_up && sim_one_in(node->sim, 2)) {
+        erase(node);
+    } else if (node->is_up) {
         struct node_job *job = node_job_create(NODE_JOB_COMPACT, RAFT_NO_MEMBER, 0);
         CHECK(job != NULL);
         submit_job(node, job);
@@ -519,6 +567,7 @@ void sim_node_start(struct sim_node *node)
     hub_listener_init(chat_hub(node->boot.chat), &node->listener, notify_reader);
     chat_set_flush_wanted(node->boot.chat, wake_store, node);
     sim_network_start(node);
+    node_set_volume(node->node, measure_volume, node);
     node_attach(node->node, &node->transport);
     schedule_turn(node, sim->now_ns);
     schedule_store(node, sim->now_ns + sim_below(sim, CHAT_GENERATION_AGE_NS));
