@@ -21,7 +21,8 @@
 #define COPY_RESTS_NS (30 * NS_PER_S)
 #define COPY_COMPACT_NS (300 * NS_PER_S)
 #define SYNC_BYTES (4u << 20)        /* one sync of the whole file would delay the log */
-#define ROOM_KEPT_BYTES (256u << 20) /* on the disk, for the log and the store */
+#define ROOM_KEPT_BYTES (256u << 20) /* on the disk, for the log and the store, */
+#define ROOM_KEPT_SHARE 32           /* or this fraction of a small one */
 
 static void rest(uint64_t ns)
 {
@@ -75,8 +76,12 @@ static int flush(struct backup_source *source, uint64_t index)
 static bool has_room(const struct backup_place *place, uint64_t bytes)
 {
     struct statvfs disk;
-    return place->is_offline || statvfs(place->dir->path, &disk) != 0 ||
-           (uint64_t)disk.f_bavail * disk.f_frsize >= bytes + ROOM_KEPT_BYTES;
+    if (place->is_offline || statvfs(place->dir->path, &disk) != 0) {
+        return true;
+    }
+    uint64_t kept = (uint64_t)disk.f_blocks * disk.f_frsize / ROOM_KEPT_SHARE;
+    return (uint64_t)disk.f_bavail * disk.f_frsize >=
+           bytes + (kept < ROOM_KEPT_BYTES ? kept : ROOM_KEPT_BYTES);
 }
 
 static int write_chunk(void *context, struct bytes data)
@@ -144,7 +149,7 @@ static int copy(struct backup_source *source, const char *path)
     struct store *store = chat_backing_store(backing);
     struct store_stats stats;
     store->ops->get_stats(store, &stats);
-    int rc = has_room(source->place, stats.bytes_used) ? 0 : ERR_NO_SPACE;
+    int rc = has_room(source->place, stats.bytes_used - stats.bytes_free) ? 0 : ERR_NO_SPACE;
     if (rc == 0) {
         rc = copy_once(source, store, path, true);
     }

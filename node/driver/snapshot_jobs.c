@@ -325,7 +325,16 @@ void node_job_run(struct node_files *files, struct node_job *job)
         job->rc = wal_make_spare(&job->spare);
         break;
     case NODE_JOB_COMPACT:
-        job->rc = node_compact_store(files, job->reason, sizeof(job->reason));
+        if (job->compact.is_erasing) {
+            stop_serving(files);
+            stop_receiving(files);
+            job->rc = node_remove_snapshot_files(files);
+        } else {
+            job->rc = 0;
+        }
+        if (job->rc == 0) {
+            job->rc = node_compact_store(files, job->reason, sizeof(job->reason));
+        }
         break;
     }
     if (job->rc != 0 && job->reason[0] == '\0') {

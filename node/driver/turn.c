@@ -355,6 +355,9 @@ static uint64_t next_turn_ns(const struct node *node)
     if (node->options.snapshot_interval_ns != 0) {
         next = least(next, node->compaction.at_ns);
     }
+    if (node->erasure.step == ERASURE_SWEEP || node->erasure.step == ERASURE_LOG) {
+        next = least(next, node->erasure.retry_ns);
+    }
     next = least(next, node->snapshots.turn_ns);
     next = least(next, node->clocks.report_ns);
     next = least(next, node->members.look_ns);
@@ -425,6 +428,8 @@ uint64_t node_turn(struct node *node, uint64_t now_ns)
     node_compact(node);
     node_order_spare(node);
     node_look_for_room(node);
+    node_look_at_space(node);
+    node_erasure_turn(node);
     node_publish_status(node);
     node_mark_log(node);
     node_take_ready_reads(node);
