@@ -97,9 +97,11 @@ function section(page, heading) {
   return rest.split('\n## ')[0];
 }
 
-// Maps each reason in a table of docs/errors.md to its status.
-const documented = (heading) => new Map(
-  [...section('docs/errors.md', heading).matchAll(/^\| `([A-Z_]+)` \| ([A-Z_]+) \|/gm)].map((row) => row.slice(1)));
+// The rows of a table in docs/errors.md. A reason has one row for each of its statuses.
+const rowsOf = (heading) => [...section('docs/errors.md', heading).matchAll(/^\| `([A-Z_]+)` \| ([A-Z_]+) \|/gm)]
+  .map(([, reason, status]) => ({ reason, status }));
+const reasonsOf = (rows) => rows.map(({ reason }) => reason);
+const pairOf = ({ reason, status }) => `${reason} ${status}`;
 
 describe('docs/errors.md', () => {
   const code = [...filesBelow(join(ROOT, 'node/dispatch'), /\.[ch]$/), ...filesBelow(join(ROOT, 'frontends'), /\.[ch]$/),
@@ -114,21 +116,21 @@ describe('docs/errors.md', () => {
     // Some reasons get there through a macro or a variable, so every "UPPER_CASE" string counts too.
     const statuses = captures(code, /\bDISPATCH_(\w+) = \d+,/g);
     const strings = captures(code, /"([A-Z]+(?:_[A-Z]+)+)"/g).filter((name) => !statuses.includes(name));
-    assert.deepEqual(distinct(documented('Reasons').keys()), distinct([...strings, ...uses.map(({ reason }) => reason)]));
+    assert.deepEqual(distinct(reasonsOf(rowsOf('Reasons'))), distinct([...strings, ...reasonsOf(uses)]));
   });
 
   test('gives each reason the status that the daemon sends with it', () => {
-    const table = documented('Reasons');
+    const table = rowsOf('Reasons').map(pairOf);
     assert.ok(uses.length > 50);
-    assert.deepEqual(uses.filter(({ status, reason }) => table.get(reason) !== status), []);
+    assert.deepEqual(uses.map(pairOf).filter((pair) => !table.includes(pair)), []);
   });
 
   test('lists exactly the reasons that raftogram.js adds', () => {
-    const daemon = documented('Reasons');
+    const daemon = reasonsOf(rowsOf('Reasons'));
     const added = [...read(join(ROOT, 'web/raftogram.js')).matchAll(/Status\.(\w+),\s*'([A-Z_]+)'/g)]
-      .filter(([, , reason]) => !daemon.has(reason)).map(([, status, reason]) => `${reason} ${status}`);
+      .filter(([, , reason]) => !daemon.includes(reason)).map(([, status, reason]) => `${reason} ${status}`);
     assert.ok(added.length > 0);
-    assert.deepEqual(distinct([...documented('Reasons from raftogram.js')].map((row) => row.join(' '))), distinct(added));
+    assert.deepEqual(distinct(rowsOf('Reasons from raftogram.js').map(pairOf)), distinct(added));
   });
 });
 
