@@ -185,7 +185,8 @@ static int start(const struct frontend_options *options, void **out, char *error
     }
     health_start(frontend);
     offer_metrics(frontend);
-    log_info("grpc", "listening", LOG_STR("address", options->grpc_bind_addr),
+    log_info("grpc", "listening", LOG_STR("event", "listening"),
+             LOG_STR("address", options->grpc_bind_addr),
              LOG_I64("port", h2_server_port(frontend->server)));
     *out = frontend;
     return 0;

@@ -384,7 +384,8 @@ static int start(const struct frontend_options *options, void **out, char *error
     dispatch_watch(frontend->dispatch, &frontend->watcher);
     http_metrics_init(frontend);
     dispatch_add_metrics(frontend->dispatch, &frontend->metrics);
-    log_info("http", "listening", LOG_STR("address", options->http_bind_addr),
+    log_info("http", "listening", LOG_STR("event", "listening"),
+             LOG_STR("address", options->http_bind_addr),
              LOG_STR("tls", options->tls != NULL ? "on" : "off"));
     *out = frontend;
     return 0;

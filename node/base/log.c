@@ -334,6 +334,7 @@ static size_t make_notice(uint64_t lines, char text[static LOG_LINE_MAX])
     snprintf(message, sizeof(message),
              "%" PRIu64 " log lines were dropped: nobody read them in time", lines);
     begin_line(&line, LOG_LEVEL_WARN, "log", message);
+    put_field(&line, &LOG_STR("event", "log_lines_dropped"));
     put_field(&line, &LOG_U64("lost_lines", lines));
     finish_line(&line);
     memcpy(text, line.text, line.size);

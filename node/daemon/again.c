@@ -64,7 +64,8 @@ void daemon_begin_again(struct daemon *daemon)
                   LOG_STR("reason", error_text(rc)));
         return;
     }
-    log_warn("daemon", "what was restored is set aside: starting again as an empty node");
+    log_warn("daemon", "what was restored is set aside: starting again as an empty node",
+             LOG_STR("event", "restore_set_aside"));
     (void)log_flush(LOG_LAST_WORDS_MS);
     if (read_words(text, words)) {
         close_at_exec();

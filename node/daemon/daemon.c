@@ -604,8 +604,10 @@ static int serve(struct daemon *daemon, int signals, char *error, size_t error_s
             daemon_begin_stop(daemon, now_ns);
         }
         if (atomic_load(&daemon->is_removed) && daemon->phase == PHASE_SERVING) {
-            log_warn("daemon", "this node was removed from the cluster: stopping; to use the host "
-                               "again, start with an empty data_dir and cluster.join");
+            log_warn("daemon",
+                     "this node was removed from the cluster: stopping; to use the host "
+                     "again, start with an empty data_dir and cluster.join",
+                     LOG_STR("event", "node_removed"));
             daemon_begin_stop(daemon, now_ns);
         }
         daemon_watch_node(daemon, now_ns);
@@ -641,7 +643,8 @@ int daemon_run(const struct config *config, const char *config_path, char *error
         log_release(false);
         peer_start(daemon->peer);
         (void)sd_notify(0, "READY=1");
-        log_info("daemon", "serving", LOG_STR("version", RAFTOGRAM_VERSION),
+        log_info("daemon", "serving", LOG_STR("event", "serving"),
+                 LOG_STR("version", RAFTOGRAM_VERSION),
                  LOG_STR("grpc", config->cluster.grpc_bind_addr),
                  LOG_STR("http", config->cluster.health_bind_addr),
                  LOG_STR("raft", config->cluster.raft_bind_addr));

@@ -21,14 +21,14 @@ void daemon_warn_of_exposure(const struct config *config)
     if (config->auth.mode == AUTH_MODE_OFF && open != NULL) {
         log_warn("daemon",
                  "auth.mode is off: whoever reaches this address may read and write everything",
-                 LOG_STR("address", open));
+                 LOG_STR("event", "exposed_without_auth"), LOG_STR("address", open));
     }
     if (config->auth.mode == AUTH_MODE_REQUIRED && config->tls.cert_file[0] == '\0' &&
         open != NULL) {
         log_warn("daemon",
                  "tls is off: tokens and passwords are taken from this machine only, since others "
                  "could read them on their way",
-                 LOG_STR("address", open));
+                 LOG_STR("event", "exposed_without_tls"), LOG_STR("address", open));
     }
     if (config->peer_tls.mode != CONFIG_PEER_TLS_REQUIRED && cluster->peer_count != 1 &&
         !is_loopback(cluster->raft_bind_addr)) {

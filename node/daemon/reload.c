@@ -235,7 +235,7 @@ static void report_ignored(const struct config *running, const struct config *re
     }
     if (size > 0) {
         log_warn("daemon", "the configuration has changes that take effect at the next start",
-                 LOG_STR("keys", names));
+                 LOG_STR("event", "reload_needs_restart"), LOG_STR("keys", names));
     }
 }
 

@@ -73,9 +73,9 @@ static void tell_ignored(struct daemon *daemon, const struct signalfd_siginfo *i
     }
     *line_ns = now_ns;
     const char *name = sigabbrev_np((int)info->ssi_signo);
-    log_info("daemon", "a signal is ignored", LOG_STR("signal", name != NULL ? name : "RT"),
-             LOG_U64("number", info->ssi_signo), LOG_U64("sender_pid", info->ssi_pid),
-             LOG_U64("ignored", daemon->signals_ignored));
+    log_info("daemon", "a signal is ignored", LOG_STR("event", "signal_ignored"),
+             LOG_STR("signal", name != NULL ? name : "RT"), LOG_U64("number", info->ssi_signo),
+             LOG_U64("sender_pid", info->ssi_pid), LOG_U64("ignored", daemon->signals_ignored));
 }
 
 static void switch_debug(struct daemon *daemon)
@@ -84,9 +84,11 @@ static void switch_debug(struct daemon *daemon)
     /* Both lines are written while all levels are on. */
     if (daemon->is_debugging) {
         log_set_debug(true);
-        log_info("daemon", "debug lines are on: another SIGUSR1 switches them off");
+        log_info("daemon", "debug lines are on: another SIGUSR1 switches them off",
+                 LOG_STR("event", "debug_log_on"));
     } else {
-        log_info("daemon", "debug lines are off: log.level decides again");
+        log_info("daemon", "debug lines are off: log.level decides again",
+                 LOG_STR("event", "debug_log_off"));
         log_set_debug(false);
     }
 }

@@ -96,7 +96,8 @@ static void leave_a_hung_node(struct daemon *daemon)
 /* Starts to leave; daemon_leave() does the rest. */
 static void begin_to_leave(struct daemon *daemon, uint64_t now_ns)
 {
-    log_info("daemon", "clients still connect: their connections end with this process");
+    log_info("daemon", "clients still connect: their connections end with this process",
+             LOG_STR("event", "stopping_with_clients"));
     enter_phase(daemon, PHASE_LEAVING, now_ns);
     atomic_store(&daemon->leave_ns, now_ns + LEAVE_MAX_NS);
     node_wake(daemon->node);

@@ -68,8 +68,8 @@ void slow_end(const struct work *work)
                  LOG_STR("traceparent", call->trace[0] != '\0' ? call->trace : NULL),
                  LOG_U64("suppressed", omitted));
     } else if (log_has_level(LOG_LEVEL_DEBUG)) {
-        log_debug("dispatch", "a request was answered", LOG_STR("method", call->method->path + 1),
-                  LOG_U64("took_us", took_ns / 1000),
+        log_debug("dispatch", "a request was answered", LOG_STR("event", "request_answered"),
+                  LOG_STR("method", call->method->path + 1), LOG_U64("took_us", took_ns / 1000),
                   LOG_STR("status", dispatch_code_name(call->status.code)),
                   LOG_STR("client", call->caller.address),
                   LOG_STR("traceparent", call->trace[0] != '\0' ? call->trace : NULL));

@@ -255,7 +255,7 @@ static int reset_log(struct boot *boot, char *error, size_t error_size)
     struct store_meta meta;
     chat_get_meta(boot->chat, &meta);
     log_info("boot", "the log now begins after the snapshot that was being installed",
-             LOG_U64("index", meta.applied_index));
+             LOG_STR("event", "snapshot_install_completed"), LOG_U64("index", meta.applied_index));
     int rc = wal_reset(boot->wal, meta.applied_index, meta.applied_term);
     if (rc != 0) {
         snprintf(error, error_size, "%s: the log cannot be reset: %s", boot->dir.log_path,
@@ -336,7 +336,7 @@ static void say_if_store_is_missing(struct boot *boot)
     int rc = get_store_file_size(boot, SNAPSHOT_DATA_NAME, &size);
     if ((rc == ERR_NOT_FOUND || (rc == 0 && size == 0)) && wal_last_index(boot->wal) > 0) {
         log_warn("boot", "the store is missing or has no bytes: creating an empty one",
-                 LOG_STR("dir", boot->dir.store_path),
+                 LOG_STR("event", "store_missing"), LOG_STR("dir", boot->dir.store_path),
                  LOG_U64("log_begins_at", wal_first_index(boot->wal)));
     }
 }
@@ -406,11 +406,11 @@ static int open_all(const struct boot_options *options, struct boot *boot, char 
         if (strcmp(report.mended, "spare") == 0) {
             /* The spare segment is also missing if a process ended just after it began a new
              * segment. */
-            log_info("boot", text, LOG_STR("files", report.mended),
-                     LOG_STR("dir", boot->dir.log_path));
+            log_info("boot", text, LOG_STR("event", "log_files_recreated"),
+                     LOG_STR("files", report.mended), LOG_STR("dir", boot->dir.log_path));
         } else {
-            log_warn("boot", text, LOG_STR("files", report.mended),
-                     LOG_STR("dir", boot->dir.log_path));
+            log_warn("boot", text, LOG_STR("event", "log_files_recreated"),
+                     LOG_STR("files", report.mended), LOG_STR("dir", boot->dir.log_path));
         }
     }
     if (report.condition == WAL_TORN) {
@@ -493,6 +493,7 @@ int boot_open(const struct boot_options *options, struct boot *boot, char *error
     }
     if (boot->dir.identity_mended[0] != '\0') {
         log_warn("boot", "the data_dir's identity is written again",
+                 LOG_STR("event", "identity_rewritten"),
                  LOG_STR("reason", boot->dir.identity_mended), LOG_STR("dir", boot->dir.path));
     }
     rc = open_all(options, boot, error, error_size);

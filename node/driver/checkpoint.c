@@ -68,7 +68,7 @@ static void set_outvoted(struct node *node, raft_index index)
 {
     if (!node->checkpoints.is_outvoted) {
         log_error("node", "this node's state differs from that of most nodes",
-                  LOG_U64("index", index));
+                  LOG_STR("event", "state_outvoted"), LOG_U64("index", index));
         node->checkpoints.is_outvoted = true;
         node_set_damaged(node);
     }

@@ -134,7 +134,8 @@ static void hear_of_removal(struct node *node, uint32_t unproven)
     if (members == 0 || (members & ~unproven) != 0) {
         accept_removal(node);
     } else if (log_limit_passes(&node->directory.news, node->now_ns, text, &suppressed)) {
-        log_warn("node", text, LOG_U64("suppressed", suppressed));
+        log_warn("node", text, LOG_STR("event", "removal_unproven"),
+                 LOG_U64("suppressed", suppressed));
     }
 }
 
@@ -169,7 +170,8 @@ static void say_not_added(struct node *node)
         "this node is not a member of the cluster yet: add it with raftogramctl member add";
     uint64_t suppressed;
     if (log_limit_passes(&node->directory.news, node->now_ns, text, &suppressed)) {
-        log_info("node", text, LOG_STR("node_id", node_name(node, node->self)),
+        log_info("node", text, LOG_STR("event", "not_a_member"),
+                 LOG_STR("node_id", node_name(node, node->self)),
                  LOG_U64("suppressed", suppressed));
     }
 }

@@ -178,8 +178,10 @@ static void compare_config(struct node *node, const struct raft_config *newest)
     }
     is_other = is_other && count > 0 && newest->is_founded;
     if (is_other && !node->members.is_config_other) {
-        log_warn("node", "cluster.peers of the configuration are not the members of the cluster: "
-                         "the log's members count (raftogramctl member list); update the file");
+        log_warn("node",
+                 "cluster.peers of the configuration are not the members of the cluster: "
+                 "the log's members count (raftogramctl member list); update the file",
+                 LOG_STR("event", "configured_peers_differ"));
     }
     node->members.is_config_other = is_other;
 }

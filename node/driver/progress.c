@@ -70,10 +70,12 @@ static void log_recovery(const struct node *node, raft_member member, bool is_ov
     bool is_self = member == node->self;
     if (is_over) {
         log_info("node", is_self ? "this node has recovered" : "a member has recovered",
+                 LOG_STR("event", is_self ? "recovered" : "member_recovered"),
                  LOG_STR("member", node_name(node, member)));
         return;
     }
     log_warn("node", is_self ? "this node is recovering" : "a member is recovering",
+             LOG_STR("event", is_self ? "recovering" : "member_recovering"),
              LOG_STR("member", node_name(node, member)),
              LOG_STR("reason", "its data_dir is new, damaged or an old copy: it does not count for "
                                "a quorum until it has all entries"));

@@ -40,6 +40,7 @@ void node_note_other_cluster(struct node *node, raft_member member, bool is_othe
         log_warn("node",
                  "this node was restored from a backup, but that peer belongs to a cluster that "
                  "was not founded on it",
+                 LOG_STR("event", "restore_meets_other_cluster"),
                  LOG_STR("peer", node_name(node, member)));
     }
     node->restored.others = is_other ? node->restored.others | bit : node->restored.others & ~bit;

@@ -213,6 +213,7 @@ void node_forget_incarnation(struct node *node)
     log_error("node",
               "this node lacks entries that it had acknowledged (an old copy of its data_dir, or a "
               "disk that lost writes): recovering from the other nodes",
+              LOG_STR("event", "acknowledged_entries_lost"),
               LOG_STR("leader", node->leadership.leader == RAFT_NO_MEMBER
                                     ? NULL
                                     : node_name(node, node->leadership.leader)),

@@ -92,8 +92,9 @@ static void begin_receiving(struct node *node, struct peer_event *event,
         .chunk_count = manifest->chunk_count,
         .config = *config,
     };
-    log_info("node", "receiving a snapshot", LOG_STR("peer", name_of(node, event->peer)),
-             LOG_U64("index", manifest->index), LOG_U64("bytes", manifest->size));
+    log_info("node", "receiving a snapshot", LOG_STR("event", "snapshot_receiving"),
+             LOG_STR("peer", name_of(node, event->peer)), LOG_U64("index", manifest->index),
+             LOG_U64("bytes", manifest->size));
     job->receive.event = event;
     node_submit_job(node, job);
 }

@@ -219,6 +219,7 @@ int node_step(struct node *node, struct raft_event *event)
             log_error("node",
                       "a member lacks entries that it had acknowledged: it does not count until it "
                       "has them again",
+                      LOG_STR("event", "member_lost_entries"),
                       LOG_STR("member", node_name(node, member)));
         }
     }

@@ -275,7 +275,8 @@ static void on_headers(void *context)
     log_limit_reset(&link->news);
     if (log_limit_passes(&link->news, clock_monotonic_ns(clock_system()), "", &suppressed)) {
         bool is_plain = link->is_plain || link->peer->tls == NULL;
-        log_info("peer", "stream to peer is established", LOG_STR("peer", name_of(link)),
+        log_info("peer", "stream to peer is established",
+                 LOG_STR("event", "peer_stream_established"), LOG_STR("peer", name_of(link)),
                  LOG_STR("address", address_of(link)), LOG_STR("tls", is_plain ? "off" : "on"));
     }
     post(link, PEER_EVENT_DIAL_UP);
@@ -297,8 +298,8 @@ static void on_message(void *context, struct bytes message)
              "%s; stop one of them, or give it its own node_id and data_dir",
              peer->members[peer->self].node_id, probe->rival, peer->listen_addr);
     phalanx__stream_probe__free_unpacked(probe, NULL);
-    peer_warn(&peer->rivals, "two processes have this node's id", name_of(link), address_of(link),
-              reason);
+    peer_warn(&peer->rivals, "node_id_in_use", "two processes have this node's id", name_of(link),
+              address_of(link), reason);
 }
 
 static void on_sent(void *context)
@@ -330,6 +331,9 @@ static void log_loss(struct peer_link *link, const struct rpc_result *result, bo
     const char *text = is_given_up ? "no answer in time" : result->message;
     bool is_refused_by_peer = result->code == GRPC_STATUS_FAILED_PRECONDITION ||
                               result->code == GRPC_STATUS_UNAUTHENTICATED;
+    const char *event = was_up               ? "peer_stream_lost"
+                        : is_refused_by_peer ? "refused_by_peer"
+                                             : "peer_unreachable";
     const char *what = was_up               ? "stream to peer was lost"
                        : is_refused_by_peer ? "peer refuses this node"
                                             : "cannot reach peer";
@@ -338,7 +342,7 @@ static void log_loss(struct peer_link *link, const struct rpc_result *result, bo
         !link->is_plain) {
         return; /* the peer may have no TLS yet: a plain dial follows */
     }
-    peer_warn(&link->failures, what, name_of(link), address_of(link),
+    peer_warn(&link->failures, event, what, name_of(link), address_of(link),
               verdict != NULL ? verdict : text);
 }
 
@@ -450,7 +454,8 @@ static void wait_for_name(struct peer_link *link, const char *reason)
     if (link->nameless_ns == 0) {
         link->nameless_ns = now_ns;
     } else if (now_ns - link->nameless_ns >= LOOK_UP_MS * NS_PER_MS) {
-        peer_warn(&link->failures, "cannot reach peer", name_of(link), address_of(link), reason);
+        peer_warn(&link->failures, "peer_unreachable", "cannot reach peer", name_of(link),
+                  address_of(link), reason);
     }
     link->redial_ns = now_ns + LOOK_UP_MS * NS_PER_MS;
     set_timer(link, link->redial_ns);

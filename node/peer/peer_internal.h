@@ -175,11 +175,12 @@ struct peer_shown peer_show(struct bytes bytes);
 /* Posts an event without messages. On the loop's thread. */
 void peer_post_plain(struct peer *peer, const struct peer_event *event);
 /* Logs a warning about another node, within `limit`. Returns false if it was suppressed. */
-bool peer_warn(struct log_limit *limit, const char *what, const char *node_id, const char *address,
-               const char *reason);
+bool peer_warn(struct log_limit *limit, const char *event, const char *what, const char *node_id,
+               const char *address, const char *reason);
 /* Logs that another node was refused, and reports it to options.note_refusal. */
-void peer_warn_refused(struct peer *peer, struct log_limit *limit, const char *what,
-                       const char *node_id, const char *address, const char *reason);
+void peer_warn_refused(struct peer *peer, struct log_limit *limit, const char *event,
+                       const char *what, const char *node_id, const char *address,
+                       const char *reason);
 
 /* ---- incoming calls: incoming.c ---- */
 

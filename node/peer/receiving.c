@@ -140,8 +140,8 @@ static void take_offer(struct peer_receiving *receiving, Phalanx__SnapshotPart *
         bool is_stranger = from == RAFT_NO_MEMBER;
         peer_warn_refused(
             peer, is_stranger ? &peer->stranger_refusals : &peer->incoming_sides[from].refusals,
-            "refused a snapshot", is_stranger ? NULL : peer->members[from].node_id, address,
-            refusal.log_text);
+            "peer_snapshot_refused", "refused a snapshot",
+            is_stranger ? NULL : peer->members[from].node_id, address, refusal.log_text);
         peer_call_refuse(receiving->incoming.call, refusal.code, refusal.text);
         return;
     }

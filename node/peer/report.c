@@ -23,8 +23,8 @@ void peer_post_plain(struct peer *peer, const struct peer_event *event)
     peer->receiver.post(peer->receiver.context, copy);
 }
 
-bool peer_warn(struct log_limit *limit, const char *what, const char *node_id, const char *address,
-               const char *reason)
+bool peer_warn(struct log_limit *limit, const char *event, const char *what, const char *node_id,
+               const char *address, const char *reason)
 {
     char text[REASON_BYTES_MAX];
     snprintf(text, sizeof(text), "%s: %s", what, reason);
@@ -32,15 +32,17 @@ bool peer_warn(struct log_limit *limit, const char *what, const char *node_id, c
     if (!log_limit_passes(limit, clock_monotonic_ns(clock_system()), text, &suppressed)) {
         return false;
     }
-    log_warn("peer", what, LOG_STR("peer", node_id), LOG_STR("address", address),
-             LOG_STR("reason", reason), LOG_U64("suppressed", suppressed));
+    log_warn("peer", what, LOG_STR("event", event), LOG_STR("peer", node_id),
+             LOG_STR("address", address), LOG_STR("reason", reason),
+             LOG_U64("suppressed", suppressed));
     return true;
 }
 
-void peer_warn_refused(struct peer *peer, struct log_limit *limit, const char *what,
-                       const char *node_id, const char *address, const char *reason)
+void peer_warn_refused(struct peer *peer, struct log_limit *limit, const char *event,
+                       const char *what, const char *node_id, const char *address,
+                       const char *reason)
 {
-    if (peer_warn(limit, what, node_id, address, reason) && peer->note_refusal != NULL) {
+    if (peer_warn(limit, event, what, node_id, address, reason) && peer->note_refusal != NULL) {
         peer->note_refusal(peer->refusal_context, node_id, address);
     }
 }

@@ -98,7 +98,7 @@ static void end_refused(struct peer_stream *stream, raft_member from,
     bool is_stranger = from == RAFT_NO_MEMBER;
     struct log_limit *limit =
         is_stranger ? &peer->stranger_refusals : &peer->incoming_sides[from].refusals;
-    peer_warn_refused(peer, limit, "refused a stream",
+    peer_warn_refused(peer, limit, "peer_stream_refused", "refused a stream",
                       is_stranger ? NULL : peer->members[from].node_id, stream->address,
                       refusal->log_text);
     peer_call_refuse(stream->incoming.call, refusal->code, refusal->text);
@@ -130,14 +130,15 @@ static void post_lost(struct peer_stream *stream)
     peer_post_plain(stream->incoming.peer, &event);
 }
 
-static void log_news(struct peer_stream *stream, const char *what)
+static void log_news(struct peer_stream *stream, const char *event, const char *what)
 {
     struct peer *peer = stream->incoming.peer;
     uint64_t suppressed;
     struct log_limit *limit = &peer->incoming_sides[stream->from].news;
     log_limit_reset(limit);
     if (log_limit_passes(limit, clock_monotonic_ns(clock_system()), what, &suppressed)) {
-        log_info("peer", what, LOG_STR("peer", peer->members[stream->from].node_id),
+        log_info("peer", what, LOG_STR("event", event),
+                 LOG_STR("peer", peer->members[stream->from].node_id),
                  LOG_STR("address", stream->address), LOG_U64("epoch", stream->epoch));
     }
 }
@@ -178,7 +179,7 @@ static void greet(struct peer_stream *stream, raft_member from, const struct pee
     note_cluster_id(stream, header);
     peer_incoming_trust(&stream->incoming);
     log_limit_reset(&side->refusals);
-    log_news(stream, "stream from peer began");
+    log_news(stream, "peer_stream_began", "stream from peer began");
     post_hello(stream, header);
     rpc_call_send_headers(stream->incoming.call);
     peer_link_hurry(peer->links[from]);
@@ -556,7 +557,7 @@ static void on_closed(struct rpc_call *call, bool is_cancelled, void *context)
         if (is_free) {
             side->stream = NULL;
         }
-        log_news(stream, "stream from peer ended");
+        log_news(stream, "peer_stream_ended", "stream from peer ended");
         post_lost(stream);
         if (is_free && side->challenger != NULL && !atomic_load(&peer->is_stopping)) {
             accept_challenger(side, stream->from);

@@ -50,8 +50,8 @@ bool peer_admit(struct peer *peer, struct rpc_call *call)
     if (peer->tls_mode == PEER_TLS_PERMISSIVE && rpc_call_is_plain(call)) {
         return true;
     }
-    peer_warn_refused(peer, &peer->stranger_refusals, "refused a call", NULL, rpc_call_peer(call),
-                      reason);
+    peer_warn_refused(peer, &peer->stranger_refusals, "peer_call_refused", "refused a call", NULL,
+                      rpc_call_peer(call), reason);
     peer_call_refuse(call, GRPC_STATUS_UNAUTHENTICATED, reason);
     return false;
 }

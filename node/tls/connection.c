@@ -102,6 +102,7 @@ static void warn(struct tls_connection *connection, const char *reason)
     bool is_node = connection->port->protocol == TLS_NODES;
     log_warn(
         "tls", is_node ? "a handshake on the peers' port failed" : "a client's handshake failed",
+        LOG_STR("event", is_node ? "peer_handshake_failed" : "client_handshake_failed"),
         LOG_STR("reason", reason), LOG_STR("address", address), LOG_U64("suppressed", suppressed));
 }
 
