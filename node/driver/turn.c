@@ -272,7 +272,7 @@ static void say_who_is_missing(struct node *node)
     if (node->options.is_joining) {
         log_info("node",
                  "this node is not a member of the cluster yet: raftogramctl member add adds it",
-                 LOG_STR("node_id", node_name(node, node->self)));
+                 LOG_STR("event", "not_a_member"), LOG_STR("node_id", node_name(node, node->self)));
         return;
     }
     struct raft_status status;
@@ -289,10 +289,11 @@ static void say_who_is_missing(struct node *node)
     if (begun.size > 0) {
         log_info("node",
                  "waiting for a leader among the nodes that have data, which needs most of them",
-                 LOG_STR("have_data", buf_text(&begun)), LOG_STR("missing", buf_text(&missing)));
+                 LOG_STR("event", "waiting_for_leader"), LOG_STR("have_data", buf_text(&begun)),
+                 LOG_STR("missing", buf_text(&missing)));
     } else if (missing.size > 0) {
         log_info("node", "waiting for all nodes to found or join the cluster",
-                 LOG_STR("missing", buf_text(&missing)));
+                 LOG_STR("event", "waiting_for_nodes"), LOG_STR("missing", buf_text(&missing)));
     }
     buf_finish(&missing);
     buf_finish(&begun);
