@@ -417,11 +417,11 @@ describe('access', () => {
   });
 
   test('a file that changed is read by itself, and nobody is let in by what is left of one', async () => {
-    await leader.process.logged(/files were reloaded.*a file has changed/, { timeout: 60000 });
+    await leader.process.event('reloaded', { cause: /file/ }, { timeout: 60000 });
     const guest = new Client(leader.grpc, undefined, { metadata: bearer(issuer.token('guest', ['guest'])) });
     await guest.history({ channelId: 'a' });
     guest.close();
-    await follower.process.logged(/files were not reloaded.*auth\.mode is off now/, { timeout: 60000 });
+    await follower.process.event('reload_refused', { reason: /auth\.mode is off/ }, { timeout: 60000 });
     assert.equal(await grpcReason(), 'TOKEN_MISSING');
     follower.process.signal('SIGHUP'); // somebody means it
     const anybody = new Client(follower.grpc);

@@ -306,12 +306,13 @@ describe('a cluster with a backup', () => {
     const results = await Promise.all([restore(first, file), restore(second, file), restore(third, later)]);
     assert.deepEqual(results.map(({ code }) => code), [0, 0, 0]);
     made.startAll();
-    await first.process.logged(/restored from different backups: restore all nodes from the same file/);
-    await third.process.logged(/restored from different backups/);
+    const refusals = ['peer_stream_refused', 'refused_by_peer'];
+    await first.process.event(refusals, { reason: /different backups.*same file/ });
+    await third.process.event(refusals, { reason: /different backups/ });
     await made.kill(third.index);
     rmSync(third.dataDir, { recursive: true });
     made.startNode(third.index);
-    await first.process.logged(/node3 was not: restore all nodes from the same file/);
+    await first.process.event(refusals, { reason: /node3 was not.*same file/ });
     assert.equal((await made.status(first)).clusterId, '');
     await made.kill(third.index);
     rmSync(third.dataDir, { recursive: true });
@@ -331,12 +332,12 @@ describe('a cluster with a backup', () => {
     rmSync(node.dataDir, { recursive: true });
     assert.equal((await restore(node, file)).code, 0);
     cluster.startNode(node.index);
-    await node.process.logged(/belongs to a cluster that was not founded on it/);
+    await node.process.event('restore_meets_other_cluster');
     // Its vote would make a majority.
     await delay(2000);
     assert.equal((await cluster.status(other)).hasQuorum, false);
     cluster.startNode(leader.index);
-    await node.process.logged(/starting again as an empty node/);
+    await node.process.event('restore_set_aside');
     await cluster.ready(node, { timeout: 60000 });
     assert.deepEqual(await contentsOf(cluster, node), await contentsOf(cluster, await cluster.leader()));
     assert.deepEqual(await cluster.client(await cluster.leader()).send(message), { sequence, deduplicated: true });

@@ -37,8 +37,7 @@ const metric = (text, name) => Number(new RegExp(`^raftogram_${name} (\\S+)$`, '
 async function reload(node) {
   node.process.stderr = '';
   node.process.signal('SIGHUP');
-  const [line] = await node.process.logged(/^.*"event":"(reloaded|reload_refused)".*\n/m);
-  return JSON.parse(line);
+  return node.process.event(['reloaded', 'reload_refused']);
 }
 
 describe('nodes that trust an intermediate CA alone', hasOpenssl, () => {
@@ -129,7 +128,7 @@ test('nodes that trust only the CAs of the others still start and reload', hasOp
   }
   cluster.startAll();
   await cluster.leader();
-  await cluster.nodes[0].process.logged(/"event":"peer_certificate_unusable"/);
+  await cluster.nodes[0].process.event('peer_certificate_unusable');
   assert.equal((await reload(cluster.nodes[0])).event, 'reloaded');
 });
 

@@ -70,6 +70,6 @@ describe('a network that changes bytes', () => {
       }
       assert.deepEqual(history, histories[0]);
     }));
-    await until('the log to say why', () => cluster.nodes.some((node) => /its checksum is wrong/.test(node.process.stderr)));
+    await until('the log to say why', () => cluster.nodes.some((node) => node.process.events(['peer_stream_refused', 'peer_stream_lost'], { reason: /checksum/ }).length > 0));
   });
 });

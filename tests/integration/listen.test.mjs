@@ -45,7 +45,7 @@ describe('bind addresses', () => {
     test(`${host} listens on ${[ipv4 && 'IPv4', ipv6 && 'IPv6'].filter(Boolean).join(' and ')}`, { skip: !hasIpv6 && ipv6 }, async () => {
       const ports = await freePorts(3);
       const node = new Process('n1', ['-config', configure(ports.map((port) => `${host}:${port}`))]);
-      await node.logged(/"serving"/);
+      await node.event('serving');
       for (const port of ports) {
         assert.equal(await connects('127.0.0.1', port), ipv4);
         if (hasIpv6) assert.equal(await connects('::1', port), ipv6);
@@ -98,7 +98,7 @@ describe('bind addresses', () => {
   test('all addresses of a name are bound', async () => {
     const ports = await freePorts(3);
     const node = new Process('n1', ['-config', configure(ports.map((port) => `localhost:${port}`))]);
-    await node.logged(/"serving"/);
+    await node.event('serving');
     const { lookup } = await import('node:dns/promises');
     for (const { address } of await lookup('localhost', { all: true })) {
       for (const port of ports) await until(`${address} to listen`, () => connects(address, port));

@@ -9,6 +9,7 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { Cluster, until } from './lib/cluster.mjs';
 import { FrameConnection, prefix } from './lib/frames.mjs';
+import { events } from './lib/log.mjs';
 import { grpc } from './lib/messenger.mjs';
 import { frame, http2Call } from './lib/raw.mjs';
 
@@ -49,7 +50,7 @@ describe("strangers on the peers' port", () => {
     const seen = node.process.stderr.length;
     await cluster.kill(member.index);
     cluster.startNode(member.index);
-    await until('its stream', () => node.process.stderr.slice(seen).includes('stream from peer began'));
+    await until('its stream', () => events(node.process.stderr.slice(seen), 'peer_stream_began').length > 0);
     await cluster.ready(member);
     await cluster.client(member).send({ channelId: 'c', payload: Buffer.alloc(60000) }, { metadata: { 'raftogram-forward': '1' } });
   }
@@ -130,7 +131,7 @@ describe("strangers on the peers' port", () => {
     }
     assert.equal(await statusOf('Members', prefix(0)), grpc.status.OK);
     assert.ok(descriptors() < atFirst + 120, `${descriptors()} descriptors`);
-    assert.doesNotMatch(node.process.stderr.slice(seen), /stream from peer ended/);
+    assert.deepEqual(events(node.process.stderr.slice(seen), 'peer_stream_ended'), []);
     await memberComesBack();
   });
 });

@@ -91,9 +91,9 @@ describe('TLS between nodes', needs(runs('openssl', 'version'), 'no openssl'), (
   });
 
   for (const [what, issue, pattern] of [
-    ['of another CA', () => strangers.issue('foreign', 'DNS:node3'), /expected a certificate for [^;]*; came one for node3, signed by \\?"strangers\\?"/],
+    ['of another CA', () => strangers.issue('foreign', 'DNS:node3'), /expected a certificate for [^;]*; came one for node3, signed by "strangers"/],
     ['of another node', () => authority.issue('wrong', 'DNS:node2'), /expected a certificate for node3; came one for node2/],
-    ['that has expired', () => authority.issue('late', 'DNS:node3', { days: 0 }), /came one for node3, signed by \\?"ca\\?": certificate has expired/],
+    ['that has expired', () => authority.issue('late', 'DNS:node3', { days: 0 }), /came one for node3, signed by "ca": certificate has expired/],
   ]) {
     test(`a node with a certificate ${what} stays out, both sides say why, and a reload lets it in`, async () => {
       const [first, , third] = cluster.nodes;
@@ -102,11 +102,11 @@ describe('TLS between nodes', needs(runs('openssl', 'version'), 'no openssl'), (
       first.process.stderr = '';
       show(third, issue());
       cluster.startNode(third.index);
-      await third.process.logged(new RegExp(`peer refuses this node.*${pattern.source}`));
-      await first.process.logged(pattern);
+      await third.process.event('refused_by_peer', { reason: pattern });
+      await first.process.event(['peer_stream_refused', 'peer_call_refused', 'peer_unreachable'], { reason: pattern });
       show(third, good);
       third.process.signal('SIGHUP');
-      await third.process.logged(/files were reloaded/);
+      await third.process.event('reloaded');
       await cluster.ready(third);
     });
   }
@@ -127,7 +127,7 @@ describe('TLS between nodes', needs(runs('openssl', 'version'), 'no openssl'), (
         node.process.stderr = '';
         node.process.signal('SIGHUP');
       }
-      for (const node of cluster.nodes) await node.process.logged(/files were reloaded/);
+      for (const node of cluster.nodes) await node.process.event('reloaded');
       const before = senders.acknowledged.size;
       await until('more acknowledgements', () => senders.acknowledged.size > before + 50);
     }
@@ -155,7 +155,7 @@ describe('TLS between nodes', needs(runs('openssl', 'version'), 'no openssl'), (
       server.bindAsync(third.raft, credentials, (error) => (error ? fail(error) : done()));
     });
     try {
-      await first.process.logged(/says that this node was removed, and is not believed/);
+      await first.process.event('removal_unproven');
     } finally {
       server.forceShutdown();
     }
@@ -188,7 +188,7 @@ describe('TLS between nodes', needs(runs('openssl', 'version'), 'no openssl'), (
     show(node, authority.issue(node.id, `DNS:${node.id}`));
     writeFileSync(join(dir, 'clients.pem'), 'nonsense');
     node.process.signal('SIGHUP');
-    await node.process.logged(/files were not reloaded: the old ones stay in use.*clients\.pem: no certificate in PEM/);
+    await node.process.event('reload_refused', { reason: /clients\.pem: no certificate in PEM/ });
     const client = new Client(node.grpc, cluster.credentials);
     assert.equal((await client.status()).nodeId, node.id);
     client.close();

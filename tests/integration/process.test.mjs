@@ -5,6 +5,7 @@ import { closeSync, constants, openSync, readFileSync, readSync, readlinkSync, r
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { Cluster, DAEMON, Process, ROOT, until } from './lib/cluster.mjs';
+import { events } from './lib/log.mjs';
 import { Manager } from './lib/systemd.mjs';
 
 const { O_RDWR, O_NONBLOCK } = constants;
@@ -90,7 +91,7 @@ describe('nobody reads stderr', () => {
       return await metric(node, 'log_lines_dropped_total') > 0;
     }, { timeout: 120000 });
     node.process.signal('SIGUSR1');
-    await until('the notice', () => node.pipe.lines.some((line) => /\d+ log lines were dropped/.test(line)));
+    await until('the notice', () => events(node.pipe.lines.join('\n'), 'log_lines_dropped').length > 0);
     const lines = node.pipe.lines.map((line) => JSON.parse(line));
     const told = lines.reduce((sum, line) => sum + (line.module === 'log' ? line.lost_lines : 0), 0);
     assert.ok(told > 0 && told <= await metric(node, 'log_lines_dropped_total'));
@@ -149,8 +150,8 @@ describe('signals', () => {
       assert.equal(status, 0, stderr);
       await cluster.health(node);
     }
-    await node.process.logged(/files were reloaded/);
-    for (const name of ['QUIT', 'USR2', 'ALRM']) await node.process.logged(new RegExp(`a signal is ignored.*"${name}"`));
+    await node.process.event('reloaded');
+    for (const name of ['QUIT', 'USR2', 'ALRM']) await node.process.event('signal_ignored', { signal: name });
     assert.ok(node.process.isRunning);
     await cluster.client(node).createChannel({ channelId: 'c' });
   });
@@ -164,13 +165,13 @@ describe('signals', () => {
     const call = (digit) => cluster.client(node).status({ metadata: { traceparent: trace(digit) } });
     await call('a');
     process.signal('SIGUSR1');
-    await process.logged(/debug lines are on/);
+    await process.event('debug_log_on');
     await call('b');
-    await process.logged(new RegExp(`"level":"debug".*"msg":"a request was answered".*/Status".*${trace('b')}`));
+    await process.event('request_answered', { level: 'debug', method: /\/Status$/, traceparent: trace('b') });
     process.signal('SIGUSR1');
-    await process.logged(/debug lines are off/);
+    await process.event('debug_log_off');
     // The thread that switches them also sees this signal: what it causes comes after the switch.
-    const reloads = () => process.stderr.split('files were reloaded').length - 1;
+    const reloads = () => process.events('reloaded').length;
     process.signal('SIGHUP');
     await until('a reload', () => reloads() === 1);
     await call('c');

@@ -6,6 +6,7 @@ import { closeSync, cpSync, fstatSync, openSync, readFileSync, readSync, readdir
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { Cluster, DAEMON, delay, until } from './lib/cluster.mjs';
+import { events } from './lib/log.mjs';
 
 const SECTOR = 512;
 
@@ -78,8 +79,8 @@ describe('a follower that lost something while it was down', () => {
   test('notices that the last 4 KiB of its log are zeros, and heals', async () => {
     await write(150);
     await restart(() => zeroEnd(victim, 4096));
-    await victim.process.logged(/the log is damaged/);
-    await victim.process.logged(/the end is lost/);
+    await victim.process.event('log_damaged');
+    await victim.process.event('log_damaged', { where: /the end is lost/ });
     await healed(cluster, victim);
     assert.equal(await allOf(cluster, victim), total);
   });
@@ -92,7 +93,7 @@ describe('a follower that lost something while it was down', () => {
       return last(/ frame (\d+)[ ,]/g) === last(/mark: frame (\d+) is durable/g);
     });
     await restart(() => zeroEnd(victim, SECTOR));
-    await victim.process.logged(/the end is lost/);
+    await victim.process.event('log_damaged', { where: /the end is lost/ });
     await healed(cluster, victim);
     assert.equal(await allOf(cluster, victim), total);
   });
@@ -108,8 +109,8 @@ describe('a follower that lost something while it was down', () => {
       rmSync(victim.dataDir, { recursive: true });
       cpSync(copy, victim.dataDir, { recursive: true });
     });
-    await victim.process.logged(/this node lacks entries that it had acknowledged/);
-    await leader.process.logged(new RegExp(`a member lacks entries that it had acknowledged.*${victim.id}`));
+    await victim.process.event('acknowledged_entries_lost');
+    await leader.process.event('member_lost_entries', { member: victim.id });
     await healed(cluster, victim);
     assert.equal(await allOf(cluster, victim), total);
     assert.ok(victim.process.isRunning);
@@ -124,28 +125,32 @@ describe('a follower that lost something while it was down', () => {
         rmSync(victim.dataDir, { recursive: true });
         if (isCopied) cpSync(join(cluster.dir, 'copy'), victim.dataDir, { recursive: true });
       });
-      await victim.process.logged(/"warn".*this node is recovering/);
-      await victim.process.logged(/this node has recovered/);
-      const said = new RegExp(`"warn".*a member is recovering.*${victim.id}[^]*a member has recovered`);
-      await until('the leader says so', () => marks.some(([node, at]) => said.test(node.process.stderr.slice(at))));
+      await victim.process.event('recovering', { level: 'warn' });
+      await victim.process.event('recovered');
+      const saysBoth = (text) => {
+        const lines = events(text, ['member_recovering', 'member_recovered'], { member: victim.id });
+        const began = lines.findIndex(({ event, level }) => event === 'member_recovering' && level === 'warn');
+        return began >= 0 && lines.slice(began).some(({ event }) => event === 'member_recovered');
+      };
+      await until('the leader says so', () => marks.some(([node, at]) => saysBoth(node.process.stderr.slice(at))));
       await healed(cluster, victim);
       assert.equal(await allOf(cluster, victim), total);
     });
   }
 
-  for (const [what, damage, line] of [
-    ['a flipped bit in its identity', () => flipBit(join(victim.dataDir, 'identity'), 31), /identity is written again.*damaged/],
-    ['an empty identity', () => writeFileSync(join(victim.dataDir, 'identity'), ''), /identity is written again.*damaged/],
-    ['no identity', () => rmSync(join(victim.dataDir, 'identity')), /identity is written again.*missing/],
-    ['no store', () => rmSync(join(victim.dataDir, 'store'), { recursive: true }), /the store is missing/],
-    ['an emptied store', () => writeFileSync(join(victim.dataDir, 'store', 'data.mdb'), ''), /the store is missing or has no bytes/],
-    ['no mark that there was a log', () => rmSync(join(victim.dataDir, 'log', 'begun')), /files of the log were missing.*begun/],
-    ['no spare segment', () => rmSync(join(victim.dataDir, 'log', 'spare')), /files of the log were missing.*spare/],
+  for (const [what, damage, event, fields] of [
+    ['a flipped bit in its identity', () => flipBit(join(victim.dataDir, 'identity'), 31), 'identity_rewritten', { reason: /damaged/ }],
+    ['an empty identity', () => writeFileSync(join(victim.dataDir, 'identity'), ''), 'identity_rewritten', { reason: /damaged/ }],
+    ['no identity', () => rmSync(join(victim.dataDir, 'identity')), 'identity_rewritten', { reason: /missing/ }],
+    ['no store', () => rmSync(join(victim.dataDir, 'store'), { recursive: true }), 'store_missing'],
+    ['an emptied store', () => writeFileSync(join(victim.dataDir, 'store', 'data.mdb'), ''), 'store_missing'],
+    ['no mark that there was a log', () => rmSync(join(victim.dataDir, 'log', 'begun')), 'log_files_recreated', { files: /begun/ }],
+    ['no spare segment', () => rmSync(join(victim.dataDir, 'log', 'spare')), 'log_files_recreated', { files: /spare/ }],
   ]) {
     test(`starts with ${what}, says so, and heals`, async () => {
       await write(5);
       await restart(damage);
-      await victim.process.logged(line);
+      await victim.process.event(event, fields);
       await healed(cluster, victim);
       assert.equal(await allOf(cluster, victim), total);
     });
@@ -166,7 +171,7 @@ test('the lost end of one log does not un-acknowledge what a majority had', asyn
     zeroEnd(b, 30000);
     cluster.startNode(b.index);
     cluster.startNode(c.index);
-    await b.process.logged(/the log is damaged/);
+    await b.process.event('log_damaged');
     // Long enough for any election; none may be won.
     const end = Date.now() + 5000;
     while (Date.now() < end) {

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { BUILD, Cluster, until } from './lib/cluster.mjs';
 import { exchange } from './lib/http.mjs';
+import { events } from './lib/log.mjs';
 import { Client, errorDetails, refusal } from './lib/messenger.mjs';
 import { Issuer } from './lib/tokens.mjs';
 import { WsClient } from './lib/websocket.mjs';
@@ -41,7 +42,7 @@ limits: {per_client: {connections: 2}}
     cluster.writeConfigs();
     const before = node.process.stderr.length;
     node.process.signal('SIGHUP');
-    return until('the reload', () => /files were (not )?reloaded[^\n]*/.exec(node.process.stderr.slice(before))?.[0]);
+    return until('the reload', () => events(node.process.stderr.slice(before), ['reloaded', 'reload_refused'])[0]?.event);
   }
 
   const audit = () => readFileSync(join(dir, 'audit.log'), 'utf8').trim().split('\n').map((line) => JSON.parse(line));
@@ -61,38 +62,38 @@ limits: {per_client: {connections: 2}}
   test('who loses a right loses what is open, and nobody else does', async () => {
     const [ann, root] = ['reader', 'admin'].map((role) => clientOf(issuer.token(`one-${role}`, [role])).subscribe({ channelId: 'a' }));
     await until('the streams', () => ann.isOpen && root.isOpen);
-    assert.match(await reload(extra('')), /were reloaded/);
+    assert.equal(await reload(extra('')), 'reloaded');
     await until('the end', () => ann.isEnded);
     assert.equal(errorDetails(ann.error).info.reason, 'FORBIDDEN');
     assert.equal(root.isEnded, false);
-    assert.match(await reload(extra('read')), /were reloaded/);
+    assert.equal(await reload(extra('read')), 'reloaded');
     root.cancel();
   });
 
   test('a faulty file changes nothing', async () => {
     const client = clientOf(issuer.token('careful', ['reader']));
     await client.history({ channelId: 'a' });
-    assert.match(await reload(extra('fly')), /were not reloaded/);
+    assert.equal(await reload(extra('fly')), 'reload_refused');
     writeFileSync(join(issuer.dir, 'other.pem'), 'no key', { mode: 0o600 });
-    assert.match(await reload(extra('read')), /were not reloaded/);
+    assert.equal(await reload(extra('read')), 'reload_refused');
     await client.history({ channelId: 'a' });
     renameSync(join(issuer.dir, 'other.pem'), join(dir, 'other'));
-    assert.match(await reload(extra('read')), /were reloaded/);
+    assert.equal(await reload(extra('read')), 'reloaded');
   });
 
   test('hosts, origins and the log level are read again, and the rest waits for the next start', async () => {
     const ask = (headers) => exchange(node, '/livez', { headers });
     assert.equal((await ask({ host: 'chat.example' })).status, 421);
-    assert.match(await reload(`${extra('read')}http: {allowed_hosts: [chat.example], allowed_origins: ["https://other.example"]}
+    assert.equal(await reload(`${extra('read')}http: {allowed_hosts: [chat.example], allowed_origins: ["https://other.example"]}
 log: {level: debug}
 raft: {heartbeat_interval: 60ms}
-`), /were reloaded/);
+`), 'reloaded');
     assert.equal((await ask({ host: 'chat.example' })).status, 200);
     assert.equal((await ask({ origin: 'https://other.example' })).headers['access-control-allow-origin'], 'https://other.example');
-    assert.match(node.process.stderr, /take effect at the next start".*"keys":"raft"/);
+    await node.process.event('reload_needs_restart', { keys: 'raft' });
     await clientOf(issuer.token('reader', ['reader'])).history({ channelId: 'a' });
-    await node.process.logged(/a request was answered/);
-    assert.match(await reload(extra('read')), /were reloaded/);
+    await node.process.event('request_answered');
+    assert.equal(await reload(extra('read')), 'reloaded');
     assert.equal((await ask({ host: 'chat.example' })).status, 421);
   });
 
@@ -127,13 +128,13 @@ raft: {heartbeat_interval: 60ms}
 
   test('a key that is gone takes its tokens with it', async () => {
     const second = new Issuer(dir, 'second');
-    assert.match(await reload(extra('read')), /were reloaded/);
+    assert.equal(await reload(extra('read')), 'reloaded');
     const token = second.token('guest', ['reader']);
     const client = clientOf(token);
     await client.history({ channelId: 'a' });
     const ws = await WsClient.open(node.http, { headers: bearer(token) });
     renameSync(join(issuer.dir, 'second.pem'), join(dir, 'second.pem'));
-    assert.match(await reload(extra('read')), /were reloaded/);
+    assert.equal(await reload(extra('read')), 'reloaded');
     assert.deepEqual(await refusal(client.history({ channelId: 'a' })), { code: 'UNAUTHENTICATED', reason: 'TOKEN_INVALID' });
     assert.equal((await ws.refused('ListChannels')).data.reason, 'TOKEN_INVALID');
     assert.equal((await ws.closed).code, 4401);

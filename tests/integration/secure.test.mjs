@@ -105,7 +105,7 @@ auth:
     assert.equal((await refusal(connect(leader, { pair: bot, ...bearer('x') }).channels())).reason, 'TOKEN_INVALID');
     const late = clients.issue('late', 'DNS:bot.example.com', { usage: 'clientAuth', days: 0 });
     assert.equal((await refused(connect(leader, { pair: late }).channels())).code, grpc.status.UNAVAILABLE);
-    await leader.process.logged(/its certificate: certificate has expired/);
+    await leader.process.event('client_handshake_failed', { reason: /certificate has expired/ });
   });
 
   test('a client that wants to be a node is refused, whatever it shows', async () => {
@@ -128,14 +128,14 @@ auth:
   test('a start says which doors are open', async () => {
     const lone = await Cluster.create({ size: 1, extra: `auth: {mode: required, jwt: {keys_dir: ${issuer.dir}}}` });
     const [node] = lone.nodes;
-    const start = async (text, pattern) => {
+    const start = async (text, event) => {
       writeFileSync(node.configPath, text.replace('grpc_bind_addr: 127.0.0.1', 'grpc_bind_addr: 0.0.0.0'));
       lone.startNode(0);
-      await node.process.logged(pattern);
+      await node.process.event(event);
       await lone.stopNode(0);
     };
-    await start(lone.config(node), /tls is off: tokens and passwords are taken from this machine only/);
-    await start(lone.config(node).replace(/^auth:.*/m, ''), /auth\.mode is off: whoever reaches this address may read and write everything/);
+    await start(lone.config(node), 'exposed_without_tls');
+    await start(lone.config(node).replace(/^auth:.*/m, ''), 'exposed_without_auth');
     await lone.destroy();
   });
 

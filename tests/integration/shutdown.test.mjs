@@ -65,7 +65,7 @@ for (let round = 1; round <= 3; round += 1) {
       const known = /^(FAILED_PRECONDITION NOT_LEADER|UNAVAILABLE (DRAINING|NO_QUORUM)|ABORTED COMMIT_UNKNOWN)$/;
       assert.deepEqual([...load.errors].filter(([key]) => !known.test(key) && !isTransport(key)), []);
       // One that still believes in a leader may hang up; who knows that all go says GOAWAY.
-      assert.ok(cluster.nodes.some(({ process }) => !process.stderr.includes('their connections end with this process')));
+      assert.ok(cluster.nodes.some(({ process }) => process.events('stopping_with_clients').length === 0));
       assert.deepEqual(load.repeated, [], 'a first attempt was told to be a repetition');
       for (const { id, ms } of ends) assert.ok(ms < ALL_WITHIN_MS + BUSY_MS, `${id} took ${ms} ms`);
     });

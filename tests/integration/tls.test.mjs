@@ -116,7 +116,7 @@ with grpc.secure_channel(sys.argv[1], credentials) as channel:
   test('certificates of a foreign CA are refused on both sides', async () => {
     const stranger = strangers.issue('stranger', 'DNS:bot.example.com');
     assert.notEqual((await curl('--cert', stranger.cert, '--key', stranger.key, `https://${node.http}/livez`)).code, 0);
-    await node.process.logged(/its certificate: unable to get local issuer certificate/);
+    await node.process.event('client_handshake_failed', { reason: /unable to get local issuer certificate/ });
     const { code, stderr } = await ctl('-ca', strangers.cert, 'channels');
     assert.equal(code, 2);
     assert.match(stderr, /no CA of -ca has signed/);
