@@ -147,7 +147,10 @@ static void await_sweep(struct node *node)
         enter(node, ERASURE_LOG);
     } else if (!atomic_load(&node->inbox.is_store_full)) {
         erasure->since_ns = node->now_ns;
-        flush(node);
+        /* Not afterwards: each commit that trims makes the sweep begin its last round again. */
+        if (chat_durable_applied(node->chat) < erasure->index) {
+            flush(node);
+        }
     } else if (node->now_ns > erasure->since_ns + SPACE_WAIT_NS) {
         finish(node, ERR_NO_SPACE,
                "the store has no space for its last writes: purge data, free space on the volume, "

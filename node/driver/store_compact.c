@@ -13,6 +13,7 @@
 /* For the journal, and what is written meanwhile: an eighth of the store within these limits. */
 #define MARGIN_BYTES_MIN (256u << 10)
 #define MARGIN_BYTES_MAX (64u << 20)
+#define SWEEP_ROWS 4096u      /* of one transaction */
 #define RECORD_HEAD_BYTES 16u /* size, checksum */
 #define ROUNDS_MAX 100        /* through the journal, before the last one */
 #define NEAR_BYTES (1u << 20) /* of the journal, left for the last one */
@@ -185,12 +186,26 @@ static int make_copy(struct compaction *compaction, struct store *store, char *r
     return rc == ERR_IO ? ERR_CORRUPT : rc;
 }
 
+/* The journal has no sweeps. An erasure relies on the copy being swept as far as the store was. */
+static int sweep_copy(struct compaction *compaction)
+{
+    bool is_done = false;
+    int rc = 0;
+    while (rc == 0 && !is_done) {
+        rc = atomic_load(&compaction->files->is_cancelled)
+                 ? ERR_CLOSED
+                 : compaction->copy->ops->sweep(compaction->copy, SWEEP_ROWS, &is_done);
+    }
+    return rc;
+}
+
 /* While nothing is committed. */
 static int finish(void *context)
 {
     struct compaction *compaction = context;
     struct node_files *files = compaction->files;
     int rc = catch_up(compaction);
+    rc = rc == 0 ? sweep_copy(compaction) : rc;
     if (rc == 0 && compaction->applied_index != chat_durable_applied(files->chat)) {
         rc = ERR_CORRUPT;
     }
@@ -206,6 +221,7 @@ static int replace_store(struct compaction *compaction, struct chat_backing *bac
     int rc = make_copy(compaction, chat_backing_store(backing), reason, size);
     for (int i = 0; i < ROUNDS_MAX && rc == 0; i++) {
         rc = atomic_load(&compaction->files->is_cancelled) ? ERR_CLOSED : catch_up(compaction);
+        rc = rc == 0 ? sweep_copy(compaction) : rc;
         rc = rc == ERR_IO ? ERR_CORRUPT : rc; /* of the copy: the node goes on without it */
         if (atomic_load(&compaction->size) - compaction->read_to <= NEAR_BYTES) {
             break;
