@@ -6,6 +6,7 @@
 
 /* Reported clocks are clamped to this, so that their differences cannot overflow. */
 #define WALL_MS_MAX (INT64_C(1) << 60)
+#define LOGGED_SEARCH_MAX 256 /* entries; no-ops and changes of members have no time */
 
 /* The clocks of the voters that this node hears, at one moment. */
 struct readings {
@@ -111,9 +112,11 @@ static int64_t median(const struct node *node, const struct readings *readings)
 {
     int64_t low_ms = readings->sorted_ms[(readings->count - 1) / 2];
     int64_t high_ms = readings->sorted_ms[readings->count / 2];
-    return node->clocks.has_agreed
-               ? clamp(node->clocks.agreed_ms + ms_of(node->now_ns), low_ms, high_ms)
-               : low_ms;
+    if (node->clocks.has_agreed) {
+        return clamp(node->clocks.agreed_ms + ms_of(node->now_ns), low_ms, high_ms);
+    }
+    int64_t floor_ms = node->clocks.logged_ms - ms_of(node->options.max_clock_offset_ns);
+    return low_ms < floor_ms && high_ms >= floor_ms ? high_ms : low_ms;
 }
 
 static int64_t choose(const struct node *node, const struct readings *readings)
@@ -129,8 +132,24 @@ static int64_t jump_ms(const struct node *node, int64_t wall_ms)
     return ahead_ms > NODE_CLOCK_JUMP_MS ? ahead_ms : 0;
 }
 
+/* Returns the time of the newest command in the log, or 0. */
+static int64_t read_logged_time(struct wal *wal)
+{
+    uint64_t index = wal_last_index(wal);
+    struct wal_entry entry;
+    for (int i = 0; i < LOGGED_SEARCH_MAX && wal_read(wal, index, &entry) == 0; i++, index--) {
+        int64_t stamp_ms =
+            entry.type == RAFT_ENTRY_CONFIG_CHANGE ? 0 : command_stamp_of(entry.data);
+        if (stamp_ms != 0) {
+            return clamp(stamp_ms, -WALL_MS_MAX, WALL_MS_MAX);
+        }
+    }
+    return 0;
+}
+
 void node_clocks_init(struct node *node)
 {
+    node->clocks.logged_ms = read_logged_time(node->wal);
     const struct clock *clock = node->options.clock;
     node->clocks.booted_ms = clock_wall_ms(clock) - ms_of(clock_boot_ns(clock));
 }

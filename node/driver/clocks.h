@@ -6,7 +6,8 @@
  *   are too old to report count as agreeing;
  * - otherwise the median of the voters that this node hears. An even number has two middle clocks.
  *   The last time that a majority agreed on, advanced by the monotonic clock, then decides between
- *   them; without one the earlier clock wins;
+ *   them. After a restart there is none: the earlier clock wins, unless it alone is behind the
+ *   newest command in the log;
  * - unknown while this node hears no majority.
  *
  * A single voter has only its boot clock to compare with. After a forward jump of more than
@@ -16,9 +17,8 @@
 
 #include "driver/node.h"
 
-#define NODE_CLOCK_FORMAT                                                  \
-    4 /* members with an older command format neither send nor get reports \
-       */
+/* Members with an older command format neither send nor get reports. */
+#define NODE_CLOCK_FORMAT 4
 #define NODE_CLOCK_REPORT_NS (500 * NS_PER_MS)
 #define NODE_CLOCK_LINGER_NS (2 * NS_PER_S)   /* how old a report may get after its stream ended */
 #define NODE_CLOCK_WARNING_NS (60 * NS_PER_S) /* between warnings about one clock */
@@ -42,6 +42,7 @@ struct node_clocks {
     uint64_t report_ns;                      /* when the next reports are due */
     bool has_agreed;
     int64_t agreed_ms; /* the last time that a majority agreed on, minus the monotonic clock */
+    int64_t logged_ms; /* of the newest command in the log at the start; 0: none */
     int64_t booted_ms; /* wall clock minus boot clock: the highest value that was no jump */
     /* As of the last reports that this node sent: */
     int64_t log_time_ms;   /* 0: unknown */

@@ -105,24 +105,35 @@ static void test_of_two_clocks_the_last_agreed_time_picks_the_right_one(void **s
     }
 }
 
-static void test_of_two_clocks_without_a_past_the_earlier_one_wins(void **state)
+/* Restarts all nodes and connects two. Both must date commands by the first one's clock. */
+static void assert_first_wins_after_restart(struct scene *scene, int64_t first_ms,
+                                            int64_t second_ms)
 {
-    struct scene *scene = *state;
     assert_dated(scene, 0);
     for (int i = 0; i < NET_MEMBERS; i++) {
         net_stop_node(scene->net, i);
         scene->net->nodes[i].is_fresh = false;
-        set_clock(scene, i, i * YEAR_MS);
+        set_clock(scene, i, i == 1 ? first_ms : second_ms);
         net_start_node(scene->net, i);
     }
     net_connect(scene->net, 1, 2);
     net_connect(scene->net, 2, 1);
     scene->leader = net_await_leader(scene->net);
-    assert_dated(scene, YEAR_MS);
+    assert_dated(scene, first_ms);
     int other = 3 - scene->leader;
     assert_int_equal(net_hand_over(scene->net, scene->leader, other), NODE_OK);
     scene->leader = other;
-    assert_dated(scene, YEAR_MS);
+    assert_dated(scene, first_ms);
+}
+
+static void test_of_two_clocks_after_a_restart_the_earlier_one_wins(void **state)
+{
+    assert_first_wins_after_restart(*state, YEAR_MS, 2 * YEAR_MS);
+}
+
+static void test_a_clock_behind_the_log_loses_after_a_restart(void **state)
+{
+    assert_first_wins_after_restart(*state, 0, -YEAR_MS);
 }
 
 static void test_a_voter_too_old_to_report_agrees(void **state)
@@ -183,7 +194,8 @@ int main(void)
         TEST(test_a_leader_that_jumps_uses_the_median_at_once),
         TEST(test_a_majority_may_move_the_time),
         TEST(test_of_two_clocks_the_last_agreed_time_picks_the_right_one),
-        TEST(test_of_two_clocks_without_a_past_the_earlier_one_wins),
+        TEST(test_of_two_clocks_after_a_restart_the_earlier_one_wins),
+        TEST(test_a_clock_behind_the_log_loses_after_a_restart),
         TEST(test_a_voter_too_old_to_report_agrees),
         TEST(test_a_leader_proposes_nothing_before_it_hears_a_majority),
         TEST(test_delayed_reports_are_not_taken_for_slow_clocks),
