@@ -63,6 +63,13 @@ static bool get_text(const json_t *object, const char *name, struct bytes *out, 
     return true;
 }
 
+/* Without `value`, an unknown member is probably the value under a wrong name. */
+static bool is_value_misnamed(const json_t *json)
+{
+    size_t known = (find_member(json, "op") != NULL) + (find_member(json, "key") != NULL);
+    return find_member(json, "value") == NULL && json_object_size(json) > known;
+}
+
 /* Parses the JSON command. Returns NULL, or one line that says what is wrong. */
 static const char *parse_kv_command(const json_t *json, struct command *command)
 {
@@ -77,6 +84,9 @@ static const char *parse_kv_command(const json_t *json, struct command *command)
     }
     if (bytes_equal(op, bytes_of_text("SET"))) {
         command->kind = COMMAND_KV_SET;
+        if (is_value_misnamed(json)) {
+            return "bad command: SET has an unknown member and no value; name the member \"value\"";
+        }
     } else if (bytes_equal(op, bytes_of_text("DELETE"))) {
         command->kind = COMMAND_KV_DELETE;
         command->value = (struct bytes){0};

@@ -597,8 +597,8 @@ static int refuse_unknown(const struct decoder *decoder, const struct place *pla
     return refuse(decoder, &member, reason);
 }
 
-/* Sets the payload from `text`. A MESSAGE without content must not have an `unknown` member, which
- * is probably the content under a wrong name. */
+/* Sets the payload from `text`. A MESSAGE or EDIT without content must not have an `unknown`
+ * member, which is probably the content under a wrong name. */
 static int finish_send(const struct decoder *decoder, const struct place *place,
                        const json_t *object, const struct send_keys *keys, const char *unknown,
                        Raftogram__V1__SendMessageRequest *request)
@@ -614,7 +614,8 @@ static int finish_send(const struct decoder *decoder, const struct place *place,
         return decode_text_member(decoder, &text, json_object_get(object, keys->text),
                                   &request->payload);
     }
-    if (unknown != NULL && request->kind == RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE) {
+    if (unknown != NULL && (request->kind == RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE ||
+                            request->kind == RAFTOGRAM__V1__MESSAGE_KIND__EDIT)) {
         return refuse_unknown(decoder, place, unknown,
                               "unknown member, and the message has no content; put the content in "
                               "\"text\", or as base64 in \"payload\"");

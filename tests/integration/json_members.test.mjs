@@ -81,6 +81,7 @@ for (const [name, send] of senders) {
       const channelId = await newChannel();
       assert.match(await send({ channelId, message: 'x' }), /\bmessage: unknown member/);
       assert.match(await send({ channelId, text: null, body: 'x' }), /\bbody: unknown member/);
+      assert.match(await send({ channelId, kind: 'EDIT', targetSequence: 1, message: 'x' }), /\bmessage: unknown member/);
       assert.deepEqual(await stored(channelId), []);
     });
 
@@ -120,6 +121,13 @@ for (const [name, call] of Object.entries(protocols)) {
     assert.deepEqual(listed.map((channel) => channel.retention.maxMessages), ['7']);
   });
 }
+
+test('a SET whose value is under an unknown name is refused, and the old value stays', async () => {
+  assert.equal((await client.propose({ op: 'SET', key: 'kept', value: 'old', note: 'x' })).success, true);
+  assert.match((await client.propose({ op: 'SET', key: 'kept', val: 'new' })).error, /unknown member and no value/);
+  assert.equal((await client.read('kept')).value, 'old');
+  assert.equal((await client.propose({ op: 'SET', key: 'kept' })).success, true);
+});
 
 test('a byte order mark is skipped in a GET and in a key-value command', async () => {
   const message = encodeURIComponent(`${BOM}{}`);
