@@ -117,6 +117,10 @@ static int run_compact(struct cluster *cluster, const struct arguments *argument
     int code;
     if (!has_status && is_forbidden && arguments->operand_count == 0) {
         code = compact_addresses(cluster, arguments);
+    } else if (!has_status && is_forbidden) {
+        complain("finding a node by its id needs the permission status; leave out the id, and name "
+                 "the node with -addr");
+        code = EXIT_REFUSED;
     } else if (!has_status) {
         code = cluster_report_failures(answers, count);
     } else if (leader == NULL) {

@@ -215,7 +215,8 @@ void daemon_submit_job(void *context, struct node_job *job);
 void daemon_cancel_jobs(struct daemon *daemon);
 /* Compacts the store. `done` is called on the node's thread. Errors: ERR_NOMEM: it is not called.
  */
-int daemon_compact(void *context, void (*done)(void *work, int rc, const char *reason), void *work);
+int daemon_compact(void *context, bool is_erasing,
+                   void (*done)(void *work, int rc, const char *reason), void *work);
 
 /* compaction.c */
 

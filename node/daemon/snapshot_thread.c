@@ -16,10 +16,22 @@ void daemon_submit_job(void *context, struct node_job *job)
     mailbox_post(&daemon->jobs, &job->link);
 }
 
-int daemon_compact(void *context, void (*done)(void *work, int rc, const char *reason), void *work)
+int daemon_compact(void *context, bool is_erasing,
+                   void (*done)(void *work, int rc, const char *reason), void *work)
 {
     struct daemon *daemon = context;
-    return node_erase(daemon->node, done, work);
+    if (is_erasing) {
+        return node_erase(daemon->node, done, work);
+    }
+    struct node_job *job = node_job_create(NODE_JOB_COMPACT, RAFT_NO_MEMBER, 0);
+    if (job == NULL) {
+        return ERR_NOMEM;
+    }
+    job->rc = ERR_CLOSED; /* unless it runs */
+    job->compact.done = done;
+    job->compact.context = work;
+    daemon_submit_job(daemon, job);
+    return 0;
 }
 
 static void *run_jobs(void *context)

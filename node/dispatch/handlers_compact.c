@@ -130,15 +130,33 @@ static void respond(struct work *work)
     dispatch_finish_work(work, &response.base);
 }
 
-/* Called twice: after the read barrier, and after the erasure. */
+static bool is_cut_off(enum node_outcome outcome)
+{
+    return outcome == NODE_NO_QUORUM || outcome == NODE_DISK_FULL || outcome == NODE_STANDS_STILL;
+}
+
+static void shrunk(void *context, int rc, const char *reason)
+{
+    (void)rc; /* logged; the caller gets the barrier's error */
+    (void)reason;
+    conclude(context);
+}
+
+/* Called twice: after the read barrier, and after the erasure. A node that fails the barrier cannot
+ * promise erasure, but may need the space to catch up: it compacts its store, and then fails. */
 static void compact_applied(struct work *work)
 {
     const struct dispatch_options *options = &work->dispatch->options;
-    if (work->request.outcome != NODE_OK) {
+    if (is_cut_off(work->request.outcome) && !work->is_local) {
+        work->is_local = true;
+        if (options->compact(options->context, false, shrunk, work) != 0) {
+            work_finish_with_outcome(work);
+        }
+    } else if (work->request.outcome != NODE_OK) {
         work_finish_with_outcome(work);
     } else if (!work->is_local) {
         work->is_local = true;
-        int rc = options->compact(options->context, erased, work);
+        int rc = options->compact(options->context, true, erased, work);
         if (rc != 0) {
             erased(work, rc, error_text(rc));
         }

@@ -48,9 +48,11 @@ struct dispatch_options {
     void (*get_peer_counts)(void *context, struct dispatch_peer_counts *out);
     void (*get_turn_delays)(void *context, struct latency_counts *out);
     void (*get_store_sizes)(void *context, struct dispatch_store_sizes *out);
-    /* Compacts the store. `done` is called once, on any thread; `reason` is valid during the call.
-     * Errors: ERR_NOMEM (`done` is not called). */
-    int (*compact)(void *context, void (*done)(void *work, int rc, const char *reason), void *work);
+    /* Compacts the store, and erases deleted data from the other files if `is_erasing`. `done` is
+     * called once, on any thread; `reason` is valid during the call. Errors: ERR_NOMEM (`done` is
+     * not called). */
+    int (*compact)(void *context, bool is_erasing,
+                   void (*done)(void *work, int rc, const char *reason), void *work);
     void *context;
 };
 

@@ -1,6 +1,6 @@
 // After Compact no file of a node contains what was deleted before it.
 import assert from 'node:assert/strict';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { Cluster, until } from './lib/cluster.mjs';
@@ -102,9 +102,12 @@ describe('Compact', () => {
     assert.equal(holders('QUARANTINED').length, 1);
   });
 
-  test('fails on a node that cannot learn what was deleted', async () => {
+  test('only compacts the store, and fails, on a node that cannot learn what was deleted', async () => {
     const [alone, ...others] = cluster.nodes;
     await Promise.all(others.map((node) => cluster.kill(node.index)));
+    const inode = () => statSync(join(alone.dataDir, 'store', 'data.mdb')).ino;
+    const old = inode();
     assert.deepEqual(await refusal(compact(cluster.client(alone))), { code: 'UNAVAILABLE', reason: 'NO_QUORUM' });
+    assert.notEqual(inode(), old);
   });
 });
