@@ -107,12 +107,13 @@ int secret_file_check_public(int fd, const char *path, char *error, size_t error
     if (fstat(fd, &status) != 0) {
         return text_file_fail(path, errno, error, error_size);
     }
-    /* Kubernetes mounts secrets read-only, in directories of mode 1777. */
+    /* Kubernetes mounts secrets read-only, in directories of mode 1777. Files get no such
+     * exception: under ProtectSystem=strict the mount is read-only for this process alone. */
+    bool is_directory = S_ISDIR(status.st_mode);
     const char *who = find_outsider(fd, &status, ACL_WRITE);
-    if (who == NULL || is_on_read_only_mount(fd)) {
+    if (who == NULL || (is_directory && is_on_read_only_mount(fd))) {
         return 0;
     }
-    bool is_directory = S_ISDIR(status.st_mode);
     snprintf(error, error_size, "%s: %s can write to this %s (mode %04o); run: chmod %s %s", path,
              who, is_directory ? "directory" : "file", (unsigned)(status.st_mode & 07777),
              is_directory ? "0755" : "0644", path);

@@ -18,7 +18,7 @@ int secret_file_open(const char *path, int *fd, char *error, size_t error_size);
 /* Refuses an open file that others can read or write. Errors: ERR_ACCESS, ERR_IO. */
 int secret_file_check_private(int fd, const char *path, char *error, size_t error_size);
 
-/* Refuses an open file or directory that others can write. Nobody can on a read-only mount.
+/* Refuses an open file or directory that others can write. A directory on a read-only mount passes.
  * Errors: ERR_ACCESS, ERR_IO. */
 int secret_file_check_public(int fd, const char *path, char *error, size_t error_size);
 

@@ -184,14 +184,18 @@ audit: {file: ${at('logs/audit')}}`,
     await assertRefused(/tls\.key: another user or group in its ACL/);
   });
 
-  test('a read-only mount protects public keys whatever their mode, but no private key', hasRoot, async () => {
+  test('a read-only mount excuses the mode of keys_dir, but not that of a key', hasRoot, async () => {
     mountDisk(issuer.dir, 1 << 20);
     try {
       save('jwt.d/key1.pem', issuer.publicPem);
       save('jwt.d/tls.key', pair.keyPem);
-      for (const [name, mode] of [['jwt.d', 0o1777], ['jwt.d/key1.pem', 0o777], ['jwt.d/tls.key', 0o644]]) chmodSync(at(name), mode);
+      for (const [name, mode] of [['jwt.d', 0o1777], ['jwt.d/key1.pem', 0o644], ['jwt.d/tls.key', 0o644]]) chmodSync(at(name), mode);
       remountDisk(issuer.dir, 'ro');
       assert.equal((await check()).code, 0);
+      remountDisk(issuer.dir, 'rw');
+      chmodSync(at('jwt.d/key1.pem'), 0o666);
+      remountDisk(issuer.dir, 'ro');
+      await assertRefused(/key1\.pem: others can write/);
       replace('tls.key', (path) => symlinkSync(at('jwt.d/tls.key'), path));
       await assertRefused(/tls\.key: others can read.*defaultMode: 0440/);
     } finally {
