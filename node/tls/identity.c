@@ -95,6 +95,14 @@ static SSL_CTX *create_context(const struct tls_material *material)
     return context;
 }
 
+/* The leaf and its issuer. Clients replace higher links, such as an expired cross-signature of a
+ * root, with their own trust anchors. */
+static void build_chain_for_clients(struct tls_chain *chain, const struct tls_material *material)
+{
+    tls_chain_build(chain, material, NULL);
+    chain->count = chain->count < 2 ? chain->count : 2;
+}
+
 static struct tls_identity *identity_of(const struct tls_material *material)
 {
     struct tls_identity *identity = calloc(1, sizeof(*identity));
@@ -104,7 +112,7 @@ static struct tls_identity *identity_of(const struct tls_material *material)
         return NULL;
     }
     struct tls_chain chain;
-    tls_chain_build(&chain, material, NULL);
+    build_chain_for_clients(&chain, material);
     *identity = (struct tls_identity){context, tls_chain_expires_ms(&chain)};
     return identity;
 }
@@ -144,7 +152,7 @@ static int check_for_clients(const struct tls_material *material, const struct t
                              char *error, size_t error_size)
 {
     struct tls_chain chain;
-    tls_chain_build(&chain, material, NULL);
+    build_chain_for_clients(&chain, material);
     int rc = tls_chain_check_time(&chain, files->cert_file, error, error_size);
     if (rc == 0) {
         rc = tls_check_usage(material->cert, X509_PURPOSE_SSL_SERVER, files->cert_file, error,

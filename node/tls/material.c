@@ -142,6 +142,21 @@ void tls_material_finish(struct tls_material *material)
     *material = (struct tls_material){0};
 }
 
+static bool has_every_issuer(const STACK_OF(X509) * cas)
+{
+    for (int i = 0; i < sk_X509_num(cas); i++) {
+        bool has_issuer = false;
+        for (int j = 0; j < sk_X509_num(cas) && !has_issuer; j++) {
+            has_issuer =
+                X509_check_issued(sk_X509_value(cas, j), sk_X509_value(cas, i)) == X509_V_OK;
+        }
+        if (!has_issuer) {
+            return false;
+        }
+    }
+    return true;
+}
+
 X509_STORE *tls_store_of(const STACK_OF(X509) * cas)
 {
     X509_STORE *store = X509_STORE_new();
@@ -151,7 +166,9 @@ X509_STORE *tls_store_of(const STACK_OF(X509) * cas)
             return NULL;
         }
     }
-    if (store != NULL) { /* every CA of the file is a trust anchor, also an intermediate one */
+    /* An intermediate CA without its root is a trust anchor. With it, the root's constraints hold.
+     */
+    if (store != NULL && !has_every_issuer(cas)) {
         X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
     }
     return store;

@@ -195,4 +195,24 @@ auth: {mode: required, certificate_roles: {ops: [admin]}, roles: {admin: {cluste
     serve(issuing, {}, [late.pem, issuing.pem]);
     assert.equal((await reload(node)).event, 'reloaded');
   });
+
+  test('a reload accepts an expired link above the issuer, which clients replace', async () => {
+    const crossSigned = new Authority(dir, 'client-cross', { parent: root, days: 0 });
+    const below = new Authority(dir, 'client-below', { parent: crossSigned });
+    install('server', below.issue('server', 'IP:127.0.0.1'), [below.pem, crossSigned.pem], [issuing.pem]);
+    assert.equal((await reload(node)).event, 'reloaded');
+  });
+
+  test('the constraints of a root hold if the file has it too', async () => {
+    // Self-signed, so that it is a root, and allowed to have no CA below it.
+    const strict = new Authority(dir, 'client-strict', { constraints: 'CA:TRUE,pathlen:0' });
+    const below = new Authority(dir, 'client-forbidden', { parent: strict });
+    const ops = below.issue('ops', 'DNS:ops');
+    serve(issuing, {}, [below.pem]);
+    assert.equal((await reload(node)).event, 'reloaded');
+    await getMetrics(ops);
+    serve(issuing, {}, [below.pem, strict.pem]);
+    assert.equal((await reload(node)).event, 'reloaded');
+    await assert.rejects(getMetrics(ops));
+  });
 });

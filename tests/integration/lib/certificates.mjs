@@ -8,7 +8,7 @@ const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'
 
 export class Authority {
   // With `parent`, an intermediate CA that lives `days`.
-  constructor(dir, name = 'ca', { parent, days = 10 } = {}) {
+  constructor(dir, name = 'ca', { parent, days = 10, constraints = 'CA:TRUE' } = {}) {
     this.dir = dir;
     this.name = name;
     this.key = join(dir, `${name}.key`);
@@ -18,7 +18,7 @@ export class Authority {
       return;
     }
     openssl('req', '-x509', ...newKey, '-keyout', this.key, '-out', this.cert, '-subj', `/CN=${name}`, '-days', '10',
-      '-addext', 'basicConstraints=critical,CA:TRUE', '-addext', 'keyUsage=critical,keyCertSign');
+      '-addext', `basicConstraints=critical,${constraints}`, '-addext', 'keyUsage=critical,keyCertSign');
   }
 
   get pem() { return readFileSync(this.cert); }
