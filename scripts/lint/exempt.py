@@ -39,10 +39,13 @@ def git(*arguments: str) -> str:
     return result.stdout
 
 
-def has_history() -> bool:
+def has_history(baseline: str) -> bool:
     if not Path(".git").exists() or not shutil.which("git"):
         return False
-    return git("rev-parse", "--is-shallow-repository").strip() == "false"
+    if git("rev-parse", "--is-shallow-repository").strip() != "false":
+        return False
+    # A repository that was made from a source archive lacks the baseline commit.
+    return git("rev-list", "--ignore-missing", "--max-count=1", baseline) != ""
 
 
 def check_against_tree(exempt: ExemptList) -> list[str]:

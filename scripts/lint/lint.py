@@ -36,7 +36,7 @@ def plan_jobs(files: list[Path], exempt_files: set[Path], build: Path, scratch: 
 
 def check_list(exempt_list: exempt.ExemptList) -> list[str]:
     errors = exempt.check_against_tree(exempt_list)
-    if exempt.has_history():
+    if exempt.has_history(exempt_list.baseline):
         return errors + exempt.check_against_history(exempt_list)
     print(f"lint: no git history here, so it is not checked that {exempt.LIST} has not grown")
     return errors
