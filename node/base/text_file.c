@@ -4,6 +4,7 @@
 #include "base/errors.h"
 #include "base/text_decoder.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -204,7 +205,28 @@ struct bytes text_trim(struct bytes text)
     return text;
 }
 
-const char *text_find_lookalike(struct bytes text)
+static bool is_of_word(unsigned char byte)
+{
+    return byte >= 0x80 || isalnum(byte);
+}
+
+static bool contains(struct bytes text, const char *character, bool is_allowed_in_words)
+{
+    const unsigned char *begin = text.data;
+    const unsigned char *end = begin + text.size;
+    size_t size = strlen(character);
+    for (const unsigned char *at = begin;
+         (at = memmem(at, (size_t)(end - at), character, size)) != NULL; at += size) {
+        bool is_between_words =
+            at > begin && at + size < end && is_of_word(at[-1]) && is_of_word(at[size]);
+        if (!is_allowed_in_words || !is_between_words) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *find_lookalike(struct bytes text, bool is_allowed_in_words)
 {
     static const struct {
         const char *character;
@@ -217,10 +239,19 @@ const char *text_find_lookalike(struct bytes text)
     };
     /* U+2019 is absent: alone it is an apostrophe, which names and paths may contain. */
     for (size_t i = 0; text.size > 0 && i < sizeof(lookalikes) / sizeof(lookalikes[0]); i++) {
-        const char *character = lookalikes[i].character;
-        if (memmem(text.data, text.size, character, strlen(character)) != NULL) {
+        if (contains(text, lookalikes[i].character, is_allowed_in_words)) {
             return lookalikes[i].description;
         }
     }
     return NULL;
+}
+
+const char *text_find_lookalike(struct bytes text)
+{
+    return find_lookalike(text, false);
+}
+
+const char *text_find_stray_lookalike(struct bytes text)
+{
+    return find_lookalike(text, true);
 }

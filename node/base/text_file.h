@@ -41,5 +41,7 @@ struct bytes text_trim(struct bytes text);
 /* Finds a character that word processors and web pages put in place of a space or a quote.
  * Returns its description, such as "a no-break space (U+00A0)", or NULL. */
 const char *text_find_lookalike(struct bytes text);
+/* The same, except between two letters or digits, where names and paths may have one. */
+const char *text_find_stray_lookalike(struct bytes text);
 
 #endif

@@ -100,8 +100,8 @@ static int check_scalar(const yaml_token_t *token, struct bytes text,
     if (token->data.scalar.style != YAML_PLAIN_SCALAR_STYLE) {
         return 0;
     }
-    const char *lookalike =
-        text_find_lookalike((struct bytes){token->data.scalar.value, token->data.scalar.length});
+    const char *lookalike = text_find_stray_lookalike(
+        (struct bytes){token->data.scalar.value, token->data.scalar.length});
     if (lookalike == NULL) {
         return 0;
     }

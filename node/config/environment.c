@@ -148,7 +148,7 @@ static int add_word(const struct setting *setting, const struct config_key *key,
     if (key == NULL || !key->is_path || access(setting->value, F_OK) != 0) {
         value = text_trim(value);
         const char *text = value.data;
-        const char *lookalike = text_find_lookalike(value);
+        const char *lookalike = text_find_stray_lookalike(value);
         if (lookalike != NULL) {
             return config_reader_fail(setting->reader, setting->line, name, "has %s; remove it",
                                       lookalike);

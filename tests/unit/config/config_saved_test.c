@@ -82,6 +82,9 @@ static void test_lookalikes_are_allowed_in_comments_and_in_quotes(void **state)
         expect_good(cluster_with("./data/node2", "\"a\u00a0b\" # \u201cours\u201d"));
     assert_string_equal(config->cluster.data_dir, "a\u00a0b");
     config_destroy(config);
+    config = expect_good(cluster_with("./data/node2", "/データ\u3000保存"));
+    assert_string_equal(config->cluster.data_dir, "/データ\u3000保存");
+    config_destroy(config);
 }
 
 static void test_variables_are_trimmed_and_quotes_in_them_are_named(void **state)
