@@ -157,6 +157,17 @@ static void set_retention(const struct arguments *arguments, Raftogram__V1__Rete
     }
 }
 
+/* A leader that predates the field ignores it. */
+static int check_expire_newest(const Raftogram__V1__Channel *channel)
+{
+    if (channel->retention != NULL && channel->retention->expire_newest) {
+        return EXIT_DONE;
+    }
+    complain("-expire-newest was not stored, since the leader's version lacks it; upgrade all "
+             "nodes, then run channel update");
+    return EXIT_REFUSED;
+}
+
 static int run_create(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__CreateChannelRequest request = RAFTOGRAM__V1__CREATE_CHANNEL_REQUEST__INIT;
@@ -177,8 +188,16 @@ static int run_create(struct cluster *cluster, const struct arguments *arguments
     } else {
         printf("%s %s\n", response->channel_id, response->created ? "created" : "was there");
     }
+    Raftogram__V1__ListChannelsResponse *page = NULL;
+    if (retention.expire_newest && response->created) {
+        code = find_channel(cluster, response->channel_id, &page);
+    }
+    if (page != NULL) {
+        code = check_expire_newest(page->channels[0]);
+        raftogram__v1__list_channels_response__free_unpacked(page, NULL);
+    }
     raftogram__v1__create_channel_response__free_unpacked(response, NULL);
-    return EXIT_DONE;
+    return code;
 }
 
 /* Finds the channel, which `*owner` holds. A caller who may manage the channel but not read it gets
@@ -239,6 +258,7 @@ static int run_update(struct cluster *cluster, const struct arguments *arguments
                      &raftogram__v1__update_channel_response__descriptor, &response);
     if (code == 0) {
         show_channel(arguments, response->channel);
+        code = retention.expire_newest ? check_expire_newest(response->channel) : EXIT_DONE;
         raftogram__v1__update_channel_response__free_unpacked(response, NULL);
     }
     protobuf_c_message_free_unpacked(owner, NULL);

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { delay, until } from '../integration/lib/cluster.mjs';
 import { Senders, fill } from '../integration/lib/load.mjs';
 import { KEEPS_ALL } from '../integration/lib/messenger.mjs';
-import { RELEASES, TODAY, assertNothingQuarantined, createCluster, start } from './lib/builds.mjs';
+import { RELEASES, TODAY, assertNothingQuarantined, createCluster, execute, start } from './lib/builds.mjs';
 import { ReleaseClient } from './lib/client.mjs';
 
 const CHANNEL = 'load';
@@ -151,5 +151,16 @@ for (const release of RELEASES) {
       await upgrade(cluster, behind);
     }
     await assertCaughtUp(cluster, behind);
+  });
+}
+
+for (const release of RELEASES.filter((build) => build.format === 3)) {
+  test(`raftogramctl reports that a leader of ${release.name} drops -expire-newest`, async (t) => {
+    const [node] = (await start(await createCluster(t, release, { size: 1 }))).nodes;
+    for (const command of ['create', 'update']) {
+      const { code, stderr } = await execute(TODAY.ctl, ['channel', command, 'c', '-max-age', '1h', '-expire-newest', '-addr', node.grpc]);
+      assert.equal(code, 1, command);
+      assert.match(stderr, /-expire-newest was not stored/);
+    }
   });
 }
