@@ -119,6 +119,19 @@ static void on_lmdb_assertion(MDB_env *env, const char *message)
     store_fault_exit(&store->guard, message);
 }
 
+int store_allocate_lock_file(const char *dir)
+{
+    char path[PATH_BYTES_MAX + 16];
+    snprintf(path, sizeof(path), "%s/lock.mdb", dir);
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    if (fd < 0) {
+        return store_error_of(errno);
+    }
+    int rc = store_error_of(posix_fallocate(fd, 0, sysconf(_SC_PAGESIZE)));
+    close(fd);
+    return rc;
+}
+
 static int open_environment(struct lmdb_store *store, const struct store_lmdb_options *options,
                             char *reason, size_t reason_size)
 {
@@ -146,6 +159,10 @@ static int open_environment(struct lmdb_store *store, const struct store_lmdb_op
     }
     if (rc == 0) {
         rc = mdb_env_set_maxreaders(store->env, readers);
+    }
+    if (rc == 0 && options->copy == NULL &&
+        store_allocate_lock_file(options->dir) == ERR_NO_SPACE) {
+        rc = ENOSPC; /* LMDB reports any other failure itself */
     }
     if (rc == 0) {
         rc = options->copy == NULL ? mdb_env_open(store->env, options->dir, MDB_NOTLS, 0600)

@@ -116,6 +116,9 @@ extern const struct store_database store_databases[ROW_DATABASES];
 
 /* Returns the ERR_* for an error of LMDB or an errno. */
 int store_error_of(int rc);
+/* Allocates the first page of the lock file. LMDB maps it sparse, so on a full volume its first
+ * write would be a SIGBUS. No store in `dir` may be open: closing the file drops its locks. */
+int store_allocate_lock_file(const char *dir);
 MDB_val store_val(struct bytes bytes);
 struct bytes store_bytes_of(MDB_val value);
 

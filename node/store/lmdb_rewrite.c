@@ -13,7 +13,6 @@
 enum {
     SLICE_BYTES = 4 << 20, /* of one transaction: a larger sync would delay the log's */
     RELEASE_BYTES = 64 << 20,
-    LOCK_FILE_BYTES = 8192, /* for the default of 126 readers */
     MAP_SLACK_BYTES = 16 << 20,
     /* LMDB's layout: the header of a page, and a node's header with its pointer and padding. */
     PAGE_HEAD_BYTES = 16,
@@ -129,21 +128,6 @@ static int open_target(struct target *target, const char *dir, uint64_t used_byt
     return store_error_of(rc);
 }
 
-/* LMDB maps a sparse lock file when it opens a store. On a full volume its first write to that page
- * would be a SIGBUS, so the pages are allocated here. */
-static int allocate_lock_file(const char *dir)
-{
-    char path[PATH_MAX + 16];
-    snprintf(path, sizeof(path), "%s/lock.mdb", dir);
-    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-    if (fd < 0) {
-        return store_error_of(errno);
-    }
-    int rc = store_error_of(posix_fallocate(fd, 0, LOCK_FILE_BYTES));
-    close(fd);
-    return rc;
-}
-
 int store_lmdb_rewrite(struct store *base, const char *dir, const atomic_bool *is_cancelled)
 {
     struct lmdb_store *store = (struct lmdb_store *)base;
@@ -153,7 +137,7 @@ int store_lmdb_rewrite(struct store *base, const char *dir, const atomic_bool *i
     if (unlink(path) != 0 && errno != ENOENT) {
         return store_error_of(errno);
     }
-    int rc = allocate_lock_file(dir);
+    int rc = store_allocate_lock_file(dir);
     if (rc == 0) {
         rc = store_error_of(mdb_env_create(&target.env));
     }

@@ -1,7 +1,7 @@
 // A full store or volume refuses growth, and still does what frees space.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { appendFileSync, mkdirSync, statSync } from 'node:fs';
+import { appendFileSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { Cluster, until } from './lib/cluster.mjs';
@@ -189,3 +189,17 @@ describe('on a full volume', { concurrency: 2, ...needs(canMount(), 'may not mou
     assert.equal((await client.send(large('a'))).sequence, '801');
   }));
 });
+
+test('a full volume without space for the lock file is named, and is no crash', needs(canMount(), 'cannot mount'), () =>
+  withCluster({ size: 1, volumeMib: 64 }, async (cluster) => {
+    const [node] = cluster.nodes;
+    await cluster.stopNode(0);
+    rmSync(join(node.dataDir, 'store', 'lock.mdb'));
+    assert.throws(() => appendFileSync(join(node.dataDir, 'filler'), Buffer.alloc(64 * MIB)), { code: 'ENOSPC' });
+    cluster.startNode(0);
+    await until('the node to exit', () => !node.process.isRunning);
+    assert.equal(node.process.result.code, 1);
+    assert.match(node.process.stderr, /make room/);
+    rmSync(join(node.dataDir, 'filler'));
+    await cluster.ready(cluster.startNode(0));
+  }));
