@@ -18,13 +18,13 @@ TOOLS=build-tools
 
 usage() {
     cat <<'END'
-usage: ./do VERB [ARGUMENT...]
+usage: ./do COMMAND [ARGUMENT...]
 
   setup            install what is missing: Debian packages (as root, or through sudo), and into
-                   build-tools/ the foreign clients that the tests use
+                   build-tools/ the third-party clients that the tests use
   build            build the daemon, raftogramctl and the tests into build/
-  run              build, then start the local three-node cluster; Ctrl-C stops it. A node that ends
-                   is started again after some seconds
+  run              build, then start the local three-node cluster; Ctrl-C stops it. A node that exits
+                   is restarted after a few seconds
   run --secure     the same nodes with TLS and logins: a throwaway CA, certificates and a token are
                    made below data/secure/
   test [STAGE...]  everything, or some of: unit layers format lint integration e2e compat chaos
@@ -37,7 +37,7 @@ usage: ./do VERB [ARGUMENT...]
                    alone; --mutants: break node and core on purpose, and expect both to notice
   fuzz [--seconds S]  build all fuzz targets and run each one for S seconds (60)
   fuzz NAME [ARG...]  one of them, tests/fuzz/NAME_fuzz.c (--seconds S or libFuzzer's arguments)
-  chaos [ARG...]   real clusters under faults: --minutes M --seed N; see docs/durability.md
+  chaos [ARG...]   real clusters under faults: --minutes M --seed N; see docs/design/chaos.md
   bench [ARG...]   the load generator
   package          Debian packages for this release of Debian, in build-package/
   release          what is published of this commit, in build-release/: packages, source and binary
@@ -45,8 +45,8 @@ usage: ./do VERB [ARGUMENT...]
   release VERSION  gives the unreleased changes a version, in CMakeLists.txt and CHANGELOG.md
   lint [FILE...]   linters and type checkers, on all files or the named ones, except those listed in
                    scripts/lint/exempt.txt
-  format [--check] clang-format over our sources; with --check only tell what is not formatted
-  clean            remove what the other verbs built (not data/)
+  format [--check] clang-format over our sources; with --check only list unformatted files
+  clean            remove what the other commands built (not data/)
   help             this text
 END
 }
