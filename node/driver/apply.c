@@ -25,7 +25,7 @@ static int apply_config(struct node *node, const struct wal_entry *entry)
     node_note_applied_members(node, &before);
     if (change.kind == RAFT_CHANGE_GENESIS) {
         node_founded(node);
-        log_info("node", "the cluster is founded");
+        log_info("node", "the cluster is founded", LOG_STR("event", "cluster_founded"));
     } else if (change.kind == RAFT_CHANGE_MEMBERS) {
         node_log_change(node, &before);
     } else {

@@ -32,6 +32,7 @@ bool node_follow_leader(struct node *node)
     if (before != status.leader) {
         node->counters.leader_changes++;
         log_info("node", status.leader == node->self ? "this node leads" : "new leader",
+                 LOG_STR("event", status.leader == node->self ? "became_leader" : "new_leader"),
                  LOG_STR("leader", node_name(node, status.leader)), LOG_U64("term", status.term));
     }
     return true;
