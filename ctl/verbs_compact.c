@@ -60,19 +60,21 @@ static int compact_node(struct cluster *cluster, const struct arguments *argumen
     return EXIT_DONE;
 }
 
-/* The leader comes last: by then the others are at their best. */
+/* The leader comes last: by then the others are at their best. A node that fails does not keep the
+ * rest from erasing. Returns the first failure. */
 static int compact_all(struct cluster *cluster, const struct arguments *arguments,
                        const Raftogram__V1__StatusResponse *status)
 {
     int code = EXIT_DONE;
     for (int is_leader = 0; is_leader < 2; is_leader++) {
-        for (size_t i = 0; i < status->n_members && code == EXIT_DONE; i++) {
+        for (size_t i = 0; i < status->n_members; i++) {
             const Raftogram__V1__Member *member = status->members[i];
             bool is_wanted = arguments->operand_count == 0 ||
                              strcmp(arguments->operands[0], member->node_id) == 0;
             if (is_wanted &&
                 (strcmp(member->node_id, status->leader_id) == 0) == (is_leader == 1)) {
-                code = compact_node(cluster, arguments, member);
+                int result = compact_node(cluster, arguments, member);
+                code = code != EXIT_DONE ? code : result;
             }
         }
     }
@@ -94,11 +96,12 @@ static int compact_addresses(struct cluster *cluster, const struct arguments *ar
 {
     complain("without the permission status, only the nodes in -addr are compacted");
     int code = EXIT_DONE;
-    for (size_t i = 0; i < arguments->address_count && code == EXIT_DONE; i++) {
+    for (size_t i = 0; i < arguments->address_count; i++) {
         Raftogram__V1__Member member = RAFTOGRAM__V1__MEMBER__INIT;
         member.node_id = arguments->addresses[i];
         member.grpc_addr = arguments->addresses[i];
-        code = compact_node(cluster, arguments, &member);
+        int result = compact_node(cluster, arguments, &member);
+        code = code != EXIT_DONE ? code : result;
     }
     return code;
 }

@@ -102,6 +102,16 @@ describe('Compact', () => {
     assert.equal(holders('QUARANTINED').length, 1);
   });
 
+  test('goes on to the other nodes if one is down', async () => {
+    const [down] = cluster.followersOf(await cluster.leader());
+    await cluster.stopNode(down.index);
+    const { code, stdout, stderr } = await ctl(cluster, 'compact');
+    assert.equal(code, 3);
+    assert.ok(stderr.includes(down.id), stderr);
+    for (const { id } of cluster.running) assert.ok(stdout.includes(id), stdout);
+    await cluster.ready(cluster.startNode(down.index));
+  });
+
   test('only compacts the store, and fails, on a node that cannot learn what was deleted', async () => {
     const [alone, ...others] = cluster.nodes;
     await Promise.all(others.map((node) => cluster.kill(node.index)));
