@@ -30,7 +30,10 @@ import { Suggestions } from './suggestions.js';
 import { Timeline } from './timeline.js';
 
 const login = new Login({ onChange: () => loginChanged(), onLogout: () => memory.forgetSubject() });
-const client = connect([window.location, ...memory.nodes], { clusterId: memory.clusterId, getToken: login.getToken });
+// Under a path prefix the page is behind a proxy, which is then its only way to the cluster.
+const ownSocket = new URL('ws', window.location.href.replace(/^http/, 'ws'));
+const followPeers = ownSocket.pathname === '/ws';
+const client = connect([ownSocket, ...(followPeers ? memory.nodes : [])], { followPeers, clusterId: memory.clusterId, getToken: login.getToken });
 client.on('identity', identified);
 client.on('hello', ({ wantsToken }) => { if (!wantsToken) identified({ subject: '' }); });
 const isNarrow = window.matchMedia('(max-width: 760px)');
