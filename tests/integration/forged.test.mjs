@@ -206,7 +206,7 @@ describe('a forger on the Raft port', () => {
       await delay(50); // for twelve election timeouts
     }
     await forgery.close();
-    assert.doesNotMatch(node.process.stderr, /differs from that of most nodes/);
+    assert.deepEqual(node.process.events('state_outvoted'), []);
   });
 
   test('an entry that this version cannot apply is not stored', async () => {
@@ -267,7 +267,7 @@ describe('a forger on the Raft port', () => {
     }
 
     node.process.signal('SIGCONT');
-    await node.process.logged(/differs from that of most nodes/);
+    await node.process.event('state_outvoted');
     assert.equal((await node.process.exited).code, 1);
     cluster.startNode(node.index);
     await cluster.ready(node);

@@ -226,7 +226,7 @@ describe('configuration', () => {
   peers: [{node_id: only, raft_addr: "127.0.0.1:${raft}", grpc_addr: "127.0.0.1:${grpc}"}]
 `);
     const child = new Process('only', ['-config', path], { cwd: folder });
-    await child.logged(/"serving"/);
+    await child.event('serving');
     // Made with its parents, for this user alone.
     for (const made of ['a', 'a/b', 'a/b/c']) assert.equal(statSync(join(folder, made)).mode & 0o777, 0o700, made);
     await stopsCleanly(child, 'SIGTERM');
@@ -237,7 +237,7 @@ describe('configuration', () => {
 describe('without a flag', () => {
   const hangUp = async (process) => {
     process.signal('SIGHUP');
-    await process.logged(/files were reloaded/);
+    await process.event('reloaded');
     assert.equal((await process.stop()).code, 0, process.stderr);
   };
 
@@ -245,7 +245,7 @@ describe('without a flag', () => {
     const cluster = await Cluster.create({ size: 1 });
     renameSync(cluster.nodes[0].configPath, join(cluster.dir, 'config.yaml'));
     const process = new Process('node', [], { cwd: cluster.dir });
-    await process.logged(/this node leads/);
+    await process.event('became_leader');
     await hangUp(process);
     rmSync(cluster.dir, { recursive: true });
   });
@@ -258,7 +258,7 @@ describe('without a flag', () => {
       PEERS: `[{node_id: pod-0, raft_addr: "${raft}", grpc_addr: "${grpc}"}]` };
     const env = Object.fromEntries(Object.entries(keys).map(([key, value]) => [`RAFTOGRAM_CLUSTER__${key}`, value]));
     const process = new Process('node', [], { cwd: cluster.dir, env });
-    await process.logged(/this node leads/);
+    await process.event('became_leader');
     await hangUp(process);
     rmSync(cluster.dir, { recursive: true });
   });
@@ -288,7 +288,7 @@ describe('start-up failures', () => {
         await new Promise((done) => server.close(done));
       }
       const child = cluster.startNode(0).process;
-      await child.logged(/"serving"/);
+      await child.event('serving');
       await stopsCleanly(child, 'SIGTERM');
     });
   }
@@ -376,7 +376,7 @@ describe('signals', () => {
         for (const node of cluster.nodes) await stopsCleanly(node.process, signal);
         // Alone after a restart, with no leader to be found.
         cluster.startNode(1);
-        await cluster.nodes[1].process.logged(/"serving"/);
+        await cluster.nodes[1].process.event('serving');
         await stopsCleanly(cluster.nodes[1].process, signal);
       } finally {
         await cluster.destroy();
@@ -396,11 +396,11 @@ describe('signals', () => {
       const cluster = await Cluster.create();
       try {
         cluster.startNode(0);
-        await cluster.nodes[0].process.logged(/"serving"/);
+        await cluster.nodes[0].process.event('serving');
         await stopsCleanly(cluster.nodes[0].process, signal);
         cluster.startNode(0);
         cluster.startNode(1);
-        await cluster.nodes[0].process.logged(/missing/);
+        await cluster.nodes[0].process.event('waiting_for_nodes');
         for (const node of cluster.nodes.slice(0, 2)) await stopsCleanly(node.process, signal);
       } finally {
         await cluster.destroy();
@@ -430,8 +430,8 @@ describe('signals', () => {
       for (let i = 0; i < 12; i += 1) {
         cluster.startNode(0);
         // A different moment of the start each time.
-        const marks = [/"listening"/, /"serving"/, /this node leads/, /founded|this node leads/];
-        await node.process.logged(marks[i % marks.length]);
+        const marks = ['listening', 'serving', 'became_leader', ['cluster_founded', 'became_leader']];
+        await node.process.event(marks[i % marks.length]);
         await stopsCleanly(node.process, i % 2 ? 'SIGINT' : 'SIGTERM');
         if (i === 3) rmSync(node.dataDir, { recursive: true });
       }
@@ -504,7 +504,7 @@ describe('logs', () => {
       for (const [flags, env, isJson] of [[['-dev'], {}, false], [['--dev'], {}, false], [[], { RAFTOGRAM_DEV: '0' }, false],
         [[], { RAFTOGRAM_DEV: '' }, true], [[], {}, true]]) {
         const child = new Process('node1', ['-config', configPath, ...flags], { env });
-        await child.logged(/serving/);
+        await child.logged(/event\W+serving/);
         await stopsCleanly(child, 'SIGTERM');
         for (const line of logLines(child.stderr)) assert.equal(line.startsWith('{"'), isJson, line);
         assert.equal(child.stdout, '');
@@ -555,9 +555,9 @@ describe('founding', () => {
     const cluster = await Cluster.create();
     try {
       cluster.startNode(2);
-      await cluster.nodes[2].process.logged(/"missing":"node1, node2"/);
+      await cluster.nodes[2].process.event('waiting_for_nodes', { missing: 'node1, node2' });
       cluster.startNode(0);
-      for (const index of [0, 2]) await cluster.nodes[index].process.logged(/"missing":"node2"/);
+      for (const index of [0, 2]) await cluster.nodes[index].process.event('waiting_for_nodes', { missing: 'node2' });
       // Many election timeouts: nothing may happen, which takes time to see.
       await delay(2500);
       for (const node of cluster.running) {
@@ -599,7 +599,7 @@ describe('founding', () => {
       await Promise.all(cluster.nodes.map((node) => stopsCleanly(node.process, 'SIGTERM')));
       for (const index of [1, 2]) rmSync(cluster.nodes[index].dataDir, { recursive: true });
       cluster.startAll();
-      for (const index of [1, 2]) await cluster.nodes[index].process.logged(/"have_data":"node1","missing":""/);
+      for (const index of [1, 2]) await cluster.nodes[index].process.event('waiting_for_leader', { have_data: 'node1', missing: '' });
     } finally {
       await cluster.destroy();
     }
@@ -632,7 +632,7 @@ describe('founding', () => {
     try {
       cluster.startNode(0);
       cluster.startNode(1);
-      await cluster.nodes[0].process.logged(/"missing":"node3"/);
+      await cluster.nodes[0].process.event(['waiting_for_nodes', 'waiting_for_leader'], { missing: 'node3' });
       await cluster.kill(0);
       await cluster.stopNode(1);
       cluster.startAll();
@@ -690,10 +690,10 @@ describe('restarts', () => {
   test('nodes may start in any order with long gaps', async () => {
     await Promise.all(cluster.nodes.map((node) => stopsCleanly(node.process, 'SIGTERM')));
     cluster.startNode(2);
-    await cluster.nodes[2].process.logged(/"serving"/);
+    await cluster.nodes[2].process.event('serving');
     // Alone it serves nobody, but knows whose it is.
     await until('its status', async () => (await cluster.status(cluster.nodes[2])).clusterId === clusterId);
-    await until('a long gap', () => readFileSync(cluster.nodes[2].logPath, 'utf8').includes('cannot reach peer'));
+    await cluster.nodes[2].process.event('peer_unreachable'); // a long gap
     cluster.startNode(0);
     await cluster.leader();
     cluster.startNode(1);
@@ -751,7 +751,7 @@ describe('restarts', () => {
       const path = join(cluster.dir, 'other.yaml');
       writeFileSync(path, change(cluster.config(node)));
       const process = new Process(node.id, ['-config', path]);
-      await process.logged(/are not the members of the cluster/);
+      await process.event('configured_peers_differ');
       const { members, hasQuorum } = await until('its status', () => cluster.client(node).status());
       await stopsCleanly(process, 'SIGTERM');
       assert.deepEqual([members.map(({ nodeId }) => nodeId), hasQuorum], [['node1', 'node2', 'node3'], false]);
@@ -794,7 +794,8 @@ describe('strangers', () => {
       rmSync(cluster.nodes[2].dataDir, { recursive: true });
       writeFileSync(cluster.nodes[2].configPath, cluster.config(cluster.nodes[2]).replaceAll('node1', 'node8'));
       cluster.startNode(2);
-      await until('a log line about the members', () => cluster.nodes.some((node) => /different peers|not among the peers|check node_id|looks for/.test(node.process.stderr)));
+      const reason = /different peers|not among the peers|check node_id|looks for/;
+      await until('a log line about the members', () => cluster.nodes.some((node) => node.process.events(['peer_stream_refused', 'refused_by_peer'], { reason }).length > 0));
       const leader = await until('the leader of the two', async () => {
         const statuses = await Promise.all(cluster.nodes.slice(0, 2).map((node) => cluster.status(node)));
         return cluster.nodes[statuses.findIndex((status) => status.role === 'leader' && status.hasQuorum)];
@@ -816,7 +817,7 @@ describe('strangers', () => {
       rmSync(cluster.nodes[0].dataDir, { recursive: true });
       cluster.startNode(0);
       cluster.startNode(1);
-      await cluster.nodes[0].process.logged(/"have_data":"node2","missing":"node3"/);
+      await cluster.nodes[0].process.event('waiting_for_leader', { have_data: 'node2', missing: 'node3' });
       // Many election timeouts: nothing may happen, which takes time to see.
       await delay(2500);
       for (const node of cluster.running) assert.equal((await cluster.status(node)).leaderId, '');

@@ -71,7 +71,7 @@ describe('members', () => {
   async function ended(node) {
     const { code } = await until(`${node.id} to end`, () => node.process.result, { timeout: 30000 });
     assert.equal(code, 0, node.process.stderr.slice(-2000));
-    assert.match(node.process.stderr, /was removed from the cluster/);
+    assert.equal(node.process.events('node_removed').length, 1, node.process.stderr.slice(-2000));
   }
 
   // A node keeps the names of members for ever, 4096 at most.
@@ -88,7 +88,7 @@ describe('members', () => {
     const added = [await cluster.enlist(), await cluster.enlist()];
     const senders = await load('growing');
     added.forEach((node) => cluster.startNode(node.index));
-    await added[0].process.logged(/is not a member of the cluster yet/);
+    await added[0].process.event('not_a_member');
     await succeed('add', ...added.map(named));
     await votersAre(cluster.nodes);
     const leader = await cluster.leader();
@@ -111,7 +111,7 @@ describe('members', () => {
     const { code } = await node.process.exited;
     assert.equal(code, 0);
     assert.match(node.process.stderr, /this node was removed from its cluster/);
-    assert.doesNotMatch(node.process.stderr, /"msg":"serving"/);
+    assert.deepEqual(node.process.events('serving'), []);
   });
 
   test('what is asked for in vain says why', async () => {
@@ -180,7 +180,7 @@ describe('members', () => {
     const founder = cluster.running.find((node) => !node.join);
     await cluster.stopNode(founder.index);
     cluster.startNode(founder.index);
-    await founder.process.logged(/are not the members of the cluster/);
+    await founder.process.event('configured_peers_differ');
     await cluster.ready(founder);
     const metrics = await (await fetch(`http://${founder.http}/metrics`)).text();
     assert.match(metrics, /^raftogram_config_peers_differ 1$/m);
@@ -284,7 +284,7 @@ describe('members that were away', () => {
     const [node] = cluster.followersOf(await cluster.leader());
     await cluster.stopNode(node.index);
     writeFileSync(node.configPath, cluster.config.call({ nodes: [node], extra: '' }, node));
-    await cluster.startNode(node.index).process.logged(/are not the members of the cluster/);
+    await cluster.startNode(node.index).process.event('configured_peers_differ');
     await cluster.ready(node);
     await hearsAll(node);
     await cluster.kill((await cluster.leader()).index);

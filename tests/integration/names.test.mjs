@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, test } from 'node:test';
 import { BUILD, Cluster, until } from './lib/cluster.mjs';
+import { events } from './lib/log.mjs';
 import { ROOT_RUNS, runs } from './lib/needs.mjs';
 
 const DNS = '127.0.0.53';
@@ -207,8 +208,8 @@ if (process.env.RAFTOGRAM_NAMES_INSIDE === undefined) {
       const others = cluster.nodes.slice(1);
       const { length } = others[0].process.stderr;
       cluster.startNode(node.index);
-      await until('the others to have dialled it again', () => others[0].process.stderr.slice(length)
-        .split('\n').some((line) => line.includes('stream to peer is established') && line.includes('"peer":"node1"')));
+      await until('the others to have dialled it again', () =>
+        events(others[0].process.stderr.slice(length), 'peer_stream_established', { peer: 'node1' }).length > 0);
       assert.ok(node.process.isRunning);
       dns.isSilent = false;
       await cluster.ready(node);
@@ -218,10 +219,10 @@ if (process.env.RAFTOGRAM_NAMES_INSIDE === undefined) {
     test('a name that does not exist is told, in a few lines', async () => {
       const cluster = await createNamed('nowhere.example');
       cluster.startNode(0);
-      await cluster.nodes[0].process.logged(/cannot reach peer.*node2\.nowhere\.example cannot be looked up: /);
+      await cluster.nodes[0].process.event('peer_unreachable', { reason: /node2\.nowhere\.example cannot be looked up: / });
       const { process } = cluster.nodes[0];
       await until('some more tries', () => dns.questions > 40);
-      assert.ok(process.stderr.split('cannot reach peer').length <= 5, process.stderr);
+      assert.ok(process.events('peer_unreachable').length <= 4, process.stderr);
       await cluster.destroy();
     });
   });

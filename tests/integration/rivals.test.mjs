@@ -6,7 +6,9 @@ import { after, before, beforeEach, describe, test } from 'node:test';
 import { Cluster, Process, freePorts, until } from './lib/cluster.mjs';
 import { Senders } from './lib/load.mjs';
 
-const lines = (process, ...words) => process.stderr.split('\n').filter((line) => words.every((word) => line.includes(word)));
+// The lines with one of these events whose reason has all these words.
+const lines = (process, names, words, fields) => process.events(names, fields).filter(({ reason }) => words.every((word) => reason.includes(word)));
+const REFUSALS = ['peer_stream_refused', 'refused_by_peer', 'peer_stream_lost'];
 
 // Another process that is configured as `node`, with addresses of its own.
 async function startRival(cluster, node, name, dataDir) {
@@ -23,13 +25,12 @@ async function startRival(cluster, node, name, dataDir) {
 }
 
 async function bothAreTold(refusers, node, rival) {
+  const words = [`two processes have node_id ${node.id}`, `listens on ${node.raft}`, `listens on ${rival.raft}`];
   for (const refuser of refusers) {
-    await until(`${refuser.id} to refuse`, () => lines(refuser.process, 'refused a stream', `two processes have node_id ${node.id}`,
-      `listens on ${node.raft}`, `listens on ${rival.raft}`).length === 1);
-    await until('the rival to be refused', () => lines(rival.process, 'peer refuses this node', `two processes have node_id ${node.id}`,
-      `"peer":"${refuser.id}"`, `listens on ${node.raft}`, `listens on ${rival.raft}`).length === 1);
+    await until(`${refuser.id} to refuse`, () => lines(refuser.process, 'peer_stream_refused', words).length === 1);
+    await until('the rival to be refused', () => lines(rival.process, 'refused_by_peer', words, { peer: refuser.id }).length === 1);
   }
-  await until(`${node.id} to hear of it`, () => lines(node.process, "two processes have this node's id", rival.raft).length >= 1);
+  await until(`${node.id} to hear of it`, () => lines(node.process, 'node_id_in_use', [rival.raft]).length >= 1);
 }
 
 describe('two processes with one node_id', () => {
@@ -70,7 +71,7 @@ describe('two processes with one node_id', () => {
       assert.deepEqual([...senders.codes.keys()].filter((code) => /ABORTED|DEADLINE|UNKNOWN/.test(code)), [], JSON.stringify([...senders.codes]));
       await senders.verify();
       assert.equal((await cluster.status(leader)).term, term);
-      assert.equal(lines(leader.process, 'two processes have node_id').length, kind === 'an empty data_dir' ? 1 : 2);
+      assert.equal(lines(leader.process, REFUSALS, ['two processes']).length, kind === 'an empty data_dir' ? 1 : 2);
     });
   }
 
@@ -83,7 +84,7 @@ describe('two processes with one node_id', () => {
       await cluster.ready(node);
       assert.ok(Date.now() - begin < 9000);
     }
-    assert.equal(lines(node.process, 'two processes').length, 0);
+    assert.deepEqual([...node.process.events('node_id_in_use'), ...lines(node.process, REFUSALS, ['two processes'])], []);
   });
 });
 
@@ -96,13 +97,13 @@ describe('two processes with one node_id while the cluster is founded', () => {
     const [first, second, third] = cluster.nodes;
     cluster.startNode(0);
     cluster.startNode(1);
-    await first.process.logged(/stream from peer began/);
+    await first.process.event('peer_stream_began');
     const rival = await startRival(cluster, second, 'rival', join(cluster.dir, 'rival-data'));
     await bothAreTold([first], second, rival);
     cluster.startNode(2);
     await cluster.leader();
     await cluster.ready(third);
-    assert.equal(lines(rival.process, 'this node leads').length, 0);
+    assert.equal(rival.process.events('became_leader').length, 0);
     await rival.process.stop();
   });
 });

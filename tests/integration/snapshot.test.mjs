@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { Cluster, delay, until } from './lib/cluster.mjs';
 import { Follower, Senders, fill } from './lib/load.mjs';
+import { events } from './lib/log.mjs';
 
 // Small enough that a test sees many compactions; the log is cut in segments of 4 MiB.
 const extra = `raft: {snapshot_interval: 1s, snapshot_threshold: 100, trailing_logs: 50}`;
@@ -94,7 +95,7 @@ describe('snapshots', () => {
     cluster.startNode(node.index);
     let peak = 0;
     const timer = setInterval(() => { peak = Math.max(peak, anonymous(node)); }, 20);
-    await node.process.logged(/a snapshot is installed/, { timeout: 120000 });
+    await node.process.event('snapshot_installed', {}, { timeout: 120000 });
     await caughtUp(cluster, node);
     clearInterval(timer);
     t.diagnostic(`peak of anonymous memory ${peak} KiB`);
@@ -111,7 +112,7 @@ describe('snapshots', () => {
     await cluster.kill(node.index);
     rmSync(node.dataDir, { recursive: true });
     cluster.startNode(node.index);
-    await node.process.logged(/a snapshot is installed/, { timeout: 120000 });
+    await node.process.event('snapshot_installed', {}, { timeout: 120000 });
     await caughtUp(cluster, node);
     const leader = await cluster.leader();
     const other = cluster.nodes.find((n) => n !== leader && n !== node);
@@ -136,7 +137,7 @@ describe('snapshots', () => {
     await fill(cluster, { channelId: 'watched', count: 10000, bytes: 1000, from: 10 });
     await cutBehind(cluster, await number(cluster, await cluster.leader(), 'lastIndex') - 5000);
     node.process.resume();
-    await node.process.logged(/a snapshot is installed/, { timeout: 120000 });
+    await node.process.event('snapshot_installed', {}, { timeout: 120000 });
     await until('all messages', () => watcher.sequences.length >= 10010, { timeout: 120000 });
     await watcher.stop();
     watcher.assertExactlyOnceInOrder(10010);
@@ -157,7 +158,7 @@ describe('snapshots under kills', () => {
     await cluster.kill(node.index);
     rmSync(node.dataDir, { recursive: true });
     cluster.startNode(node.index);
-    await node.process.logged(/receiving a snapshot/, { timeout: 120000 });
+    await node.process.event('snapshot_receiving', {}, { timeout: 120000 });
   };
 
   test('a receiver that is killed again and again goes on where it was', async (t) => {
@@ -168,10 +169,9 @@ describe('snapshots under kills', () => {
       await delay(10 + 40 * i);
       await cluster.kill(node.index);
       cluster.startNode(node.index);
-      await node.process.logged(/receiving a snapshot|stream to peer is established/);
-      if (i < 7) await until('a transfer or its end', () =>
-        /receiving a snapshot|boot.*snapshot|"stream from peer began"/.test(node.process.stderr));
-      if (/goes on where it ended/.test(node.process.stderr)) resumed += 1;
+      await node.process.event(['snapshot_receiving', 'peer_stream_established']);
+      if (i < 7) await node.process.event(['snapshot_receiving', 'snapshot_install_completed', 'peer_stream_began']);
+      if (node.process.events('snapshot_resumed').length > 0) resumed += 1;
     }
     await caughtUp(cluster, node);
     t.diagnostic(`resumed ${resumed} times`);
@@ -226,8 +226,14 @@ describe('damage', () => {
     closeSync(fd);
   };
 
+  const SET_ASIDE = ['log_set_aside', 'store_set_aside', 'log_and_store_set_aside'];
+
+  // A fault inside LMDB ends the process with a plain error message instead of a log line.
+  const assertEndedOfDamage = ({ process }) => assert.ok(process.events(['store_damage_exit', 'store_damaged']).length > 0
+    || /^raftogram: .*(damaged|checked at the next start)/m.test(process.stderr), process.stderr.slice(-2000));
+
   // It may notice at the start or by its scrub; then it ends, and is started again.
-  const heals = async (name, sign, hurt) => {
+  const heals = async (name, signs, hurt) => {
     const node = await follower(cluster);
     await cluster.ready(node);
     await cluster.kill(node.index);
@@ -236,10 +242,10 @@ describe('damage', () => {
     cluster.startNode(node.index);
     await until(`${name} to be noticed and healed`, async () => {
       if (!node.process.isRunning) {
-        assert.match(node.process.stderr, /damaged|checked at the next start/);
+        assertEndedOfDamage(node);
         cluster.startNode(node.index);
       }
-      return sign.test(readFileSync(node.logPath, 'utf8').slice(before));
+      return events(readFileSync(node.logPath, 'utf8').slice(before), signs).length > 0;
     }, { timeout: 120000, every: 100 });
     await caughtUp(cluster, node);
     await compare(cluster, 'kept', 5000);
@@ -248,7 +254,7 @@ describe('damage', () => {
   const segments = (node) => readdirSync(join(node.dataDir, 'log')).filter((name) => name.startsWith('log-')).sort();
 
   // One byte alone may be one that nothing uses: most of a page of large rows is at its end.
-  test('flipped bytes all over the store', () => heals('the store', /set aside/, (node) => {
+  test('flipped bytes all over the store', () => heals('the store', SET_ASIDE, (node) => {
     const path = join(node.dataDir, 'store', 'data.mdb');
     const pages = Math.floor(statSync(path).size / 4096);
     for (let i = 1; i < 40; i += 1) flip(path, Math.floor(pages / 40) * i * 4096 + 2000 + 50 * i);
@@ -257,7 +263,7 @@ describe('damage', () => {
   test('a flipped byte in the log', async () => {
     // The node may have come back with an empty log just now.
     await fill(cluster, { channelId: 'more', count: 200, bytes: 512 });
-    await heals('the log', /nothing is lost|set aside/, (node) => {
+    await heals('the log', ['log_damage_dropped', ...SET_ASIDE], (node) => {
       // In a payload, wherever the log has one: the rest of a segment is empty.
       for (const name of segments(node)) {
         const path = join(node.dataDir, 'log', name);
@@ -268,11 +274,11 @@ describe('damage', () => {
     });
   });
 
-  test('a store that is gone', () => heals('no store', /set aside/, (node) => {
+  test('a store that is gone', () => heals('no store', SET_ASIDE, (node) => {
     rmSync(join(node.dataDir, 'store'), { recursive: true });
   }));
 
-  test('a log that is gone', () => heals('no log', /set aside/, (node) => {
+  test('a log that is gone', () => heals('no log', SET_ASIDE, (node) => {
     rmSync(join(node.dataDir, 'log'), { recursive: true });
   }));
 
@@ -304,7 +310,7 @@ describe('damage', () => {
     await cluster.client(node).all('kept', { deadline: 10000 }).catch(() => {});
     await until('the node to end', () => !node.process.isRunning, { timeout: 120000 });
     assert.equal(node.process.result.code, 1);
-    assert.match(node.process.stderr, /store is damaged|checked at the next start/);
+    assertEndedOfDamage(node);
     cluster.startNode(node.index);
     await caughtUp(cluster, node);
     await compare(cluster, 'kept', 5000);
