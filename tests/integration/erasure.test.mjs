@@ -98,7 +98,7 @@ describe('Compact', () => {
     const { code, stderr } = await ctl(cluster, 'compact', node.id);
     assert.equal(code, 0);
     assert.ok(stderr.includes(folder), stderr);
-    await node.process.logged(/damaged_not_erased/);
+    await node.process.event('damaged_not_erased');
     assert.equal(holders('QUARANTINED').length, 1);
   });
 
