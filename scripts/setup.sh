@@ -162,7 +162,6 @@ setup_tools() {
     setup_go
     setup_go_tools
     setup_venv "$TOOLS/python" "$PYTHON_PACKAGES"
-    setup_helm
     setup_promtool
 }
 

@@ -3,7 +3,7 @@
 set -euo pipefail
 
 known_stages() {
-    echo unit layers format lint integration e2e compat chaos asan tsan integration_asan package
+    echo unit layers format lint integration e2e compat chaos asan tsan integration_asan kubernetes package
 }
 
 run_ctest() {
@@ -88,6 +88,16 @@ stage_e2e() {
 # Today's build against the released ones. Exits with 77 where there is no git history to build them from.
 stage_compat() {
     RAFTOGRAM_BUILD=$PWD/$BUILD tests/compat/run
+}
+
+# The manifests and the Helm chart. It comes late, so that Helm is built in the background.
+stage_kubernetes() {
+    setup_helm
+    ensure_node_modules
+    (
+        cd tests/kubernetes
+        RAFTOGRAM_BUILD=$OLDPWD/$BUILD node ../run_files.mjs
+    )
 }
 
 # The same tree gives the same release, and its packages do what an operator expects.

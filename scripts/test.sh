@@ -19,6 +19,9 @@ prepare() {
         configure tsan
         ninja -C "$BUILD_TSAN" thread_tests
     fi
+    if [[ " $* " == *" kubernetes "* ]]; then
+        setup_helm
+    fi
     if [[ " $* " == *" package "* ]]; then
         do_release
         touch "$PREPARED"
@@ -52,7 +55,7 @@ tell_second_tries() {
 run_stage() {
     local stage=$1 begin=$SECONDS status
     say "test: $stage"
-    [[ $stage != *san* && $stage != package ]] || await_prepared
+    [[ $stage != *san* && $stage != kubernetes && $stage != package ]] || await_prepared
     # `set -e` would not hold inside a stage that stands in a condition.
     set +e
     (

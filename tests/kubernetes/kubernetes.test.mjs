@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { until } from './lib/cluster.mjs';
-import { Client } from './lib/messenger.mjs';
-import { ROOT_RUNS, needs, runs } from './lib/needs.mjs';
-import { BUILD, ROOT } from './lib/paths.mjs';
-import { Pods, killPods } from './lib/pods.mjs';
+import { until } from '../integration/lib/cluster.mjs';
+import { Client } from '../integration/lib/messenger.mjs';
+import { ROOT_RUNS, needs, runs } from '../integration/lib/needs.mjs';
+import { BUILD, ROOT } from '../integration/lib/paths.mjs';
+import { Pods, killPods } from '../integration/lib/pods.mjs';
 
 const VERSIONS = ['1.27', '1.37']; // of Kubernetes: the oldest and the newest
 const CHART = join(ROOT, 'conf/kubernetes/chart');
