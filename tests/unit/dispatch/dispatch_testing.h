@@ -92,8 +92,8 @@ static inline void no_peer_counts(void *context, struct dispatch_peer_counts *ou
         (struct dispatch_peer_counts){.messages_sent = 11, .messages_dropped = 12, .connects = 13};
 }
 
-static inline int compact(void *context, void (*done)(void *work, int rc, const char *reason),
-                          void *work)
+static inline int compact(void *context, bool is_erasing,
+                          void (*done)(void *work, int rc, const char *reason), void *work)
 {
     done(work, 0, "");
     return 0;
