@@ -84,9 +84,9 @@ _Noreturn void store_fault_exit(const struct store_guard *guard, const char *rea
     store_fault_mark(guard);
     char line[1024];
     size_t used = 0;
-    const char *parts[] = {"raftogram: ", guard->path, ": ", reason,
-                           guard->dir_fd >= 0 ? "; the store is checked at the next start\n"
-                                              : "\n"};
+    const char *parts[] = {
+        "raftogram: ", guard->path, ": ", reason,
+        guard->dir_fd >= 0 ? "; the store is checked at the next start (store_fault)\n" : "\n"};
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
         used = add_text(line, used, sizeof(line), parts[i]);
     }

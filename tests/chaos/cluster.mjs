@@ -12,8 +12,8 @@ import { Proxy } from './proxy.mjs';
 export { delay, until };
 
 const DAMAGE_EVENTS = ['log_damaged', 'store_damaged', 'store_damage_exit', 'row_damaged', 'rows_missing'];
-// A node that cannot read a page of its store exits at once, with a plain line that names the file.
-const STORE_FAULT = /^raftogram: \S+\.mdb: .*/m;
+// A node that cannot read a page of its store exits at once, with a plain line that ends in this key.
+const STORE_FAULT = /^.*\(store_fault\)$/m;
 
 // No node outlives us, whatever ends us.
 const TIED = existsSync('/usr/bin/setpriv') ? ['/usr/bin/setpriv', '--pdeathsig', 'KILL'] : [];
