@@ -168,6 +168,9 @@ static void append_body_fields(const struct session *session, struct buf *out)
     } else if (session->wire.filter.head.minor > 0) {
         buf_append_text(out, "transfer-encoding: chunked\r\n");
     }
+    if (answer->is_stream) {
+        buf_append_text(out, "x-accel-buffering: no\r\n"); /* or nginx holds the pieces back */
+    }
     if (answer->is_packed) {
         buf_append_text(out, "content-encoding: gzip\r\n");
     }

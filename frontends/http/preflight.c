@@ -18,6 +18,6 @@ void preflight_serve(const struct session *session, struct answer *answer)
                     "access-control-allow-methods: GET, HEAD, POST\r\n"
                     "access-control-allow-headers: content-type, authorization, last-event-id, "
                     "connect-protocol-version, connect-timeout-ms, connect-content-encoding, "
-                    "connect-accept-encoding, content-encoding\r\n"
+                    "connect-accept-encoding, content-encoding, traceparent, tracestate\r\n"
                     "access-control-max-age: 7200\r\n"); /* the most that Chromium keeps */
 }

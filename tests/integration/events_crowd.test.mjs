@@ -24,7 +24,10 @@ class Counter {
     this.socket.on('data', (text) => {
       const lines = (this.rest + text).split('\n');
       this.rest = lines.pop();
-      for (const line of lines) if (line.startsWith('id: ')) this.ids.push(Number(line.slice(line.lastIndexOf('=') + 1)));
+      for (const line of lines) {
+        if (line.startsWith('event: ')) this.isMessage = line === 'event: message';
+        else if (this.isMessage && line.startsWith('id: ')) this.ids.push(Number(line.slice(line.lastIndexOf('=') + 1)));
+      }
     });
     this.socket.write(`GET /v1/events?channel=${channel}&encoding=text HTTP/1.1\r\nHost: localhost\r\n\r\n`);
   }

@@ -26,6 +26,7 @@ struct events {
     bool has_head;       /* it was sent */
     bool is_sending;     /* the socket has not taken the last piece */
     bool is_over;        /* the stream ends when the last piece is sent */
+    bool is_cursor_sent;
     unsigned stalls;
 };
 
@@ -41,6 +42,15 @@ static void append_message(struct events *events, struct bytes message, struct b
     json_append_string(out, bytes_of_text(channel->channel_id));
     buf_append_byte(out, ',');
     buf_append(out, (const char *)message.data + 1, message.size - 1); /* without its brace */
+    buf_append_text(out, "\n\n");
+}
+
+/* EventSource stores the id of an event without data and dispatches nothing. The name keeps clients
+ * that do dispatch it from taking it for a message. */
+static void append_cursor(const struct events *events, struct buf *out)
+{
+    buf_append_text(out, "event: cursor\nid: ");
+    cursor_append(&events->cursor, out);
     buf_append_text(out, "\n\n");
 }
 
@@ -85,7 +95,6 @@ static void make_head(struct answer *answer)
     answer->status = 200;
     answer->content_type = "text/event-stream";
     answer->is_stream = true;
-    buf_append_text(&answer->fields, "x-accel-buffering: no\r\n"); /* for nginx */
 }
 
 static int write_head(struct events *events)
@@ -186,6 +195,11 @@ static void on_opened(struct feed *feed, struct feed_source *source)
 {
     struct events *events = CONTAINER_OF(feed, struct events, feed);
     memcpy(events->cursor.cluster_id, source->cluster_id, sizeof(source->cluster_id));
+    if (!events->is_cursor_sent && !events->is_over) {
+        events->is_cursor_sent = true;
+        append_cursor(events, &events->piece);
+        wake(events);
+    }
 }
 
 static void on_page(struct feed *feed)
