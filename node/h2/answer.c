@@ -273,10 +273,11 @@ static void add_answer(struct headers *headers, const struct h2_answer *answer)
     }
 }
 
-static void add_first(struct headers *headers, const char *http_status)
+static void add_first(struct headers *headers, const struct h2_call *call, const char *http_status)
 {
     add_text(headers, ":status", http_status);
-    add_text(headers, "content-type", "application/grpc");
+    add_text(headers, "content-type",
+             call->response_type != NULL ? call->response_type : "application/grpc");
 }
 
 /* ---- sending ---- */
@@ -362,7 +363,7 @@ static void submit(struct h2_call *call)
     struct headers headers = {.count = 0};
     const nghttp2_data_provider provider = {.source.ptr = call, .read_callback = read_message};
     bool is_status_alone = call->is_finishing && !call->outgoing.is_set && !call->is_headers_wanted;
-    add_first(&headers, "200");
+    add_first(&headers, call, "200");
     if (is_status_alone) {
         add_answer(&headers, &call->answer);
         call->is_answered = true;
@@ -437,7 +438,7 @@ void h2_call_refuse(struct h2_call *call, const char *http_status, const char *m
     call->is_finishing = true;
     call->is_submitted = true;
     call->is_answered = true;
-    add_first(&headers, http_status);
+    add_first(&headers, call, http_status);
     add_text(&headers, "grpc-status", "13");
     add_text(&headers, "grpc-message", message);
     (void)nghttp2_submit_response(call->connection->session, call->stream_id, headers.list,

@@ -170,6 +170,7 @@ struct h2_call {
     /* Request headers, until the call begins. */
     bool is_post;
     bool is_grpc;
+    const char *response_type; /* static; NULL: the request has no content-type */
     bool is_timeout_bad;
     enum h2_encoding encoding;
     size_t header_bytes;
@@ -321,6 +322,8 @@ void h2_base64(struct bytes data, struct buf *out);
 bool h2_parse_timeout(struct bytes text, uint64_t *out_ns);
 /* Returns whether the type is application/grpc, alone or with +subtype or ;parameters. */
 bool h2_is_grpc_type(struct bytes type);
+/* Returns the response's content-type: application/grpc, with the request's +json or +proto. */
+const char *h2_response_type(struct bytes request_type);
 enum h2_encoding h2_parse_encoding(struct bytes name);
 
 #endif

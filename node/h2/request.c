@@ -89,6 +89,7 @@ static void take_header(struct h2_call *call, const uint8_t *name, size_t name_s
         call->is_post = bytes_equal(value, bytes_of_text("POST"));
     } else if (is_name(name, name_size, "content-type")) {
         call->is_grpc = h2_is_grpc_type(value);
+        call->response_type = h2_response_type(value);
     } else if (is_name(name, name_size, "grpc-timeout")) {
         take_timeout(call, value);
     } else if (is_name(name, name_size, "grpc-encoding")) {

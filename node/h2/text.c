@@ -97,6 +97,20 @@ bool h2_is_grpc_type(struct bytes type)
     return type.size == size || text[size] == '+' || text[size] == ';';
 }
 
+const char *h2_response_type(struct bytes request_type)
+{
+    static const char *const types[] = {"application/grpc+json", "application/grpc+proto"};
+    const char *text = request_type.data;
+    for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+        size_t size = strlen(types[i]);
+        if (request_type.size >= size && strncasecmp(text, types[i], size) == 0 &&
+            (request_type.size == size || text[size] == ';' || text[size] == ' ')) {
+            return types[i];
+        }
+    }
+    return "application/grpc";
+}
+
 enum h2_encoding h2_parse_encoding(struct bytes name)
 {
     if (bytes_equal(name, bytes_of_text("identity"))) {

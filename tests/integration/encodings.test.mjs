@@ -204,15 +204,15 @@ describe('JSON over gRPC', () => {
   });
 
   for (const contentType of ['application/grpc', 'application/grpc+json', 'application/grpc+proto']) {
-    test(`${contentType} is answered with application/grpc in the request's encoding`, async () => {
+    test(`${contentType} is echoed, and the response is in the request's encoding`, async () => {
       const options = { headers: { 'content-type': contentType } };
       const answer = await http2Call(node.grpc, `${MESSENGER}/ReadHistory`, frame('{"channel_id":"c","limit":1}'), options);
       assert.equal(answer.headers[':status'], 200);
-      assert.equal(answer.headers['content-type'], 'application/grpc');
+      assert.equal(answer.headers['content-type'], contentType);
       assert.equal(answer.trailers['grpc-status'], '0');
       assert.equal(JSON.parse(answer.bodies[0]).messages[0].sequence, '1');
       const binary = await http2Call(node.grpc, `${MESSENGER}/ReadHistory`, frame(fieldBytes(1, 'c')), options);
-      assert.equal(binary.headers['content-type'], 'application/grpc');
+      assert.equal(binary.headers['content-type'], contentType);
       assert.equal(binary.bodies[0][0], 0x0a);
       const kv = await http2Call(node.grpc, '/phalanx.KV/Read', frame('{"key":"empty"}'), options);
       assert.deepEqual(JSON.parse(kv.bodies[0]), { value: '', found: true, leader_addr: '', error: '' });

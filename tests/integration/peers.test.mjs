@@ -118,9 +118,9 @@ describe('phalanx.Consensus from a stranger', () => {
     });
   }
 
-  test('a JSON answer is in snake_case with its content-type application/grpc', async () => {
+  test('a JSON answer is in snake_case with the content-type of its request', async () => {
     const answer = await http2Call(leader.raft, '/phalanx.Consensus/RequestVote', frame('{"term":"5","candidate_id":"x"}'), { headers: { 'content-type': 'application/grpc+json' } });
-    assert.equal(answer.headers['content-type'], 'application/grpc');
+    assert.equal(answer.headers['content-type'], 'application/grpc+json');
     assert.equal(answer.trailers['grpc-status'], '0');
     const body = JSON.parse(answer.bodies[0]);
     assert.equal(body.vote_granted, false);
