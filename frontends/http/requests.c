@@ -137,7 +137,9 @@ static bool serve_request(struct session *session, const struct request *request
     if (connect_has_path(request->path)) {
         return serve_call(request, answer);
     }
-    if (request->is_over && (route == NULL || !route->is_probe)) {
+    if (request->is_over && events_is_request(request)) {
+        events_answer_retry("too many connections: try again later", answer);
+    } else if (request->is_over && (route == NULL || !route->is_probe)) {
         answer_error(answer, 503, "too many connections: try again later");
     } else if (head->method != HTTP_METHOD_GET && head->method != HTTP_METHOD_HEAD) {
         refuse_method(answer);
@@ -190,6 +192,8 @@ static void refuse_caller(const struct request *request, const struct dispatch_s
     if (connect_has_path(request->path)) {
         connect_answer_status(status, answer);
         body_drop(request->session);
+    } else if (events_is_request(request)) {
+        events_refuse_caller(status, answer);
     } else {
         identity_refuse(status, answer);
     }

@@ -15,6 +15,7 @@
 #define COMMENT_S 15                /* interval of comments, which keep proxies from hanging up */
 #define STALLS_MAX 4                /* intervals without progress before the connection ends */
 #define RETRY_MS 1000               /* time until the browser comes back */
+#define REFUSED_RETRY_MS 2000       /* the same after a refusal at a limit */
 #define EVENT_BYTES_MAX (64u << 10) /* events are gathered up to this size, then sent together */
 
 struct events {
@@ -304,6 +305,30 @@ static int open_feed(struct events *events, const struct session *session,
                      count, format);
 }
 
+bool events_is_request(const struct request *request)
+{
+    enum http_method method = request->head->method;
+    return strcmp(request->path, EVENTS_PATH) == 0 &&
+           (method == HTTP_METHOD_GET || method == HTTP_METHOD_HEAD);
+}
+
+void events_answer_retry(const char *why, struct answer *answer)
+{
+    answer->status = 200;
+    answer->content_type = "text/event-stream";
+    buf_append_text(&answer->fields, "x-accel-buffering: no\r\n");
+    buf_printf(&answer->body, ": %s\nretry: %d\n", why, REFUSED_RETRY_MS);
+}
+
+void events_refuse_caller(const struct dispatch_status *status, struct answer *answer)
+{
+    if (is_passing(status->code)) {
+        events_answer_retry(status->message, answer);
+    } else {
+        identity_refuse(status, answer);
+    }
+}
+
 bool events_serve(const struct request *request, struct answer *answer)
 {
     struct session *session = request->session;
@@ -332,7 +357,7 @@ bool events_serve(const struct request *request, struct answer *answer)
     if (rc == ERR_INVALID) {
         answer_error(answer, 400, fault);
     } else if (rc != 0) {
-        answer_error(answer, 503, "this node has no memory left for the stream: try again later");
+        events_answer_retry("this node has no memory left for the stream: try again later", answer);
     } else if (is_ended) {
         answer->status = 204; /* EventSource stops */
     } else {

@@ -14,6 +14,14 @@
 
 #define EVENTS_PATH "/v1/events"
 
+/* True for a GET or HEAD of EVENTS_PATH. */
+bool events_is_request(const struct request *request);
+/* Refuses for now: 200 with `retry:`, then the end. EventSource stops for good at any other status.
+ * `why` is one line. */
+void events_answer_retry(const char *why, struct answer *answer);
+/* Refuses a caller: for now if a limit was reached, else as identity_refuse() does. */
+void events_refuse_caller(const struct dispatch_status *status, struct answer *answer);
+
 /* Serves a GET or HEAD. False: `answer` is the answer. True: it comes piece by piece. */
 bool events_serve(const struct request *request, struct answer *answer);
 

@@ -29,8 +29,10 @@ static void run_done(struct task *task)
     struct ws *ws = awaited->ws;
     ws->is_login_awaited = false;
     ws->caller.principal = awaited->login.principal;
-    if (awaited->login.status.code != DISPATCH_OK) {
+    if (awaited->login.status.code == DISPATCH_UNAUTHENTICATED) {
         ws_close(ws, WS_CLOSE_LOGGED_OUT, "wrong name or password", false);
+    } else if (awaited->login.status.code != DISPATCH_OK) {
+        ws_close(ws, WS_CLOSE_OVERLOADED, "too many logins at once: try again later", false);
     } else if (!dispatch_take_seat(ws->frontend->dispatch, &ws->caller, &ws->seat,
                                    &awaited->login.status)) {
         ws_close(ws, WS_CLOSE_OVERLOADED, "too many connections of this client", false);
@@ -209,7 +211,10 @@ void ws_authenticate(struct ws_reply *reply, const json_t *params)
     (void)dispatch_login(ws->frontend->dispatch, &credential, &login); /* a token needs no thread */
     if (login.status.code != DISPATCH_OK) {
         ws_reply_status(reply, &login.status);
-        if (++ws->failed_logins >= WS_FAILED_LOGINS_MAX) {
+        if (login.status.code != DISPATCH_UNAUTHENTICATED) {
+            ws_close(ws, WS_CLOSE_OVERLOADED, "the token cannot be checked now: try again later",
+                     false);
+        } else if (++ws->failed_logins >= WS_FAILED_LOGINS_MAX) {
             ws_close(ws, WS_CLOSE_POLICY, "too many wrong tokens", false);
         }
         return;
