@@ -10,6 +10,7 @@
 #include "descriptors.h"
 #include "dispatch/dispatch.h"
 #include "h2/h2.h"
+#include "health/health.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -160,8 +161,5 @@ void health_start(struct grpc_frontend *frontend);
 void health_refresh(struct grpc_frontend *frontend);
 /* Called after the server has stopped. */
 void health_stop(struct grpc_frontend *frontend);
-/* Returns a Grpc__Health__V1__HealthCheckResponse__ServingStatus; SERVICE_UNKNOWN for an unknown
- * service. */
-int health_status(const char *service, bool is_ready, bool is_closing);
 
 #endif

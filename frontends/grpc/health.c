@@ -5,43 +5,6 @@
 
 #include <string.h>
 
-#define STATUS(name) GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__##name
-
-/* `needs_leader`: works only on a node that is ready. "" is the process. */
-static const struct {
-    const char *name;
-    bool needs_leader;
-} services[] = {
-    {"", false},
-    {"raftogram.v1.Cluster", false},
-    {"raftogram.v1.Messenger", true},
-    {"phalanx.KV", true},
-};
-
-#define SERVICE_COUNT (sizeof(services) / sizeof(services[0]))
-
-/* Returns this table's name, so that a watch need not copy the client's. */
-static const char *find_service(const char *name)
-{
-    for (size_t i = 0; i < SERVICE_COUNT; i++) {
-        if (strcmp(services[i].name, name) == 0) {
-            return services[i].name;
-        }
-    }
-    return NULL;
-}
-
-int health_status(const char *service, bool is_ready, bool is_closing)
-{
-    for (size_t i = 0; i < SERVICE_COUNT; i++) {
-        if (service != NULL && strcmp(services[i].name, service) == 0) {
-            bool is_serving = !is_closing && (is_ready || !services[i].needs_leader);
-            return is_serving ? STATUS(SERVING) : STATUS(NOT_SERVING);
-        }
-    }
-    return STATUS(SERVICE_UNKNOWN);
-}
-
 static int current_status(struct grpc_frontend *frontend, const char *service)
 {
     struct dispatch_node_status node;
@@ -59,9 +22,10 @@ static Grpc__Health__V1__HealthCheckResponse make_response(int status)
 /* Returns the service's name in the table; NULL for an unknown service. Frees the request. */
 static const char *take_service(ProtobufCMessage *request)
 {
-    const char *service = find_service(((Grpc__Health__V1__HealthCheckRequest *)request)->service);
+    const struct health_service *service =
+        health_find_service(((Grpc__Health__V1__HealthCheckRequest *)request)->service);
     protobuf_c_message_free_unpacked(request, NULL);
-    return service;
+    return service != NULL ? service->name : NULL;
 }
 
 /* ---- Check ---- */

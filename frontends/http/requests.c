@@ -33,9 +33,16 @@ static void answer_refusal(const struct session *session, struct answer *answer)
     const struct http_filter *filter = &session->wire.filter;
     const struct http_head *head = &filter->head;
     if (filter->is_gathered) {
-        const char *message =
-            head->status == 413 ? body_too_large_text(session->frontend) : head->message;
+        struct http_head asked; /* the refusal has replaced the filter's head */
+        http_head_read(buf_bytes(&filter->text), &asked);
+        const char *message = head->message;
+        if (head->status == 413) {
+            message = bytes_equal(asked.path, bytes_of_text(connect_health_method.path))
+                          ? "too large: a health check holds only the name of a service"
+                          : body_too_large_text(session->frontend);
+        }
         connect_refuse_body(head->status, message, answer);
+        connect_envelop_error(&asked, answer);
     } else {
         answer_error(answer, head->status, head->message);
     }
@@ -72,7 +79,7 @@ static bool is_status_call(const struct request *request)
 
 static bool has_room_for_call(const struct request *request)
 {
-    return !request->is_over || is_status_call(request);
+    return !request->is_over || is_status_call(request) || connect_is_health_path(request->path);
 }
 
 static bool serve_call(const struct request *request, struct answer *answer)
@@ -80,9 +87,15 @@ static bool serve_call(const struct request *request, struct answer *answer)
     struct connect_request call;
     if (!has_room_for_call(request)) {
         connect_refuse(503, DISPATCH_UNAVAILABLE, "too many connections: try again later", answer);
+        connect_envelop_error(request->head, answer);
         return false;
     }
     if (!connect_accept(request->session->frontend, request, &call, answer)) {
+        connect_envelop_error(request->head, answer);
+        return false;
+    }
+    if (call.method == &connect_health_method) {
+        connect_check_health(request, &call, answer);
         return false;
     }
     return call.method->is_streaming ? connect_stream(request, &call, answer)
@@ -137,7 +150,11 @@ static bool serve_request(struct session *session, const struct request *request
     if (connect_has_path(request->path)) {
         return serve_call(request, answer);
     }
-    if (request->is_over && events_is_request(request)) {
+    if (route == NULL && strcmp(request->path, EVENTS_PATH) != 0 &&
+        connect_looks_like_call(request)) {
+        connect_refuse(404, DISPATCH_UNIMPLEMENTED,
+                       "no such service or method is served over Connect", answer);
+    } else if (request->is_over && events_is_request(request)) {
         events_answer_retry("too many connections: try again later", answer);
     } else if (request->is_over && (route == NULL || !route->is_probe)) {
         answer_error(answer, 503, "too many connections: try again later");
@@ -182,6 +199,7 @@ static bool needs_caller(const struct request *request)
     bool is_preflight = request->head->method == HTTP_METHOD_OPTIONS; /* browsers show nothing */
     const struct route *route = route_find(request->path);
     return request->session->port != HTTP_PORT_PROBES && !is_preflight &&
+           !connect_is_health_path(request->path) &&
            (connect_has_path(request->path) || strcmp(request->path, EVENTS_PATH) == 0 ||
             needs_right(route) || (route != NULL && route->is_for_callers));
 }
@@ -191,6 +209,7 @@ static void refuse_caller(const struct request *request, const struct dispatch_s
 {
     if (connect_has_path(request->path)) {
         connect_answer_status(status, answer);
+        connect_envelop_error(request->head, answer);
         body_drop(request->session);
     } else if (events_is_request(request)) {
         events_refuse_caller(status, answer);
@@ -297,10 +316,12 @@ static size_t body_max(struct wire *wire)
         decode_path(head, &path, &answer)) {
         const struct request request = request_of(session, &path);
         struct connect_request call;
+        bool is_health = connect_is_health_path(request.path);
         if (connect_has_path(request.path) && has_room_for_call(&request) &&
-            !identity_is_missing(session) &&
+            (is_health || !identity_is_missing(session)) &&
             connect_accept(session->frontend, &request, &call, &answer)) {
-            bytes_max = session->frontend->options.max_frame_bytes;
+            bytes_max =
+                is_health ? CONNECT_HEALTH_BYTES_MAX : session->frontend->options.max_frame_bytes;
         }
     }
     buf_finish(&path);

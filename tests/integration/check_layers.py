@@ -32,8 +32,9 @@ MAY_INCLUDE = {
     "driver": {"base", "raft", "storage", "store", "backup", "chat", "peer"},
     "presence": {"base", "json"},
     "dispatch": {"auth", "base", "json", "proto", "chat", "driver", "presence"},
-    "frontend_grpc": {"base", "json", "h2", "proto", "dispatch"},
-    "frontend_http": {"base", "json", "tls", "proto", "dispatch"},
+    "health": {"proto"},
+    "frontend_grpc": {"base", "json", "h2", "proto", "dispatch", "health"},
+    "frontend_http": {"base", "json", "tls", "proto", "dispatch", "health"},
     "ctl": {"base", "auth", "backup", "json", "rpc", "proto"},
 }
 PROGRAM = "daemon"

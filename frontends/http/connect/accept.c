@@ -17,7 +17,29 @@ bool connect_has_path(const char *path)
             return true;
         }
     }
-    return false;
+    return connect_is_health_path(path);
+}
+
+/* Returns the size of the protobuf name that `text` begins with. */
+static size_t name_size(const char *text, bool has_package)
+{
+    size_t size = 0;
+    while (isalnum((unsigned char)text[size]) || text[size] == '_' ||
+           (has_package && text[size] == '.')) {
+        size++;
+    }
+    return size;
+}
+
+bool connect_looks_like_call(const struct request *request)
+{
+    const char *service = request->path + 1;
+    size_t size = name_size(service, true);
+    if (request->head->method != HTTP_METHOD_POST || size == 0 || service[size] != '/') {
+        return false;
+    }
+    const char *method = service + size + 1;
+    return method[0] != '\0' && method[name_size(method, false)] == '\0';
 }
 
 static bool is_read_only(const struct dispatch_method *method)
@@ -33,7 +55,8 @@ static bool is_read_only(const struct dispatch_method *method)
 static bool accept_method(const struct request *request, struct connect_request *out,
                           struct answer *answer)
 {
-    out->method = dispatch_method_by_path(request->path);
+    out->method = connect_is_health_path(request->path) ? &connect_health_method
+                                                        : dispatch_method_by_path(request->path);
     if (out->method == NULL) {
         connect_refuse(404, DISPATCH_UNIMPLEMENTED, "no such method", answer);
         return false;
@@ -74,6 +97,18 @@ static struct bytes without_parameters(struct bytes value)
 static bool has_name(struct bytes value, const char *name)
 {
     return value.size == strlen(name) && strncasecmp(value.data, name, value.size) == 0;
+}
+
+const char *connect_stream_type(const struct http_head *head)
+{
+    static const char *const types[] = {"application/connect+json", "application/connect+proto"};
+    for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+        if (head->method == HTTP_METHOD_POST &&
+            has_name(without_parameters(head->content_type), types[i])) {
+            return types[i];
+        }
+    }
+    return NULL;
 }
 
 /* The types of a call, as a header or a query names them. */

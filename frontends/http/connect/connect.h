@@ -27,6 +27,10 @@ struct connect_request {
 
 /* True if the path is that of a service, also for an unknown method of it. */
 bool connect_has_path(const char *path);
+/* True if the request is a POST to a path of the form /<service>/<Method>, known or not. */
+bool connect_looks_like_call(const struct request *request);
+/* Returns the content type of the response if the request is for a stream, else NULL. */
+const char *connect_stream_type(const struct http_head *head);
 /* Checks the head of a request for such a path. False: `answer` refuses it. */
 bool connect_accept(struct http_frontend *frontend, const struct request *request,
                     struct connect_request *out, struct answer *answer);
@@ -43,6 +47,20 @@ bool connect_call(const struct request *request, const struct connect_request *c
                   struct answer *answer);
 bool connect_stream(const struct request *request, struct connect_request *call,
                     struct answer *answer);
+
+/* If the request is for a stream, moves the Connect error in `answer` into an end envelope with
+ * status 200. 404, 405 and 415 stay: they say that no such stream is served. */
+void connect_envelop_error(const struct http_head *head, struct answer *answer);
+
+/* ---- health.c ---- */
+
+#define CONNECT_HEALTH_BYTES_MAX 256 /* of a request, which needs no credential */
+
+/* grpc.health.v1.Health/Check, which dispatch does not know. */
+extern const struct dispatch_method connect_health_method;
+bool connect_is_health_path(const char *path);
+void connect_check_health(const struct request *request, const struct connect_request *call,
+                          struct answer *answer);
 
 /* ---- message.c ---- */
 

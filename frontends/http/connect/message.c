@@ -7,7 +7,7 @@
 /* The JSON tree of a message; see ws_call.c. */
 #define TREE_FACTOR 8
 #define TREE_PART 4
-#define PROBE_BYTES_MAX 64 /* a Cluster.Status of this size is decoded at every bound */
+#define PROBE_BYTES_MAX 64 /* a probe of this size is decoded at every bound */
 
 static int decode_json(struct http_frontend *frontend, const struct dispatch_method *method,
                        struct bytes text, ProtobufCMessage **out, bool *is_text,
@@ -16,7 +16,8 @@ static int decode_json(struct http_frontend *frontend, const struct dispatch_met
     json_t *root;
     struct json_error fault;
     size_t bytes = memory_part(frontend, TREE_PART, TREE_FACTOR * text.size);
-    if (method->id == DISPATCH_STATUS && text.size <= PROBE_BYTES_MAX) {
+    bool is_probe = method->id == DISPATCH_STATUS || method == &connect_health_method;
+    if (is_probe && text.size <= PROBE_BYTES_MAX) {
         memory_take_over(frontend, bytes);
     } else if (!memory_take(frontend, bytes)) {
         memory_note_want(frontend);

@@ -39,16 +39,36 @@ static void append_envelope(struct buf *out, uint8_t flags, size_t size)
     }
 }
 
+/* `error` is the JSON of a Connect error. It is freed. */
+static void append_end_of_error(struct buf *out, struct buf *error)
+{
+    static const char begin[] = "{\"error\":";
+    append_envelope(out, FLAG_END, strlen(begin) + error->size + 1);
+    buf_append_text(out, begin);
+    buf_append(out, error->data, error->size);
+    buf_append_byte(out, '}');
+    out->failed = out->failed || buf_failed(error);
+    buf_finish(error);
+}
+
 static void append_end(struct buf *out, const struct dispatch_status *status)
 {
-    struct buf text = {0};
-    buf_append_text(&text, "{\"error\":");
-    connect_append_error(status, &text);
-    buf_append_byte(&text, '}');
-    append_envelope(out, FLAG_END, text.size);
-    buf_append(out, text.data, text.size);
-    out->failed = out->failed || buf_failed(&text);
-    buf_finish(&text);
+    struct buf error = {0};
+    connect_append_error(status, &error);
+    append_end_of_error(out, &error);
+}
+
+void connect_envelop_error(const struct http_head *head, struct answer *answer)
+{
+    const char *type = connect_stream_type(head);
+    if (type == NULL || answer->status == 404 || answer->status == 405 || answer->status == 415) {
+        return;
+    }
+    struct buf error = answer->body;
+    answer->body = (struct buf){0};
+    append_end_of_error(&answer->body, &error);
+    answer->status = 200;
+    answer->content_type = type;
 }
 
 /* ---- sending ---- */
