@@ -1,7 +1,11 @@
 /* Which hosts and origins this node serves: origin.h applied to the configuration and the members.
  */
+#include "base/clock.h"
+#include "base/log.h"
 #include "http_internal.h"
 #include "origin.h"
+
+#include <stdio.h>
 
 /* The texts of the members' addresses belong to dispatch. */
 static void get_rules(struct http_frontend *frontend, const char *peers[CLUSTER_MEMBERS_MAX],
@@ -42,6 +46,43 @@ bool frontend_allows_reading(struct http_frontend *frontend, const struct http_h
     return origin_is_listed(&rules, head->origin);
 }
 
+/* Load balancers probe under names of their own. These paths give a rebinding page no data. */
+static bool is_for_any_host(const struct http_head *head)
+{
+    return bytes_equal(head->path, bytes_of_text("/livez")) ||
+           bytes_equal(head->path, bytes_of_text("/readyz"));
+}
+
+static void log_misdirected(struct session *session, struct bytes host)
+{
+    char name[LOG_LIMIT_TEXT_BYTES];
+    uint64_t suppressed;
+    snprintf(name, sizeof(name), "%.*s", (int)host.size, (const char *)host.data);
+    if (log_limit_passes(&session->frontend->misdirected, clock_monotonic_ns(clock_system()), name,
+                         &suppressed)) {
+        log_warn("http", "refused a request for an unknown host: list it in http.allowed_hosts",
+                 LOG_STR("event", "host_refused"), LOG_STR("host", name),
+                 LOG_STR("client", session->address), LOG_U64("suppressed", suppressed));
+    }
+}
+
+void session_check_host(struct session *session)
+{
+    struct http_head *head = &session->wire.filter.head;
+    struct authority host;
+    if (head->host.data == NULL || is_for_any_host(head) || !authority_read(head->host, &host) ||
+        authority_is_ip(&host)) {
+        return;
+    }
+    const char *peers[CLUSTER_MEMBERS_MAX];
+    struct origin_rules rules;
+    get_rules(session->frontend, peers, &rules);
+    head->is_misdirected = !origin_host_is_allowed(&rules, head->host);
+    if (head->is_misdirected) {
+        log_misdirected(session, host.host);
+    }
+}
+
 /* HTTP/1.0 is allowed without a Host. Browsers, which rebinding needs, always send one. */
 bool frontend_allows_host(struct http_frontend *frontend, const struct http_head *head,
                           struct answer *answer)
@@ -55,13 +96,7 @@ bool frontend_allows_host(struct http_frontend *frontend, const struct http_head
         answer->is_last = true;
         return false;
     }
-    if (authority_is_ip(&host)) {
-        return true;
-    }
-    const char *peers[CLUSTER_MEMBERS_MAX];
-    struct origin_rules rules;
-    get_rules(frontend, peers, &rules);
-    if (!origin_host_is_allowed(&rules, head->host)) {
+    if (head->is_misdirected) {
         answer_error(answer, 421, "this host is not served here: list it in http.allowed_hosts");
         answer->is_last = true;
         return false;

@@ -71,6 +71,9 @@ static size_t take_head(struct http_filter *filter, struct bytes in)
         taken -= behind;
         http_head_read(buf_bytes(text), &filter->head);
         filter->state = HTTP_FILTER_REQUEST;
+        if (filter->events != NULL && filter->head.status == 0) {
+            filter->events->head_read(filter);
+        }
     } else if (text->size == HTTP_HEAD_BYTES_MAX) {
         http_head_refuse_large(buf_bytes(text), &filter->head);
         filter->state = HTTP_FILTER_REQUEST;

@@ -26,7 +26,16 @@ enum http_filter_state {
     HTTP_FILTER_DRAIN,   /* serves nothing more; drops what arrives */
 };
 
+struct http_filter;
+
+/* What the owner of a filter learns of each request. */
+struct http_filter_events {
+    /* `head` was read, and is not refused. */
+    void (*head_read)(struct http_filter *filter);
+};
+
 struct http_filter {
+    const struct http_filter_events *events; /* NULL: none */
     enum http_filter_state state;
     struct buf text; /* received part of the head */
     struct http_head_end end;

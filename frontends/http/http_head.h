@@ -30,8 +30,9 @@ struct http_head {
     enum http_method method;
     unsigned minor; /* of HTTP/1.x: 0 or 1 */
     struct bytes path;
-    struct bytes query; /* the part after the question mark */
-    struct bytes host;  /* of an absolute target, else of the Host field */
+    struct bytes query;  /* the part after the question mark */
+    struct bytes host;   /* of an absolute target, else of the Host field */
+    bool is_misdirected; /* the host is not served here; set by the session, not by the parser */
 
     uint64_t body_size;
     bool is_chunked;

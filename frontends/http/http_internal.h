@@ -13,6 +13,7 @@
 #include "base/buf.h"
 #include "base/list.h"
 #include "base/listen.h"
+#include "base/log_limit.h"
 #include "crowd.h"
 #include "dispatch/dispatch.h"
 #include "dispatch/frontend.h"
@@ -64,7 +65,8 @@ struct http_listener {
 
 struct http_frontend {
     struct frontend_options options;
-    char too_large_text[124]; /* see body_too_large_text() */
+    char too_large_text[124];     /* see body_too_large_text() */
+    struct log_limit misdirected; /* limits log lines about 421 */
     struct dispatch *dispatch;
     struct lws_context *context;
     struct lws_vhost *vhost;
@@ -217,6 +219,8 @@ static inline void session_set_deadline_ms(struct session *session, uint64_t ms)
 bool frontend_allows_origin(struct http_frontend *frontend, const struct http_head *head);
 /* True if a page of the head's Origin may read the answer: it is listed, and of another site. */
 bool frontend_allows_reading(struct http_frontend *frontend, const struct http_head *head);
+/* Decides whether the Host of a new request is served here, and logs it if not. */
+void session_check_host(struct session *session);
 /* True if the head's Host is served here, else `answer` says why not. */
 bool frontend_allows_host(struct http_frontend *frontend, const struct http_head *head,
                           struct answer *answer);

@@ -51,6 +51,13 @@ void frontend_check_empty(struct http_frontend *frontend)
     pthread_mutex_unlock(&frontend->lock);
 }
 
+static void on_head_read(struct http_filter *filter)
+{
+    session_check_host(CONTAINER_OF(filter, struct session, wire.filter));
+}
+
+static const struct http_filter_events filter_events = {.head_read = on_head_read};
+
 void session_create(struct http_frontend *frontend, int fd, const struct sockaddr_storage *from,
                     enum http_port port, const struct wire_events *events)
 {
@@ -69,6 +76,7 @@ void session_create(struct http_frontend *frontend, int fd, const struct sockadd
         free(session);
         return;
     }
+    session->wire.filter.events = &filter_events;
     session->wsi = lws_adopt_socket_vhost(frontend->vhost, fd); /* closes it when it fails */
     if (session->wsi == NULL) {
         wire_finish(&session->wire);

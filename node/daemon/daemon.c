@@ -260,11 +260,15 @@ void daemon_list_allowed(const struct config *config, struct daemon_allowed *out
     for (size_t i = 0; i < config->http_allowed_host_count; i++) {
         out->hosts[i] = config->http_allowed_hosts[i];
     }
+    size_t hosts = config->http_allowed_host_count;
+    if (gethostname(out->host_name, sizeof(out->host_name)) == 0) {
+        out->hosts[hosts++] = out->host_name;
+    }
     out->lists = (struct frontend_allowed){
         .origins = out->origins,
         .origin_count = origins,
         .hosts = out->hosts,
-        .host_count = config->http_allowed_host_count,
+        .host_count = hosts,
     };
 }
 

@@ -62,8 +62,9 @@ struct daemon_log {
 /* The allowed pages and hosts of a configuration. */
 struct daemon_allowed {
     const char *origins[2 * CONFIG_ORIGINS_MAX];
-    const char *hosts[CONFIG_HOSTS_MAX];
-    struct frontend_allowed lists; /* of these */
+    const char *hosts[CONFIG_HOSTS_MAX + 1];   /* the listed ones, and host_name */
+    char host_name[CONFIG_HOST_BYTES_MAX + 1]; /* of this machine */
+    struct frontend_allowed lists;             /* of these */
 };
 
 /* reload.c's; its thread, except where it says otherwise. */

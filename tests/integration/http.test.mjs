@@ -276,8 +276,8 @@ describe('HTTP', () => {
     }
   });
 
-  test('a foreign Host is 421 on every path, a known one is served', async () => {
-    const paths = ['/', '/raftogram.js', '/health', '/livez', '/readyz', '/status', '/debug/status', '/metrics', '/ws', '/none'];
+  test('a foreign Host is 421 on every path but the probes, a known one is served', async () => {
+    const paths = ['/', '/raftogram.js', '/health', '/status', '/debug/status', '/metrics', '/ws', '/none'];
     for (const path of paths) {
       const expected = (await exchange(leader, path)).status;
       for (const host of ['evil.example', 'evil.example:8080', 'chat.example.evil', 'xchat.example', 'localhost.evil', '127.0.0.1.nip.io', '127.1']) {
@@ -291,7 +291,7 @@ describe('HTTP', () => {
         assert.equal((await exchange(leader, path, { headers: { host } })).status, expected, `${path} of ${host}`);
       }
     }
-    const absolute = await exchange(leader, 'http://evil.example/livez', { headers: { host: 'localhost' } });
+    const absolute = await exchange(leader, 'http://evil.example/health', { headers: { host: 'localhost' } });
     assert.equal(absolute.status, 421);
   });
 

@@ -82,7 +82,7 @@ limits: {per_client: {connections: 2}}
   });
 
   test('hosts, origins and the log level are read again, and the rest waits for the next start', async () => {
-    const ask = (headers) => exchange(node, '/livez', { headers });
+    const ask = (headers) => exchange(node, '/health', { headers });
     assert.equal((await ask({ host: 'chat.example' })).status, 421);
     assert.equal(await reload(`${extra('read')}http: {allowed_hosts: [chat.example], allowed_origins: ["https://other.example"]}
 log: {level: debug}
