@@ -3,6 +3,7 @@
 #include "base/errors.h"
 #include "base/references.h"
 #include "dispatch/login.h"
+#include "forwarded.h"
 #include "grpc_internal.h"
 #include "json/json.h"
 
@@ -366,7 +367,8 @@ void call_start(struct grpc_frontend *frontend, struct h2_call *stream,
         .settles_first = kind->half_closed != NULL,
     };
     h2_call_accept(stream, &events);
-    memcpy(call->address, h2_call_address(stream), sizeof(call->address));
+    const struct forwarded client = forwarded_of_call(call);
+    memcpy(call->address, client.address, sizeof(call->address));
     call->caller.address = call->address;
     if (kind->is_open || !dispatch_wants_login(frontend->dispatch)) {
         begin(call);

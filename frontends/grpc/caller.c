@@ -1,5 +1,6 @@
 /* Who calls: the credential of a call is verified before its request is read. */
 #include "dispatch/login.h"
+#include "forwarded.h"
 #include "grpc_internal.h"
 
 #include <stdlib.h>
@@ -42,12 +43,13 @@ void caller_find(struct call *call,
         return;
     }
     const struct tls_client *client = h2_call_client(call->stream);
+    const struct forwarded forwarded = forwarded_of_call(call);
     const struct dispatch_credential credential = {
         .authorization = h2_call_metadata(call->stream, "authorization"),
         .certificate = client != NULL ? client->name : "",
         .certificate_expires_ms = client != NULL ? client->expires_ms : 0,
         .address = call->caller.address,
-        .is_private = h2_call_is_encrypted(call->stream) || h2_call_is_local(call->stream),
+        .is_private = forwarded_is_private(&forwarded),
     };
     waiting->call = call;
     waiting->found = found;

@@ -12,9 +12,17 @@ void http_filter_init(struct http_filter *filter)
     buf_init(&filter->text, HTTP_HEAD_BYTES_MAX);
 }
 
-void http_filter_finish(struct http_filter *filter)
+static void free_head(struct http_filter *filter)
 {
     buf_finish(&filter->text);
+    if (filter->events != NULL) {
+        filter->events->head_freed(filter);
+    }
+}
+
+void http_filter_finish(struct http_filter *filter)
+{
+    free_head(filter);
     buf_finish(&filter->content);
 }
 
@@ -83,7 +91,7 @@ static size_t take_head(struct http_filter *filter, struct bytes in)
 
 static void await_head(struct http_filter *filter)
 {
-    buf_finish(&filter->text);
+    free_head(filter);
     http_filter_drop_content(filter);
     filter->is_gathered = false;
     filter->end = (struct http_head_end){0};

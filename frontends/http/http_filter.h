@@ -32,6 +32,8 @@ struct http_filter;
 struct http_filter_events {
     /* `head` was read, and is not refused. */
     void (*head_read)(struct http_filter *filter);
+    /* The head is freed: its request is over, or the filter is finished. May be repeated. */
+    void (*head_freed)(struct http_filter *filter);
 };
 
 struct http_filter {

@@ -454,6 +454,7 @@ void http_head_read(struct bytes text, struct http_head *out)
         http_head_refuse(out, 431, "the request has too many headers: 64 is the limit");
     } else {
         read_first_line(take_line(&rest), out);
+        out->fields = rest;
     }
     while (out->status == 0 && rest.size > 0) {
         struct bytes line = take_line(&rest);
@@ -467,6 +468,20 @@ void http_head_read(struct bytes text, struct http_head *out)
     if (out->status == 0) {
         check_whole(&seen, out);
     }
+}
+
+bool http_head_next_value(struct bytes *fields, const char *name, struct bytes *out)
+{
+    size_t size = strlen(name);
+    while (fields->size > 0) {
+        struct bytes line = take_line(fields);
+        const char *data = line.data;
+        if (line.size > size && data[size] == ':' && has_name((struct bytes){data, size}, name)) {
+            *out = trim((struct bytes){data + size + 1, line.size - size - 1});
+            return true;
+        }
+    }
+    return false;
 }
 
 /* ---- targets ---- */

@@ -60,6 +60,7 @@ struct http_head {
     struct bytes last_event_id;
     struct bytes authorization;
     struct bytes access_control_request_method;
+    struct bytes fields; /* all lines after the first */
 };
 
 /* The received part of a head. `looked` is where the last call stopped; begin with 0. */
@@ -72,6 +73,9 @@ void http_head_find_end(struct bytes text, struct http_head_end *end);
 
 /* Reads a whole head. */
 void http_head_read(struct bytes text, struct http_head *out);
+/* Takes the next value of the field `name` from `*fields`, which begins as those of a head that was
+ * not refused. Returns false if there is none. */
+bool http_head_next_value(struct bytes *fields, const char *name, struct bytes *out);
 void http_head_refuse(struct http_head *out, int status, const char *message);
 /* False if the head is refused, or HTTP does not define its method. The connection then ends. */
 bool http_head_is_understood(const struct http_head *head);

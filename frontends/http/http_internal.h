@@ -189,8 +189,11 @@ struct session {
     size_t body_bytes;             /* size of the request's body, taken from the budget */
     struct responder *responder;   /* NULL: nothing is deferred */
     struct dispatch_caller caller; /* of the present request: identity.c */
-    char address[CLIENT_ADDRESS_BYTES_MAX];
-    bool is_local; /* the client is on this machine */
+    char address[CLIENT_ADDRESS_BYTES_MAX]; /* of the present request's client */
+    bool is_private;                        /* of the present request: identity_is_private() */
+    char peer[CLIENT_ADDRESS_BYTES_MAX];    /* the other end of the connection */
+    bool is_peer_local;                     /* it is on this machine */
+    bool is_peer_proxy;                     /* it is a trusted proxy */
     struct dispatch_seat seat;
     struct dispatch_status handshake_refusal; /* of the credential in a handshake; OK: none */
     struct ws *ws;                            /* NULL while it is HTTP */
@@ -242,6 +245,8 @@ int requests_end_late(struct session *session);
 
 /* ---- identity.c ---- */
 
+/* Sets the address of a new request's client, and whether the request is private. */
+void identity_find_client(struct session *session);
 /* True if nobody can listen: credentials are accepted. */
 bool identity_is_private(const struct session *session);
 

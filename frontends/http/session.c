@@ -53,10 +53,22 @@ void frontend_check_empty(struct http_frontend *frontend)
 
 static void on_head_read(struct http_filter *filter)
 {
-    session_check_host(CONTAINER_OF(filter, struct session, wire.filter));
+    struct session *session = CONTAINER_OF(filter, struct session, wire.filter);
+    identity_find_client(session);
+    session_check_host(session);
 }
 
-static const struct http_filter_events filter_events = {.head_read = on_head_read};
+static void on_head_freed(struct http_filter *filter)
+{
+    struct session *session = CONTAINER_OF(filter, struct session, wire.filter);
+    /* An idle connection in a proxy's pool belongs to no client. */
+    if (session->is_peer_proxy) {
+        dispatch_leave_seat(session->frontend->dispatch, &session->seat);
+    }
+}
+
+static const struct http_filter_events filter_events = {.head_read = on_head_read,
+                                                        .head_freed = on_head_freed};
 
 void session_create(struct http_frontend *frontend, int fd, const struct sockaddr_storage *from,
                     enum http_port port, const struct wire_events *events)
@@ -85,7 +97,7 @@ void session_create(struct http_frontend *frontend, int fd, const struct sockadd
     }
     lws_set_opaque_user_data(session->wsi, session);
     list_push_back(&frontend->sessions, &session->link);
-    session->is_local = client_address_write(from, session->address);
+    session->is_peer_local = client_address_write(from, session->peer);
     session->caller.address = session->address;
     crowd_enter(session, from);
     frontend->session_count++;

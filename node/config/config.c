@@ -172,6 +172,15 @@ static const struct config_key http_keys[] = {
         .offset = offsetof(struct config, http_token_url),
         .text_size = SIZE_OF(struct config, http_token_url),
     },
+    {
+        .name = "trusted_proxies",
+        .kind = CONFIG_LIST,
+        .offset = offsetof(struct config, http_trusted_proxies),
+        .item = &host_item,
+        .item_size = CONFIG_HOST_BYTES_MAX + 1,
+        .count_offset = offsetof(struct config, trusted_proxies.count),
+        .count_max = PROXIES_MAX,
+    },
 };
 static const struct config_section http_section = SECTION_OF(http_keys);
 
@@ -544,6 +553,21 @@ static int check_hosts(struct config_reader *reader, const struct config *config
     return 0;
 }
 
+static int parse_proxies(struct config_reader *reader, struct config *config)
+{
+    for (size_t i = 0; i < config->trusted_proxies.count; i++) {
+        const char *text = config->http_trusted_proxies[i];
+        const char *reason = proxy_range_parse(text, &config->trusted_proxies.ranges[i]);
+        if (reason != NULL) {
+            char key[64];
+            snprintf(key, sizeof(key), "http.trusted_proxies[%zu]", i);
+            return config_reader_fail(reader, config_reader_line(reader, text), key, "\"%s\" %s",
+                                      text, reason);
+        }
+    }
+    return 0;
+}
+
 static int check_config(struct config_reader *reader, struct config *config)
 {
     int rc = check_bind_addresses(reader, config);
@@ -561,6 +585,9 @@ static int check_config(struct config_reader *reader, struct config *config)
     }
     if (rc == 0) {
         rc = check_hosts(reader, config);
+    }
+    if (rc == 0) {
+        rc = parse_proxies(reader, config);
     }
     if (rc == 0) {
         rc = check_origins(reader, "websocket.allowed_origins", config->websocket.allowed_origins,

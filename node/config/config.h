@@ -8,6 +8,7 @@
 #include "base/address.h"
 #include "base/buf.h"
 #include "base/cluster.h"
+#include "base/proxies.h"
 
 #include <limits.h>
 #include <stdbool.h>
@@ -132,6 +133,8 @@ struct config {
     size_t http_allowed_origin_count;
     char http_probe_bind_addr[ADDRESS_BYTES_MAX + 1];    /* "": probes use health_bind_addr */
     char http_token_url[CONFIG_TOKEN_URL_BYTES_MAX + 1]; /* "": the page asks for a token */
+    char http_trusted_proxies[PROXIES_MAX][CONFIG_HOST_BYTES_MAX + 1];
+    struct proxies trusted_proxies; /* the same, parsed; has their number */
     struct config_websocket websocket;
     struct config_tls tls;
     struct config_peer_tls peer_tls;

@@ -226,6 +226,7 @@ static int create_dispatch(struct daemon *daemon)
         .auth = daemon->auth,
         .audit = daemon->audit,
         .self = (int)config->cluster.self,
+        .trusted_proxies = &config->trusted_proxies,
         .per_client =
             {
                 .connections = (uint32_t)config->limits.per_client.connections,

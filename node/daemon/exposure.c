@@ -24,7 +24,7 @@ void daemon_warn_of_exposure(const struct config *config)
                  LOG_STR("event", "exposed_without_auth"), LOG_STR("address", open));
     }
     if (config->auth.mode == AUTH_MODE_REQUIRED && config->tls.cert_file[0] == '\0' &&
-        open != NULL) {
+        config->trusted_proxies.count == 0 && open != NULL) {
         log_warn("daemon",
                  "tls is off: tokens and passwords are taken from this machine only, since others "
                  "could read them on their way",

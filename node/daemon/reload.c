@@ -218,6 +218,7 @@ static void report_ignored(const struct config *running, const struct config *re
         SECTION("http.web_root", http_web_root),
         SECTION("http.probe_bind_addr", http_probe_bind_addr),
         SECTION("http.token_url", http_token_url),
+        SECTION("http.trusted_proxies", trusted_proxies),
         SECTION("tls", tls),
         SECTION("peer_tls", peer_tls),
         SECTION("audit", audit_file),

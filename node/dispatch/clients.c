@@ -98,6 +98,13 @@ static size_t write_key(const struct dispatch_caller *caller, char key[KEY_BYTES
     return size > KEY_BYTES_MAX ? KEY_BYTES_MAX : (size_t)size;
 }
 
+bool clients_is_caller(const struct client *client, const struct dispatch_caller *caller)
+{
+    char key[KEY_BYTES_MAX + 1];
+    return client == NULL || (write_key(caller, key) == client->key_size &&
+                              memcmp(key, client->key, client->key_size) == 0);
+}
+
 /* Time after which a client without calls may make a whole burst. */
 static uint64_t refill_ns(const struct clients *clients)
 {

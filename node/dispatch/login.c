@@ -334,6 +334,11 @@ bool dispatch_login(struct dispatch *dispatch, const struct dispatch_credential 
 
 /* ---- connections ---- */
 
+const struct proxies *dispatch_trusted_proxies(const struct dispatch *dispatch)
+{
+    return dispatch->options.trusted_proxies;
+}
+
 bool dispatch_counts_connections(const struct dispatch *dispatch)
 {
     return dispatch->options.per_client.connections > 0;
@@ -343,7 +348,8 @@ bool dispatch_take_seat(struct dispatch *dispatch, const struct dispatch_caller 
                         struct dispatch_seat *seat, struct dispatch_status *status)
 {
     struct client *client;
-    if (seat->is_taken && seat->principal == caller->principal) {
+    if (seat->is_taken && ((caller->principal != NULL && seat->principal == caller->principal) ||
+                           clients_is_caller(seat->client, caller))) {
         return true;
     }
     if (!clients_enter(dispatch->clients, caller, CLIENT_CONNECTION, &client, status)) {

@@ -27,8 +27,8 @@ struct dispatch_credential {
     const char *certificate;    /* the first name of its certificate; NULL or "": none */
     int64_t certificate_expires_ms;
     const char *address; /* the client's, without a port */
-    /* Nobody can listen: TLS, or a connection within this machine. Elsewhere a header is refused.
-     */
+    /* Nobody can listen: TLS, also up to a trusted proxy, or a client on this machine. Elsewhere a
+     * header is refused. */
     bool is_private;
 };
 
@@ -58,6 +58,10 @@ void dispatch_drop_principal(struct principal *principal);
 /* ---- connections ---- */
 
 struct client;
+struct proxies;
+
+/* http.trusted_proxies, for all frontends. May be NULL. */
+const struct proxies *dispatch_trusted_proxies(const struct dispatch *dispatch);
 
 /* The place of a connection among those of its client (limits.per_client.connections). Zeroed:
  * none. One thread at a time. */

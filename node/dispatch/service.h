@@ -39,6 +39,7 @@ struct dispatch_options {
     struct audit *audit; /* NULL: no audit file */
     int self;            /* the number that the node has for itself: raft_member */
     struct dispatch_client_limits per_client;
+    const struct proxies *trusted_proxies; /* NULL: none */
     uint32_t max_payload_bytes;
     uint32_t reader_count;
     uint64_t election_timeout_ns;

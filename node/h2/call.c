@@ -560,20 +560,24 @@ uint64_t h2_call_deadline_ns(const struct h2_call *call)
     return call->deadline_ns;
 }
 
+struct bytes h2_call_next_metadata(const struct h2_call *call, const char *key, size_t *at)
+{
+    while (*at < call->metadata.size) {
+        const char *name = (const char *)call->metadata.data + *at;
+        *at += strlen(name) + 1;
+        uint32_t size = load_u32(call->metadata.data + *at);
+        *at += sizeof(size) + size;
+        if (strcmp(name, key) == 0) {
+            return (struct bytes){call->metadata.data + *at - size, size};
+        }
+    }
+    return (struct bytes){NULL, 0};
+}
+
 struct bytes h2_call_metadata(const struct h2_call *call, const char *key)
 {
     size_t at = 0;
-    while (at < call->metadata.size) {
-        const char *name = (const char *)call->metadata.data + at;
-        at += strlen(name) + 1;
-        uint32_t size = load_u32(call->metadata.data + at);
-        at += sizeof(size);
-        if (strcmp(name, key) == 0) {
-            return (struct bytes){call->metadata.data + at, size};
-        }
-        at += size;
-    }
-    return (struct bytes){NULL, 0};
+    return h2_call_next_metadata(call, key, &at);
 }
 
 bool h2_call_is_encrypted(const struct h2_call *call)

@@ -165,6 +165,8 @@ const char *h2_call_path(const struct h2_call *call);
 uint64_t h2_call_deadline_ns(const struct h2_call *call);
 /* Returns the first value of `key`; data NULL if absent. */
 struct bytes h2_call_metadata(const struct h2_call *call, const char *key);
+/* Returns each value of `key` in turn, and then data NULL. `*at` begins as 0. */
+struct bytes h2_call_next_metadata(const struct h2_call *call, const char *key, size_t *at);
 /* True if its connection is encrypted. Server's thread. */
 bool h2_call_is_encrypted(const struct h2_call *call);
 /* What the certificate of its connection says of the client; NULL: there is none. Valid while the

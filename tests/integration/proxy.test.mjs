@@ -1,9 +1,15 @@
 // A node behind a reverse proxy or load balancer. The tests send what a proxy would send.
 import assert from 'node:assert/strict';
-import { hostname } from 'node:os';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { Agent } from 'node:http';
+import { connect } from 'node:http2';
+import { hostname, tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { Cluster } from './lib/cluster.mjs';
+import { Cluster, runDaemon, until } from './lib/cluster.mjs';
 import { exchange } from './lib/http.mjs';
+import { Client, refusal } from './lib/messenger.mjs';
+import { Issuer } from './lib/tokens.mjs';
 import { WsClient } from './lib/websocket.mjs';
 
 describe('host names', () => {
@@ -37,5 +43,150 @@ describe('host names', () => {
     const line = await node.process.event('host_refused', { host: 'second.example' });
     assert.deepEqual([line.client, line.suppressed], ['127.0.0.1', 19]);
     assert.equal(node.process.events('host_refused', { host: 'first.example' }).length, 1);
+  });
+});
+
+// 127.0.0.1 is the proxy. A connection from STRANGER is not trusted.
+const STRANGER = '127.0.0.2';
+const TRUSTED = 'http: {trusted_proxies: [127.0.0.1, 10.0.0.0/9, "fd00::/8"]}';
+const via = (client, proto) => ({ ...(client !== undefined && { 'x-forwarded-for': client }), ...(proto && { 'x-forwarded-proto': proto }) });
+
+function post(node, method, message, headers, agent) {
+  return exchange(node, `/raftogram.v1.Messenger/${method}`,
+    { method: 'POST', agent, headers: { 'content-type': 'application/json', ...headers }, body: JSON.stringify(message) });
+}
+
+describe('trusted proxies, with authentication', () => {
+  let cluster;
+  let node;
+  let dir;
+  let bearer;
+  let serial = 0;
+  const proxy = new Agent({ keepAlive: true, maxSockets: 1 });
+  const stranger = new Agent({ localAddress: STRANGER });
+
+  // The address in the audit file of the channel that `create` makes.
+  async function audited(create) {
+    serial += 1;
+    const channelId = `c${serial}`;
+    await create({ channelId });
+    const lines = () => readFileSync(join(dir, 'audit.log'), 'utf8').trim().split('\n').map((line) => JSON.parse(line));
+    return (await until('the audit line', () => lines().find((line) => line.target === channelId))).address;
+  }
+
+  before(async () => {
+    dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
+    const issuer = new Issuer(dir);
+    bearer = { authorization: `Bearer ${issuer.token('root', ['admin'])}` };
+    const extra = `${TRUSTED}
+auth: {mode: required, jwt: {keys_dir: ${issuer.dir}}, roles: {admin: {channels: {"*": [read, create]}, cluster: [status]}}}
+audit: {file: ${join(dir, 'audit.log')}}
+`;
+    cluster = await Cluster.start({ dir, size: 1, extra, metadata: bearer });
+    [node] = cluster.nodes;
+  });
+  after(() => {
+    proxy.destroy();
+    return cluster?.destroy();
+  });
+
+  test('each request of one connection has the last untrusted address', async () => {
+    for (const [header, address] of [
+      ['192.0.2.1', '192.0.2.1'],
+      [undefined, '127.0.0.1'],
+      ['198.51.100.9, 192.0.2.2,10.127.0.1 , fd00::1', '192.0.2.2'],
+      [['198.51.100.9', '192.0.2.3', '10.0.0.1'], '192.0.2.3'],
+      ['192.0.2.1, 10.128.0.1', '10.128.0.1'],
+      ['10.0.0.7, 10.0.0.8', '10.0.0.7'],
+      ['192.0.2.4:4711, 10.0.0.1:80', '192.0.2.4'],
+      ['2001:DB8:0::1', '2001:db8::1'],
+      ['[2001:db8::2]:4711', '2001:db8::2'],
+      ['::ffff:192.0.2.5, ::ffff:10.0.0.1', '192.0.2.5'],
+      ['unknown, 192.0.2.6', '192.0.2.6'],
+      ...['unknown', '', '192.0.2.7:x', '[::1', '1'.repeat(200), 'unknown, 10.0.0.1'].map((garbage) => [`192.0.2.1, ${garbage}`, '127.0.0.1']),
+    ]) {
+      assert.equal(await audited((message) => post(node, 'CreateChannel', message, { ...bearer, ...via(header, 'https') }, proxy)), address, header);
+    }
+  });
+
+  test('a token is accepted only if the client sent it over TLS or loopback', async () => {
+    const client = new Client(node.grpc, undefined, { metadata: bearer });
+    for (const [address, proto, isAccepted] of [
+      ['192.0.2.1', 'https', true], ['192.0.2.1', 'http', false], ['192.0.2.1', undefined, false],
+      ['192.0.2.1', 'http, HTTPS', true], ['192.0.2.1', 'https, http', false],
+      [undefined, undefined, true], [undefined, 'http', false], ['unknown', 'http', false],
+      ['::1', 'http', true], ['127.0.0.1, 10.0.0.1', 'http', false],
+    ]) {
+      const headers = { ...bearer, ...via(address, proto) };
+      const what = `${address} over ${proto}`;
+      assert.equal((await post(node, 'ListChannels', {}, headers, proxy)).status, isAccepted ? 200 : 401, what);
+      if (isAccepted) {
+        await client.channels({}, { metadata: headers });
+        await (await WsClient.open(node.http, { headers })).close();
+      } else {
+        assert.equal((await refusal(client.channels({}, { metadata: headers }))).reason, 'TOKEN_INVALID', what);
+        await assert.rejects(new WsClient(node.http, { headers }).opened, { status: 401 }, what);
+      }
+    }
+    client.close();
+    assert.equal((await post(node, 'ListChannels', {}, { ...bearer, ...via('192.0.2.1', ['https', 'http']) }, proxy)).status, 401);
+  });
+
+  test('a WebSocket and gRPC calls have the forwarded address', async () => {
+    const ws = await WsClient.open(node.http, { headers: { ...bearer, ...via('192.0.2.8', 'https') } });
+    assert.equal(await audited((message) => ws.call('CreateChannel', message)), '192.0.2.8');
+    await ws.close();
+    const session = connect(`http://${node.grpc}`);
+    const create = (header) => ({ channelId }) => {
+      const headers = { ':method': 'POST', ':path': '/raftogram.v1.Messenger/CreateChannel', 'content-type': 'application/grpc', te: 'trailers' };
+      const frame = Buffer.from([0, 0, 0, 0, channelId.length + 2, 0x0a, channelId.length, ...Buffer.from(channelId)]);
+      session.request({ ...headers, ...bearer, ...via(header, 'https') }).end(frame).resume();
+    };
+    assert.equal(await audited(create('192.0.2.9')), '192.0.2.9');
+    assert.equal(await audited(create(['198.51.100.9', '192.0.2.10', '10.0.0.1'])), '192.0.2.10');
+    session.close();
+  });
+
+  test('the headers of anyone else are ignored', async () => {
+    const headers = { ...bearer, ...via('192.0.2.1', 'http') };
+    assert.equal(await audited((message) => post(node, 'CreateChannel', message, headers, stranger)), STRANGER);
+  });
+
+  test('an entry that is not an address or a range stops the start', async () => {
+    for (const [entry, reason] of [['proxy.example', /not an IP address/], ['10.0.0.0/33', /prefix length/], ['10.0.0.0/', /prefix length/], ['10.0.0.1/8', /bits set/]]) {
+      const path = join(dir, 'faulty.yaml');
+      writeFileSync(path, readFileSync(node.configPath, 'utf8').replace('10.0.0.0/9', entry));
+      const { code, stderr } = await runDaemon(['-config', path]);
+      assert.notEqual(code, 0);
+      assert.match(stderr, /http\.trusted_proxies\[1\]/);
+      assert.match(stderr, reason);
+    }
+  });
+});
+
+describe('trusted proxies, with a limit for each client', () => {
+  let cluster;
+  let node;
+
+  before(async () => {
+    cluster = await Cluster.start({ size: 1, extra: `${TRUSTED}\nlimits: {per_client: {connections: 1}}` });
+    [node] = cluster.nodes;
+  });
+  after(() => cluster?.destroy());
+
+  test("a proxy's connection counts for the client of its present request", async () => {
+    const proxy = new Agent({ keepAlive: true, maxSockets: 1 });
+    const client = new Client(node.grpc);
+    const sockets = [await WsClient.open(node.http, { headers: via('192.0.2.1') }), await WsClient.open(node.http, { headers: via('192.0.2.2') })];
+    await assert.rejects(new WsClient(node.http, { headers: via('192.0.2.1') }).opened, { status: 429 });
+    for (const [address, status] of [['192.0.2.3', 200], ['192.0.2.1', 429], ['192.0.2.4', 200]]) {
+      assert.equal((await post(node, 'ListChannels', {}, via(address), proxy)).status, status, address);
+    }
+    sockets.push(await WsClient.open(node.http, { headers: via('192.0.2.4') })); // the idle connection is not counted
+    await client.channels({}, { metadata: via('192.0.2.5') });
+    assert.equal((await refusal(client.channels({}, { metadata: via('192.0.2.1') }))).reason, 'OVERLOADED');
+    await Promise.all(sockets.map((socket) => socket.close()));
+    client.close();
+    proxy.destroy();
   });
 });

@@ -127,6 +127,11 @@ bool dispatch_counts_connections(const struct dispatch *dispatch)
     return false;
 }
 
+const struct proxies *dispatch_trusted_proxies(const struct dispatch *dispatch)
+{
+    return NULL;
+}
+
 bool dispatch_take_seat(struct dispatch *dispatch, const struct dispatch_caller *caller,
                         struct dispatch_seat *seat, struct dispatch_status *status)
 {
