@@ -205,6 +205,7 @@ static int create_context(struct http_frontend *frontend)
     protocols[1] = listener_protocol;
     /* ws.c pings instead, because it knows which connections are not being read. */
     static const lws_retry_bo_t no_pings = {.secs_since_valid_ping = 0};
+    const unsigned idle_s = frontend->options.idle_timeout_ms / 1000 + 2 * HTTP_STALL_S;
     lws_set_log_level(LLL_ERR | LLL_WARN, emit_log);
     struct lws_context_creation_info info = {
         .port = CONTEXT_PORT_NO_LISTEN,
@@ -218,8 +219,8 @@ static int create_context(struct http_frontend *frontend)
         .max_http_header_data2 = HTTP_HEADERS_BYTES_MAX,
         .pt_serv_buf_size = WS_RECEIVE_BYTES + LWS_PRE,
         /* Longer than the deadlines of session.c. */
-        .keepalive_timeout = 2 * HTTP_IDLE_S,
-        .timeout_secs_ah_idle = 2 * HTTP_IDLE_S,
+        .keepalive_timeout = (int)idle_s,
+        .timeout_secs_ah_idle = idle_s,
         .retry_and_idle_policy = &no_pings,
     };
     frontend->context = lws_create_context(&info);

@@ -8,8 +8,7 @@
 
 void http_filter_init(struct http_filter *filter)
 {
-    *filter = (struct http_filter){0};
-    buf_init(&filter->text, HTTP_HEAD_BYTES_MAX);
+    *filter = (struct http_filter){.head_bytes_max = HTTP_HEAD_BYTES_MAX};
 }
 
 static void free_head(struct http_filter *filter)
@@ -56,7 +55,10 @@ static void drop_empty_lines(struct buf *text)
 static size_t take_head(struct http_filter *filter, struct bytes in)
 {
     struct buf *text = &filter->text;
-    size_t room = HTTP_HEAD_BYTES_MAX - text->size;
+    if (text->capacity == 0) {
+        buf_init(text, filter->head_bytes_max);
+    }
+    size_t room = filter->head_bytes_max - text->size;
     size_t taken = in.size < room ? in.size : room;
     buf_append(text, in.data, taken);
     if (buf_failed(text)) {
@@ -70,8 +72,12 @@ static size_t take_head(struct http_filter *filter, struct bytes in)
         }
     }
     http_head_find_end(buf_bytes(text), &filter->end);
+    size_t size = filter->end.size > 0 ? filter->end.size : text->size;
     if (filter->end.fault != NULL) {
         http_filter_refuse(filter, 400, filter->end.fault);
+    } else if (filter->events != NULL && !filter->events->head_grew(filter, size)) {
+        http_filter_refuse(filter, 503,
+                           "this node has no memory left for the headers: try again later");
     } else if (filter->end.size > 0) {
         /* What follows it stays in the socket. */
         size_t behind = text->size - filter->end.size;
@@ -82,7 +88,7 @@ static size_t take_head(struct http_filter *filter, struct bytes in)
         if (filter->events != NULL && filter->head.status == 0) {
             filter->events->head_read(filter);
         }
-    } else if (text->size == HTTP_HEAD_BYTES_MAX) {
+    } else if (text->size == filter->head_bytes_max) {
         http_head_refuse_large(buf_bytes(text), &filter->head);
         filter->state = HTTP_FILTER_REQUEST;
     }

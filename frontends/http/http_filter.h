@@ -30,6 +30,8 @@ struct http_filter;
 
 /* What the owner of a filter learns of each request. */
 struct http_filter_events {
+    /* More of a head has arrived, now `size` bytes in `text`. False: there is no memory for it. */
+    bool (*head_grew)(struct http_filter *filter, size_t size);
     /* `head` was read, and is not refused. */
     void (*head_read)(struct http_filter *filter);
     /* The head is freed: its request is over, or the filter is finished. May be repeated. */
@@ -38,6 +40,7 @@ struct http_filter_events {
 
 struct http_filter {
     const struct http_filter_events *events; /* NULL: none */
+    size_t head_bytes_max;
     enum http_filter_state state;
     struct buf text; /* received part of the head */
     struct http_head_end end;

@@ -28,7 +28,8 @@ void http_head_refuse_large(struct bytes text, struct http_head *out)
     if (memchr(text.data, '\n', text.size) == NULL) {
         http_head_refuse(out, 414, "the request's first line is too long");
     } else {
-        http_head_refuse(out, 431, "the request's headers are too large: 8 KiB is the limit");
+        http_head_refuse(out, 431,
+                         "the request's headers are too large: http.max_header_bytes is the limit");
     }
 }
 
@@ -278,7 +279,6 @@ bool http_list_accepts(struct bytes list, const char *token)
 struct seen {
     bool host;
     bool encoding;
-    size_t exempt_bytes; /* of values that do not count towards HTTP_PLAIN_HEAD_BYTES_MAX */
 };
 
 static void read_length(struct bytes value, struct http_head *out)
@@ -362,9 +362,6 @@ static bool note_field(struct bytes name, struct bytes value, struct http_head *
 static void read_field(struct bytes name, struct bytes value, struct seen *seen,
                        struct http_head *out)
 {
-    if (has_name(name, "authorization") || has_name(name, "last-event-id")) {
-        seen->exempt_bytes += value.size;
-    }
     if (note_field(name, value, out)) {
         return;
     }
@@ -461,9 +458,6 @@ void http_head_read(struct bytes text, struct http_head *out)
         if (line.size > 0) {
             read_line(line, &seen, out);
         }
-    }
-    if (out->status == 0 && text.size - seen.exempt_bytes > HTTP_PLAIN_HEAD_BYTES_MAX) {
-        http_head_refuse_large((struct bytes){text.data, HTTP_PLAIN_HEAD_BYTES_MAX}, out);
     }
     if (out->status == 0) {
         check_whole(&seen, out);

@@ -8,9 +8,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Limit of a head without the values of Authorization and Last-Event-ID. */
-#define HTTP_PLAIN_HEAD_BYTES_MAX 8192
-#define HTTP_HEAD_BYTES_MAX (24u << 10) /* with them, and with its line ends */
+#define HTTP_HEAD_BYTES_MAX \
+    (32u << 10) /* with its line ends; unless a filter is given another limit */
 #define HTTP_FIELDS_MAX 64
 
 enum http_method {

@@ -23,6 +23,7 @@
 #include "wire.h"
 
 #include <libwebsockets.h>
+#include <limits.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -33,11 +34,11 @@
 /* libwebsockets' own table of a request's headers. */
 #define HTTP_HEADERS_BYTES_MAX (2 * HTTP_GIVEN_BYTES_MAX)
 #define HTTP_CHUNK_BYTES (64u << 10) /* bytes of a body written at once */
-#define HTTP_HEAD_S 10    /* limit of a head, from its first byte or the begin of the connection */
-#define HTTP_IDLE_S 60    /* between two requests */
-#define HTTP_STALL_S 60   /* limit of an answer or a body without progress */
-#define HTTP_RESERVED_S 2 /* limit of the head on a connection beyond the limit */
-#define HTTP_DRAIN_S 5    /* limit of the rest of a refused request */
+#define HTTP_HEAD_S 10 /* limit of a head, from its first byte or the begin of the connection */
+#define HTTP_IDLE_S UINT_MAX /* between two requests: stands for http.idle_timeout */
+#define HTTP_STALL_S 60      /* limit of an answer or a body without progress */
+#define HTTP_RESERVED_S 2    /* limit of the head on a connection beyond the limit */
+#define HTTP_DRAIN_S 5       /* limit of the rest of a refused request */
 
 /* Work for the service thread, posted by other threads. */
 struct task {
@@ -186,6 +187,7 @@ struct session {
     bool is_busy;                  /* between a request and the end of its answer */
     bool is_of_allowed_origin;     /* the request is that of a page that may read the answer */
     bool is_head_timed;            /* the deadline is that of a head */
+    size_t head_bytes;             /* taken from the budget for a large head */
     size_t body_bytes;             /* size of the request's body, taken from the budget */
     struct responder *responder;   /* NULL: nothing is deferred */
     struct dispatch_caller caller; /* of the present request: identity.c */
@@ -209,7 +211,9 @@ void session_destroy(struct session *session);
 /* Sets the deadline of the session, at which the connection is closed; replaces an earlier one. */
 static inline void session_set_deadline(struct session *session, unsigned seconds)
 {
-    lws_set_timer_usecs(session->wsi, (lws_usec_t)seconds * LWS_US_PER_SEC);
+    lws_usec_t ms = seconds == HTTP_IDLE_S ? session->frontend->options.idle_timeout_ms
+                                           : (lws_usec_t)seconds * 1000;
+    lws_set_timer_usecs(session->wsi, ms * LWS_US_PER_MS);
 }
 static inline void session_set_deadline_ms(struct session *session, uint64_t ms)
 {

@@ -19,6 +19,7 @@ struct http_frontend;
 
 /* Half-received requests. Each kind has a share of its own. */
 enum memory_arriving {
+    MEMORY_HEADS, /* only large ones, until their requests are over */
     MEMORY_BODIES,
     MEMORY_MESSAGES, /* of WebSockets */
     MEMORY_ARRIVING_KINDS,

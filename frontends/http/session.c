@@ -8,6 +8,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#define UNCHARGED_HEAD_BYTES (8u << 10) /* always fits, so that probes are served */
+
 void frontend_post_task(struct http_frontend *frontend, struct task *task)
 {
     if (atomic_exchange(&task->is_posted, true)) {
@@ -51,6 +53,20 @@ void frontend_check_empty(struct http_frontend *frontend)
     pthread_mutex_unlock(&frontend->lock);
 }
 
+static bool on_head_grew(struct http_filter *filter, size_t size)
+{
+    struct session *session = CONTAINER_OF(filter, struct session, wire.filter);
+    size_t more = filter->text.capacity - session->head_bytes;
+    if (size <= UNCHARGED_HEAD_BYTES || more == 0) {
+        return true;
+    }
+    if (!memory_take_arriving(session->frontend, MEMORY_HEADS, session->head_bytes, more)) {
+        return false;
+    }
+    session->head_bytes += more;
+    return true;
+}
+
 static void on_head_read(struct http_filter *filter)
 {
     struct session *session = CONTAINER_OF(filter, struct session, wire.filter);
@@ -61,14 +77,18 @@ static void on_head_read(struct http_filter *filter)
 static void on_head_freed(struct http_filter *filter)
 {
     struct session *session = CONTAINER_OF(filter, struct session, wire.filter);
+    if (session->head_bytes > 0) {
+        memory_give_arriving(session->frontend, MEMORY_HEADS, session->head_bytes);
+        session->head_bytes = 0;
+    }
     /* An idle connection in a proxy's pool belongs to no client. */
     if (session->is_peer_proxy) {
         dispatch_leave_seat(session->frontend->dispatch, &session->seat);
     }
 }
 
-static const struct http_filter_events filter_events = {.head_read = on_head_read,
-                                                        .head_freed = on_head_freed};
+static const struct http_filter_events filter_events = {
+    .head_grew = on_head_grew, .head_read = on_head_read, .head_freed = on_head_freed};
 
 void session_create(struct http_frontend *frontend, int fd, const struct sockaddr_storage *from,
                     enum http_port port, const struct wire_events *events)
@@ -89,6 +109,7 @@ void session_create(struct http_frontend *frontend, int fd, const struct sockadd
         return;
     }
     session->wire.filter.events = &filter_events;
+    session->wire.filter.head_bytes_max = frontend->options.max_header_bytes;
     session->wsi = lws_adopt_socket_vhost(frontend->vhost, fd); /* closes it when it fails */
     if (session->wsi == NULL) {
         wire_finish(&session->wire);

@@ -181,6 +181,10 @@ static const struct config_key http_keys[] = {
         .count_offset = offsetof(struct config, trusted_proxies.count),
         .count_max = PROXIES_MAX,
     },
+    NUMBER("max_header_bytes", struct config, http_max_header_bytes, CONFIG_SIZE, 8 * KIB,
+           256 * KIB),
+    NUMBER("idle_timeout", struct config, http_idle_timeout_ns, CONFIG_DURATION, NS_PER_S,
+           3600 * NS_PER_S),
 };
 static const struct config_section http_section = SECTION_OF(http_keys);
 
@@ -256,6 +260,8 @@ static void set_defaults(struct config *config)
     };
     config_set_security_defaults(config);
     config->grpc_reflection = true;
+    config->http_max_header_bytes = 32 * KIB;
+    config->http_idle_timeout_ns = 120 * NS_PER_S;
 }
 
 static int check_peer_ids(struct config_reader *reader, const struct config_cluster *cluster)

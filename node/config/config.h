@@ -133,6 +133,8 @@ struct config {
     size_t http_allowed_origin_count;
     char http_probe_bind_addr[ADDRESS_BYTES_MAX + 1];    /* "": probes use health_bind_addr */
     char http_token_url[CONFIG_TOKEN_URL_BYTES_MAX + 1]; /* "": the page asks for a token */
+    uint64_t http_max_header_bytes;
+    uint64_t http_idle_timeout_ns;
     char http_trusted_proxies[PROXIES_MAX][CONFIG_HOST_BYTES_MAX + 1];
     struct proxies trusted_proxies; /* the same, parsed; has their number */
     struct config_websocket websocket;

@@ -292,6 +292,8 @@ static int start_frontends(struct daemon *daemon, char *error, size_t error_size
         .max_connections = (uint32_t)config->limits.max_connections,
         .max_subscriptions = (uint32_t)config->limits.max_subscriptions_per_connection,
         .max_calls = (uint32_t)config->limits.max_calls,
+        .max_header_bytes = (uint32_t)config->http_max_header_bytes,
+        .idle_timeout_ms = (uint32_t)(config->http_idle_timeout_ns / NS_PER_MS),
         .heartbeat_ms = WEBSOCKET_HEARTBEAT_MS,
         .memory = &daemon->memory,
         .allowed = daemon->allowed->lists,

@@ -219,13 +219,15 @@ static void report_ignored(const struct config *running, const struct config *re
         SECTION("http.probe_bind_addr", http_probe_bind_addr),
         SECTION("http.token_url", http_token_url),
         SECTION("http.trusted_proxies", trusted_proxies),
+        SECTION("http.max_header_bytes", http_max_header_bytes),
+        SECTION("http.idle_timeout", http_idle_timeout_ns),
         SECTION("tls", tls),
         SECTION("peer_tls", peer_tls),
         SECTION("audit", audit_file),
         SECTION("log.slow_request", log.slow_request_ns),
     };
 #undef SECTION
-    char names[256] = "";
+    char names[512] = "";
     size_t size = 0;
     for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
         const size_t at = sections[i].offset;

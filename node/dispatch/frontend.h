@@ -32,6 +32,8 @@ struct frontend_options {
     bool has_reflection;
     uint32_t max_payload_bytes;
     uint32_t max_frame_bytes;
+    uint32_t max_header_bytes; /* of an HTTP request */
+    uint32_t idle_timeout_ms;  /* between two HTTP requests */
     uint32_t max_connections;
     uint32_t max_subscriptions; /* per connection */
     /* Limit over all connections of a frontend. gRPC: open calls, including streams. WebSocket:

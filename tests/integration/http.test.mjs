@@ -323,8 +323,8 @@ describe('HTTP', () => {
     }
   });
 
-  test('headers over 8 KiB are 431, and the answer arrives while they are still sent', async () => {
-    for (const size of [8192, 100000, 8 << 20]) {
+  test('headers over 32 KiB are 431, and the answer arrives while they are still sent', async () => {
+    for (const size of [32768, 100000, 8 << 20]) {
       const { text } = await raw(leader, `GET /health HTTP/1.1\r\nHost: localhost\r\nX-Big: ${'a'.repeat(size)}\r\n\r\n`, (socket) => socket.isEnded);
       assert.match(text, /^HTTP\/1\.1 431 /);
       assert.equal(typeof JSON.parse(text.slice(text.indexOf('\r\n\r\n'))).error, 'string');
@@ -333,7 +333,7 @@ describe('HTTP', () => {
     assert.match(many.text, /^HTTP\/1\.1 431 /);
     const line = await raw(leader, `GET /${'a'.repeat(100000)} HTTP/1.1\r\nHost: localhost\r\n\r\n`, (socket) => socket.isEnded);
     assert.match(line.text, /^HTTP\/1\.1 414 /);
-    const fits = await exchange(leader, '/health', { headers: { 'x-big': 'a'.repeat(7900) } });
+    const fits = await exchange(leader, '/health', { headers: { 'x-big': 'a'.repeat(32000) } });
     assert.equal(fits.status, 200);
   });
 

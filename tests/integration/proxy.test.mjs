@@ -10,7 +10,7 @@ import { Cluster, runDaemon, until } from './lib/cluster.mjs';
 import { exchange } from './lib/http.mjs';
 import { Client, refusal } from './lib/messenger.mjs';
 import { Issuer } from './lib/tokens.mjs';
-import { WsClient } from './lib/websocket.mjs';
+import { RawSocket, WsClient } from './lib/websocket.mjs';
 
 describe('host names', () => {
   let cluster;
@@ -188,5 +188,51 @@ describe('trusted proxies, with a limit for each client', () => {
     await Promise.all(sockets.map((socket) => socket.close()));
     client.close();
     proxy.destroy();
+  });
+});
+
+describe('headers and idle connections', () => {
+  const cookie = (bytes) => ({ cookie: `session=${'a'.repeat(bytes)}` });
+
+  async function start(t, extra) {
+    const cluster = await Cluster.start({ size: 1, extra });
+    t.after(() => cluster.destroy());
+    return cluster.nodes[0];
+  }
+
+  test('30 KiB of cookies pass by default, on a call and on an upgrade', async (t) => {
+    const node = await start(t, '');
+    assert.equal((await post(node, 'ListChannels', {}, cookie(30 << 10))).status, 200);
+    const ws = await WsClient.open(node.http, { headers: cookie(30 << 10) });
+    await ws.call('ListChannels', {});
+    await ws.close();
+    const refused = await post(node, 'ListChannels', {}, cookie(32 << 10));
+    assert.equal(refused.status, 431);
+    assert.match(refused.json.error, /http\.max_header_bytes/);
+  });
+
+  test('large headers take a quarter of limits.memory at most, and give it back', async (t) => {
+    const node = await start(t, 'http: {max_header_bytes: 256KiB}\nlimits: {memory: 64MiB}');
+    const statusWith = async (bytes) => (await exchange(node, '/livez', { headers: cookie(bytes) })).status;
+    assert.equal(await statusWith(256 << 10), 431);
+    for (let i = 0; i < 70; i += 1) assert.equal(await statusWith(250 << 10), 200);
+    const unfinished = Array.from({ length: 80 }, () => new RawSocket(node.http));
+    unfinished.forEach((socket) => socket.write(`GET /livez HTTP/1.1\r\nHost: localhost\r\nCookie: ${'a'.repeat(250 << 10)}`));
+    await until('a refusal', () => unfinished.some((socket) => socket.received.includes('HTTP/1.1 503 ')));
+    assert.equal(await statusWith(100), 200);
+    unfinished.forEach((socket) => socket.destroy());
+    await until('room', async () => await statusWith(250 << 10) === 200);
+  });
+
+  test('idle_timeout ends a connection between requests, and no WebSocket', async (t) => {
+    const node = await start(t, 'http: {idle_timeout: 1s}');
+    const ws = await WsClient.open(node.http);
+    const socket = new RawSocket(node.http);
+    socket.write('GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n');
+    await until('the node to close it', () => socket.isEnded, { timeout: 30000 });
+    assert.match(socket.received.toString(), /^HTTP\/1\.1 200 /);
+    socket.destroy();
+    await ws.call('ListChannels', {});
+    await ws.close();
   });
 });
