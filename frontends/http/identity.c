@@ -89,15 +89,19 @@ static int write_answer(struct responder *responder)
     return go_on(session, &status);
 }
 
+/* The request is refused as its protocol prescribes. `waiting` ends when the check is done. */
 static int answer_late(struct responder *responder)
 {
-    if (CONTAINER_OF(responder, struct session_login, responder)->is_done) {
+    struct session_login *waiting = CONTAINER_OF(responder, struct session_login, responder);
+    struct session *session = responder->session;
+    if (waiting->is_done) {
         return write_answer(responder);
     }
-    struct answer answer = {0};
-    answer_error(&answer, 503, "too many passwords wait to be checked: try again later");
-    answer.is_last = true;
-    return session_answer(responder->session, &answer);
+    struct dispatch_status status;
+    dispatch_status_set(&status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
+                        "too many passwords wait to be checked: try again later");
+    responder->session = NULL;
+    return waiting->go_on(session, &status);
 }
 
 static void on_gone(struct responder *responder)

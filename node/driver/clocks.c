@@ -115,8 +115,11 @@ static int64_t median(const struct node *node, const struct readings *readings)
     if (node->clocks.has_agreed) {
         return clamp(node->clocks.agreed_ms + ms_of(node->now_ns), low_ms, high_ms);
     }
-    int64_t floor_ms = node->clocks.logged_ms - ms_of(node->options.max_clock_offset_ns);
-    return low_ms < floor_ms && high_ms >= floor_ms ? high_ms : low_ms;
+    /* A clock that is ahead does more harm, so it must be the nearer one by a clear margin. */
+    int64_t logged_ms = node->clocks.logged_ms;
+    int64_t margin_ms = ms_of(node->options.max_clock_offset_ns);
+    bool is_high_nearer = logged_ms - low_ms > high_ms - logged_ms + 2 * margin_ms;
+    return is_high_nearer && high_ms >= logged_ms - margin_ms ? high_ms : low_ms;
 }
 
 static int64_t choose(const struct node *node, const struct readings *readings)

@@ -6,8 +6,8 @@
  *   are too old to report count as agreeing;
  * - otherwise the median of the voters that this node hears. An even number has two middle clocks.
  *   The last time that a majority agreed on, advanced by the monotonic clock, then decides between
- *   them. After a restart there is none: the earlier clock wins, unless it alone is behind the
- *   newest command in the log;
+ *   them. After a restart there is none: the earlier clock wins, unless it is further behind
+ *   the newest command in the log than the later clock is ahead of it;
  * - unknown while this node hears no majority.
  *
  * A single voter has only its boot clock to compare with. After a forward jump of more than
