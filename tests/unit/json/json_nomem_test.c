@@ -57,6 +57,12 @@ static void unpack_with_each_failure(const ProtobufCMessage *message)
     struct buf once = packed(message);
     struct buf body = packed(message);
     buf_append(&body, once.data, once.size);
+    /* protobuf-c cannot merge two messages that both leave a oneof unset, as Kinds may. */
+    ProtobufCMessage *merged =
+        protobuf_c_message_unpack(message->descriptor, NULL, body.size, body.data);
+    assert_true(merged != NULL || message->descriptor == &kinds_descriptor);
+    int expected = merged != NULL ? 0 : ERR_INVALID;
+    protobuf_c_message_free_unpacked(merged, NULL);
     int rc = ERR_NOMEM;
     for (long failing = 0; rc == ERR_NOMEM; failing++) {
         assert_true(failing < FAILURES_MAX);
@@ -68,7 +74,7 @@ static void unpack_with_each_failure(const ProtobufCMessage *message)
         protobuf_c_message_free_unpacked(decoded, NULL);
         assert_int_equal(outstanding, outstanding_before);
     }
-    assert_int_equal(rc, 0);
+    assert_int_equal(rc, expected);
     buf_finish(&body);
     buf_finish(&once);
 }
