@@ -287,6 +287,11 @@ static bool verify(struct dispatch *dispatch, struct auth_rules *rules,
         result = auth_verify_bearer(rules, secret, now_ms, &login->principal, &told);
         break;
     case AUTH_SCHEME_BASIC:
+        if (secret.size > AUTH_TOKEN_BYTES_MAX) {
+            told.reason = "its name and password are too long";
+            result = AUTH_TOKEN_INVALID;
+            break;
+        }
         if (!auth_recall_basic(rules, secret, &login->principal)) {
             return check_password(dispatch, secret, credential->address, login);
         }

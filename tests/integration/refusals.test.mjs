@@ -138,7 +138,7 @@ http: {allowed_origins: ["${ORIGIN}"]}`;
   });
 
   test('an event stream without a valid credential is refused for good', async () => {
-    for (const headers of [{}, basic('ops', 'wrong')]) assert.equal((await exchange(node, EVENTS, { headers })).status, 401);
+    for (const headers of [{}, basic('ops', 'wrong'), basic('ops', 'x'.repeat(9000))]) assert.equal((await exchange(node, EVENTS, { headers })).status, 401);
   });
 
   test('a Connect stream reports a refusal in its end envelope', async () => {
