@@ -670,6 +670,22 @@ static void add_hint_for_missing_file(char *error, size_t error_size)
              examples);
 }
 
+/* Gives an error that names a line the form of all others: FILE:LINE: KEY: TEXT. */
+static void add_key_to_error(const char *file, char *error, size_t error_size)
+{
+    size_t size = strlen(file);
+    if (strncmp(error, file, size) != 0 || error[size] != ':') {
+        return;
+    }
+    size_t digits = strspn(error + size + 1, "0123456789");
+    size_t at = size + 1 + digits;
+    char *text = digits > 0 ? strdup(error + at) : NULL;
+    if (text != NULL) {
+        snprintf(error + at, error_size - at, ": not valid YAML%s", text);
+        free(text);
+    }
+}
+
 int config_load(const char *path, struct config **out, char *error, size_t error_size)
 {
     const char *const *environment = (const char *const *)environ;
@@ -687,6 +703,8 @@ int config_load(const char *path, struct config **out, char *error, size_t error
                                out, error, error_size);
     } else if (rc == ERR_NOT_FOUND) {
         add_hint_for_missing_file(error, error_size);
+    } else if (rc == ERR_INVALID) {
+        add_key_to_error(file, error, error_size);
     }
     buf_finish(&text);
     return rc;
