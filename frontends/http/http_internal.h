@@ -249,8 +249,6 @@ int requests_end_late(struct session *session);
 
 /* ---- identity.c ---- */
 
-/* Sets the address of a new request's client, and whether the request is private. */
-void identity_find_client(struct session *session);
 /* True if nobody can listen: credentials are accepted. */
 bool identity_is_private(const struct session *session);
 

@@ -1,6 +1,5 @@
 /* Who sent a request: the authorization header, or the certificate of the connection. A password is
  * checked on a thread of dispatch; the answer to the request is deferred until then. */
-#include "base/proxies.h"
 #include "dispatch/login.h"
 #include "http_internal.h"
 
@@ -17,27 +16,6 @@ struct session_login {
     int (*go_on)(struct session *session, const struct dispatch_status *status);
     bool is_done;
 };
-
-void identity_find_client(struct session *session)
-{
-    struct forwarded forwarded;
-    session->is_peer_proxy =
-        forwarded_begin(&forwarded, dispatch_trusted_proxies(session->frontend->dispatch),
-                        session->peer, session->is_peer_local, session->wire.tls != NULL);
-    if (session->is_peer_proxy) {
-        struct bytes value;
-        struct bytes fields = session->wire.filter.head.fields;
-        while (http_head_next_value(&fields, "x-forwarded-for", &value)) {
-            forwarded_add_for(&forwarded, value);
-        }
-        fields = session->wire.filter.head.fields;
-        while (http_head_next_value(&fields, "x-forwarded-proto", &value)) {
-            forwarded_add_proto(&forwarded, value);
-        }
-    }
-    memcpy(session->address, forwarded.address, sizeof(session->address));
-    session->is_private = forwarded_is_private(&forwarded);
-}
 
 bool identity_is_private(const struct session *session)
 {

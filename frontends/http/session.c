@@ -1,5 +1,7 @@
 /* A connection's begin and end, and the tasks that other threads post to the service thread. */
+#include "base/proxies.h"
 #include "body.h"
+#include "dispatch/login.h"
 #include "http_internal.h"
 
 #include <netinet/in.h>
@@ -67,10 +69,32 @@ static bool on_head_grew(struct http_filter *filter, size_t size)
     return true;
 }
 
+/* Sets the address of a new request's client, and whether the request is private. */
+static void find_client(struct session *session)
+{
+    struct forwarded forwarded;
+    session->is_peer_proxy =
+        forwarded_begin(&forwarded, dispatch_trusted_proxies(session->frontend->dispatch),
+                        session->peer, session->is_peer_local, session->wire.tls != NULL);
+    if (session->is_peer_proxy) {
+        struct bytes value;
+        struct bytes fields = session->wire.filter.head.fields;
+        while (http_head_next_value(&fields, "x-forwarded-for", &value)) {
+            forwarded_add_for(&forwarded, value);
+        }
+        fields = session->wire.filter.head.fields;
+        while (http_head_next_value(&fields, "x-forwarded-proto", &value)) {
+            forwarded_add_proto(&forwarded, value);
+        }
+    }
+    memcpy(session->address, forwarded.address, sizeof(session->address));
+    session->is_private = forwarded_is_private(&forwarded);
+}
+
 static void on_head_read(struct http_filter *filter)
 {
     struct session *session = CONTAINER_OF(filter, struct session, wire.filter);
-    identity_find_client(session);
+    find_client(session);
     session_check_host(session);
 }
 

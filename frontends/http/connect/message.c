@@ -16,7 +16,8 @@ static int decode_json(struct http_frontend *frontend, const struct dispatch_met
     json_t *root;
     struct json_error fault;
     size_t bytes = memory_part(frontend, TREE_PART, TREE_FACTOR * text.size);
-    bool is_probe = method->id == DISPATCH_STATUS || method == &connect_health_method;
+    /* Health/Check is the only method that dispatch does not know. */
+    bool is_probe = method->id == DISPATCH_STATUS || method->id == DISPATCH_METHOD_COUNT;
     if (is_probe && text.size <= PROBE_BYTES_MAX) {
         memory_take_over(frontend, bytes);
     } else if (!memory_take(frontend, bytes)) {
