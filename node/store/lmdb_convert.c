@@ -45,11 +45,13 @@ static int check_space(struct conversion *conversion)
     const struct migration *migration = &conversion->migration;
     const char *path = migration->old->path;
     if (conversion->store_bytes > conversion->map_bytes_max) {
+        /* A node keeps an eighth in reserve, and needs some space above that to accept writes. */
+        uint64_t advised = conversion->store_bytes / 4 * 5 + (UINT64_C(1) << 20);
         snprintf(conversion->error, conversion->error_size,
                  "%s: not converted from format %" PRIu32 ": the new store may exceed "
                  "limits.store_size; raise that to at least %" PRIu64
                  "MiB (the store is unchanged)",
-                 path, conversion->format->version, mib_above(conversion->store_bytes));
+                 path, conversion->format->version, mib_above(advised));
         return ERR_NO_SPACE;
     }
     struct statvfs volume;
