@@ -107,7 +107,7 @@ static int copy_log(struct copier *copier)
 static int copy_all(struct copier *copier)
 {
     static const char *const directories[] = {"log", "store", "incoming"};
-    static const char *const marks[] = {"identity", "install", "store/" STORE_OUTVOTED_FILE};
+    static const char *const marks[] = {"identity", "install", ("store/" STORE_OUTVOTED_FILE)};
     static const char *const stores[] = {DATA_DIR_RESTORED_NAME, "store/" SNAPSHOT_DATA_NAME};
     for (size_t i = 0; i < sizeof(directories) / sizeof(directories[0]); i++) {
         if (mkdirat(copier->to_fd, directories[i], 0700) != 0) {
