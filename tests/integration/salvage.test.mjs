@@ -171,7 +171,7 @@ describe('the survivor of three nodes', () => {
     mountDisk(volume, 16 << 20);
     t.after(() => unmountDisk(volume));
     const [copy, outDir] = [join(volume, 'data'), join(volume, 'out')];
-    cpSync(survivor.dataDir, copy, { recursive: true });
+    cpSync(survivor.dataDir, copy, { recursive: true, filter: (path) => !path.endsWith('/reserve') });
     mkdirSync(outDir);
     assert.throws(() => writeFileSync(join(volume, 'filler'), Buffer.alloc(16 << 20)), { code: 'ENOSPC' });
     await assertWhole(copy);
