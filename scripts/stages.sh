@@ -90,14 +90,19 @@ stage_compat() {
     RAFTOGRAM_BUILD=$PWD/$BUILD tests/compat/run
 }
 
-# The manifests and the Helm chart. It comes late, so that Helm is built in the background.
+# The manifests, and the Helm chart if Helm is there.
 stage_kubernetes() {
-    setup_helm
     ensure_node_modules
     (
         cd tests/kubernetes
         RAFTOGRAM_BUILD=$OLDPWD/$BUILD node ../run_files.mjs
     )
+}
+
+# Runs only on request, because Helm takes five minutes of CPU time to build.
+stage_chart() {
+    setup_helm
+    stage_kubernetes
 }
 
 # The same tree gives the same release, and its packages do what an operator expects.

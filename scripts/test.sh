@@ -19,9 +19,6 @@ prepare() {
         configure tsan
         ninja -C "$BUILD_TSAN" thread_tests
     fi
-    if [[ " $* " == *" kubernetes "* ]]; then
-        setup_helm
-    fi
     if [[ " $* " == *" package "* ]]; then
         do_release
         touch "$PREPARED"
@@ -55,7 +52,7 @@ tell_second_tries() {
 run_stage() {
     local stage=$1 begin=$SECONDS status
     say "test: $stage"
-    [[ $stage != *san* && $stage != kubernetes && $stage != package ]] || await_prepared
+    [[ $stage != *san* && $stage != package ]] || await_prepared
     # `set -e` would not hold inside a stage that stands in a condition.
     set +e
     (
@@ -100,6 +97,7 @@ do_test() {
     fi
     read -r -a known < <(known_stages | xargs)
     stages=("${known[@]}")
+    known+=(chart) # only on request
     if (($# > 0)); then
         stages=("$@")
     fi

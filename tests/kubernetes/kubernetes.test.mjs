@@ -16,7 +16,7 @@ const VERSIONS = ['1.27', '1.37']; // of Kubernetes: the oldest and the newest
 const CHART = join(ROOT, 'conf/kubernetes/chart');
 const plain = readFileSync(join(ROOT, 'conf/kubernetes/raftogram.yaml'), 'utf8');
 const hasSchemas = needs(runs('kubernetes-validate', '--version'), 'no kubernetes-validate');
-const hasHelm = needs(runs('helm', 'version'), 'no helm');
+const hasHelm = runs('helm', 'version') ? {} : { skip: 'no helm; ./do test chart builds it' };
 
 function run(command, args, input = '') {
   const { status, stdout, stderr } = spawnSync(command, args, { input, encoding: 'utf8', maxBuffer: 1 << 26 });
