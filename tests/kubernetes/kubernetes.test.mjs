@@ -82,7 +82,7 @@ if (process.env.RAFTOGRAM_PODS_INSIDE === undefined) {
       'unshare', '--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc', 'sh', '-c', script, process.execPath, fileURLToPath(import.meta.url)];
     const { status, stdout, stderr } = spawnSync(command, args, { encoding: 'utf8', maxBuffer: 1 << 26 });
     assert.equal(status, 0, `${stdout}\n${stderr}`);
-    assert.match(stdout, /^# pass 3$/m);
+    assert.match(stdout, hasHelm.skip ? /^# pass 1$/m : /^# pass 3$/m);
   });
 } else {
   describe('pods', () => {
