@@ -19,6 +19,8 @@ static void get_rules(struct http_frontend *frontend, const char *peers[CLUSTER_
     *out = (struct origin_rules){
         .hosts = frontend->options.allowed.hosts,
         .host_count = frontend->options.allowed.host_count,
+        .machine_name = frontend->options.allowed.machine_name,
+        .public_url = frontend->options.public_url,
         .origins = frontend->options.allowed.origins,
         .origin_count = frontend->options.allowed.origin_count,
         .peers = peers,

@@ -135,26 +135,6 @@ static bool is_listed_host(const struct origin_rules *rules, const struct author
     return false;
 }
 
-bool origin_host_is_allowed(const struct origin_rules *rules, struct bytes host)
-{
-    struct authority authority;
-    if (!authority_read(host, &authority)) {
-        return false;
-    }
-    if (authority_is_ip(&authority) || is_localhost(&authority) ||
-        is_listed_host(rules, &authority)) {
-        return true;
-    }
-    for (size_t i = 0; i < rules->peer_count; i++) {
-        struct authority peer;
-        if (authority_read(bytes_of_text(rules->peers[i]), &peer) &&
-            authority_has_host(&authority, peer.host)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 struct origin {
     struct authority authority;
     bool is_tls;
@@ -182,6 +162,57 @@ static bool read_origin(struct bytes text, struct origin *out)
         uint16_t default_port = out->is_tls ? HTTPS_PORT : HTTP_PORT;
         out->port = out->authority.port != 0 ? out->authority.port : default_port;
         return true;
+    }
+    return false;
+}
+
+/* Parses the origin of public_url. Returns false if there is none. */
+static bool read_public_origin(const struct origin_rules *rules, struct origin *out)
+{
+    const char *url = rules->public_url;
+    const char *separator = url != NULL ? strstr(url, "://") : NULL;
+    if (separator == NULL) {
+        return false;
+    }
+    const char *path = separator + 3 + strcspn(separator + 3, "/");
+    return read_origin((struct bytes){url, (size_t)(path - url)}, out);
+}
+
+static bool is_public_origin(const struct origin_rules *rules, const struct origin *origin)
+{
+    struct origin public;
+    return read_public_origin(rules, &public) && origin->is_tls == public.is_tls &&
+           origin->port == public.port &&
+           authority_has_host(&origin->authority, public.authority.host);
+}
+
+static bool is_machine_name(const struct origin_rules *rules, const struct authority *authority)
+{
+    return rules->machine_name != NULL &&
+           authority_has_host(authority, bytes_of_text(rules->machine_name));
+}
+
+bool origin_host_is_allowed(const struct origin_rules *rules, struct bytes host)
+{
+    struct authority authority;
+    if (!authority_read(host, &authority)) {
+        return false;
+    }
+    if (authority_is_ip(&authority) || is_localhost(&authority) ||
+        is_listed_host(rules, &authority) || is_machine_name(rules, &authority)) {
+        return true;
+    }
+    struct origin public;
+    if (read_public_origin(rules, &public) &&
+        authority_has_host(&authority, public.authority.host)) {
+        return true;
+    }
+    for (size_t i = 0; i < rules->peer_count; i++) {
+        struct authority peer;
+        if (authority_read(bytes_of_text(rules->peers[i]), &peer) &&
+            authority_has_host(&authority, peer.host)) {
+            return true;
+        }
     }
     return false;
 }
@@ -255,5 +286,5 @@ bool origin_is_allowed(const struct origin_rules *rules, struct bytes origin, st
     /* A host that is not allowed is also not allowed as an origin. */
     return (authority_read(host, &place) && is_at(rules, &from, &place) &&
             origin_host_is_allowed(rules, host)) ||
-           is_of_a_peer(rules, &from);
+           is_public_origin(rules, &from) || is_of_a_peer(rules, &from);
 }

@@ -30,6 +30,8 @@ bool authority_has_host(const struct authority *authority, struct bytes host);
 struct origin_rules {
     const char *const *hosts; /* http.allowed_hosts */
     size_t host_count;
+    const char *machine_name;   /* NULL: unknown */
+    const char *public_url;     /* http.public_url; NULL or "": none */
     const char *const *origins; /* http.allowed_origins, websocket.allowed_origins */
     size_t origin_count;
     const char *const *peers; /* each http_addr, "" for none */
@@ -37,15 +39,16 @@ struct origin_rules {
     bool is_tls; /* the nodes speak TLS: their own pages are https:// */
 };
 
-/* True for an IP address, localhost, a listed host, and the host of an http_addr of a peer. */
+/* True for an IP address, localhost, the machine's name, a listed host, and the hosts of public_url
+ * and of the peers' http_addr. */
 bool origin_host_is_allowed(const struct origin_rules *rules, struct bytes host);
 /* True if the configuration lists the origin. "null" never counts: any site can make such a page.
  */
 bool origin_is_listed(const struct origin_rules *rules, struct bytes origin);
 /* True if a page of `origin` may open a WebSocket at the (allowed) `host`. Allowed are pages of
- * this address, of the other nodes, and listed ones. A page outlives the node that served it, so
- * these are allowed too: pages under another allowed name of a node, or under a name of this
- * machine with the port of a peer on this machine. */
+ * this address, of public_url, of the other nodes, and listed ones. A page outlives the node that
+ * served it, so these are allowed too: pages under a listed name of a node, or under a loopback
+ * name with the port of a peer on this machine. */
 bool origin_is_allowed(const struct origin_rules *rules, struct bytes origin, struct bytes host);
 
 #endif

@@ -100,6 +100,8 @@ static const struct config_key limits_keys[] = {
            64 * MIB),
     NUMBER("max_in_flight", struct config_limits, max_in_flight, CONFIG_COUNT, 1, 1000000),
     NUMBER("max_calls", struct config_limits, max_calls, CONFIG_COUNT, 1, 1000000),
+    NUMBER("max_calls_per_connection", struct config_limits, max_calls_per_connection, CONFIG_COUNT,
+           1, 1000000),
     NUMBER("max_connections", struct config_limits, max_connections, CONFIG_COUNT, 1, 1000000),
     NUMBER("max_subscriptions_per_connection", struct config_limits,
            max_subscriptions_per_connection, CONFIG_COUNT, 1, 100000),
@@ -173,6 +175,12 @@ static const struct config_key http_keys[] = {
         .text_size = SIZE_OF(struct config, http_token_url),
     },
     {
+        .name = "public_url",
+        .kind = CONFIG_STRING,
+        .offset = offsetof(struct config, http_public_url),
+        .text_size = CONFIG_PUBLIC_URL_BYTES_MAX + 1,
+    },
+    {
         .name = "trusted_proxies",
         .kind = CONFIG_LIST,
         .offset = offsetof(struct config, http_trusted_proxies),
@@ -185,6 +193,7 @@ static const struct config_key http_keys[] = {
            256 * KIB),
     NUMBER("idle_timeout", struct config, http_idle_timeout_ns, CONFIG_DURATION, NS_PER_S,
            3600 * NS_PER_S),
+    NUMBER("threads", struct config, http_threads, CONFIG_COUNT, 0, CONFIG_HTTP_THREADS_MAX),
 };
 static const struct config_section http_section = SECTION_OF(http_keys);
 
@@ -252,7 +261,8 @@ static void set_defaults(struct config *config)
         .max_frame_bytes = 1 * MIB,
         .max_in_flight = 16384,
         .max_calls = 8192,
-        .max_connections = 4096,
+        .max_calls_per_connection = 4096,
+        .max_connections = 65536,
         .max_subscriptions_per_connection = 1000,
         .store_size_bytes = 256 * GIB,
         .memory_bytes = 512 * MIB,
@@ -591,6 +601,9 @@ static int check_config(struct config_reader *reader, struct config *config)
     }
     if (rc == 0) {
         rc = check_hosts(reader, config);
+    }
+    if (rc == 0) {
+        rc = config_check_public_url(reader, config);
     }
     if (rc == 0) {
         rc = parse_proxies(reader, config);

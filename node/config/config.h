@@ -21,6 +21,8 @@
 #define CONFIG_HOST_BYTES_MAX 253 /* RFC 1035 */
 #define CONFIG_ORIGIN_BYTES_MAX 256
 #define CONFIG_TOKEN_URL_BYTES_MAX 512
+#define CONFIG_PUBLIC_URL_BYTES_MAX 512
+#define CONFIG_HTTP_THREADS_MAX 64
 #define CONFIG_PATH_BYTES_MAX (PATH_MAX - 256) /* leaves space for the names of our files */
 #define CONFIG_FILE_BYTES_MAX (1u << 20)
 #define CONFIG_ERROR_BYTES_MAX (PATH_MAX + 1024) /* enough for every error text */
@@ -74,6 +76,7 @@ struct config_limits {
     uint64_t max_frame_bytes;   /* at least 6 * max_payload_bytes + 16 KiB */
     uint64_t max_in_flight;
     uint64_t max_calls;
+    uint64_t max_calls_per_connection;
     uint64_t max_connections;
     uint64_t max_subscriptions_per_connection;
     uint64_t store_size_bytes;
@@ -131,8 +134,10 @@ struct config {
     size_t http_allowed_host_count;
     char http_allowed_origins[CONFIG_ORIGINS_MAX][CONFIG_ORIGIN_BYTES_MAX + 1];
     size_t http_allowed_origin_count;
-    char http_probe_bind_addr[ADDRESS_BYTES_MAX + 1];    /* "": probes use health_bind_addr */
-    char http_token_url[CONFIG_TOKEN_URL_BYTES_MAX + 1]; /* "": the page asks for a token */
+    char http_probe_bind_addr[ADDRESS_BYTES_MAX + 1];      /* "": probes use health_bind_addr */
+    char http_token_url[CONFIG_TOKEN_URL_BYTES_MAX + 1];   /* "": the page asks for a token */
+    char http_public_url[CONFIG_PUBLIC_URL_BYTES_MAX + 2]; /* "", or ends with "/" */
+    uint64_t http_threads;                                 /* 0: chosen from the number of CPUs */
     uint64_t http_max_header_bytes;
     uint64_t http_idle_timeout_ns;
     char http_trusted_proxies[PROXIES_MAX][CONFIG_HOST_BYTES_MAX + 1];

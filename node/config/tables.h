@@ -42,4 +42,10 @@ void config_set_security_defaults(struct config *config);
 /* Checks what the tables cannot say. Errors: ERR_INVALID, with the error written. */
 int config_check_security(struct config_reader *reader, struct config *config);
 
+/* ---- public_url.c ---- */
+
+/* Validates http.public_url and appends a missing final slash.
+ * Errors: ERR_INVALID, with the error written. */
+int config_check_public_url(struct config_reader *reader, struct config *config);
+
 #endif

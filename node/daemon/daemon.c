@@ -261,15 +261,13 @@ void daemon_list_allowed(const struct config *config, struct daemon_allowed *out
     for (size_t i = 0; i < config->http_allowed_host_count; i++) {
         out->hosts[i] = config->http_allowed_hosts[i];
     }
-    size_t hosts = config->http_allowed_host_count;
-    if (gethostname(out->host_name, sizeof(out->host_name)) == 0) {
-        out->hosts[hosts++] = out->host_name;
-    }
+    bool has_name = gethostname(out->host_name, sizeof(out->host_name)) == 0;
     out->lists = (struct frontend_allowed){
         .origins = out->origins,
         .origin_count = origins,
         .hosts = out->hosts,
-        .host_count = hosts,
+        .host_count = config->http_allowed_host_count,
+        .machine_name = has_name ? out->host_name : NULL,
     };
 }
 
@@ -286,12 +284,15 @@ static int start_frontends(struct daemon *daemon, char *error, size_t error_size
         .tls = daemon->tls,
         .web_root = config->http_web_root,
         .token_url = config->http_token_url,
+        .public_url = config->http_public_url,
         .has_reflection = config->grpc_reflection,
+        .http_threads = (uint32_t)config->http_threads,
         .max_payload_bytes = (uint32_t)config->limits.max_payload_bytes,
         .max_frame_bytes = (uint32_t)config->limits.max_frame_bytes,
         .max_connections = (uint32_t)config->limits.max_connections,
         .max_subscriptions = (uint32_t)config->limits.max_subscriptions_per_connection,
         .max_calls = (uint32_t)config->limits.max_calls,
+        .max_calls_per_connection = (uint32_t)config->limits.max_calls_per_connection,
         .max_header_bytes = (uint32_t)config->http_max_header_bytes,
         .idle_timeout_ms = (uint32_t)(config->http_idle_timeout_ns / NS_PER_MS),
         .heartbeat_ms = WEBSOCKET_HEARTBEAT_MS,

@@ -62,7 +62,7 @@ struct daemon_log {
 /* The allowed pages and hosts of a configuration. */
 struct daemon_allowed {
     const char *origins[2 * CONFIG_ORIGINS_MAX];
-    const char *hosts[CONFIG_HOSTS_MAX + 1];   /* the listed ones, and host_name */
+    const char *hosts[CONFIG_HOSTS_MAX];
     char host_name[CONFIG_HOST_BYTES_MAX + 1]; /* of this machine */
     struct frontend_allowed lists;             /* of these */
 };

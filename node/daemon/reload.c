@@ -218,6 +218,8 @@ static void report_ignored(const struct config *running, const struct config *re
         SECTION("http.web_root", http_web_root),
         SECTION("http.probe_bind_addr", http_probe_bind_addr),
         SECTION("http.token_url", http_token_url),
+        SECTION("http.public_url", http_public_url),
+        SECTION("http.threads", http_threads),
         SECTION("http.trusted_proxies", trusted_proxies),
         SECTION("http.max_header_bytes", http_max_header_bytes),
         SECTION("http.idle_timeout", http_idle_timeout_ns),

@@ -18,6 +18,7 @@ struct frontend_allowed {
     size_t origin_count;
     const char *const *hosts;
     size_t host_count;
+    const char *machine_name; /* allowed as a Host, but vouches for no Origin; may be NULL */
 };
 
 /* Options from the configuration. They stay valid while the frontend runs. */
@@ -29,7 +30,9 @@ struct frontend_options {
     struct tls *tls;             /* NULL: plain */
     const char *web_root;        /* "": the embedded page */
     const char *token_url;       /* where the page gets its token; "": from its user */
+    const char *public_url;      /* "", or an http(s) URL that ends with "/" */
     bool has_reflection;
+    uint32_t http_threads; /* event loops of the HTTP port, at most 64; 0: chosen from the CPUs */
     uint32_t max_payload_bytes;
     uint32_t max_frame_bytes;
     uint32_t max_header_bytes; /* of an HTTP request */
@@ -39,7 +42,8 @@ struct frontend_options {
     /* Limit over all connections of a frontend. gRPC: open calls, including streams. WebSocket:
      * calls that wait for their answer. */
     uint32_t max_calls;
-    uint32_t heartbeat_ms; /* interval of WebSocket heartbeat notifications */
+    uint32_t max_calls_per_connection; /* open gRPC calls */
+    uint32_t heartbeat_ms;             /* interval of WebSocket heartbeat notifications */
     struct budget *memory; /* shared by all frontends: memory that clients make them hold */
     struct frontend_allowed allowed;
 };

@@ -115,7 +115,11 @@ static void check_origins(struct bytes text)
     struct bytes host = {second + 1, text.size - origin.size - 1};
     static const char *const names[] = {"chat.example"};
     static const char *const peers[] = {"127.0.0.1:8080", "node2:8080", ""};
-    const struct origin_rules rules = {names, 1, NULL, 0, peers, 3, data[0] % 2 == 0};
+    const struct origin_rules rules = {.hosts = names,
+                                       .host_count = 1,
+                                       .peers = peers,
+                                       .peer_count = 3,
+                                       .is_tls = data[0] % 2 == 0};
     struct authority authority;
     bool is_allowed = origin_host_is_allowed(&rules, host);
     CHECK(!is_allowed || authority_read(host, &authority));

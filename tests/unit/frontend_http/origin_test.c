@@ -13,9 +13,15 @@ static const char *const origins[] = {"https://app.example", "https://b.example/
 static const char *const here[] = {"127.0.0.1:8080", "127.0.0.1:8081", "", "node3.example:8082"};
 static const char *const elsewhere[] = {"10.0.0.1:8080", "10.0.0.2:8080"};
 
-static const struct origin_rules local = {hosts, 2, origins, 3, here, 4, false};
-static const struct origin_rules remote = {NULL, 0, NULL, 0, elsewhere, 2, false};
-static const struct origin_rules secure = {hosts, 2, NULL, 0, here, 4, true};
+static const struct origin_rules local = {.hosts = hosts,
+                                          .host_count = 2,
+                                          .origins = origins,
+                                          .origin_count = 3,
+                                          .peers = here,
+                                          .peer_count = 4};
+static const struct origin_rules remote = {.peers = elsewhere, .peer_count = 2};
+static const struct origin_rules secure = {
+    .hosts = hosts, .host_count = 2, .peers = here, .peer_count = 4, .is_tls = true};
 
 static bool is_host(const char *host)
 {
@@ -165,6 +171,32 @@ static void test_a_listed_origin_is_compared_as_a_whole(void **state)
     assert_false(is_origin(&local, "https://app.example.evil", "127.0.0.1"));
 }
 
+/* Any program on the machine may listen on the port that the peers use elsewhere. */
+static void test_the_machine_name_is_a_host_but_not_a_peer(void **state)
+{
+    struct origin_rules rules = remote;
+    rules.machine_name = "box";
+    assert_true(origin_host_is_allowed(&rules, bytes_of_text("Box:9999")));
+    assert_true(is_origin(&rules, "http://box:9999", "box:9999"));
+    assert_false(is_origin(&rules, "http://box:8080", "box:9999"));
+}
+
+static void test_public_url_allows_its_host_and_exactly_its_origin(void **state)
+{
+    struct origin_rules rules = remote;
+    rules.public_url = "https://Example.com:8443/chat/";
+    assert_true(origin_host_is_allowed(&rules, bytes_of_text("example.com")));
+    assert_false(origin_host_is_allowed(&rules, bytes_of_text("a.example.com")));
+    assert_true(is_origin(&rules, "https://example.com:8443", "example.com:8443"));
+    assert_true(is_origin(&rules, "https://example.com:8443", "10.0.0.1:8080"));
+    assert_false(is_origin(&rules, "http://example.com:8443", "10.0.0.1:8080"));
+    assert_false(is_origin(&rules, "https://example.com", "10.0.0.1:8080"));
+    assert_false(is_origin(&rules, "http://example.com:8080", "10.0.0.1:8080"));
+    assert_false(is_origin(&rules, "https://other.example:8443", "10.0.0.1:8080"));
+    rules.public_url = "https://example.com:443/";
+    assert_true(is_origin(&rules, "https://example.com", "10.0.0.1:8080"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -178,6 +210,8 @@ int main(void)
         cmocka_unit_test(test_pages_of_the_other_nodes_may_also_by_another_name),
         cmocka_unit_test(test_localhost_is_no_peer_of_nodes_on_other_machines),
         cmocka_unit_test(test_a_listed_origin_is_compared_as_a_whole),
+        cmocka_unit_test(test_the_machine_name_is_a_host_but_not_a_peer),
+        cmocka_unit_test(test_public_url_allows_its_host_and_exactly_its_origin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
