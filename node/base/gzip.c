@@ -13,6 +13,7 @@
 #define WINDOW_BITS_GZIP (16 + MAX_WBITS)
 #define MEMORY_LEVEL 8 /* zlib's default */
 #define STEP_BYTES 16384
+#define MEMBER_FIRST_BYTE 0x1f
 
 /* Errors: ERR_CORRUPT, ERR_FULL, ERR_NOMEM. */
 static int inflate_all(z_stream *stream, struct buf *out)
@@ -30,7 +31,11 @@ static int inflate_all(z_stream *stream, struct buf *out)
             return ERR_FULL;
         }
         if (result == Z_STREAM_END) {
-            return 0;
+            /* RFC 1952, 2.2: gzip is a series of members. Like gzip(1), this ignores padding. */
+            if (stream->avail_in == 0 || *stream->next_in != MEMBER_FIRST_BYTE) {
+                return 0;
+            }
+            (void)inflateReset(stream);
         }
     }
 }

@@ -74,12 +74,31 @@ static void test_what_was_compressed_unpacks(void **state)
     }
 }
 
+static void test_every_member_is_unpacked(void **state)
+{
+    struct buf packed = {0};
+    struct buf plain = {0};
+    gzip_deflate(bytes_of_text("one "), &packed);
+    size_t first_size = packed.size;
+    gzip_deflate(bytes_of_text("two"), &packed);
+    for (size_t size = first_size + 1; size < packed.size; size++) {
+        assert_int_equal(gzip_inflate((struct bytes){packed.data, size}, &plain), ERR_CORRUPT);
+        buf_finish(&plain);
+    }
+    buf_append_byte(&packed, 0); /* padding */
+    assert_int_equal(gzip_inflate(buf_bytes(&packed), &plain), 0);
+    assert_string_equal(buf_text(&plain), "one two");
+    buf_finish(&packed);
+    buf_finish(&plain);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_small_message_unpacks_within_the_limit_only),
         cmocka_unit_test(test_what_is_cut_off_or_no_deflate_is_corrupt),
         cmocka_unit_test(test_what_was_compressed_unpacks),
+        cmocka_unit_test(test_every_member_is_unpacked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
