@@ -74,7 +74,7 @@ int static_read(const char *root, const char *path, struct buf *out)
     /* Opened without blocking, since it may be a pipe. */
     int fd = open(name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0) {
-        return ERR_NOT_FOUND;
+        return errno == EMFILE || errno == ENFILE || errno == ENOMEM ? ERR_NOMEM : ERR_NOT_FOUND;
     }
     struct stat status;
     int rc = 0;

@@ -26,7 +26,7 @@ extern const struct static_file embedded_files[];
 const struct static_file *static_find(const char *path);
 
 /* Reads a file below a folder. Errors: ERR_NOT_FOUND (also for what must not be served), ERR_FULL
- * (over STATIC_FILE_BYTES_MAX), ERR_IO, ERR_NOMEM. */
+ * (over STATIC_FILE_BYTES_MAX), ERR_IO, ERR_NOMEM (also for want of a descriptor). */
 int static_read(const char *root, const char *path, struct buf *out);
 
 /* True for a path of plain names: no empty, hidden or parent folders. */

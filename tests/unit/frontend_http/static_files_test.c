@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -107,6 +108,17 @@ static void test_a_folder_serves_its_files_only(void **state)
     rmdir(root);
 }
 
+static void test_a_file_is_not_missing_when_descriptors_are(void **state)
+{
+    struct rlimit limit;
+    struct buf out = {0};
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, limit.rlim_max}), 0);
+    int rc = static_read(".", "/index.html", &out);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
+    assert_int_equal(rc, ERR_NOMEM);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -116,6 +128,7 @@ int main(void)
         cmocka_unit_test(test_tags_follow_the_content),
         cmocka_unit_test(test_a_known_tag_is_found_in_any_list),
         cmocka_unit_test(test_a_folder_serves_its_files_only),
+        cmocka_unit_test(test_a_file_is_not_missing_when_descriptors_are),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
