@@ -4,7 +4,7 @@
 #include <ctype.h>
 #include <string.h>
 
-#define SIZE_DIGITS_MAX 15
+#define SIZE_BITS_MAX 60
 
 void http_body_begin(struct http_body *body, const struct http_head *head)
 {
@@ -21,7 +21,7 @@ static void begin_line(struct http_body *body, enum http_body_state state)
     body->state = state;
     body->line_bytes = 0;
     body->digits = 0;
-    body->is_extension = false;
+    body->is_opaque = false;
     body->has_return = false;
 }
 
@@ -39,24 +39,29 @@ static void end_line(struct http_body *body)
     } else if (body->line_bytes == 0) {
         body->state = HTTP_BODY_DONE;
     } else {
-        begin_line(body, HTTP_BODY_TRAILER);
+        begin_line(body, body->is_opaque ? HTTP_BODY_TRAILER : HTTP_BODY_FAULTY);
     }
 }
 
-/* RFC 9112, 7.1: hexadecimal digits, then perhaps white space and an extension. */
+/* RFC 9112, 7.1: hexadecimal digits, then perhaps white space, and a semicolon before extensions.
+ */
 static bool take_size_byte(struct http_body *body, uint8_t byte)
 {
-    if (!body->is_extension && isxdigit(byte)) {
+    if (isxdigit(byte) && body->line_bytes == body->digits + 1) {
+        body->digits++;
         body->left =
             body->left << 4 | (uint64_t)(isdigit(byte) ? byte - '0' : tolower(byte) - 'a' + 10);
-        return ++body->digits <= SIZE_DIGITS_MAX;
+        return body->left >> SIZE_BITS_MAX == 0;
     }
-    bool is_first = !body->is_extension;
-    body->is_extension = true;
-    if (body->digits == 0 || (is_first && byte != ';' && byte != ' ' && byte != '\t')) {
-        return false;
-    }
-    return byte == '\t' || (byte >= ' ' && byte != 0x7f);
+    body->is_opaque = byte == ';';
+    return body->digits > 0 && (byte == ';' || byte == ' ' || byte == '\t');
+}
+
+/* RFC 9112, 7.1.2: a trailer is a field, so a request line cannot pass for one. */
+static bool take_name_byte(struct http_body *body, uint8_t byte)
+{
+    body->is_opaque = byte == ':';
+    return byte == ':' ? body->line_bytes > 1 : isgraph(byte) != 0;
 }
 
 static bool take_line_byte(struct http_body *body, uint8_t byte)
@@ -77,10 +82,13 @@ static bool take_line_byte(struct http_body *body, uint8_t byte)
         body->trailer_bytes > HTTP_TRAILER_BYTES_MAX) {
         return false;
     }
+    if (body->is_opaque) {
+        return byte == '\t' || (byte >= ' ' && byte != 0x7f);
+    }
     if (body->state == HTTP_BODY_SIZE) {
         return take_size_byte(body, byte);
     }
-    return body->state == HTTP_BODY_TRAILER && (byte == '\t' || (byte >= ' ' && byte != 0x7f));
+    return body->state == HTTP_BODY_TRAILER && take_name_byte(body, byte);
 }
 
 static struct bytes take_data(struct http_body *body, struct bytes in)

@@ -24,8 +24,8 @@ struct http_body {
     size_t line_bytes;
     size_t trailer_bytes;
     unsigned digits;
-    bool is_extension; /* after the digits of a size */
-    bool has_return;   /* the last byte of the line was a CR */
+    bool is_opaque;  /* in the extensions of a size, or the value of a trailer */
+    bool has_return; /* the last byte of the line was a CR */
 };
 
 /* Begins the body that the head announces. The state is done at once if there is none. */

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define LENGTH_DIGITS_MAX 18
+#define LENGTH_MAX 999999999999999999u
 #define SUBPROTOCOL "raftogram.v1.json"
 
 void http_head_refuse(struct http_head *out, int status, const char *message)
@@ -22,14 +22,28 @@ bool http_head_is_understood(const struct http_head *head)
     return head->status == 0 && head->method != HTTP_METHOD_OTHER;
 }
 
-void http_head_refuse_large(struct bytes text, struct http_head *out)
+void http_head_refuse_partial(struct bytes text, int status, const char *message,
+                              struct http_head *out)
 {
     *out = (struct http_head){0};
+    if (text.size > 0) {
+        /* A field that is cut off is left out. Of a first line, the path may be complete. */
+        const char *last = memrchr(text.data, '\n', text.size);
+        text.size = last != NULL ? (size_t)(last + 1 - (const char *)text.data) : text.size;
+        http_head_read(text, out);
+    }
+    out->status = status;
+    out->message = message;
+}
+
+void http_head_refuse_large(struct bytes text, struct http_head *out)
+{
     if (memchr(text.data, '\n', text.size) == NULL) {
-        http_head_refuse(out, 414, "the request's first line is too long");
+        http_head_refuse_partial(text, 414, "the request's first line is too long", out);
     } else {
-        http_head_refuse(out, 431,
-                         "the request's headers are too large: http.max_header_bytes is the limit");
+        http_head_refuse_partial(
+            text, 431, "the request's headers are too large: http.max_header_bytes is the limit",
+            out);
     }
 }
 
@@ -91,15 +105,22 @@ void http_head_find_end(struct bytes text, struct http_head_end *end)
 
 /* ---- the first line ---- */
 
+/* Takes the text up to the next separator, or all of it. */
+static struct bytes take_until(struct bytes *rest, char separator)
+{
+    const char *data = rest->data;
+    const char *end = memchr(data, separator, rest->size);
+    size_t size = end != NULL ? (size_t)(end - data) : rest->size;
+    size_t taken = end != NULL ? size + 1 : size;
+    *rest = (struct bytes){data + taken, rest->size - taken};
+    return (struct bytes){data, size};
+}
+
 /* Takes the next line, without its CR LF. */
 static struct bytes take_line(struct bytes *rest)
 {
-    const char *data = rest->data;
-    const char *newline = memchr(data, '\n', rest->size);
-    size_t size = newline != NULL ? (size_t)(newline - data) : rest->size;
-    size_t taken = newline != NULL ? size + 1 : size;
-    struct bytes line = {data, size > 0 && data[size - 1] == '\r' ? size - 1 : size};
-    *rest = (struct bytes){data + taken, rest->size - taken};
+    struct bytes line = take_until(rest, '\n');
+    line.size -= line.size > 0 && ((const char *)line.data)[line.size - 1] == '\r';
     return line;
 }
 
@@ -132,16 +153,18 @@ static enum http_method method_of(struct bytes name)
     return HTTP_METHOD_OTHER;
 }
 
-/* An absolute target replaces the Host field: RFC 9112, 3.2.2. */
+/* An absolute target replaces the Host field: RFC 9112, 3.2.2. Its scheme proves nothing about the
+ * connection, and is dropped. */
 static struct bytes take_authority(struct bytes target, struct http_head *out)
 {
-    static const char scheme[] = "http://";
-    const char *data = target.data;
-    if (target.size < strlen(scheme) || strncasecmp(data, scheme, strlen(scheme)) != 0) {
+    struct bytes rest = target;
+    struct bytes scheme = take_until(&rest, '/');
+    if ((!has_name(scheme, "http:") && !has_name(scheme, "https:")) || rest.size == 0 ||
+        *(const char *)rest.data != '/') {
         return target;
     }
-    const char *host = data + strlen(scheme);
-    size_t left = target.size - strlen(scheme);
+    const char *host = (const char *)rest.data + 1;
+    size_t left = rest.size - 1;
     size_t size = 0;
     while (size < left && host[size] != '/' && host[size] != '?') {
         size++;
@@ -180,36 +203,24 @@ static void read_target(struct bytes target, struct http_head *out)
     }
 }
 
+/* Also a refused line gives its method and target, which decide the form of the response. */
 static void read_first_line(struct bytes line, struct http_head *out)
 {
-    static const char version[] = "HTTP/1.";
-    const char *data = line.data;
-    const char *space = memchr(data, ' ', line.size);
-    const char *last = memrchr(data, ' ', line.size);
-    if (space == NULL || last <= space + 1 ||
-        memchr(space + 1, ' ', (size_t)(last - space - 1)) != NULL ||
-        !is_token((struct bytes){data, (size_t)(space - data)})) {
+    struct bytes method = take_until(&line, ' ');
+    struct bytes target = take_until(&line, ' ');
+    struct bytes version = line;
+    if (!is_token(method) || target.size == 0 || memchr(line.data, ' ', line.size) != NULL ||
+        version.size < strlen("HTTP/") || memcmp(version.data, "HTTP/", strlen("HTTP/")) != 0) {
         http_head_refuse(out, 400, "the request's first line is to be: method, path, HTTP/1.1");
-        return;
-    }
-    struct bytes method = {data, (size_t)(space - data)};
-    if (has_text(method, "PRI")) {
+    } else if (has_text(method, "PRI")) {
         http_head_refuse(out, 400, "HTTP/2 is not spoken here");
-        return;
-    }
-    size_t size = line.size - (size_t)(last + 1 - data);
-    if (size < strlen("HTTP/") || memcmp(last + 1, "HTTP/", strlen("HTTP/")) != 0) {
-        http_head_refuse(out, 400, "the request's first line is to be: method, path, HTTP/1.1");
-        return;
-    }
-    if (size != strlen(version) + 1 || memcmp(last + 1, version, strlen(version)) != 0 ||
-        (last[size] != '0' && last[size] != '1')) {
+    } else if (has_text(version, "HTTP/1.1")) {
+        out->minor = 1;
+    } else if (!has_text(version, "HTTP/1.0")) {
         http_head_refuse(out, 505, "HTTP/1.1 is spoken here");
-        return;
     }
-    out->minor = (unsigned)(last[size] - '0');
     out->method = method_of(method);
-    read_target((struct bytes){space + 1, (size_t)(last - space - 1)}, out);
+    read_target(target, out);
 }
 
 /* ---- fields ---- */
@@ -243,14 +254,10 @@ static bool is_value(struct bytes value)
 static bool list_has(struct bytes list, const char *token, bool is_case_sensitive)
 {
     while (list.size > 0) {
-        const char *comma = memchr(list.data, ',', list.size);
-        size_t size = comma != NULL ? (size_t)(comma - (const char *)list.data) : list.size;
-        struct bytes item = trim((struct bytes){list.data, size});
+        struct bytes item = trim(take_until(&list, ','));
         if (is_case_sensitive ? has_text(item, token) : has_name(item, token)) {
             return true;
         }
-        size_t taken = comma != NULL ? size + 1 : size;
-        list = (struct bytes){(const char *)list.data + taken, list.size - taken};
     }
     return false;
 }
@@ -258,20 +265,12 @@ static bool list_has(struct bytes list, const char *token, bool is_case_sensitiv
 bool http_list_accepts(struct bytes list, const char *token)
 {
     while (list.size > 0) {
-        const char *comma = memchr(list.data, ',', list.size);
-        size_t size = comma != NULL ? (size_t)(comma - (const char *)list.data) : list.size;
-        const char *semicolon = memchr(list.data, ';', size);
-        size_t name_size = semicolon != NULL ? (size_t)(semicolon - (const char *)list.data) : size;
-        if (has_name(trim((struct bytes){list.data, name_size}), token)) {
-            struct bytes parameter = {"", 0};
-            if (semicolon != NULL) {
-                parameter = trim((struct bytes){semicolon + 1, size - name_size - 1});
-            }
-            return !has_name(parameter, "q=0") && !has_name(parameter, "q=0.0") &&
-                   !has_name(parameter, "q=0.00") && !has_name(parameter, "q=0.000");
+        struct bytes item = take_until(&list, ',');
+        if (has_name(trim(take_until(&item, ';')), token)) {
+            struct bytes weight = trim(item); /* zero is "q=0" to "q=0.000": RFC 9110, 12.4.2 */
+            return weight.size < strlen("q=0") ||
+                   strncasecmp(weight.data, "q=0.000", weight.size) != 0;
         }
-        size_t taken = comma != NULL ? size + 1 : size;
-        list = (struct bytes){(const char *)list.data + taken, list.size - taken};
     }
     return false;
 }
@@ -285,9 +284,9 @@ static void read_length(struct bytes value, struct http_head *out)
 {
     const char *data = value.data;
     uint64_t size = 0;
-    bool is_number = value.size > 0 && value.size <= LENGTH_DIGITS_MAX;
+    bool is_number = value.size > 0;
     for (size_t i = 0; i < value.size && is_number; i++) {
-        is_number = isdigit((unsigned char)data[i]) != 0;
+        is_number = isdigit((unsigned char)data[i]) != 0 && size <= LENGTH_MAX / 10;
         size = size * 10 + (uint64_t)(data[i] - '0');
     }
     if (!is_number) {
@@ -306,6 +305,20 @@ static void read_encoding(struct bytes value, struct seen *seen, struct http_hea
     }
     seen->encoding = true;
     out->is_chunked = true;
+}
+
+/* A list, which may be empty. A client of HTTP/1.0 would take 100 for the final status, so its
+ * expectation is ignored: RFC 9110, 10.1.1. */
+static void read_expectations(struct bytes list, struct http_head *out)
+{
+    while (list.size > 0) {
+        struct bytes item = trim(take_until(&list, ','));
+        if (has_name(item, "100-continue")) {
+            out->expects_continue = out->minor > 0;
+        } else if (item.size > 0) {
+            http_head_refuse(out, 417, "of Expect only 100-continue is known here");
+        }
+    }
 }
 
 /* Reads a field that may occur once. */
@@ -378,10 +391,7 @@ static void read_field(struct bytes name, struct bytes value, struct seen *seen,
         out->has_connection_upgrade =
             out->has_connection_upgrade || list_has(value, "upgrade", false);
     } else if (has_name(name, "expect")) {
-        out->expects_continue = true;
-        if (!has_name(value, "100-continue")) {
-            http_head_refuse(out, 417, "of Expect only 100-continue is known here");
-        }
+        read_expectations(value, out);
     } else if (has_name(name, "upgrade")) {
         out->wants_websocket = out->wants_websocket || list_has(value, "websocket", false);
     } else if (has_name(name, "sec-websocket-protocol")) {
@@ -414,16 +424,6 @@ static void read_line(struct bytes line, struct seen *seen, struct http_head *ou
     read_field(name, value, seen, out);
 }
 
-static size_t count_lines(struct bytes text)
-{
-    const char *data = text.data;
-    size_t count = 0;
-    for (size_t i = 0; i < text.size; i++) {
-        count += data[i] == '\n';
-    }
-    return count;
-}
-
 /* RFC 9112, 6.1, 6.3 and 3.2: the begin of the next request and the host of this one must be
  * unambiguous. */
 static void check_whole(const struct seen *seen, struct http_head *out)
@@ -447,21 +447,13 @@ void http_head_read(struct bytes text, struct http_head *out)
     struct bytes rest = text;
     struct seen seen = {0};
     *out = (struct http_head){0};
-    if (count_lines(text) > HTTP_FIELDS_MAX + 2) {
-        http_head_refuse(out, 431, "the request has too many headers: 64 is the limit");
-    } else {
-        read_first_line(take_line(&rest), out);
-        out->fields = rest;
+    read_first_line(take_line(&rest), out);
+    out->fields = rest;
+    /* The first refusal stands. The other fields are still read: a response needs the Origin. */
+    for (struct bytes line = take_line(&rest); line.size > 0; line = take_line(&rest)) {
+        read_line(line, &seen, out);
     }
-    while (out->status == 0 && rest.size > 0) {
-        struct bytes line = take_line(&rest);
-        if (line.size > 0) {
-            read_line(line, &seen, out);
-        }
-    }
-    if (out->status == 0) {
-        check_whole(&seen, out);
-    }
+    check_whole(&seen, out);
 }
 
 bool http_head_next_value(struct bytes *fields, const char *name, struct bytes *out)
@@ -530,18 +522,11 @@ bool http_decode_value(struct bytes text, struct buf *out)
 bool http_find_argument(struct bytes query, const char *name, struct bytes *out)
 {
     while (query.size > 0) {
-        const char *data = query.data;
-        const char *end = memchr(data, '&', query.size);
-        size_t size = end != NULL ? (size_t)(end - data) : query.size;
-        const char *equals = memchr(data, '=', size);
-        size_t name_size = equals != NULL ? (size_t)(equals - data) : size;
-        if (has_text((struct bytes){data, name_size}, name)) {
-            size_t skipped = equals != NULL ? name_size + 1 : name_size;
-            *out = (struct bytes){data + skipped, size - skipped};
+        struct bytes argument = take_until(&query, '&');
+        if (has_text(take_until(&argument, '='), name)) {
+            *out = argument;
             return true;
         }
-        size_t taken = end != NULL ? size + 1 : size;
-        query = (struct bytes){data + taken, query.size - taken};
     }
     return false;
 }

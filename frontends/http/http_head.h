@@ -10,7 +10,6 @@
 
 #define HTTP_HEAD_BYTES_MAX \
     (32u << 10) /* with its line ends; unless a filter is given another limit */
-#define HTTP_FIELDS_MAX 64
 
 enum http_method {
     HTTP_METHOD_OTHER, /* HTTP does not define it */
@@ -70,7 +69,7 @@ struct http_head_end {
 };
 void http_head_find_end(struct bytes text, struct http_head_end *end);
 
-/* Reads a whole head. */
+/* Reads a whole head. Of a refused one, whatever is well-formed is filled in too. */
 void http_head_read(struct bytes text, struct http_head *out);
 /* Takes the next value of the field `name` from `*fields`, which begins as those of a head that was
  * not refused. Returns false if there is none. */
@@ -78,6 +77,9 @@ bool http_head_next_value(struct bytes *fields, const char *name, struct bytes *
 void http_head_refuse(struct http_head *out, int status, const char *message);
 /* False if the head is refused, or HTTP does not define its method. The connection then ends. */
 bool http_head_is_understood(const struct http_head *head);
+/* Makes the refusal of a request of which `text` has arrived, and reads what that says of it. */
+void http_head_refuse_partial(struct bytes text, int status, const char *message,
+                              struct http_head *out);
 /* Makes the refusal of a head that is too large, of which `text` has arrived. */
 void http_head_refuse_large(struct bytes text, struct http_head *out);
 

@@ -329,8 +329,6 @@ describe('HTTP', () => {
       assert.match(text, /^HTTP\/1\.1 431 /);
       assert.equal(typeof JSON.parse(text.slice(text.indexOf('\r\n\r\n'))).error, 'string');
     }
-    const many = await raw(leader, `GET /health HTTP/1.1\r\n${'Origin: a\r\n'.repeat(100)}\r\n`, (socket) => socket.isEnded);
-    assert.match(many.text, /^HTTP\/1\.1 431 /);
     const line = await raw(leader, `GET /${'a'.repeat(100000)} HTTP/1.1\r\nHost: localhost\r\n\r\n`, (socket) => socket.isEnded);
     assert.match(line.text, /^HTTP\/1\.1 414 /);
     const fits = await exchange(leader, '/health', { headers: { 'x-big': 'a'.repeat(32000) } });

@@ -150,9 +150,9 @@ static void test_a_large_head_is_refused(void **state)
     static char text[2 * HTTP_HEAD_BYTES_MAX];
     memset(text, 'a', sizeof(text) - 1);
     memcpy(text, "GET /", 5);
-    assert_requests(text, "414? ");
+    assert_requests(text, "414G ");
     memcpy(text, "GET / HTTP/1.1\r\nA: ", 19);
-    assert_requests(text, "431? ");
+    assert_requests(text, "431G ");
 }
 
 static void test_a_handshake_has_nothing_of_the_clients_but_the_key(void **state)

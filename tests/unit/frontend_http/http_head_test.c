@@ -83,7 +83,11 @@ static void test_an_absolute_target_has_the_host(void **state)
     assert_text(head.query, "q");
     assert_int_equal(head.status, 0);
     assert_int_equal(status_of("GET http:///a HTTP/1.1\r\nHost: h\r\n\r\n"), 400);
-    assert_int_equal(status_of("GET https://h/a HTTP/1.1\r\nHost: h\r\n\r\n"), 400);
+    assert_int_equal(status_of("GET ftp://h/a HTTP/1.1\r\nHost: h\r\n\r\n"), 400);
+    http_head_read(bytes_of_text("GET https://h/a HTTP/1.1\r\nHost: other\r\n\r\n"), &head);
+    assert_int_equal(head.status, 0);
+    assert_text(head.path, "/a");
+    assert_text(head.host, "h");
 }
 
 static void test_the_body_has_one_length(void **state)
@@ -151,15 +155,40 @@ static void test_what_is_no_head_has_a_status(void **state)
     assert_int_equal(status_with("Expect: something"), 417);
 }
 
-static void test_many_fields_are_refused(void **state)
+static void test_only_bytes_limit_the_fields(void **state)
 {
-    char lines[2048] = "A: a";
-    for (int i = 2; i < HTTP_FIELDS_MAX; i++) {
+    char lines[4000] = "A: a";
+    for (int i = 0; i < 600; i++) {
         strcat(lines, "\r\nA: a");
     }
     assert_int_equal(status_with(lines), 0);
-    strcat(lines, "\r\nA: a");
-    assert_int_equal(status_with(lines), 431);
+}
+
+static void test_a_refused_head_says_what_was_asked(void **state)
+{
+    static const char text[] = "HEAD /a?b HTTP/1.1\r\nExpect: x\r\nOrigin: http://o\r\n"
+                               "Content-Type: t\r\n\r\nOrigin: http://body\r\n";
+    for (size_t size = 0; size <= strlen(text); size++) {
+        struct http_head head;
+        http_head_refuse_partial((struct bytes){text, size}, 408, "late", &head);
+        assert_int_equal(head.status, 408);
+        if (size >= strlen("HEAD /a")) {
+            assert_int_equal(head.method, HTTP_METHOD_HEAD);
+            assert_text(head.path, "/a");
+        }
+        bool has_origin = size >= (size_t)(strstr(text, "Content-Type") - text);
+        assert_text(head.origin, has_origin ? "http://o" : "");
+    }
+}
+
+static void test_a_weight_of_zero_refuses_a_coding(void **state)
+{
+    static const char *const accepting[] = {"gzip", "br, GZIP ;q=0.001", ",,gzip;q=1", "gzip;"};
+    static const char *const refusing[] = {"gzip;q=0", "gzip; Q=0.", "gzip;q=0.000 , br", "gzipx"};
+    for (size_t i = 0; i < sizeof(accepting) / sizeof(accepting[0]); i++) {
+        assert_true(http_list_accepts(bytes_of_text(accepting[i]), "gzip"));
+        assert_false(http_list_accepts(bytes_of_text(refusing[i]), "gzip"));
+    }
 }
 
 static void test_the_end_is_found_in_any_pieces(void **state)
@@ -248,7 +277,9 @@ int main(void)
         cmocka_unit_test(test_the_body_has_one_length),
         cmocka_unit_test(test_the_host_is_one_and_there),
         cmocka_unit_test(test_what_is_no_head_has_a_status),
-        cmocka_unit_test(test_many_fields_are_refused),
+        cmocka_unit_test(test_only_bytes_limit_the_fields),
+        cmocka_unit_test(test_a_refused_head_says_what_was_asked),
+        cmocka_unit_test(test_a_weight_of_zero_refuses_a_coding),
         cmocka_unit_test(test_the_end_is_found_in_any_pieces),
         cmocka_unit_test(test_lines_end_with_both_bytes),
         cmocka_unit_test(test_too_large_is_the_line_or_the_headers),
