@@ -14,10 +14,12 @@ void preflight_serve(const struct session *session, struct answer *answer)
         return;
     }
     answer->status = 204;
+    /* Libraries add headers of their own, such as Cache-Control. "*" does not cover Authorization,
+     * and older browsers know only names. */
     buf_append_text(&answer->fields,
                     "access-control-allow-methods: GET, HEAD, POST\r\n"
                     "access-control-allow-headers: content-type, authorization, last-event-id, "
                     "connect-protocol-version, connect-timeout-ms, connect-content-encoding, "
-                    "connect-accept-encoding, content-encoding, traceparent, tracestate\r\n"
+                    "connect-accept-encoding, content-encoding, traceparent, tracestate, *\r\n"
                     "access-control-max-age: 7200\r\n"); /* the most that Chromium keeps */
 }

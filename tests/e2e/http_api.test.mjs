@@ -83,6 +83,12 @@ describe('a page of another site', () => {
     await assert.rejects(stranger.evaluate(talk, { url: `http://${cluster.nodes[0].http}` }), /Failed to fetch/);
   });
 
+  test('a page may send the headers that libraries add', async () => {
+    const status = await page.evaluate(async (url) =>
+      (await fetch(url, { headers: { 'cache-control': 'no-cache', 'x-user-agent': 'test' } })).status, `http://${cluster.nodes[0].http}/health`);
+    assert.equal(status, 200);
+  });
+
   test('EventSource goes on by itself, and on another node, when the leader dies', async () => {
     const leader = await cluster.leader();
     const [follower] = cluster.followersOf(leader);

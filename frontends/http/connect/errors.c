@@ -123,15 +123,12 @@ void connect_refuse(int http_status, int code, const char *message, struct answe
 
 void connect_refuse_body(int http_status, const char *message, struct answer *answer)
 {
-    static const struct {
-        int http_status;
-        int code;
-    } rows[] = {{408, DISPATCH_DEADLINE_EXCEEDED},
-                {413, DISPATCH_RESOURCE_EXHAUSTED},
-                {503, DISPATCH_RESOURCE_EXHAUSTED}};
-    int code = DISPATCH_INVALID_ARGUMENT;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        code = rows[i].http_status == http_status ? rows[i].code : code;
-    }
-    connect_refuse(http_status, code, message, answer);
+    int code = http_status == 408                         ? DISPATCH_DEADLINE_EXCEEDED
+               : http_status == 413 || http_status == 503 ? DISPATCH_RESOURCE_EXHAUSTED
+                                                          : DISPATCH_INVALID_ARGUMENT;
+    /* In an end envelope, only the reason tells a full node from a request that is too large. */
+    struct dispatch_status status;
+    dispatch_status_set(&status, code, http_status == 503 ? "OVERLOADED" : NULL, "%s", message);
+    connect_answer_status(&status, answer);
+    answer->status = http_status;
 }

@@ -44,7 +44,7 @@ int connect_decode(const struct session *session, const struct connect_request *
     int rc = 0;
     dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
                         "this node has no memory left for the call: try again later");
-    if (call->is_packed) {
+    if (call->is_packed && body.size > 0) { /* the protocol never decompresses an empty one */
         rc = body_unpack(session, body, &plain);
         body = buf_bytes(&plain);
     }
