@@ -9,13 +9,14 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-/* A channel with at least one subscription. Waiting subscriptions are in a list apart from the
- * others, so that a publish touches only those that it wakes. */
+/* A channel with at least one subscription. Those that wait are in its list, the others in their
+ * listener's: a publish touches only those that it wakes, and nothing else touches idle ones. */
 struct hub_channel {
     uint64_t number;
     uint64_t last_sequence; /* last sequence published since the first subscription; 0: none */
+    uint64_t wakes;         /* calls of wake() */
+    size_t count;           /* of subscriptions */
     struct list waiting;
-    struct list busy;
     UT_hash_handle hh;
 };
 
@@ -61,21 +62,12 @@ static struct hub_channel *add_channel(struct hub *hub, uint64_t number)
     }
     channel->number = number;
     list_init(&channel->waiting);
-    list_init(&channel->busy);
     HASH_ADD(hh, hub->channels, number, sizeof(channel->number), channel);
     if (channel->hh.tbl == NULL) {
         free(channel);
         return NULL;
     }
     return channel;
-}
-
-static void remove_channel_if_unused(struct hub *hub, struct hub_channel *channel)
-{
-    if (list_is_empty(&channel->waiting) && list_is_empty(&channel->busy)) {
-        HASH_DELETE(hh, hub->channels, channel);
-        free(channel);
-    }
 }
 
 /* Notifies under the lock, so that the listener cannot be removed meanwhile. `notify` only signals.
@@ -96,7 +88,7 @@ static void move_to(struct list *to, struct hub_subscription *subscription)
 
 static void make_ready(struct hub_subscription *subscription)
 {
-    move_to(&subscription->channel->busy, subscription);
+    move_to(&subscription->listener->busy, subscription);
     if (!subscription->is_ready) {
         subscription->is_ready = true;
         list_push_back(&subscription->listener->ready, &subscription->ready_link);
@@ -109,6 +101,7 @@ void hub_listener_init(struct hub *hub, struct hub_listener *listener,
 {
     *listener = (struct hub_listener){.hub = hub, .notify = notify_fn};
     list_init(&listener->ready);
+    list_init(&listener->busy);
 }
 
 int hub_add(struct hub_listener *listener, struct hub_subscription *subscription,
@@ -126,9 +119,11 @@ int hub_add(struct hub_listener *listener, struct hub_subscription *subscription
             .channel = channel,
             .channel_number = channel_number,
             .after_sequence = after_sequence,
+            .wakes = channel->wakes,
         };
         list_init(&subscription->ready_link);
-        list_push_back(&channel->busy, &subscription->channel_link);
+        list_push_back(&listener->busy, &subscription->channel_link);
+        channel->count++;
         hub->count++;
     }
     pthread_mutex_unlock(&hub->lock);
@@ -144,7 +139,10 @@ void hub_remove(struct hub_subscription *subscription)
     hub->count--;
     list_remove(&subscription->ready_link);
     list_remove(&subscription->channel_link);
-    remove_channel_if_unused(hub, subscription->channel);
+    if (--subscription->channel->count == 0) {
+        HASH_DELETE(hh, hub->channels, subscription->channel);
+        free(subscription->channel);
+    }
     subscription->channel = NULL;
     subscription->is_ready = false;
     pthread_mutex_unlock(&hub->lock);
@@ -156,8 +154,8 @@ void hub_wait(struct hub_subscription *subscription)
     pthread_mutex_lock(&hub->lock);
     CHECK(subscription->channel != NULL);
     bool is_behind = subscription->channel->last_sequence > subscription->after_sequence;
-    if (is_behind || subscription->is_stale) {
-        subscription->is_stale = false;
+    if (is_behind || subscription->wakes != subscription->channel->wakes) {
+        subscription->wakes = subscription->channel->wakes;
         make_ready(subscription);
     } else {
         move_to(&subscription->channel->waiting, subscription);
@@ -187,7 +185,7 @@ size_t hub_take_ready(struct hub_listener *listener, struct list *out, size_t co
             LIST_ENTRY(link, struct hub_subscription, ready_link);
         subscription->is_ready = false;
         /* From here on the owner moves the cursor. */
-        move_to(&subscription->channel->busy, subscription);
+        move_to(&listener->busy, subscription);
         list_push_back(out, link);
         count++;
     }
@@ -199,14 +197,22 @@ size_t hub_take_ready(struct hub_listener *listener, struct list *out, size_t co
     return count;
 }
 
-uint64_t hub_last_sequence(const struct hub_subscription *subscription)
+uint64_t hub_lag_max(struct hub_listener *listener)
 {
-    struct hub *hub = subscription->listener->hub;
-    pthread_mutex_lock(&hub->lock);
-    CHECK(subscription->channel != NULL);
-    uint64_t last_sequence = subscription->channel->last_sequence;
-    pthread_mutex_unlock(&hub->lock);
-    return last_sequence;
+    uint64_t lag_max = 0;
+    pthread_mutex_lock(&listener->hub->lock);
+    LIST_FOR_EACH (link, &listener->busy) {
+        const struct hub_subscription *subscription =
+            LIST_ENTRY(link, struct hub_subscription, channel_link);
+        uint64_t published = subscription->channel->last_sequence;
+        uint64_t end =
+            published > subscription->end_sequence ? published : subscription->end_sequence;
+        if (end > subscription->after_sequence + lag_max) {
+            lag_max = end - subscription->after_sequence;
+        }
+    }
+    pthread_mutex_unlock(&listener->hub->lock);
+    return lag_max;
 }
 
 size_t hub_count(const struct hub *hub)
@@ -241,11 +247,12 @@ void hub_publish(struct hub *hub, uint64_t channel_number, uint64_t last_sequenc
 /* Under the lock. */
 static void wake(struct hub_channel *channel)
 {
-    LIST_FOR_EACH (link, &channel->busy) {
-        LIST_ENTRY(link, struct hub_subscription, channel_link)->is_stale = true;
-    }
+    channel->wakes++;
     while (!list_is_empty(&channel->waiting)) {
-        make_ready(LIST_ENTRY(channel->waiting.next, struct hub_subscription, channel_link));
+        struct hub_subscription *subscription =
+            LIST_ENTRY(channel->waiting.next, struct hub_subscription, channel_link);
+        subscription->wakes = channel->wakes;
+        make_ready(subscription);
     }
 }
 

@@ -20,6 +20,7 @@ struct hub;
 struct hub_listener {
     struct hub *hub;
     struct list ready; /* of hub_subscription.ready_link; under the hub's lock */
+    struct list busy;  /* all that do not wait, by channel_link; under the hub's lock */
     /* Called when a subscription became ready: once until hub_take_ready(), and again if that
      * left some. Called under the hub's lock, so it must only signal. */
     void (*notify)(struct hub_listener *listener);
@@ -36,8 +37,10 @@ struct hub_subscription {
     uint64_t channel_number;
     uint64_t
         after_sequence; /* the cursor; the owner moves it while the subscription is not waiting */
+    uint64_t end_sequence; /* for hub_lag_max(): the owner may set the channel's end at hub_add() */
+    /* Behind the channel's: the page being read may be outdated, and is read again. */
+    uint64_t wakes;
     bool is_ready;
-    bool is_stale; /* the page being read may be outdated: the owner reads again before it waits */
 };
 
 void hub_listener_init(struct hub *hub, struct hub_listener *listener,
@@ -58,8 +61,9 @@ void hub_make_ready(struct hub_subscription *subscription);
 /* Moves at most `count_max` ready subscriptions to `out` (by ready_link) and returns how many.
  * Remove each from the list before serving it: it may become ready again at once. */
 size_t hub_take_ready(struct hub_listener *listener, struct list *out, size_t count_max);
-/* Returns the last sequence published while the channel had subscriptions; 0: none. */
-uint64_t hub_last_sequence(const struct hub_subscription *subscription);
+/* Returns the most messages that a subscription of the listener has yet to read. Those that wait
+ * have none, and are not visited. For the thread that moves the cursors. */
+uint64_t hub_lag_max(struct hub_listener *listener);
 /* Subscriptions registered. */
 size_t hub_count(const struct hub *hub);
 

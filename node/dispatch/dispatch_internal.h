@@ -4,6 +4,7 @@
 
 #include "base/mailbox.h"
 #include "base/pool.h"
+#include "chat/ordered.h"
 #include "chat/unread.h"
 #include "dispatch/access.h"
 #include "dispatch/clients.h"
@@ -19,10 +20,12 @@
 #include <stdatomic.h>
 
 #define READERS_MAX 8
-#define READER_BATCH_MAX 64 /* subscriptions served before the next unary reads */
+#define READER_BATCH_MAX 64 /* subscriptions served or checked before the next unary reads */
+/* Shared read barriers of one reader in the node. Further subscriptions wait for one to end. */
+#define READER_BARRIERS_MAX 32
 /* Reads queued for one reader before the next reader is used. */
 #define READER_QUEUE_MAX 32
-#define READER_TICK_NS (NS_PER_S / 4) /* interval of subscription_sweep() */
+#define READER_TICK_NS (NS_PER_S / 4) /* interval of subscriptions_sweep() */
 /* A subscription ends if the node has had no leader for so long: its data may be outdated. */
 #define SUBSCRIPTION_LEADERLESS_NS (10 * NS_PER_S)
 /* Messages, channels or keys in one answer. */
@@ -37,7 +40,13 @@ struct reader {
     pthread_t thread;
     struct mailbox mailbox; /* of reader_job.link */
     struct hub_listener listener;
-    struct list subscriptions; /* open ones, by dispatch_subscription.link; its own thread only */
+    /* Its own thread only. The lists are of dispatch_subscription.link. */
+    struct list opening;       /* wait for the next shared barrier */
+    struct list unchecked;     /* open; their permission is to be checked */
+    struct list subscriptions; /* the other open ones */
+    struct ordered expiries;   /* open ones whose credential expires, the earliest first */
+    uint64_t rules_generation; /* of the auth rules at the last sweep */
+    unsigned barriers;         /* shared ones in the node */
     atomic_bool is_stopping;
     atomic_uint jobs; /* posted and not finished */
     /* Largest lag of its subscriptions, in messages, as last measured. */
@@ -380,21 +389,6 @@ void dispatch_get_cluster_id(const struct dispatch *dispatch, char out[CLUSTER_I
  * old, that is the time when it was published. */
 uint64_t dispatch_leaderless_since(const struct dispatch *dispatch, const struct node_status *node,
                                    uint64_t now_ns);
-
-/* ---- subscriptions.c: on the thread of the subscription's reader ---- */
-
-/* Serves a subscription that the hub has made ready: reads and encodes one page, moves the cursor
- * behind it, and calls `page`. Calls `idle` if there is no message, and `ended` if the read fails.
- * Does nothing if the subscription has been closed or may_read() refuses. */
-void subscription_serve(struct hub_subscription *hub_subscription);
-/* Ends all subscriptions of the reader if dispatch is ending, if no leader has been known for
- * SUBSCRIPTION_LEADERLESS_NS, or if the node has applied nothing for so long. */
-void subscription_sweep(struct reader *reader, uint64_t now_ns);
-/* Ends the subscriptions of the reader whose caller's credential has ended, or which the rules of
- * now do not allow. */
-void subscription_check_callers(struct reader *reader);
-/* Sets reader->lag_max to the most messages that a subscription of the reader still has to read. */
-void subscription_measure_lag(struct reader *reader);
 
 /* ---- pages.c ---- */
 

@@ -1,7 +1,7 @@
 /* Reader threads: they serve all reads that may wait for the disk. */
 #include "base/check.h"
 #include "base/errors.h"
-#include "dispatch/dispatch_internal.h"
+#include "dispatch/subscription.h"
 
 #include <stdio.h>
 
@@ -13,19 +13,6 @@ static void wake_reader(struct hub_listener *listener)
     mailbox_wake(&reader->mailbox);
 }
 
-/* Serves up to READER_BATCH_MAX subscriptions. Returns true if more may be ready. */
-static bool serve_subscriptions(struct reader *reader)
-{
-    struct list ready;
-    list_init(&ready);
-    size_t count = hub_take_ready(&reader->listener, &ready, READER_BATCH_MAX);
-    struct list *link;
-    while ((link = list_pop_front(&ready)) != NULL) {
-        subscription_serve(LIST_ENTRY(link, struct hub_subscription, ready_link));
-    }
-    return count == READER_BATCH_MAX;
-}
-
 static void *run_reader(void *context)
 {
     struct reader *reader = context;
@@ -34,12 +21,12 @@ static void *run_reader(void *context)
     while (!atomic_load(&reader->is_stopping)) {
         uint64_t now_ns = clock_monotonic_ns(clock_system());
         if (now_ns >= sweep_ns) {
-            subscription_sweep(reader, now_ns);
-            subscription_check_callers(reader);
-            subscription_measure_lag(reader);
+            subscriptions_sweep(reader, now_ns);
+            atomic_store_explicit(&reader->lag_max, hub_lag_max(&reader->listener),
+                                  memory_order_relaxed);
             sweep_ns = now_ns + READER_TICK_NS;
         }
-        if (!has_more) {
+        if (!has_more && list_is_empty(&reader->unchecked)) {
             mailbox_wait(&reader->mailbox, sweep_ns - now_ns);
         }
         struct list jobs;
@@ -51,7 +38,9 @@ static void *run_reader(void *context)
             job->run(job, reader);
             atomic_fetch_sub(&reader->jobs, 1);
         }
-        has_more = serve_subscriptions(reader);
+        subscriptions_open(reader);
+        subscriptions_check(reader);
+        has_more = subscriptions_serve(reader);
     }
     return NULL;
 }
@@ -61,6 +50,8 @@ int readers_start(struct dispatch *dispatch, size_t count)
     for (size_t i = 0; i < count; i++) {
         struct reader *reader = &dispatch->readers[i];
         reader->dispatch = dispatch;
+        list_init(&reader->opening);
+        list_init(&reader->unchecked);
         list_init(&reader->subscriptions);
         hub_listener_init(chat_hub(dispatch->chat), &reader->listener, wake_reader);
         int rc = mailbox_init(&reader->mailbox);
@@ -88,6 +79,7 @@ void readers_stop(struct dispatch *dispatch)
         atomic_store(&reader->is_stopping, true);
         mailbox_wake(&reader->mailbox);
         pthread_join(reader->thread, NULL);
+        CHECK(list_is_empty(&reader->unchecked));
         CHECK(list_is_empty(&reader->subscriptions));
         mailbox_finish(&reader->mailbox);
     }

@@ -1,0 +1,71 @@
+/* A subscription, for the files that share it: subscription_open.c (up to `opened`),
+ * subscriptions.c (pages), subscription_checks.c (reasons to end it) and readers.c.
+ *
+ * An idle subscription costs this struct and no time: nothing periodic visits it. All functions run
+ * on the thread of its reader. */
+#ifndef RAFTOGRAM_DISPATCH_SUBSCRIPTION_H
+#define RAFTOGRAM_DISPATCH_SUBSCRIPTION_H
+
+#include "dispatch/dispatch_internal.h"
+
+struct dispatch_subscription {
+    struct reader_job job; /* opens it, and later looks at a renewal or a close */
+    struct hub_subscription hub;
+    struct list link; /* in a list of its reader or of its barrier */
+    struct reader *reader;
+    struct client *client; /* whose subscription is counted; may be NULL */
+    struct dispatch_subscription_events events;
+
+    pthread_mutex_t lock; /* guards these and the state in the hub */
+    struct kept_caller caller;
+    bool is_open; /* in the hub */
+    /* Messages may be stored after the cursor that the hub does not know of. */
+    bool is_behind;
+    bool is_posted; /* `job` is queued */
+    bool is_close_wanted;
+
+    /* The fields below belong to the reader's thread. */
+    bool is_begun;  /* `job` has run */
+    bool is_opened; /* `opened` was called */
+    bool is_closing;
+    bool is_live_only;
+    bool is_at_oldest;               /* the first page begins at the channel's oldest message */
+    struct dispatch_status *refusal; /* known before the node was asked; NULL: none */
+    uint64_t deadline_ns;            /* of the opening */
+    uint64_t created_index;          /* of the channel */
+    struct ordered_node expiry;      /* in reader.expiries unless its key is empty */
+    uint8_t expiry_key[16];          /* the time and this address, big-endian */
+    char channel_id[];               /* followed by the cluster id of the request */
+};
+
+/* ---- subscription_open.c ---- */
+
+/* Submits one read barrier for all of reader->opening, unless READER_BARRIERS_MAX are under way. */
+void subscriptions_open(struct reader *reader);
+
+/* ---- subscriptions.c ---- */
+
+/* Serves up to READER_BATCH_MAX subscriptions that the hub has made ready. For each it reads and
+ * encodes one page, moves the cursor behind it, and calls `page`; `idle` if there is no message,
+ * and `ended` if the read fails. Returns true if more may be ready. */
+bool subscriptions_serve(struct reader *reader);
+/* Takes it out of the hub, so that no commit wakes it, and out of the reader's lists. */
+void subscription_leave(struct dispatch_subscription *subscription);
+/* The same, and calls `ended`. */
+void subscription_end(struct dispatch_subscription *subscription,
+                      const struct dispatch_status *status);
+/* Takes it out of reader->expiries, if it is there. */
+void subscription_drop_expiry(struct dispatch_subscription *subscription);
+/* Moves an open subscription to reader->unchecked. */
+void subscription_check_soon(struct dispatch_subscription *subscription);
+
+/* ---- subscription_checks.c ---- */
+
+/* Ends all subscriptions of the reader if dispatch is ending, if no leader has been known for
+ * SUBSCRIPTION_LEADERLESS_NS, or if the node has applied nothing for so long. Otherwise queues for
+ * subscriptions_check() those whose credential has expired, or all if the rules have changed. */
+void subscriptions_sweep(struct reader *reader, uint64_t now_ns);
+/* Checks up to READER_BATCH_MAX of reader->unchecked, and ends those that are no longer allowed. */
+void subscriptions_check(struct reader *reader);
+
+#endif

@@ -1,0 +1,305 @@
+/* Opening, renewing and closing subscriptions. A linearizable read comes first: subscriptions that
+ * arrive together share its barrier, so that a burst of them takes few of the node's requests. */
+#include "base/errors.h"
+#include "dispatch/subscription.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct barrier {
+    struct node_request request;
+    struct reader_job job;
+    struct reader *reader;
+    struct list subscriptions;
+    bool is_shared; /* counted in reader.barriers */
+};
+
+static void finish_if_closing(struct dispatch_subscription *subscription)
+{
+    if (!subscription->is_closing || !subscription->is_opened) {
+        return;
+    }
+    subscription_leave(subscription);
+    subscription->events.closed(subscription->events.context);
+    clients_leave(subscription->reader->dispatch->clients, subscription->client,
+                  CLIENT_SUBSCRIPTION);
+    access_drop_caller(&subscription->caller);
+    pthread_mutex_destroy(&subscription->lock);
+    free(subscription->refusal);
+    free(subscription);
+}
+
+/* Calls `opened`. May free the subscription. */
+static void report(struct dispatch_subscription *subscription, const struct dispatch_status *status,
+                   const char *cluster_id)
+{
+    subscription->is_opened = true;
+    dispatch_count_call(subscription->reader->dispatch, DISPATCH_SUBSCRIBE, status->code);
+    subscription->events.opened(subscription->events.context, status,
+                                subscription->hub.end_sequence,
+                                status->code == DISPATCH_OK ? cluster_id : "");
+    finish_if_closing(subscription);
+}
+
+/* Checks the cursor after the barrier: the cluster id, the channel and its end. */
+static bool check_cursor(const struct dispatch_subscription *subscription, const char *cluster_id,
+                         struct channel_info *channel, struct dispatch_status *status)
+{
+    struct chat *chat = subscription->reader->dispatch->chat;
+    const struct bytes channel_id = bytes_of_text(subscription->channel_id);
+    const char *wanted_id = subscription->channel_id + channel_id.size + 1;
+    if (wanted_id[0] != '\0' && strcmp(wanted_id, cluster_id) != 0) {
+        dispatch_status_set(status, DISPATCH_FAILED_PRECONDITION, "CLUSTER_CHANGED",
+                            "the cursor is of another cluster; this one is %s", cluster_id);
+        return false;
+    }
+    int rc = chat_find_channel(chat, channel_id, channel);
+    if (rc != 0) {
+        dispatch_status_of_error(rc, status);
+        return false;
+    }
+    uint64_t after = subscription->is_live_only ? 0 : subscription->hub.after_sequence;
+    if (after != 0 && after < channel->first_sequence - 1) {
+        dispatch_status_of_reader(chat, subscription->channel_id, ERR_TRIMMED, status);
+        return false;
+    }
+    if (after > channel->last_sequence) {
+        dispatch_status_set(status, DISPATCH_OUT_OF_RANGE, "CURSOR_AHEAD",
+                            "after_sequence is %llu, but the channel ends at %llu",
+                            (unsigned long long)after, (unsigned long long)channel->last_sequence);
+        return false;
+    }
+    return true;
+}
+
+/* Puts the cursor in place, or sets `status`. */
+static void place_cursor(struct dispatch_subscription *subscription, const char *cluster_id,
+                         struct dispatch_status *status)
+{
+    struct channel_info channel;
+    if (!check_cursor(subscription, cluster_id, &channel, status)) {
+        return;
+    }
+    uint64_t after =
+        subscription->is_live_only ? channel.last_sequence : subscription->hub.after_sequence;
+    int rc = hub_add(&subscription->reader->listener, &subscription->hub, channel.number, after);
+    if (rc != 0) {
+        dispatch_status_of_error(rc, status);
+        return;
+    }
+    subscription->hub.end_sequence = channel.last_sequence;
+    subscription->created_index = channel.created_index;
+    subscription->is_at_oldest = !subscription->is_live_only && after == 0;
+    pthread_mutex_lock(&subscription->lock);
+    subscription->is_behind = true;
+    subscription->is_open = true;
+    pthread_mutex_unlock(&subscription->lock);
+    subscription_check_soon(subscription); /* the rules may have changed during the barrier */
+}
+
+/* Opens or refuses all of the list, by the outcome of their read. */
+static void open_all(struct dispatch *dispatch, struct list *subscriptions,
+                     const struct node_request *read)
+{
+    char cluster_id[CLUSTER_ID_HEX_BYTES + 1];
+    dispatch_get_cluster_id(dispatch, cluster_id);
+    struct list *link;
+    while ((link = list_pop_front(subscriptions)) != NULL) {
+        struct dispatch_subscription *subscription =
+            LIST_ENTRY(link, struct dispatch_subscription, link);
+        struct dispatch_status status = {0};
+        if (read->outcome == NODE_OK) {
+            place_cursor(subscription, cluster_id, &status);
+        } else {
+            dispatch_status_of_outcome(dispatch, read, &status);
+        }
+        report(subscription, &status, cluster_id);
+    }
+}
+
+/* ---- barriers ---- */
+
+static void end_barrier(struct reader_job *job, struct reader *reader)
+{
+    struct barrier *barrier = CONTAINER_OF(job, struct barrier, job);
+    reader->barriers -= barrier->is_shared;
+    open_all(reader->dispatch, &barrier->subscriptions, &barrier->request);
+    free(barrier);
+}
+
+/* Node's thread. */
+static void barrier_done(struct node_request *request)
+{
+    struct barrier *barrier = CONTAINER_OF(request, struct barrier, request);
+    reader_post(barrier->reader, &barrier->job);
+}
+
+/* Empties the list. */
+static void submit_barrier(struct reader *reader, struct list *subscriptions, uint64_t deadline_ns)
+{
+    struct dispatch *dispatch = reader->dispatch;
+    struct barrier *barrier = malloc(sizeof(*barrier));
+    if (barrier == NULL) {
+        const struct node_request read = {.kind = NODE_REQUEST_READ, .outcome = NODE_OVERLOADED};
+        open_all(dispatch, subscriptions, &read);
+        return;
+    }
+    *barrier = (struct barrier){
+        .request = {.kind = NODE_REQUEST_READ, .deadline_ns = deadline_ns, .done = barrier_done},
+        .job.run = end_barrier,
+        .reader = reader,
+        .is_shared = deadline_ns == UINT64_MAX};
+    list_init(&barrier->subscriptions);
+    list_splice_back(&barrier->subscriptions, subscriptions);
+    reader->barriers += barrier->is_shared;
+    int rc = atomic_load(&dispatch->is_ending) ? ERR_CLOSED
+                                               : node_submit(dispatch->node, &barrier->request);
+    if (rc != 0) {
+        barrier->request.outcome = rc == ERR_CLOSED ? NODE_DRAINING : NODE_OVERLOADED;
+        end_barrier(&barrier->job, reader);
+    }
+}
+
+void subscriptions_open(struct reader *reader)
+{
+    if (!list_is_empty(&reader->opening) && reader->barriers < READER_BARRIERS_MAX) {
+        submit_barrier(reader, &reader->opening, UINT64_MAX);
+    }
+}
+
+/* A deadline before the node's own limit needs a barrier of its own. May free the subscription. */
+static void begin(struct dispatch_subscription *subscription, struct reader *reader)
+{
+    subscription->is_begun = true;
+    if (subscription->refusal != NULL) {
+        report(subscription, subscription->refusal, "");
+    } else if (subscription->deadline_ns >
+               clock_monotonic_ns(clock_system()) + NODE_REQUEST_MAX_NS) {
+        list_push_back(&reader->opening, &subscription->link);
+    } else {
+        struct list alone;
+        list_init(&alone);
+        list_push_back(&alone, &subscription->link);
+        submit_barrier(reader, &alone, subscription->deadline_ns);
+    }
+}
+
+static void run_job(struct reader_job *job, struct reader *reader)
+{
+    struct dispatch_subscription *subscription =
+        CONTAINER_OF(job, struct dispatch_subscription, job);
+    pthread_mutex_lock(&subscription->lock);
+    subscription->is_posted = false;
+    subscription->is_closing = subscription->is_close_wanted;
+    pthread_mutex_unlock(&subscription->lock);
+    if (!subscription->is_begun) {
+        begin(subscription, reader);
+    } else if (subscription->is_closing) {
+        finish_if_closing(subscription);
+    } else if (subscription->is_open) {
+        subscription_check_soon(subscription);
+    }
+}
+
+/* ---- any thread ---- */
+
+/* Checks all that needs no leader: the caller, the fields, the permission. */
+static bool may_subscribe(struct dispatch *dispatch, const struct dispatch_caller *caller,
+                          Raftogram__V1__SubscribeRequest *query, struct dispatch_status *status)
+{
+    const struct dispatch_method *method = dispatch_method(DISPATCH_SUBSCRIBE);
+    if (!access_begin(dispatch, caller, method, &query->base, status)) {
+        return false;
+    }
+    const char *fault = strlen(query->cluster_id) > COMMAND_ID_BYTES_MAX
+                            ? "cluster_id is at most 256 bytes"
+                            : dispatch_channel_id_fault(query->channel_id);
+    if (fault != NULL) {
+        dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD", "%s", fault);
+        return false;
+    }
+    return access_allow(dispatch, caller, method, &query->base, (struct bytes){0}, status);
+}
+
+/* Copies what is needed of the request, or else the refusal. Returns NULL without memory. */
+static struct dispatch_subscription *create(const Raftogram__V1__SubscribeRequest *query,
+                                            const struct dispatch_status *status)
+{
+    bool is_refused = status->code != DISPATCH_OK;
+    size_t channel_bytes = is_refused ? 0 : strlen(query->channel_id) + 1;
+    size_t cluster_bytes = is_refused ? 0 : strlen(query->cluster_id) + 1;
+    struct dispatch_status *refusal = is_refused ? malloc(sizeof(*refusal)) : NULL;
+    struct dispatch_subscription *subscription =
+        calloc(1, sizeof(*subscription) + channel_bytes + cluster_bytes);
+    if (subscription == NULL || (is_refused && refusal == NULL)) {
+        free(refusal);
+        free(subscription);
+        return NULL;
+    }
+    if (is_refused) {
+        *refusal = *status;
+    }
+    subscription->refusal = refusal;
+    subscription->hub.after_sequence = query->after_sequence;
+    subscription->is_live_only = query->live_only;
+    memcpy(subscription->channel_id, query->channel_id, channel_bytes);
+    memcpy(subscription->channel_id + channel_bytes, query->cluster_id, cluster_bytes);
+    return subscription;
+}
+
+int dispatch_subscribe(struct dispatch *dispatch, const struct dispatch_caller *caller,
+                       ProtobufCMessage *request, uint64_t deadline_ns,
+                       const struct dispatch_subscription_events *events,
+                       struct dispatch_subscription **out)
+{
+    Raftogram__V1__SubscribeRequest *query = (Raftogram__V1__SubscribeRequest *)(void *)request;
+    struct dispatch_status status = {0};
+    struct client *client = NULL;
+    if (may_subscribe(dispatch, caller, query, &status)) {
+        (void)clients_enter(dispatch->clients, caller, CLIENT_SUBSCRIPTION, &client, &status);
+    }
+    struct dispatch_subscription *subscription = create(query, &status);
+    protobuf_c_message_free_unpacked(request, NULL);
+    if (subscription == NULL) {
+        clients_leave(dispatch->clients, client, CLIENT_SUBSCRIPTION);
+        return ERR_NOMEM;
+    }
+    subscription->job.run = run_job;
+    subscription->is_posted = true;
+    subscription->reader = reader_pick(dispatch);
+    subscription->client = client;
+    subscription->events = *events;
+    subscription->deadline_ns = deadline_ns;
+    access_keep_caller(&subscription->caller, caller);
+    list_init(&subscription->link);
+    pthread_mutex_init(&subscription->lock, NULL);
+    *out = subscription;
+    reader_post(subscription->reader, &subscription->job);
+    return 0;
+}
+
+/* Has the reader look at what was changed under the lock. */
+static void unlock_and_post(struct dispatch_subscription *subscription)
+{
+    bool was_posted = subscription->is_posted;
+    subscription->is_posted = true;
+    pthread_mutex_unlock(&subscription->lock);
+    if (!was_posted) {
+        reader_post(subscription->reader, &subscription->job);
+    }
+}
+
+void dispatch_subscription_renew(struct dispatch_subscription *subscription,
+                                 struct principal *principal)
+{
+    pthread_mutex_lock(&subscription->lock);
+    access_renew_caller(&subscription->caller, principal);
+    unlock_and_post(subscription);
+}
+
+void dispatch_subscription_close(struct dispatch_subscription *subscription)
+{
+    pthread_mutex_lock(&subscription->lock);
+    subscription->is_close_wanted = true;
+    unlock_and_post(subscription);
+}
