@@ -301,6 +301,7 @@ static void on_closed(struct h2_call *stream, bool is_cancelled, void *context)
 {
     struct call *call = context;
     call->is_over = true;
+    caller_end_call(call);
     if (call->request != NULL) {
         protobuf_c_message_free_unpacked(call->request, NULL);
         call->request = NULL;

@@ -62,6 +62,21 @@ void caller_find(struct call *call,
 
 /* ---- connections ---- */
 
+/* A connection counts for the caller of its newest call. A proxy's does so only while that caller
+ * has calls on it. */
+struct connection_seat {
+    struct dispatch_seat seat;
+    uint64_t turn;  /* grows when the seat passes to another client */
+    uint32_t calls; /* open ones of this turn */
+};
+
+static bool is_from_proxy(const struct call *call)
+{
+    struct forwarded unused;
+    return forwarded_begin(&unused, dispatch_trusted_proxies(call->frontend->dispatch),
+                           h2_call_address(call->stream), false, false);
+}
+
 bool caller_take_seat(struct call *call, struct dispatch_status *status)
 {
     struct dispatch *dispatch = call->frontend->dispatch;
@@ -71,18 +86,41 @@ bool caller_take_seat(struct call *call, struct dispatch_status *status)
     }
     void **luggage = h2_call_luggage(call->stream);
     if (*luggage == NULL) {
-        *luggage = calloc(1, sizeof(struct dispatch_seat));
+        *luggage = calloc(1, sizeof(struct connection_seat));
     }
     if (*luggage == NULL) {
         dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED", "out of memory");
         return false;
     }
-    return dispatch_take_seat(dispatch, &call->caller, *luggage, status);
+    struct connection_seat *own = *luggage;
+    const struct client *before = own->seat.client;
+    if (!dispatch_take_seat(dispatch, &call->caller, &own->seat, status)) {
+        return false;
+    }
+    if (is_from_proxy(call)) {
+        if (own->seat.client != before) {
+            own->turn++;
+            own->calls = 0;
+        }
+        own->calls++;
+        call->seat = own;
+        call->seat_turn = own->turn;
+    }
+    return true;
+}
+
+void caller_end_call(struct call *call)
+{
+    struct connection_seat *own = call->seat;
+    if (own != NULL && call->seat_turn == own->turn && --own->calls == 0) {
+        dispatch_leave_seat(call->frontend->dispatch, &own->seat);
+    }
 }
 
 void caller_leave_seat(void *context, void *seat)
 {
     const struct grpc_frontend *frontend = context;
-    dispatch_leave_seat(frontend->dispatch, seat);
-    free(seat);
+    struct connection_seat *own = seat;
+    dispatch_leave_seat(frontend->dispatch, &own->seat);
+    free(own);
 }

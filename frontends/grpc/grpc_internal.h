@@ -94,6 +94,8 @@ struct call {
     /* Server's thread. */
     bool is_over; /* `closed` has run */
     bool has_request;
+    struct connection_seat *seat; /* of a proxy's connection; NULL: none (caller.c) */
+    uint64_t seat_turn;
     ProtobufCMessage *request; /* of a unary call, until the half-close */
     /* Guarded by the frontend's lock. */
     uint32_t *count; /* the frontend's, which counts this call; NULL: none */
@@ -107,6 +109,8 @@ void caller_find(struct call *call,
                  void (*found)(struct call *call, const struct dispatch_status *status));
 /* Counts the connection for its client. False: the client has too many, and `status` says so. */
 bool caller_take_seat(struct call *call, struct dispatch_status *status);
+/* The end of a call. An idle connection of a proxy counts for no client. */
+void caller_end_call(struct call *call);
 /* The end of a connection that has been counted. `context` is the frontend. */
 void caller_leave_seat(void *context, void *seat);
 

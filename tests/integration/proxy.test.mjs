@@ -185,6 +185,7 @@ describe('trusted proxies, with a limit for each client', () => {
     sockets.push(await WsClient.open(node.http, { headers: via('192.0.2.4') })); // the idle connection is not counted
     await client.channels({}, { metadata: via('192.0.2.5') });
     assert.equal((await refusal(client.channels({}, { metadata: via('192.0.2.1') }))).reason, 'OVERLOADED');
+    sockets.push(await WsClient.open(node.http, { headers: via('192.0.2.5') })); // nor is an idle one of gRPC
     await Promise.all(sockets.map((socket) => socket.close()));
     client.close();
     proxy.destroy();
