@@ -59,8 +59,27 @@ void call_fail(struct call *call, const struct dispatch_status *status)
     grpc_frontend_refuse(call->stream, status);
 }
 
+static bool is_write(const struct dispatch_method *method)
+{
+    switch (method->id) {
+    case DISPATCH_TRANSFER_LEADERSHIP:
+    case DISPATCH_ADD_MEMBER:
+    case DISPATCH_REMOVE_MEMBER:
+    case DISPATCH_REPLACE_MEMBER:
+    case DISPATCH_UPDATE_MEMBER:
+        return true;
+    default:
+        return method->is_mutation;
+    }
+}
+
 void call_fail_for_memory(struct call *call)
 {
+    /* OVERLOADED promises that nothing was stored. */
+    if (is_write(call->method)) {
+        h2_call_finish(call->stream, NULL, &call->frontend->unknown);
+        return;
+    }
     struct dispatch_status status;
     dispatch_status_set(&status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED", "out of memory");
     call_fail(call, &status);

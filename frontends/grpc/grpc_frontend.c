@@ -60,8 +60,11 @@ static void free_frontend(struct grpc_frontend *frontend)
     pthread_cond_destroy(&frontend->changed);
     pthread_mutex_destroy(&frontend->lock);
     buf_finish(&frontend->busy_details);
+    buf_finish(&frontend->unknown_details);
     free(frontend);
 }
+
+#define NO_MEMORY_MESSAGE "no memory for the response: the write may have been stored"
 
 /* Encoded once, so that a flood is refused cheaply, also if out of memory. */
 static void prepare_busy(struct grpc_frontend *frontend)
@@ -72,6 +75,10 @@ static void prepare_busy(struct grpc_frontend *frontend)
     dispatch_status_encode(&status, &frontend->busy_details);
     frontend->busy =
         grpc_frontend_make_status(status.code, TOO_MANY_CALLS_MESSAGE, &frontend->busy_details);
+    dispatch_status_set(&status, DISPATCH_ABORTED, "COMMIT_UNKNOWN", "%s", NO_MEMORY_MESSAGE);
+    dispatch_status_encode(&status, &frontend->unknown_details);
+    frontend->unknown =
+        grpc_frontend_make_status(status.code, NO_MEMORY_MESSAGE, &frontend->unknown_details);
 }
 
 static uint32_t streams_max(uint32_t calls_max)

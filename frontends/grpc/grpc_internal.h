@@ -40,6 +40,8 @@ struct grpc_frontend {
     uint32_t request_bytes_max; /* of a request that is no batch */
     struct buf busy_details;    /* details of `busy` */
     struct h2_status busy;
+    struct buf unknown_details;
+    struct h2_status unknown; /* COMMIT_UNKNOWN: no memory to report the outcome of a write */
     atomic_bool is_closing;
     pthread_mutex_t lock;
     pthread_cond_t changed;
@@ -127,7 +129,7 @@ void call_unref(struct call *call);
  * over. */
 void call_answer(struct call *call, const ProtobufCMessage *response);
 void call_fail(struct call *call, const struct dispatch_status *status);
-/* As call_fail(), with OVERLOADED. */
+/* As call_fail(), with OVERLOADED, or with COMMIT_UNKNOWN if the method writes. */
 void call_fail_for_memory(struct call *call);
 /* Sends a message of a stream, in the encoding of the request. `sent` follows. Errors: ERR_CLOSED,
  * ERR_NOMEM. */

@@ -113,7 +113,7 @@ static void begin(struct call *call)
     call_ref(call);
     if (dispatch_publish_open(call->frontend->dispatch, &call->caller, may_forward, &events,
                               &publish->publish) != 0) {
-        call_fail_for_memory(call);
+        h2_call_finish(call->stream, NULL, &call->frontend->busy); /* nothing was written */
         call_unref(call);
         return;
     }

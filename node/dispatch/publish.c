@@ -212,14 +212,19 @@ static void learn_channels(struct dispatch_publish *publish, const struct frame 
 
 /* ---- one frame's call ---- */
 
+/* Messages are stored, and there is no memory to report their sequences. */
+static void set_unreported(struct dispatch_status *status)
+{
+    dispatch_status_set(status, DISPATCH_ABORTED, "COMMIT_UNKNOWN",
+                        "out of memory: send what was not acknowledged again");
+}
+
 static void keep_results(struct frame *frame, const Raftogram__V1__SendMessagesResponse *response)
 {
     frame->results = calloc(response->n_results, sizeof(*frame->results));
     if (frame->results == NULL) {
-        /* The messages are stored, and their sequences are not reported. */
         frame->state = FRAME_FAILED;
-        dispatch_status_set(&frame->call.status, DISPATCH_ABORTED, "COMMIT_UNKNOWN",
-                            "out of memory: send what was not acknowledged again");
+        set_unreported(&frame->call.status);
         return;
     }
     for (size_t i = 0; i < response->n_results; i++) {
@@ -565,7 +570,7 @@ enum dispatch_publish_news dispatch_publish_take(struct dispatch_publish *publis
     size_t frames = count_stored(publish, &results);
     if (frames > 0) {
         if (!answer_stored(publish, frames, results)) {
-            dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED", "out of memory");
+            set_unreported(status);
             return DISPATCH_PUBLISH_ENDED;
         }
         *response = &publish->answer.message.base;
