@@ -1,6 +1,8 @@
 /* Who somebody is: tokens, users, certificates, other nodes' word. */
 #include "auth/auth_internal.h"
 
+#include "base/base64.h"
+
 #include <argon2.h>
 #include <ctype.h>
 #include <openssl/crypto.h>
@@ -180,7 +182,7 @@ static int read_credentials(struct bytes credentials, struct name_password *out)
         return ERR_NOMEM;
     }
     buf_reset(&out->text);
-    int rc = token_decode_base64(credentials, true, &out->text);
+    int rc = base64_parse(credentials, BASE64_PADDED, &out->text);
     if (rc != 0) {
         return rc;
     }

@@ -1,78 +1,18 @@
 /* JSON Web Tokens: parsing, keys, signatures. */
 #include "auth/token.h"
 
+#include "base/base64.h"
 #include "base/errors.h"
 
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* Returns 64 for what is no digit. */
-static unsigned digit_of(char c, bool is_standard)
-{
-    if (c >= 'A' && c <= 'Z') {
-        return (unsigned)(c - 'A');
-    }
-    if (c >= 'a' && c <= 'z') {
-        return (unsigned)(c - 'a') + 26;
-    }
-    if (c >= '0' && c <= '9') {
-        return (unsigned)(c - '0') + 52;
-    }
-    if (c == (is_standard ? '+' : '-')) {
-        return 62;
-    }
-    if (c == (is_standard ? '/' : '_')) {
-        return 63;
-    }
-    return 64;
-}
-
-/* Drops the padding of standard base64; false: there is too little or too much. */
-static bool cut_padding(struct bytes *text)
-{
-    const char *data = text->data;
-    if (text->size % 4 != 0) {
-        return false;
-    }
-    for (int i = 0; i < 2 && text->size > 0 && data[text->size - 1] == '='; i++) {
-        text->size--;
-    }
-    return true;
-}
-
-int token_decode_base64(struct bytes text, bool is_standard, struct buf *out)
-{
-    if ((is_standard && !cut_padding(&text)) || text.size % 4 == 1) {
-        return ERR_INVALID;
-    }
-    const char *data = text.data;
-    uint32_t bits = 0;
-    unsigned count = 0;
-    for (size_t i = 0; i < text.size; i++) {
-        unsigned digit = digit_of(data[i], is_standard);
-        if (digit == 64) {
-            return ERR_INVALID;
-        }
-        bits = bits << 6 | digit;
-        count += 6;
-        if (count >= 8) {
-            count -= 8;
-            buf_append_byte(out, (uint8_t)(bits >> count));
-        }
-    }
-    /* One encoding for each value: the bits that are left over are 0. */
-    if ((bits & ((1u << count) - 1)) != 0) {
-        return ERR_INVALID;
-    }
-    return buf_failed(out) ? ERR_NOMEM : 0;
-}
-
 /* One part, which must be a JSON object. */
 static int read_object(struct bytes text, struct json_t **out)
 {
     struct buf decoded = {0};
-    int rc = token_decode_base64(text, false, &decoded);
+    int rc = base64_parse(text, BASE64_URL, &decoded);
     if (rc == 0) {
         json_error_t fault;
         json_t *json =
@@ -131,7 +71,7 @@ static int read_parts(struct token *token, const char **reason)
     *reason = "the signature is not base64url";
     struct buf signature = {0};
     struct bytes text = {second + 1, token->size - token->signed_size - 1};
-    rc = token_decode_base64(text, false, &signature);
+    rc = base64_parse(text, BASE64_URL, &signature);
     token->signature = signature.data;
     token->signature_size = signature.size;
     return rc;

@@ -60,8 +60,4 @@ int token_verify(const struct token *token, const struct token_key *key, const c
  * Errors: ERR_INVALID, ERR_NOMEM. */
 int token_sign(const struct token_key *key, const char *kid, const char *claims, struct buf *out);
 
-/* Decodes base64url without padding, or base64 with it if `is_standard`. Appends to `out`.
- * Errors: ERR_INVALID, ERR_NOMEM. */
-int token_decode_base64(struct bytes text, bool is_standard, struct buf *out);
-
 #endif

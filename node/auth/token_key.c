@@ -1,6 +1,7 @@
 /* Keys of tokens: reading, verifying and signing. */
 #include "auth/token.h"
 
+#include "base/base64.h"
 #include "base/errors.h"
 
 #include <jansson.h>
@@ -283,25 +284,6 @@ static int sign_by_libjwt(const struct token_key *key, const char *kid, const ch
     return rc;
 }
 
-static void append_base64(struct buf *out, struct bytes bytes)
-{
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-    const uint8_t *data = bytes.data;
-    uint32_t bits = 0;
-    unsigned count = 0;
-    for (size_t i = 0; i < bytes.size; i++) {
-        bits = bits << 8 | data[i];
-        count += 8;
-        while (count >= 6) {
-            count -= 6;
-            buf_append_byte(out, (uint8_t)digits[bits >> count & 63]);
-        }
-    }
-    if (count > 0) {
-        buf_append_byte(out, (uint8_t)digits[bits << (6 - count) & 63]);
-    }
-}
-
 static int sign_by_openssl(const struct token_key *key, const char *kid, const char *claims,
                            struct buf *out)
 {
@@ -312,10 +294,10 @@ static int sign_by_openssl(const struct token_key *key, const char *kid, const c
         return ERR_NOMEM;
     }
     size_t start = out->size;
-    append_base64(out, bytes_of_text(header_text));
+    base64_append(out, bytes_of_text(header_text), BASE64_URL);
     free(header_text);
     buf_append_byte(out, '.');
-    append_base64(out, bytes_of_text(claims));
+    base64_append(out, bytes_of_text(claims), BASE64_URL);
     if (buf_failed(out)) {
         return ERR_NOMEM;
     }
@@ -331,7 +313,7 @@ static int sign_by_openssl(const struct token_key *key, const char *kid, const c
         return ERR_INVALID;
     }
     buf_append_byte(out, '.');
-    append_base64(out, (struct bytes){signature, size});
+    base64_append(out, (struct bytes){signature, size}, BASE64_URL);
     return buf_failed(out) ? ERR_NOMEM : 0;
 }
 

@@ -1,6 +1,7 @@
 /* Texts in gRPC's HTTP headers. */
 #include "h2/h2_internal.h"
 
+#include "base/base64.h"
 #include "base/clock.h"
 
 #include <stdlib.h>
@@ -34,18 +35,7 @@ char *h2_percent_encode(const char *text)
 
 void h2_base64(struct bytes data, struct buf *out)
 {
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    const uint8_t *in = data.data;
-    for (size_t i = 0; i < data.size; i += 3) {
-        size_t left = data.size - i;
-        uint32_t group = (uint32_t)in[i] << 16;
-        group |= left > 1 ? (uint32_t)in[i + 1] << 8 : 0;
-        group |= left > 2 ? (uint32_t)in[i + 2] : 0;
-        size_t count = left > 2 ? 4 : left + 1; /* gRPC uses no padding */
-        for (size_t k = 0; k < count; k++) {
-            buf_append_byte(out, (uint8_t)digits[(group >> (18 - 6 * k)) & 63]);
-        }
-    }
+    base64_append(out, data, BASE64_UNPADDED);
 }
 
 bool h2_parse_timeout(struct bytes text, uint64_t *out_ns)

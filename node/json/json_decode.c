@@ -2,6 +2,7 @@
  * point of its construction: lists count only finished elements, and a oneof's case is set last. */
 #include "json/json_internal.h"
 
+#include "base/base64.h"
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/text_decoder.h"
@@ -258,12 +259,12 @@ static int decode_bytes(const struct decoder *decoder, const struct place *place
         *out = (ProtobufCBinaryData){0};
         return 0;
     }
-    size_t size = json_base64_decoded_size(text);
+    size_t size = base64_decoded_size(text);
     uint8_t *data = malloc(size + 1);
     if (data == NULL) {
         return ERR_NOMEM;
     }
-    if (!json_base64_decode(text, data)) {
+    if (!base64_decode(text, BASE64_ANY, data)) {
         free(data);
         return refuse(decoder, place, "not base64");
     }

@@ -1,6 +1,7 @@
 /* Encodes messages as JSON, directly into the buffer. */
 #include "json/json_internal.h"
 
+#include "base/base64.h"
 #include "base/check.h"
 
 #include <string.h>
@@ -93,7 +94,8 @@ static void append_enum(struct buf *out, const ProtobufCEnumDescriptor *descript
 static void append_bytes(struct buf *out, const ProtobufCBinaryData *value)
 {
     buf_append_byte(out, '"');
-    json_append_base64(out, (struct bytes){value->data, value->data != NULL ? value->len : 0});
+    base64_append(out, (struct bytes){value->data, value->data != NULL ? value->len : 0},
+                  BASE64_PADDED);
     buf_append_byte(out, '"');
 }
 

@@ -27,11 +27,6 @@ static inline void *json_member_of(ProtobufCMessage *message, unsigned offset)
 /* Returns the size of one value of the field in a message or a list. */
 size_t json_value_size(const ProtobufCFieldDescriptor *field);
 
-/* Returns how many bytes json_base64_decode() writes. */
-size_t json_base64_decoded_size(struct bytes text);
-/* Returns false if `text` is not base64. */
-bool json_base64_decode(struct bytes text, uint8_t *out);
-
 /* Numbers: see json_number.c. */
 
 /* Returns the length of the longest run at `text` that may belong to a number. */

@@ -1,4 +1,5 @@
 /* What watchers are told: who came and went, at most twice a second, and signals at once. */
+#include "base/base64.h"
 #include "base/errors.h"
 #include "presence/presence_internal.h"
 #include "json/json.h"
@@ -184,7 +185,7 @@ static struct presence_notice *create_signal(const struct presence_signal *signa
         buf_append_text(&notice->members, ",\"kind\":");
         json_append_string(&notice->members, signal->kind);
         buf_append_text(&notice->members, ",\"data\":\"");
-        json_append_base64(&notice->members, signal->data);
+        base64_append(&notice->members, signal->data, BASE64_PADDED);
         buf_append_byte(&notice->members, '"');
     }
     return check_notice(notice);

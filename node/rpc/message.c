@@ -3,61 +3,10 @@
 
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/gzip.h"
 
 #include <grpc/byte_buffer_reader.h>
 #include <string.h>
-#include <zlib.h>
-
-#define INFLATE_STEP_BYTES 16384
-/* zlib: the largest window; detects gzip and zlib format. */
-#define WINDOW_BITS_ANY_FORMAT (15 + 32)
-
-/* Appends the decompressed `input`. Errors: as inflate_into(). */
-static int inflate_slice(z_stream *stream, grpc_slice *input, struct buf *out, bool *is_ended)
-{
-    stream->next_in = GRPC_SLICE_START_PTR(*input);
-    stream->avail_in = (uInt)GRPC_SLICE_LENGTH(*input);
-    do {
-        uint8_t step[INFLATE_STEP_BYTES];
-        stream->next_out = step;
-        stream->avail_out = sizeof(step);
-        int result = inflate(stream, Z_NO_FLUSH);
-        if (result == Z_BUF_ERROR) {
-            return 0; /* needs more input */
-        }
-        if (result != Z_OK && result != Z_STREAM_END) {
-            return result == Z_MEM_ERROR ? ERR_NOMEM : ERR_CORRUPT;
-        }
-        buf_append(out, step, sizeof(step) - stream->avail_out);
-        if (buf_failed(out)) {
-            return ERR_FULL;
-        }
-        *is_ended = result == Z_STREAM_END;
-    } while (!*is_ended && (stream->avail_in > 0 || stream->avail_out == 0));
-    return 0;
-}
-
-/* Decompresses a message. gRPC's own decompression has no bound, but a small message may expand to
- * a huge one. Errors: ERR_CORRUPT, ERR_FULL, ERR_NOMEM. */
-static int inflate_into(grpc_byte_buffer_reader *reader, struct buf *out)
-{
-    z_stream stream;
-    memset(&stream, 0, sizeof(stream));
-    if (inflateInit2(&stream, WINDOW_BITS_ANY_FORMAT) != Z_OK) {
-        return ERR_NOMEM;
-    }
-    int rc = 0;
-    bool is_ended = false;
-    grpc_slice *slice = NULL;
-    while (rc == 0 && !is_ended && grpc_byte_buffer_reader_peek(reader, &slice)) {
-        rc = inflate_slice(&stream, slice, out, &is_ended);
-    }
-    inflateEnd(&stream);
-    if (rc == 0 && !is_ended) {
-        return ERR_CORRUPT;
-    }
-    return rc;
-}
 
 /* Errors: ERR_NOMEM. */
 static int join(struct rpc_message *message, grpc_byte_buffer_reader *reader, size_t size)
@@ -82,6 +31,19 @@ static int join(struct rpc_message *message, grpc_byte_buffer_reader *reader, si
     return 0;
 }
 
+/* gRPC's own decompression has no bound, but a small message may expand to a huge one.
+ * Errors: ERR_CORRUPT, ERR_FULL, ERR_NOMEM. */
+static int decompress(struct rpc_message *message, size_t bytes_max)
+{
+    struct buf plain;
+    buf_init(&plain, bytes_max < RPC_INFLATED_BYTES_MAX ? bytes_max : RPC_INFLATED_BYTES_MAX);
+    int rc = gzip_inflate(message->bytes, &plain);
+    buf_finish(&message->joined);
+    message->joined = plain;
+    message->bytes = buf_bytes(&message->joined);
+    return rc;
+}
+
 int rpc_message_init(struct rpc_message *message, grpc_byte_buffer *buffer, size_t bytes_max)
 {
     memset(message, 0, sizeof(*message));
@@ -96,18 +58,13 @@ int rpc_message_init(struct rpc_message *message, grpc_byte_buffer *buffer, size
     if (size == 0) {
         return 0;
     }
-    bool is_plain = buffer->data.raw.compression == GRPC_COMPRESS_NONE;
-    buf_init(&message->joined,
-             is_plain || bytes_max < RPC_INFLATED_BYTES_MAX ? bytes_max : RPC_INFLATED_BYTES_MAX);
+    buf_init(&message->joined, bytes_max);
     grpc_byte_buffer_reader reader;
     int is_readable = grpc_byte_buffer_reader_init(&reader, buffer);
     CHECK(is_readable);
-    int rc = 0;
-    if (is_plain) {
-        rc = join(message, &reader, size);
-    } else {
-        rc = inflate_into(&reader, &message->joined);
-        message->bytes = buf_bytes(&message->joined);
+    int rc = join(message, &reader, size);
+    if (rc == 0 && buffer->data.raw.compression != GRPC_COMPRESS_NONE) {
+        rc = decompress(message, bytes_max);
     }
     grpc_byte_buffer_reader_destroy(&reader);
     if (rc != 0) {

@@ -3,6 +3,7 @@
  * json_parse() accepts what jansson accepts and nothing else. */
 #include "json/json.h"
 
+#include "base/base64.h"
 #include "base/check.h"
 #include "base/errors.h"
 #include "unit/json/random_message.h"
@@ -71,7 +72,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     json_append_string(&out, text);
     CHECK(bytes_is_utf8(buf_bytes(&out)));
     buf_reset(&out);
-    (void)json_parse_base64(text, &out);
+    (void)base64_parse(text, BASE64_ANY, &out);
     buf_finish(&out);
     return 0;
 }

@@ -2,6 +2,7 @@
  * claims whose signature was right. Nothing gets in without a key's signature, and whatever the
  * claims say, what comes out is within its bounds. */
 #include "auth/auth_internal.h"
+#include "base/base64.h"
 #include "base/check.h"
 #include "base/clock.h"
 
@@ -119,7 +120,7 @@ static void fuzz_header(struct auth_rules *rules, struct bytes value)
     struct principal *principal = NULL;
     CHECK(!auth_recall_basic(rules, rest, &principal));
     struct buf decoded = {0};
-    (void)token_decode_base64(value, true, &decoded);
+    (void)base64_parse(value, BASE64_PADDED, &decoded);
     CHECK(decoded.size <= value.size);
     buf_finish(&decoded);
 }

@@ -63,27 +63,12 @@ static void test_messages_are_percent_encoded(void **state)
     free(text);
 }
 
-static void test_binary_values_are_base64_without_padding(void **state)
-{
-    static const struct {
-        const char *plain;
-        const char *encoded;
-    } rows[] = {{"", ""}, {"f", "Zg"}, {"fo", "Zm8"}, {"foo", "Zm9v"}, {"foob", "Zm9vYg"}};
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        struct buf out = {0};
-        h2_base64(bytes_of_text(rows[i].plain), &out);
-        assert_string_equal(buf_text(&out), rows[i].encoded);
-        buf_finish(&out);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_timeouts_are_digits_and_a_unit),
         cmocka_unit_test(test_only_application_grpc_is_grpc),
         cmocka_unit_test(test_messages_are_percent_encoded),
-        cmocka_unit_test(test_binary_values_are_base64_without_padding),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* Strings, base64, names and numbers by themselves. */
+/* Strings, names and numbers by themselves. */
 #include "json/json.h"
 
 #include "base/errors.h"
@@ -98,80 +98,6 @@ static void test_any_bytes_make_a_json_string(void **state)
     }
 }
 
-static void assert_base64(const char *text, const char *expected)
-{
-    struct buf out = {0};
-    buf_append_text(&out, "kept:");
-    int rc = json_parse_base64(bytes_of_text(text), &out);
-    assert_int_equal(rc, expected != NULL ? 0 : ERR_INVALID);
-    struct bytes rest = {out.data + 5, out.size - 5};
-    assert_true(bytes_equal(rest, bytes_of_text(expected != NULL ? expected : "")));
-    buf_finish(&out);
-}
-
-static void test_base64_is_read_in_all_its_variants(void **state)
-{
-    assert_base64("", "");
-    assert_base64("Zg==", "f");
-    assert_base64("Zg", "f");
-    assert_base64("Zm8=", "fo");
-    assert_base64("Zm8", "fo");
-    assert_base64("Zm9v", "foo");
-    assert_base64("Zm9vYg==", "foob");
-    assert_base64("Zm9vYmFy", "foobar");
-    assert_base64("+/+/", "\xfb\xff\xbf");
-    assert_base64("-_-_", "\xfb\xff\xbf");
-    assert_base64("+_-/", "\xfb\xff\xbf");
-    assert_base64("-_8", "\xfb\xff");
-    assert_base64("-_8=", "\xfb\xff");
-    assert_base64("Zh==", "f"); /* bits beyond the last byte are ignored */
-}
-
-static void test_bad_base64_is_refused_and_appends_nothing(void **state)
-{
-    static const char *const bad[] = {
-        "Z",      "=",     "==",     "===",   "Z=",     "Zg=",   "Zg===",  "Zm9v=",
-        "Zm9v==", "Zm9vY", "Zg==Zg", "Z g=",  "Zg=\n",  "Zm9\n", "Zm9v\n", "Zm9*",
-        "é",      "Zg=g",  "=Zg=",   "Zm8==", "Zm9vY=", ".m9v",  "Z,==",   "ZmA,"};
-    for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
-        assert_base64(bad[i], NULL);
-    }
-}
-
-static void test_base64_round_trips_at_every_length(void **state)
-{
-    struct random random;
-    random_seed(&random, 5);
-    uint8_t data[100];
-    for (size_t size = 0; size <= sizeof(data); size++) {
-        for (size_t i = 0; i < size; i++) {
-            data[i] = (uint8_t)random_next(&random);
-        }
-        struct buf text = {0};
-        json_append_base64(&text, (struct bytes){data, size});
-        assert_int_equal(text.size, (size + 2) / 3 * 4);
-        struct buf back;
-        buf_init(&back, size > 0 ? size : 1); /* not one byte more is asked for */
-        assert_int_equal(json_parse_base64(buf_bytes(&text), &back), 0);
-        assert_true(bytes_equal(buf_bytes(&back), (struct bytes){data, size}));
-        buf_finish(&back);
-        buf_finish(&text);
-    }
-}
-
-static void test_base64_does_not_exceed_a_bounded_buffer(void **state)
-{
-    struct buf out;
-    buf_init(&out, 7);
-    json_append_base64(&out, (struct bytes){"123456", 6});
-    assert_true(buf_failed(&out));
-    assert_int_equal(out.size, 0);
-    buf_finish(&out);
-    buf_init(&out, 5);
-    assert_int_equal(json_parse_base64(bytes_of_text("Zm9vYmFy"), &out), ERR_NOMEM);
-    buf_finish(&out);
-}
-
 static void assert_camel(const char *name, const char *expected)
 {
     char out[64];
@@ -220,10 +146,6 @@ int main(void)
         cmocka_unit_test(test_escapes_are_found_at_every_offset),
         cmocka_unit_test(test_what_is_not_utf8_is_replaced),
         cmocka_unit_test(test_any_bytes_make_a_json_string),
-        cmocka_unit_test(test_base64_is_read_in_all_its_variants),
-        cmocka_unit_test(test_bad_base64_is_refused_and_appends_nothing),
-        cmocka_unit_test(test_base64_round_trips_at_every_length),
-        cmocka_unit_test(test_base64_does_not_exceed_a_bounded_buffer),
         cmocka_unit_test(test_camel_names_follow_protobuf),
         cmocka_unit_test(test_written_numbers_are_told_from_strings),
     };
