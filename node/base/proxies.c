@@ -78,7 +78,9 @@ static bool is_trusted(const struct proxies *proxies, const uint8_t ip[16])
 
 static void use_peer(struct forwarded *forwarded)
 {
-    snprintf(forwarded->address, sizeof(forwarded->address), "%s", forwarded->peer);
+    size_t size = strnlen(forwarded->peer, sizeof(forwarded->address) - 1);
+    memcpy(forwarded->address, forwarded->peer, size); /* for every request: no snprintf() */
+    forwarded->address[size] = '\0';
 }
 
 bool forwarded_begin(struct forwarded *out, const struct proxies *proxies, const char *peer,
