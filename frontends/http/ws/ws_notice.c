@@ -45,6 +45,10 @@ void ws_append_hello(struct http_frontend *frontend, struct buf *out)
     if (frontend->tls != NULL) {
         buf_append_text(out, ",\"hasTls\":true");
     }
+    if (options->public_url != NULL && options->public_url[0] != '\0') {
+        buf_append_byte(out, ',');
+        append_member(out, "publicUrl", options->public_url);
+    }
     if (dispatch_wants_login(frontend->dispatch)) {
         buf_append_text(out, ",\"wantsToken\":true,");
         append_member(out, "tokenUrl", options->token_url);
