@@ -2,6 +2,7 @@
  * lock. The server's thread passes it to nghttp2. */
 #include "h2/h2_internal.h"
 
+#include "base/base64.h"
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/references.h"
@@ -76,7 +77,7 @@ static void set_trailer(struct h2_answer *answer, const struct h2_metadata *from
     size_t length = strlen(from->key);
     struct buf *value = &answer->trailers[answer->trailer_count];
     if (length >= 4 && memcmp(from->key + length - 4, "-bin", 4) == 0) {
-        h2_base64(from->value, value);
+        base64_append(value, from->value, BASE64_UNPADDED);
     } else {
         buf_append(value, from->value.data, from->value.size);
     }

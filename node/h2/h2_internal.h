@@ -317,7 +317,6 @@ void h2_answer_finish(struct h2_answer *answer);
 
 /* Returns gRPC's "Percent-Encoded" text, allocated; NULL if out of memory. */
 char *h2_percent_encode(const char *text);
-void h2_base64(struct bytes data, struct buf *out);
 /* Returns false for a malformed timeout. */
 bool h2_parse_timeout(struct bytes text, uint64_t *out_ns);
 /* Returns whether the type is application/grpc, alone or with +subtype or ;parameters. */

@@ -1,7 +1,6 @@
 /* Texts in gRPC's HTTP headers. */
 #include "h2/h2_internal.h"
 
-#include "base/base64.h"
 #include "base/clock.h"
 
 #include <stdlib.h>
@@ -31,11 +30,6 @@ char *h2_percent_encode(const char *text)
     }
     *at = '\0';
     return out;
-}
-
-void h2_base64(struct bytes data, struct buf *out)
-{
-    base64_append(out, data, BASE64_UNPADDED);
 }
 
 bool h2_parse_timeout(struct bytes text, uint64_t *out_ns)

@@ -97,11 +97,6 @@ void json_append_scalar(struct buf *out, const json_t *value);
 
 /* Appends `text` as a JSON string with its quotes. */
 void json_append_string(struct buf *out, struct bytes text);
-/* Appends base64 without quotes. */
-void json_append_base64(struct buf *out, struct bytes data);
-/* Standard or URL-safe, padded or not. `out` is appended to, on success only.
- * Errors: ERR_INVALID, ERR_NOMEM (see buf_failed()). */
-int json_parse_base64(struct bytes text, struct buf *out);
 /* "after_sequence" -> "afterSequence". `out` has at least strlen(name) + 1 bytes. */
 void json_camel_name(const char *name, char *out);
 

@@ -1,8 +1,6 @@
 /* Strings and names: the text level of the JSON mapping. */
 #include "json/json_internal.h"
 
-#include "base/base64.h"
-
 #include <string.h>
 
 #define REPLACEMENT "\xEF\xBF\xBD" /* U+FFFD */
@@ -90,16 +88,6 @@ void json_append_string(struct buf *out, struct bytes text)
         }
     }
     buf_append_byte(out, '"');
-}
-
-void json_append_base64(struct buf *out, struct bytes data)
-{
-    base64_append(out, data, BASE64_PADDED);
-}
-
-int json_parse_base64(struct bytes text, struct buf *out)
-{
-    return base64_parse(text, BASE64_ANY, out);
 }
 
 void json_camel_name(const char *name, char *out)

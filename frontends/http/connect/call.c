@@ -1,5 +1,6 @@
 /* Unary calls. The answer is encoded on the thread that has it, and sent on the service thread. */
 #include "../body.h"
+#include "base/base64.h"
 #include "base/clock.h"
 #include "base/errors.h"
 #include "connect.h"
@@ -192,7 +193,7 @@ static int decode_argument(const struct request *request, const struct connect_r
     (void)request_argument(request, "base64", base64, sizeof(base64));
     bool is_base64 = strcmp(base64, "1") == 0;
     bool is_valid = http_decode_value(value, &text) &&
-                    (!is_base64 || json_parse_base64(buf_bytes(&text), &message) == 0);
+                    (!is_base64 || base64_parse(buf_bytes(&text), BASE64_ANY, &message) == 0);
     int rc = ERR_INVALID;
     if (is_valid) {
         rc = connect_decode(request->session, call, buf_bytes(is_base64 ? &message : &text), out,

@@ -1,4 +1,5 @@
 /* Errors in Connect's form. */
+#include "base/base64.h"
 #include "base/check.h"
 #include "connect.h"
 #include "google/rpc/error_details.pb-c.h"
@@ -67,10 +68,7 @@ static void append_detail(const Google__Protobuf__Any *detail, struct buf *out)
     buf_append_text(out, "{\"type\":");
     json_append_string(out, bytes_of_text(type));
     buf_append_text(out, ",\"value\":\"");
-    json_append_base64(out, value);
-    while (out->size > 0 && out->data[out->size - 1] == '=') {
-        buf_cut(out, out->size - 1); /* without padding, as the protocol has it */
-    }
+    base64_append(out, value, BASE64_UNPADDED);
     buf_append_byte(out, '"');
     append_debug(type, value, out);
     buf_append_byte(out, '}');
