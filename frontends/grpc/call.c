@@ -385,6 +385,7 @@ void call_start(struct grpc_frontend *frontend, struct h2_call *stream,
         .ends_with_half_close = kind->is_unary,
         .is_patient = kind->begin != NULL,
         .settles_first = kind->half_closed != NULL,
+        .unsent = is_write(method) ? &frontend->unknown : NULL,
     };
     h2_call_accept(stream, &events);
     const struct forwarded client = forwarded_of_call(call);

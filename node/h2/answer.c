@@ -122,6 +122,11 @@ const struct h2_status *h2_no_memory(const struct h2_call *call)
     return own != NULL ? own : &plain;
 }
 
+static const struct h2_status *unsent(const struct h2_call *call)
+{
+    return call->events.unsent != NULL ? call->events.unsent : h2_no_memory(call);
+}
+
 /* Requires the lock and an open call. */
 static void finish(struct h2_call *call, const struct h2_status *status)
 {
@@ -162,7 +167,7 @@ int h2_call_send_shared(struct h2_call *call, struct bytes message, void (*relea
     }
     int rc = set_outgoing(call, message, release, owner);
     if (rc != 0) {
-        finish(call, h2_no_memory(call));
+        finish(call, unsent(call));
     } else {
         h2_call_wake(call);
     }
@@ -191,13 +196,13 @@ void h2_call_finish(struct h2_call *call, const struct bytes *message,
         if (copy != NULL && message->size > 0) {
             memcpy(copy, message->data, message->size);
         }
-        status = copy == NULL ? h2_no_memory(call) : status;
+        status = copy == NULL ? unsent(call) : status;
     }
     pthread_mutex_lock(&call->lock);
     if (is_open(call)) {
         if (copy != NULL &&
             set_outgoing(call, (struct bytes){copy, message->size}, free_copy, copy) != 0) {
-            status = h2_no_memory(call);
+            status = unsent(call);
         }
         copy = NULL;
         finish(call, status);

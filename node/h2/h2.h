@@ -157,6 +157,8 @@ struct h2_call_events {
     /* Faulty input is told as a half-close, so that the messages before it are still answered. Its
      * status replaces an OK of h2_call_finish(). */
     bool settles_first;
+    /* Status if there is no memory for a response. NULL: the server's no_memory. */
+    const struct h2_status *unsent;
 };
 
 /* These are valid as long as a reference is held. */

@@ -1,6 +1,8 @@
 /* Tests of unary calls through the gRPC frontend. */
 #include "unit/frontend_grpc/grpc_testing.h"
 
+#include "base/budget.h"
+
 #define SEND "/raftogram.v1.Messenger/SendMessage"
 #define READ "/phalanx.KV/Read"
 
@@ -83,6 +85,41 @@ static void test_refusal_of_dispatch_arrives_whole(void **state)
     assert_string_equal(run.text, "not leader");
     assert_string_equal(run.details, "NOT_LEADER");
     fixture_finish(&fixture);
+}
+
+/* Runs a call whose response of 4 KiB finds limits.memory used up. */
+static void respond_without_memory(struct run *run, const char *path)
+{
+    static char text[4096];
+    struct budget memory;
+    struct fixture fixture;
+    struct frontend_options options = default_options;
+    Phalanx__ReadResponse response = PHALANX__READ_RESPONSE__INIT;
+    memset(text, 'x', sizeof(text) - 1);
+    response.error = text;
+    budget_init(&memory, 64 << 20);
+    options.memory = &memory;
+    fixture_init_with(&fixture, &options);
+    run_start_unary(run, fixture.channel, path, bytes_of_text("{}"));
+    AWAIT(fake.call_count == 1);
+    budget_take_over(&memory, memory.limit_bytes);
+    struct dispatch_call *call = fake.calls[0];
+    call->response = &response.base;
+    protobuf_c_message_free_unpacked(call->request, NULL);
+    call->done(call);
+    run_wait(run);
+    fixture_finish(&fixture);
+}
+
+static void test_a_write_without_memory_for_its_response_is_commit_unknown(void **state)
+{
+    struct run run;
+    respond_without_memory(&run, SEND);
+    assert_int_equal(run.code, GRPC_STATUS_ABORTED);
+    assert_string_equal(run.details, "COMMIT_UNKNOWN");
+    respond_without_memory(&run, READ);
+    assert_int_equal(run.code, GRPC_STATUS_RESOURCE_EXHAUSTED);
+    assert_string_equal(run.details, "OVERLOADED");
 }
 
 static void start_with(struct run *run, struct fixture *fixture, uint64_t deadline_ns,
@@ -280,6 +317,7 @@ int main(void)
         cmocka_unit_test(test_refusal_of_dispatch_arrives_whole),
         cmocka_unit_test(test_deadline_and_leave_to_forward_reach_dispatch),
         cmocka_unit_test(test_answer_to_a_client_that_left_is_dropped),
+        cmocka_unit_test(test_a_write_without_memory_for_its_response_is_commit_unknown),
         cmocka_unit_test(test_calls_beyond_the_maximum_are_overloaded),
         cmocka_unit_test(test_half_close_without_a_request_is_an_error),
         cmocka_unit_test(test_second_request_of_a_unary_call_is_refused_and_none_is_run),
