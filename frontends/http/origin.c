@@ -186,6 +186,17 @@ static bool is_public_origin(const struct origin_rules *rules, const struct orig
            authority_has_host(&origin->authority, public.authority.host);
 }
 
+bool origin_host_is_public(const struct origin_rules *rules, struct bytes host)
+{
+    struct origin public;
+    struct authority place;
+    if (!read_public_origin(rules, &public) || !authority_read(host, &place)) {
+        return false;
+    }
+    uint16_t port = place.port != 0 ? place.port : public.is_tls ? HTTPS_PORT : HTTP_PORT;
+    return port == public.port && authority_has_host(&place, public.authority.host);
+}
+
 static bool is_machine_name(const struct origin_rules *rules, const struct authority *authority)
 {
     return rules->machine_name != NULL &&

@@ -42,6 +42,8 @@ struct origin_rules {
 /* True for an IP address, localhost, the machine's name, a listed host, and the hosts of public_url
  * and of the peers' http_addr. */
 bool origin_host_is_allowed(const struct origin_rules *rules, struct bytes host);
+/* True if `host` names the host and port of public_url. */
+bool origin_host_is_public(const struct origin_rules *rules, struct bytes host);
 /* True if the configuration lists the origin. "null" never counts: any site can make such a page.
  */
 bool origin_is_listed(const struct origin_rules *rules, struct bytes origin);

@@ -1,6 +1,7 @@
 /* The web page: finds the file of a path, and sets headers that protect the page. */
 #include "base/errors.h"
 #include "http_internal.h"
+#include "origin.h"
 #include "static_files.h"
 
 #include <ctype.h>
@@ -36,7 +37,7 @@ static void append_sources(struct buf *out, bool is_tls, struct bytes authority)
 }
 
 /* The page may connect only to the nodes of its cluster. Some browsers do not apply 'self' to ws:,
- * so the host of the page is listed too. */
+ * so the host of the page is listed too. At public_url the proxy is the only way to the nodes. */
 static void append_policy(struct http_frontend *frontend, const struct request *request,
                           struct buf *out)
 {
@@ -47,7 +48,9 @@ static void append_policy(struct http_frontend *frontend, const struct request *
                          "connect-src 'self'");
     append_sources(out, frontend->tls != NULL, request->head->host);
     append_source(out, " wss://", request->head->host); /* behind a proxy with TLS */
-    for (size_t i = 0; i < node.member_count; i++) {
+    const struct origin_rules rules = {.public_url = frontend->options.public_url};
+    bool is_public = origin_host_is_public(&rules, request->head->host);
+    for (size_t i = 0; i < node.member_count && !is_public; i++) {
         append_sources(out, frontend->tls != NULL, bytes_of_text(node.members[i].http_addr));
     }
     const char *token_url = frontend->options.token_url; /* config.c has checked its characters */
@@ -104,10 +107,25 @@ static void add_tag(const struct request *request, struct answer *answer)
     }
 }
 
+/* Without `servers`, OpenAPI resolves paths against the root of the host, which is wrong under a
+ * path prefix. The configuration allows no character in the URL that JSON would escape. */
+static void append_openapi_with_server(const struct static_file *file, const char *public_url,
+                                       struct buf *out)
+{
+    buf_printf(out, "{\"servers\":[{\"url\":\"%.*s\"}],", (int)strlen(public_url) - 1, public_url);
+    buf_append(out, file->data + 1, file->size - 1);
+}
+
 void serve_openapi(struct http_frontend *frontend, const struct request *request,
                    struct answer *answer)
 {
-    (void)find_embedded(request, answer);
+    const char *public_url = frontend->options.public_url;
+    const struct static_file *file = static_find(request->path);
+    if (file != NULL && public_url != NULL && public_url[0] != '\0') {
+        append_openapi_with_server(file, public_url, &answer->body);
+    } else {
+        (void)find_embedded(request, answer);
+    }
     answer->content_type = "application/json";
     append_policy(frontend, request, &answer->policy);
     add_tag(request, answer);

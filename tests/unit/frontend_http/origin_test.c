@@ -193,7 +193,11 @@ static void test_public_url_allows_its_host_and_exactly_its_origin(void **state)
     assert_false(is_origin(&rules, "https://example.com", "10.0.0.1:8080"));
     assert_false(is_origin(&rules, "http://example.com:8080", "10.0.0.1:8080"));
     assert_false(is_origin(&rules, "https://other.example:8443", "10.0.0.1:8080"));
+    assert_true(origin_host_is_public(&rules, bytes_of_text("example.com:8443")));
+    assert_false(origin_host_is_public(&rules, bytes_of_text("example.com")));
+    assert_false(origin_host_is_public(&rules, bytes_of_text("10.0.0.1:8443")));
     rules.public_url = "https://example.com:443/";
+    assert_true(origin_host_is_public(&rules, bytes_of_text("example.com")));
     assert_true(is_origin(&rules, "https://example.com", "10.0.0.1:8080"));
 }
 
