@@ -30,7 +30,8 @@ import { Suggestions } from './suggestions.js';
 import { Timeline } from './timeline.js';
 
 const login = new Login({ onChange: () => loginChanged(), onLogout: () => memory.forgetSubject() });
-// Under a path prefix the page is behind a proxy, which is then its only way to the cluster.
+// Under a path prefix the page is behind a proxy, which is then its only way to the cluster. The client
+// recognises http.public_url by itself.
 const ownSocket = new URL('ws', window.location.href.replace(/^http/, 'ws'));
 const followPeers = ownSocket.pathname === '/ws';
 const client = connect([ownSocket, ...(followPeers ? memory.nodes : [])], { followPeers, clusterId: memory.clusterId, getToken: login.getToken });
@@ -269,7 +270,7 @@ function bannerChanged() {
 
 client.on('hello', (hello) => {
   if (hello.clusterId) memory.clusterId = hello.clusterId;
-  memory.nodes = client.nodes.map(({ url }) => url);
+  memory.nodes = client.isProxied ? [] : client.nodes.map(({ url }) => url);
 });
 
 let isReloading = false;

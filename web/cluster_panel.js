@@ -1,5 +1,6 @@
 // The panel of the cluster: the status that each node reports, over a connection of its own to each
-// node while the panel is open.
+// node while the panel is open. Behind a proxy only the page's own node is asked, and the others are shown
+// as that node sees them.
 import { connect } from './raftogram.js';
 import { byId, make, setText } from './dom.js';
 import { duration, plural } from './format.js';
@@ -20,6 +21,11 @@ function contactText(ms) {
 }
 
 const number = (text) => (text === undefined ? '–' : Number(text).toLocaleString());
+
+function proxiedSummary({ nodeId, leaderId, term, hasQuorum }) {
+  const state = hasQuorum && leaderId ? `${leaderId} leads in term ${term}.` : 'No leader with a quorum.';
+  return `${state} This page is behind a proxy, so it shows the nodes as ${nodeId} sees them.`;
+}
 
 export class ClusterPanel {
   #client;
@@ -63,8 +69,6 @@ export class ClusterPanel {
     this.#timer = setTimeout(() => this.#poll(round), POLL_MS);
   }
 
-  // Nodes serve plain http. A page that was loaded over https can ask only the node that it came
-  // from.
   #clientOf({ nodeId, httpAddr }) {
     if (nodeId === this.#client.hello.nodeId) {
       this.#clients.get(nodeId)?.close();
@@ -72,7 +76,7 @@ export class ClusterPanel {
       return this.#client;
     }
     const { hasTls } = this.#client.hello;
-    if (!httpAddr || (window.location.protocol === 'https:' && !hasTls)) throw new Error('no way to ask it');
+    if (!httpAddr || this.#client.isProxied) throw new Error('no way to ask it');
     if (!this.#clients.has(nodeId)) {
       this.#clients.set(nodeId, connect(`${hasTls ? 'wss' : 'ws'}://${httpAddr}/ws`, { followPeers: false, backoffMaxMs: 2000, getToken: this.#getToken }));
     }
@@ -83,22 +87,25 @@ export class ClusterPanel {
     const statuses = new Map(peers.map(({ nodeId }, i) => [nodeId, answers[i]]));
     const leader = answers.find((status) => status?.role?.toLowerCase() === 'leader' && status.hasQuorum);
     const contacts = new Map((leader?.members ?? []).map((member) => [member.nodeId, member]));
-    const rows = [...statuses].map(([nodeId, status]) => this.#row(nodeId, status, leader, contacts.get(nodeId)));
+    const witness = this.#client.isProxied ? answers.find(Boolean) : null;
+    const states = new Map((witness?.members ?? []).map(({ nodeId, state }) => [nodeId, state]));
+    const rows = [...statuses].map(([nodeId, status]) => this.#row(nodeId, status, leader, contacts.get(nodeId), states.get(nodeId)));
     byId('cluster-nodes').replaceChildren(...rows);
     const reached = answers.filter(Boolean).length;
     const learners = (leader ?? answers.find(Boolean))?.members?.filter(({ role }) => role === 'LEARNER') ?? [];
     const majority = Math.floor((peers.length - learners.length) / 2) + 1;
-    setText(byId('cluster-summary'), leader
+    const direct = leader
       ? `${leader.nodeId} leads in term ${leader.term}. ${reached} of ${plural(peers.length, 'node')} answer; ${majority} make a quorum.`
-      : `No leader with a quorum. ${reached} of ${plural(peers.length, 'node')} answer; ${majority} are needed.`);
+      : `No leader with a quorum. ${reached} of ${plural(peers.length, 'node')} answer; ${majority} are needed.`;
+    setText(byId('cluster-summary'), witness ? proxiedSummary(witness) : direct);
     const { hello } = this.#client;
     setText(byId('cluster-foot'), hello ? `Cluster ${hello.clusterId || 'not formed yet'} · raftogram ${hello.version}` : 'No node can be reached.');
   }
 
-  #row(nodeId, status, leader, contact) {
-    const role = status ? (status.role || 'unknown').toLowerCase() : 'unreachable';
+  #row(nodeId, status, leader, contact, reportedState = 'unreachable') {
+    const role = status ? (status.role || 'unknown').toLowerCase() : reportedState;
     const isHere = nodeId === this.#client.hello?.nodeId && this.#client.state === 'open';
-    const row = make('tr', { class: status ? '' : 'is-unreachable' },
+    const row = make('tr', { class: role === 'unreachable' ? 'is-unreachable' : '' },
       make('th', { scope: 'row' }, nodeId, ...(isHere ? [' ', make('span', { class: 'here' }, 'this page')] : [])),
       make('td', { 'data-label': 'Role' }, make('span', { class: `role role-${role.replace(/[^a-z]/g, '')}` }, role)));
     for (const [label, field] of COLUMNS) {

@@ -128,6 +128,8 @@ export class Client {
   readonly clusterId: string;
   readonly url: string;
   readonly nodes: Array<{ url: string; nodeId: string }>;
+  /** The connection uses `http.public_url`, a path prefix, or TLS that the node does not serve itself. */
+  readonly isProxied: boolean;
   /** Returns what takes the handler off again. */
   on<Name extends keyof Events>(name: Name, handler: (event: Events[Name]) => void): () => void;
   call<Result = Record<string, any>>(method: string, params?: object, options?: CallOptions): Promise<Result>;

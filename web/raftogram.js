@@ -170,6 +170,15 @@ export function socketUrl(address) {
   return `${isSecure ? 'wss' : 'ws'}://${url.host}${path}`;
 }
 
+// Returns the WebSocket address under http.public_url; '' if there is none.
+function publicSocketUrl(publicUrl) {
+  try {
+    return socketUrl(new URL('ws', publicUrl.replace(/^http/, 'ws')));
+  } catch {
+    return '';
+  }
+}
+
 // Node.js 18 has no global crypto.
 const crypto = globalThis.crypto ?? (await import('node:crypto')).webcrypto;
 
@@ -282,6 +291,20 @@ export class Client {
 
   // Where the cluster's nodes are, as far as known: [{url, nodeId}].
   get nodes() { return this.#nodes.map(({ url, nodeId }) => ({ url, nodeId })); }
+
+  // True if the connection evidently passes a reverse proxy: it uses the cluster's public URL, a
+  // path prefix, or TLS that the node does not serve itself.
+  get isProxied() { return this.#hello !== null && (this.#hidesPeers || new URL(this.url).pathname !== '/ws'); }
+
+  // The nodes' own addresses are of no use at the public URL. Nor behind a proxy with TLS: the nodes
+  // then serve plain http, which a page loaded over https may not use.
+  get #hidesPeers() {
+    const { publicUrl, hasTls } = this.#hello;
+    return (this.url.startsWith('wss:') && !hasTls) || this.url === publicSocketUrl(publicUrl);
+  }
+
+  // A load balancer may give a new connection to another node.
+  get #hasOtherNodes() { return this.#nodes.length > 1 || (this.isProxied && this.#hello.peers?.length > 1); }
 
   on(name, handler) {
     if (!this.#listeners.has(name)) this.#listeners.set(name, new Set());
@@ -538,7 +561,7 @@ export class Client {
     const patienceMs = Math.min(quorumPatienceMaxMs, quorumPatienceMs * 2 ** this.#quorumRounds);
     this.#quorumTimer = setTimeout(() => {
       const isCommitted = [...this.#calls.values()].some((call) => call.isSent && !call.repeatable);
-      if (this.#nodes.length < 2 || isCommitted) {
+      if (!this.#hasOtherNodes || isCommitted) {
         this.#watchQuorum();
         return;
       }
@@ -681,10 +704,9 @@ export class Client {
     }
   }
 
-  // Behind a proxy with TLS the nodes serve plain http, which a page loaded over https may not use.
   #learnPeers({ peers = [], hasTls = false }) {
     const here = this.#nodes[this.#position];
-    if (!this.#options.followPeers || (here.url.startsWith('wss:') && !hasTls)) return;
+    if (!this.#options.followPeers || this.#hidesPeers) return;
     const kept = this.#nodes.filter((node) => node.isGiven || node === here);
     const learnt = [];
     for (const { nodeId, httpAddr } of peers) {
@@ -854,7 +876,7 @@ export class Client {
     const { answerPatienceMs, attemptTimeoutMs } = this.#options;
     const patienceMs = Math.min(answerPatienceMs, attemptTimeoutMs * 0.9);
     const isMute = call.isSent && now() - call.sentAt >= patienceMs;
-    if (isMute && this.#state === 'open' && this.#nodes.length > 1) this.#lost({ avoid: true });
+    if (isMute && this.#state === 'open' && this.#hasOtherNodes) this.#lost({ avoid: true });
   }
 
   #take(id) {
@@ -982,7 +1004,7 @@ export class Client {
       }
       return;
     }
-    if (error.code === Status.DATA_LOSS && this.#nodes.length > 1) {
+    if (error.code === Status.DATA_LOSS && this.#hasOtherNodes) {
       this.#lost({ avoid: true }); // the disk of this node is damaged; another node has the messages
       return;
     }

@@ -549,6 +549,24 @@ test('a node without a quorum is left for another after a while', async () => {
   assert.equal(client.leader.hasQuorum, true);
 });
 
+const TWO_PEERS = [{ nodeId: 'node1', httpAddr: 'a' }, { nodeId: 'node2', httpAddr: 'b' }];
+
+test('peers are learnt at a node, but not at the public URL', async () => {
+  for (const [address, urls, isProxied] of [['p:80', ['ws://p/ws'], true], ['a', ['ws://a/ws', 'ws://b/ws'], false]]) {
+    const network = new Network();
+    network.hello = { peers: TWO_PEERS, publicUrl: 'http://P/' };
+    const { client } = await opened(address, { network });
+    assert.deepEqual([client.nodes.map(({ url }) => url), client.isProxied], [urls, isProxied]);
+  }
+});
+
+test('behind a proxy, a node without a quorum is left by reconnecting', async () => {
+  const network = new Network();
+  network.hello = { peers: TWO_PEERS, publicUrl: 'http://p/', hasQuorum: false, leaderId: '' };
+  await opened('p', { network, quorumPatienceMs: 20 });
+  assert.equal((await network.socket(2)).url, 'ws://p/ws');
+});
+
 test('a node that leaves calls unanswered is left for another', async () => {
   const network = new Network();
   network.hello['ws://b/ws'] = { nodeId: 'node2' };
