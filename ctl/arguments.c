@@ -216,6 +216,9 @@ static int take_flag(struct arguments *arguments, enum flag_id id, char *value)
     case FLAG_ADDR:
         arguments->address_text = value;
         return 0;
+    case FLAG_FORWARD:
+        arguments->is_forwarding = true;
+        return 0;
     case FLAG_OUTPUT:
         return read_output(arguments, value);
     case FLAG_TIMEOUT:

@@ -25,6 +25,7 @@ struct arguments {
     char *address_text;
     char *addresses[CLUSTER_ADDRESSES_MAX];
     size_t address_count;
+    bool is_forwarding;
     bool is_json;
     bool has_timeout;
     uint64_t timeout_ms;

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/cluster.h"
 #include "base/errors.h"
 #include "complain.h"
 #include "credentials.h"
@@ -23,6 +24,10 @@
 #define BACKOFF_MS_MAX 400
 /* NotLeader answers in a row that are followed at once. Later ones wait as any other retry does. */
 #define REDIRECTS_AT_ONCE_MAX 3
+/* With forwarding: attempts in a row to reach the leader through one address. */
+#define BALANCER_ATTEMPTS_MAX CLUSTER_VOTERS_MAX
+/* With forwarding: Status calls to each address, for each member, to hear from all of them. */
+#define SAMPLES_PER_MEMBER 3
 /* One attempt of a call that may be repeated gets a part of the whole time, so that a node that
  * hangs does not take all of it. */
 #define ATTEMPT_PART 3
@@ -39,7 +44,7 @@ struct endpoint {
     char *address;
     struct rpc_name *name;       /* what `address` stands for: looked up from the beginning */
     struct rpc_channel *channel; /* NULL until first used */
-    bool is_stale;               /* the channel has earlier credentials */
+    bool is_stale;               /* the next call needs a new channel */
 };
 
 struct cluster {
@@ -50,6 +55,7 @@ struct cluster {
     struct endpoint endpoints[CLUSTER_ADDRESSES_MAX];
     size_t endpoint_count;
     size_t current;
+    bool is_forwarding;
     bool has_connected; /* a call that failed has reached some node */
 };
 
@@ -130,11 +136,22 @@ void cluster_destroy(struct cluster *cluster)
     free(cluster);
 }
 
+void cluster_set_forwarding(struct cluster *cluster, bool is_forwarding)
+{
+    cluster->is_forwarding = is_forwarding;
+}
+
+/* A load balancer may choose a node for each connection, and not for each call. */
+static void drop_connection(struct endpoint *endpoint)
+{
+    endpoint->is_stale = endpoint->channel != NULL;
+}
+
 bool cluster_renew_credentials(struct cluster *cluster)
 {
     bool has_changed = credentials_reload(cluster->credentials);
     for (size_t i = 0; i < cluster->endpoint_count && has_changed; i++) {
-        cluster->endpoints[i].is_stale = cluster->endpoints[i].channel != NULL;
+        drop_connection(&cluster->endpoints[i]);
     }
     return has_changed;
 }
@@ -238,6 +255,7 @@ struct exchange {
     struct crowd *crowd;
     struct rpc_client_call *call;
     const ProtobufCMessageDescriptor *descriptor;
+    bool may_forward;
     struct answer answer;
     ProtobufCMessage *response; /* NULL unless the answer is OK */
     bool is_over; /* under the crowd's lock; once set, the caller owns all other fields */
@@ -289,15 +307,19 @@ static void fail_exchange(struct exchange *exchange, int error)
     end_exchange(exchange);
 }
 
-/* Starts a call. `exchange` is zeroed, except for its answer if there is no channel. If the call
- * cannot start, its answer says so. */
+/* Starts a call. `exchange` is zeroed, except for may_forward, and for its answer if there is no
+ * channel. If the call cannot start, its answer says so. */
 static void exchange_start(struct exchange *exchange, struct crowd *crowd,
                            struct rpc_channel *channel, const char *path, struct bytes request,
                            const ProtobufCMessageDescriptor *descriptor, uint64_t deadline_ns)
 {
     exchange->crowd = crowd;
     exchange->descriptor = descriptor;
-    const struct rpc_client_options options = {.path = path, .deadline_ns = deadline_ns};
+    static const struct rpc_metadata forward = {"raftogram-forward", {"1", 1}};
+    const struct rpc_client_options options = {.path = path,
+                                               .deadline_ns = deadline_ns,
+                                               .metadata = &forward,
+                                               .metadata_count = exchange->may_forward ? 1 : 0};
     const struct rpc_client_events events = {.on_closed = on_closed, .context = exchange};
     if (channel == NULL) {
         end_exchange(exchange); /* its answer says why */
@@ -544,7 +566,7 @@ static bool is_alive(const struct answer *answer)
 
 void cluster_learn_members(struct cluster *cluster, const Raftogram__V1__StatusResponse *status)
 {
-    for (size_t i = 0; i < status->n_members; i++) {
+    for (size_t i = 0; i < status->n_members && !cluster->is_forwarding; i++) {
         (void)add_endpoint(cluster, status->members[i]->grpc_addr);
     }
 }
@@ -725,6 +747,67 @@ size_t cluster_ask_all(struct cluster *cluster, uint64_t timeout_ms, struct node
     return ask_all(cluster, timeout_ms, false, out);
 }
 
+static bool has_status_of(const struct node_answer *answers, size_t count, const char *node_id)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (answers[i].status != NULL && strcmp(answers[i].status->node_id, node_id) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the number of members if one that the others can reach has not responded, else 0. */
+static size_t count_members_if_incomplete(const struct node_answer *answers, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        const Raftogram__V1__StatusResponse *status = answers[i].status;
+        for (size_t j = 0; status != NULL && j < status->n_members; j++) {
+            const Raftogram__V1__Member *member = status->members[j];
+            if (strcmp(member->state, "unreachable") != 0 &&
+                !has_status_of(answers, count, member->node_id)) {
+                return status->n_members;
+            }
+        }
+    }
+    return 0;
+}
+
+/* Asks each address on a new connection, and appends the answers of nodes that are new. */
+static size_t sample(struct cluster *cluster, uint64_t timeout_ms, struct node_answer *answers,
+                     size_t count)
+{
+    struct node_answer more[CLUSTER_ADDRESSES_MAX];
+    for (size_t i = 0; i < cluster->endpoint_count; i++) {
+        drop_connection(&cluster->endpoints[i]);
+    }
+    size_t more_count = ask_all(cluster, timeout_ms, false, more);
+    for (size_t i = 0; i < more_count && count < CLUSTER_ADDRESSES_MAX; i++) {
+        if (more[i].status != NULL && !has_status_of(answers, count, more[i].status->node_id)) {
+            answers[count++] = more[i];
+            more[i].status = NULL;
+        }
+    }
+    cluster_free_answers(more, more_count);
+    return count;
+}
+
+size_t cluster_ask_members(struct cluster *cluster, uint64_t timeout_ms, struct node_answer *out)
+{
+    uint64_t deadline_ns = now_ns() + timeout_ms * NS_PER_MS;
+    size_t count = cluster_ask_all(cluster, timeout_ms, out);
+    for (size_t round = 1; cluster->is_forwarding &&
+                           round < SAMPLES_PER_MEMBER * count_members_if_incomplete(out, count);
+         round++) {
+        uint64_t now = now_ns();
+        if (now >= deadline_ns) {
+            break;
+        }
+        count = sample(cluster, (deadline_ns - now) / NS_PER_MS, out, count);
+    }
+    return count;
+}
+
 int cluster_report_failures(const struct node_answer *answers, size_t count)
 {
     size_t wrong_ports = 0;
@@ -846,7 +929,7 @@ static ProtobufCMessage *attempt(struct cluster *cluster, const struct cluster_c
 {
     struct crowd crowd;
     crowd_init(&crowd);
-    struct exchange exchange = {0};
+    struct exchange exchange = {.may_forward = cluster->is_forwarding};
     struct rpc_channel *channel =
         open_channel(cluster, cluster->current, deadline_ns, &exchange.answer);
     exchange_start(&exchange, &crowd, channel, call->path, request, call->response, deadline_ns);
@@ -905,20 +988,40 @@ static bool look_around(struct cluster *cluster, size_t first, struct attempts *
     return !found.is_wrong_port;
 }
 
+static bool names_leader(const struct answer *answer)
+{
+    return answer->is_not_leader && answer->leader[0] != '\0';
+}
+
+/* Returns the index of the address that may lead to the leader; -1 if there is none. Nodes do not
+ * forward changes of leadership or membership, but a load balancer picks the leader in turn. */
+static int route_to_leader(struct cluster *cluster, const struct answer *answer)
+{
+    if (!cluster->is_forwarding) {
+        return add_endpoint(cluster, answer->leader);
+    }
+    drop_connection(&cluster->endpoints[cluster->current]);
+    return (int)cluster->current;
+}
+
 /* Prepares the next attempt. Returns false when the time is up or no attempt can help. */
 static bool follow(struct cluster *cluster, struct answer *answer, struct attempts *attempts)
 {
-    int leader = answer->is_not_leader && answer->leader[0] != '\0'
-                     ? add_endpoint(cluster, answer->leader)
-                     : -1;
-    if (leader >= 0 && attempts->redirects < REDIRECTS_AT_ONCE_MAX) {
+    int leader = names_leader(answer) ? route_to_leader(cluster, answer) : -1;
+    unsigned redirects_max = cluster->is_forwarding ? BALANCER_ATTEMPTS_MAX : REDIRECTS_AT_ONCE_MAX;
+    /* An attempt that the deadline cuts short would turn a certain refusal into an unknown outcome.
+     */
+    uint64_t margin_ns =
+        cluster->is_forwarding && leader >= 0 ? cluster->timeout_ms * NS_PER_MS / ATTEMPT_PART : 0;
+    if (leader >= 0 && attempts->redirects < redirects_max) {
         attempts->redirects++;
         attempts->is_checked = false;
         cluster->current = (size_t)leader;
-        return now_ns() < attempts->deadline_ns;
+        return now_ns() + margin_ns < attempts->deadline_ns;
     }
     attempts->redirects = 0;
-    return back_off(attempts) && look_around(cluster, cluster->current + 1, attempts, answer);
+    return back_off(attempts) && look_around(cluster, cluster->current + 1, attempts, answer) &&
+           (margin_ns == 0 || now_ns() + margin_ns < attempts->deadline_ns);
 }
 
 /* Finds a node that answers. Returns false, with the last answer, when there is none in time. */
@@ -990,6 +1093,12 @@ static int give_up(struct cluster *cluster, const struct cluster_call *call,
         }
         complain("%s%s%s (%s)", line, subject, answer->message, reason);
         return EXIT_REFUSED;
+    }
+    if (cluster->is_forwarding && names_leader(answer) && !is_unknown) {
+        complain("%sonly the leader accepts this request, and -addr does not reach it; add an "
+                 "address of the leader (%s), or leave out -forward (%s)",
+                 subject, answer->leader, reason);
+        return EXIT_UNAVAILABLE;
     }
     /* The last node that was tried may be down while another one runs. */
     bool is_any_there = !answer->is_unconnected || cluster->has_connected;

@@ -58,6 +58,11 @@ int cluster_create(char *const *addresses, size_t count, uint64_t timeout_ms,
 /* Requires that calls and streams have ended. Accepts NULL. */
 void cluster_destroy(struct cluster *cluster);
 
+/* With forwarding, only the given addresses are dialled, and followers pass writes to the leader.
+ * An address may then be a load balancer: each call may reach another node. Set it before the first
+ * call. */
+void cluster_set_forwarding(struct cluster *cluster, bool is_forwarding);
+
 /* Reads the files of the credentials again, for later calls. Returns whether they have changed.
  * cluster_call(), cluster_call_at() and cluster_ask_all() do this themselves. */
 bool cluster_renew_credentials(struct cluster *cluster);
@@ -110,7 +115,10 @@ struct node_answer {
  * members. Returns how many entries of `out` (CLUSTER_ADDRESSES_MAX) are set; free them by
  * cluster_free_answers(). */
 size_t cluster_ask_all(struct cluster *cluster, uint64_t timeout_ms, struct node_answer *out);
-/* Adds the members' addresses to the known ones, up to CLUSTER_ADDRESSES_MAX. */
+/* As cluster_ask_all(). With forwarding it asks again for members that have not responded, and
+ * appends their answers: the index of an answer is then not that of an address. */
+size_t cluster_ask_members(struct cluster *cluster, uint64_t timeout_ms, struct node_answer *out);
+/* Adds the members' addresses to the known ones, up to CLUSTER_ADDRESSES_MAX, unless forwarding. */
 void cluster_learn_members(struct cluster *cluster, const Raftogram__V1__StatusResponse *status);
 /* Reports for each address why it gave no status, and returns the exit code for that cause. */
 int cluster_report_failures(const struct node_answer *answers, size_t count);

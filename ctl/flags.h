@@ -32,6 +32,7 @@ enum {
 /* Indexes of the table. */
 enum flag_id {
     FLAG_ADDR,
+    FLAG_FORWARD,
     FLAG_OUTPUT,
     FLAG_TIMEOUT,
     FLAG_CA,

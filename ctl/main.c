@@ -28,6 +28,7 @@ static int run(const struct arguments *arguments)
     int rc = cluster_create(arguments->addresses, arguments->address_count, arguments->timeout_ms,
                             &credentials, &cluster);
     if (rc == 0) {
+        cluster_set_forwarding(cluster, arguments->is_forwarding);
         code = arguments->verb->run(cluster, arguments);
         cluster_destroy(cluster);
     } else {

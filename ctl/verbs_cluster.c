@@ -26,6 +26,7 @@ struct node {
     const char *address;
     const struct node_answer *answer;       /* its own; NULL: not asked, its address is invalid */
     const Raftogram__V1__Member *by_leader; /* the leader's view of it; NULL without a leader */
+    const char *role;                       /* shown if it gave no status itself */
 };
 
 /* ---- nodes ---- */
@@ -65,7 +66,7 @@ best_status(const struct node_answer *answers, size_t count, const struct node_a
 
 static size_t list_nodes(const struct node_answer *answers, size_t count,
                          const Raftogram__V1__StatusResponse *best, bool has_leader,
-                         struct node *out)
+                         bool is_forwarding, struct node *out)
 {
     size_t nodes = 0;
     for (size_t i = 0; i < best->n_members && nodes < NODES_MAX; i++) {
@@ -75,6 +76,7 @@ static size_t list_nodes(const struct node_answer *answers, size_t count,
             .address = member->grpc_addr,
             .answer = answer_of(answers, count, member),
             .by_leader = has_leader ? member : NULL,
+            .role = is_forwarding ? member->state : "unreachable",
         };
     }
     return nodes;
@@ -127,7 +129,7 @@ static void add_node(struct table *table, const struct node *node,
         node->answer == NULL ? NULL : node->answer->status;
     table_add_text(table, node->id);
     if (status == NULL) {
-        table_add_text(table, "unreachable");
+        table_add_text(table, node->role);
         for (size_t i = 0; i < 5; i++) {
             table_add_text(table, "-");
         }
@@ -151,7 +153,7 @@ static void add_node(struct table *table, const struct node *node,
 }
 
 static void print_status(const struct node *nodes, size_t count,
-                         const Raftogram__V1__StatusResponse *best, bool has_leader)
+                         const Raftogram__V1__StatusResponse *best, const char *leader_id)
 {
     struct table table = {.headers = node_headers, .columns = NODE_COLUMNS};
     for (size_t i = 0; i < count; i++) {
@@ -163,8 +165,8 @@ static void print_status(const struct node *nodes, size_t count,
     text_append_printable(&line, bytes_of_text(best->cluster_id));
     printf("\ncluster %s, ", line.size == 0 ? "not formed yet" : buf_text(&line));
     buf_reset(&line);
-    text_append_printable(&line, bytes_of_text(best->node_id));
-    if (has_leader) {
+    text_append_printable(&line, bytes_of_text(leader_id != NULL ? leader_id : best->node_id));
+    if (leader_id != NULL) {
         printf("has a quorum, led by %s\n", buf_text(&line));
     } else if (best->has_quorum) {
         printf("NO LEADER answers here, but %s hears one: give its address in -addr\n",
@@ -197,7 +199,9 @@ static void append_node(struct buf *out, const struct node *node)
         buf_append_text(out, buf_text(&own) + 1);
     } else {
         append_member(out, "nodeId", node->id);
-        buf_append_text(out, ",\"role\":\"unreachable\",");
+        buf_append_byte(out, ',');
+        append_member(out, "role", node->role);
+        buf_append_byte(out, ',');
         append_member(out, "error", node->answer == NULL ? "" : node->answer->answer.message);
         buf_append_byte(out, '}');
     }
@@ -205,15 +209,15 @@ static void append_node(struct buf *out, const struct node *node)
 }
 
 static void print_status_json(const struct node *nodes, size_t count,
-                              const Raftogram__V1__StatusResponse *best, bool has_leader)
+                              const Raftogram__V1__StatusResponse *best, const char *leader_id)
 {
     struct buf text = {0};
     buf_append_byte(&text, '{');
     append_member(&text, "clusterId", best->cluster_id);
     buf_append_byte(&text, ',');
-    append_member(&text, "leaderId", has_leader ? best->node_id : "");
+    append_member(&text, "leaderId", leader_id != NULL ? leader_id : "");
     buf_printf(&text, ",\"term\":\"%llu\",\"hasQuorum\":%s,\"nodes\":[",
-               (unsigned long long)best->term, has_leader ? "true" : "false");
+               (unsigned long long)best->term, leader_id != NULL ? "true" : "false");
     for (size_t i = 0; i < count; i++) {
         if (i > 0) {
             buf_append_byte(&text, ',');
@@ -227,31 +231,55 @@ static void print_status_json(const struct node *nodes, size_t count,
 
 /* ---- status ---- */
 
-static int show_status(struct cluster *cluster, bool is_json, uint64_t timeout_ms)
+/* Returns NULL without a leader. With -forward, -addr need not reach the leader, so a follower's
+ * report counts. */
+static const char *find_leader_id(const struct node_answer *answers, size_t count,
+                                  bool is_forwarding)
+{
+    const struct node_answer *leader = cluster_find_leader(answers, count);
+    if (leader != NULL) {
+        return leader->status->node_id;
+    }
+    for (size_t i = 0; i < count && is_forwarding; i++) {
+        const Raftogram__V1__StatusResponse *status = answers[i].status;
+        if (status != NULL && status->has_quorum && status->leader_id[0] != '\0') {
+            return status->leader_id;
+        }
+    }
+    return NULL;
+}
+
+static int show_status(struct cluster *cluster, const struct arguments *arguments,
+                       uint64_t timeout_ms)
 {
     struct node_answer answers[CLUSTER_ADDRESSES_MAX];
-    size_t count = cluster_ask_all(cluster, timeout_ms, answers);
+    size_t count = cluster_ask_members(cluster, timeout_ms, answers);
     const struct node_answer *leader = cluster_find_leader(answers, count);
     const Raftogram__V1__StatusResponse *best = best_status(answers, count, leader);
     if (best == NULL) {
         return cluster_report_failures(answers, count);
     }
     struct node nodes[NODES_MAX];
-    size_t node_count = list_nodes(answers, count, best, leader != NULL, nodes);
-    if (is_json) {
-        print_status_json(nodes, node_count, best, leader != NULL);
+    size_t node_count =
+        list_nodes(answers, count, best, leader != NULL, arguments->is_forwarding, nodes);
+    const char *leader_id = find_leader_id(answers, count, arguments->is_forwarding);
+    int code = leader_id != NULL ? EXIT_DONE : EXIT_UNAVAILABLE;
+    if (arguments->is_json) {
+        print_status_json(nodes, node_count, best, leader_id);
     } else {
-        print_status(nodes, node_count, best, leader != NULL);
+        print_status(nodes, node_count, best, leader_id);
     }
     cluster_free_answers(answers, count);
-    return leader != NULL ? EXIT_DONE : EXIT_UNAVAILABLE;
+    return code;
 }
 
 /* Shows the status each second. On a terminal each picture is one write and replaces the last one.
  */
-static int watch_status(struct cluster *cluster, bool is_json, uint64_t timeout_ms)
+static int watch_status(struct cluster *cluster, const struct arguments *arguments,
+                        uint64_t timeout_ms)
 {
     static char picture[WATCH_PICTURE_BYTES];
+    bool is_json = arguments->is_json;
     bool is_redrawn = !is_json && isatty(STDOUT_FILENO);
     if (is_redrawn) {
         setvbuf(stdout, picture, _IOFBF, sizeof(picture));
@@ -266,7 +294,7 @@ static int watch_status(struct cluster *cluster, bool is_json, uint64_t timeout_
             putchar('\n');
         }
         is_first = false;
-        int shown = show_status(cluster, is_json, timeout_ms);
+        int shown = show_status(cluster, arguments, timeout_ms);
         fflush(stdout);
         if (shown == EXIT_USAGE) {
             return shown;
@@ -284,8 +312,8 @@ static int run_status(struct cluster *cluster, const struct arguments *arguments
     bool is_watch = (arguments->options & OPTION_WATCH) != 0;
     uint64_t max_ms = is_watch ? WATCH_MS : STATUS_MS_MAX;
     uint64_t timeout_ms = arguments->timeout_ms < max_ms ? arguments->timeout_ms : max_ms;
-    return is_watch ? watch_status(cluster, arguments->is_json, timeout_ms)
-                    : show_status(cluster, arguments->is_json, timeout_ms);
+    return is_watch ? watch_status(cluster, arguments, timeout_ms)
+                    : show_status(cluster, arguments, timeout_ms);
 }
 
 const struct verb verb_status = {
@@ -295,7 +323,8 @@ const struct verb verb_status = {
     .help = "  -watch      once a second, until Ctrl-C\n"
             "\n"
             "Asks each member itself. A node that does not answer within 2 s (with -watch 1 s)\n"
-            "is shown as unreachable.\n"
+            "is shown as unreachable. With -forward, a member that -addr does not reach has only\n"
+            "the ROLE that another node reports.\n"
             "\n"
             "  ROLE      leader, follower or candidate, as the node reports\n"
             "  COMMIT    the highest log index that the node knows to be on a majority\n"

@@ -108,6 +108,12 @@ static int compact_addresses(struct cluster *cluster, const struct arguments *ar
 
 static int run_compact(struct cluster *cluster, const struct arguments *arguments)
 {
+    /* A response does not name its node, so erasure on every node could not be confirmed. */
+    if (arguments->is_forwarding) {
+        complain("compact must address each node itself, so it cannot work with -forward; run it "
+                 "without, from a host that reaches every member's grpc_addr");
+        return EXIT_USAGE;
+    }
     struct node_answer answers[CLUSTER_ADDRESSES_MAX];
     size_t count = cluster_ask_all(cluster, ASK_TIMEOUT_MS, answers);
     const struct node_answer *leader = cluster_find_leader(answers, count);
@@ -152,6 +158,8 @@ const struct verb verb_compact = {
         "before, except damaged-* folders, which are reported. A node needs space for a second\n"
         "copy of the live data. It rewrites its store by itself when more than half of 1 GiB or\n"
         "more is free, and after a purge that leaves it full.\n"
+        "\n"
+        "It connects to every member's own address, so it does not work with -forward.\n"
         "\n"
         "Examples:\n"
         "  raftogramctl compact\n"

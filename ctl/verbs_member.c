@@ -93,7 +93,7 @@ static void print_response(const Raftogram__V1__MembersResponse *response, bool 
 static int list(struct cluster *cluster, const struct arguments *arguments)
 {
     struct node_answer answers[CLUSTER_ADDRESSES_MAX];
-    size_t count = cluster_ask_all(cluster, STATUS_MS_MAX, answers);
+    size_t count = cluster_ask_members(cluster, STATUS_MS_MAX, answers);
     const struct node_answer *leader = cluster_find_leader(answers, count);
     for (size_t i = 0; i < count && leader == NULL; i++) {
         leader = answers[i].status != NULL ? &answers[i] : NULL;
