@@ -99,8 +99,6 @@ static void test_template_is_valid_and_shows_the_defaults(void **state)
     }
     struct config *defaults = expect_good(CLUSTER);
     assert_memory_equal(&shown->raft, &defaults->raft, sizeof(shown->raft));
-    /* Without auth its numbers count only where they are written. */
-    shown->limits.per_client = defaults->limits.per_client;
     assert_memory_equal(&shown->limits, &defaults->limits, sizeof(shown->limits));
     assert_int_equal(shown->grpc_reflection, defaults->grpc_reflection);
     assert_string_equal(shown->http_web_root, defaults->http_web_root);
