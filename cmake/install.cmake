@@ -6,7 +6,7 @@ install(TARGETS raftogram raftogramctl RUNTIME DESTINATION ${CMAKE_INSTALL_BINDI
 set(DOC_FILES README.md ARCHITECTURE.md CHANGELOG.md CONTRIBUTING.md SECURITY.md)
 install(FILES ${DOC_FILES} DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})
-install(DIRECTORY conf/three-hosts conf/local conf/kubernetes
+install(DIRECTORY conf/three-hosts conf/local conf/kubernetes conf/proxy
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 install(FILES conf/config.yaml.dist conf/single.yaml conf/prometheus-alerts.yml conf/grafana-dashboard.json
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)

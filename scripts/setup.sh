@@ -156,6 +156,21 @@ setup_promtool() {
     rm -rf "$dir"
 }
 
+# setup_proxy NAME: unpacks the program from Debian's package, since installing that starts a server.
+setup_proxy() {
+    local name=$1 dir=$TOOLS/$1 libraries
+    ! PATH=$PATH:/usr/sbin "$name" -v >/dev/null 2>&1 || return 0
+    say "setup: $name"
+    rm -rf "$dir"
+    mkdir -p "$dir"
+    as_root apt-get -q update
+    (cd "$dir" && apt-get -q -o APT::Sandbox::User=root download "$name" && dpkg -x ./*.deb .)
+    mapfile -t libraries < <(dpkg-deb -f "$dir"/*.deb Depends | awk -v RS=, '$1 ~ /^lib/ {print $1}')
+    ensure_packages "${libraries[@]}"
+    mv "$dir/usr/sbin/$name" "$TOOLS/bin/"
+    rm -rf "$dir"
+}
+
 setup_tools() {
     mkdir -p "$TOOLS/bin"
     use_tools
@@ -163,6 +178,8 @@ setup_tools() {
     setup_go_tools
     setup_venv "$TOOLS/python" "$PYTHON_PACKAGES"
     setup_promtool
+    setup_proxy nginx
+    setup_proxy haproxy
 }
 
 do_setup() {

@@ -1,0 +1,86 @@
+// Starts a cluster behind one of the shipped proxy configurations, conf/proxy/*, on loopback.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { Authority } from './certificates.mjs';
+import { Cluster, Hopeless, Process, ROOT, freePorts, until } from './cluster.mjs';
+import { needs, runs } from './needs.mjs';
+
+const NGINX_MAIN = `daemon off;
+master_process off;
+pid nginx.pid;
+events { worker_connections 2048; }
+http {
+  access_log off;
+  ${['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${name};`).join(' ')}
+  include site.conf;
+}
+`;
+
+// Each returns the arguments that run `site` in the foreground, as one process.
+const ARGUMENTS = {
+  nginx(dir) {
+    writeFileSync(join(dir, 'nginx.conf'), NGINX_MAIN);
+    return ['-p', dir, '-c', 'nginx.conf'];
+  },
+  haproxy: (dir, site) => ['-db', '-n', '1024', '-f', site],
+};
+
+export const RECIPES = ['nginx.conf', 'nginx-path.conf', 'haproxy.cfg', 'haproxy-path.cfg'].map((file) => {
+  const [name] = file.split(/[-.]/);
+  const program = [name, `/usr/sbin/${name}`].find((path) => runs(path, '-v'));
+  return { file, name, program, options: needs(program, `${name} is missing`) };
+});
+
+function substitute(text, replacements) {
+  return replacements.reduce((result, [from, to]) => {
+    assert.ok(result.includes(from), `the recipe has no ${from}`);
+    return result.replaceAll(from, to);
+  }, text);
+}
+
+async function accepts(port) {
+  const socket = connect(port, '127.0.0.1');
+  await once(socket, 'connect');
+  return socket.destroy();
+}
+
+// The nodes get the settings in the recipe's opening comment, and `extra`. `metadata` is for direct clients.
+export async function startBehind({ file, name, program }, dir, { extra = '', metadata } = {}) {
+  const recipe = readFileSync(join(ROOT, 'conf/proxy', file), 'utf8');
+  const [httpsPort, grpcPort] = await freePorts(2);
+  const url = new URL(/public_url: (\S+)/.exec(recipe)[1]);
+  url.port = httpsPort;
+  const settings = substitute(recipe.match(/^# {3}http:\n(# {5}.*\n)+/m)[0].replace(/^# {3}/gm, ''),
+    [[url.hostname, url.host], ['10.0.0.10', '127.0.0.1']]);
+  const cluster = await Cluster.create({ dir, extra: settings + extra, metadata });
+  cluster.startAll();
+
+  const authority = new Authority(dir);
+  const { cert, key, certPem, keyPem } = authority.issue('proxy', `DNS:${url.hostname},IP:127.0.0.1`);
+  const bundle = join(dir, 'bundle.pem');
+  writeFileSync(bundle, Buffer.concat([certPem, keyPem]));
+  const listen = name === 'nginx' ? 'listen ' : 'bind :';
+  const site = join(dir, 'site.conf');
+  writeFileSync(site, substitute(recipe, [
+    ...[[443, httpsPort], [9443, grpcPort]].map(([from, to]) => [`${listen}${from} `, `${listen.replace(':', '')}127.0.0.1:${to} `]),
+    ...cluster.nodes.flatMap((node, i) => [[`10.0.0.${i + 1}:8080`, node.http], [`10.0.0.${i + 1}:9000`, node.grpc]]),
+    ...Object.entries(name === 'nginx' ? { fullchain: cert, key } : { haproxy: bundle })
+      .map(([base, path]) => [`/etc/ssl/raftogram/${base}.pem`, path]),
+  ]));
+  await cluster.leader();
+  await Promise.all(cluster.nodes.map((node) => cluster.ready(node)));
+
+  const proxy = new Process(name, ARGUMENTS[name](dir, site), { program });
+  await until(`${name} to listen`, () => {
+    if (!proxy.isRunning) throw new Hopeless(`${name} ended: ${proxy.stderr}`);
+    return Promise.all([httpsPort, grpcPort].map(accepts));
+  });
+  const stop = async () => {
+    await proxy.stop();
+    await cluster.destroy();
+  };
+  return { cluster, url, grpc: `127.0.0.1:${grpcPort}`, authority, stop };
+}

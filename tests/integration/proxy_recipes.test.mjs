@@ -1,0 +1,166 @@
+// The shipped nginx and HAProxy configurations, in front of a cluster that requires tokens.
+// The web UI and EventSource are in tests/e2e/proxy_recipes.test.mjs.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { request } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { json, text as textOf } from 'node:stream/consumers';
+import { after, before, describe, test } from 'node:test';
+import { createSecureContext } from 'node:tls';
+import { Hopeless, until } from './lib/cluster.mjs';
+import { Command, ctl, killCommands } from './lib/ctl.mjs';
+import { prefix } from './lib/frames.mjs';
+import { exchange } from './lib/http.mjs';
+import { Client, grpc } from './lib/messenger.mjs';
+import { RECIPES, startBehind } from './lib/recipes.mjs';
+import { Issuer, authSection } from './lib/tokens.mjs';
+import { WsClient } from './lib/websocket.mjs';
+
+const MESSENGER = 'raftogram.v1.Messenger';
+
+after(killCommands);
+
+function recipeTests(recipe) {
+  let site;
+  let dir;
+  let bearer;
+  let tls;
+  let flags;
+
+  before(async () => {
+    dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
+    const issuer = new Issuer(dir);
+    const token = issuer.token('root', ['admin']);
+    bearer = { authorization: `Bearer ${token}` };
+    writeFileSync(join(dir, 'token'), token, { mode: 0o600 });
+    site = await startBehind(recipe, dir, { extra: `${authSection(issuer)}audit: {file: ${join(dir, 'audit.log')}}\n`, metadata: bearer });
+    tls = { secureContext: createSecureContext({ ca: site.authority.pem }), servername: site.url.hostname };
+    flags = ['-forward', '-addr', site.grpc, '-ca', site.authority.cert, '-token-file', join(dir, 'token'), '-timeout', '30s'];
+  });
+  after(() => site?.stop());
+
+  // Resolves when the response's headers have arrived.
+  async function send(path, { body, headers, localAddress } = {}) {
+    const outgoing = request({
+      ...tls, host: '127.0.0.1', port: site.url.port, path: site.url.pathname + path,
+      method: body ? 'POST' : 'GET', headers: { host: site.url.host, ...bearer, ...headers }, localAddress, agent: false,
+    });
+    const [response] = await once(outgoing.end(body), 'response');
+    return response;
+  }
+
+  // Repeated only while a node says that there is an election.
+  async function call(method, message, { headers, localAddress } = {}) {
+    const { status, body } = await until('a leader', async () => {
+      const response = await send(`${MESSENGER}/${method}`,
+        { body: JSON.stringify(message), headers: { 'content-type': 'application/json', ...headers }, localAddress })
+        .catch((error) => { throw new Hopeless(error); });
+      const result = { status: response.statusCode, body: await textOf(response) };
+      return !result.body.includes('NO_QUORUM') && result;
+    });
+    assert.equal(status, 200, body);
+  }
+
+  const openSocket = ({ headers, localAddress } = {}) => WsClient.open(`127.0.0.1:${site.url.port}`,
+    { ...tls, scheme: 'wss', path: `${site.url.pathname}ws`, origin: site.url.origin, headers: { host: site.url.host, ...headers }, localAddress });
+
+  const run = async (...args) => JSON.parse((await ctl([...flags, '-o', 'json', ...args])).stdout);
+
+  const subscriptionsAt = async (node) =>
+    Number(/^raftogram_subscriptions (\d+)/m.exec((await exchange(node, '/metrics', { headers: bearer })).text)[1]);
+
+  const auditedAddress = (channelId) => until('the audit line', () => readFileSync(join(dir, 'audit.log'), 'utf8').trim().split('\n')
+    .map((line) => JSON.parse(line)).find(({ target }) => target === channelId)?.address);
+
+  // A client on loopback may send a token without TLS. So this one claims to come from elsewhere, which
+  // the nodes believe of 127.0.0.1: only the proxy's X-Forwarded-Proto then makes the token acceptable.
+  test('tokens are accepted behind TLS termination, on every protocol', async (t) => {
+    const headers = { 'x-forwarded-for': '192.0.2.1', 'x-forwarded-proto': 'http', ...bearer };
+    const client = new Client(site.grpc, grpc.credentials.createSsl(site.authority.pem), { metadata: { ...headers, 'raftogram-forward': '1' } });
+    t.after(() => client.close());
+    const socket = await openSocket({ headers });
+    await call('CreateChannel', { channelId: 'connect' }, { headers });
+    await client.createChannel({ channelId: 'grpc' });
+    await socket.call('CreateChannel', { channelId: 'websocket' });
+    await socket.close();
+    for (const channelId of ['connect', 'grpc', 'websocket']) assert.equal(await auditedAddress(channelId), '192.0.2.1', channelId);
+  });
+
+  test("the audit file has the client's address, not the proxy's or a claimed one", async () => {
+    await call('CreateChannel', { channelId: 'claimed' }, { localAddress: '127.0.0.2', headers: { 'x-forwarded-for': '192.0.2.9' } });
+    assert.equal(await auditedAddress('claimed'), '127.0.0.2');
+  });
+
+  test('events and Connect Subscribe deliver a message at once, and end when the client leaves', async () => {
+    await call('CreateChannel', { channelId: 'live' });
+    const subscribe = Buffer.from(JSON.stringify({ channelId: 'live' }));
+    const streams = await Promise.all([
+      send('v1/events?channel=live'),
+      send(`${MESSENGER}/Subscribe`, { body: Buffer.concat([prefix(subscribe.length), subscribe]), headers: { 'content-type': 'application/connect+json' } }),
+    ]);
+    const received = streams.map(() => '');
+    streams.forEach((stream, i) => stream.on('data', (data) => { received[i] += data; }));
+    await call('SendMessage', { channelId: 'live', text: 'hi', clientMessageId: 'unbuffered' });
+    await until('the message on both streams', () => received.every((text) => text.includes('unbuffered')));
+    assert.deepEqual(streams.map(({ complete }) => complete), [false, false]);
+    for (const stream of streams) stream.destroy();
+    for (const node of site.cluster.nodes) await until('the subscriptions to end', async () => await subscriptionsAt(node) === 0);
+  });
+
+  test('the OpenAPI document names the public URL', async () => {
+    const { servers, paths } = await json(await send('openapi.json'));
+    assert.deepEqual(servers, [{ url: site.url.href.slice(0, -1) }]);
+    assert.ok(`/${MESSENGER}/SendMessage` in paths);
+  });
+
+  // Each node would admit 64 of them if they shared the proxy's address. Once per proxy is enough.
+  if (!recipe.file.includes('-path')) {
+    test('300 clients open a WebSocket at once, before any of them logs in', async () => {
+      const sockets = await Promise.all(Array.from({ length: 300 },
+        (_, i) => openSocket({ localAddress: `127.1.${Math.floor(i / 100)}.${1 + (i % 100)}` })));
+      assert.equal(new Set(sockets.map((socket) => socket.of('hello')[0].nodeId)).size, 3);
+      for (const { socket } of sockets) socket.terminate();
+    });
+  }
+
+  test('raftogramctl -forward reaches every node, and the leader where it must', async () => {
+    await run('create', 'ctl');
+    await run('put', 'k', 'v');
+    assert.equal((await run('get', 'k')).value, 'v');
+    assert.deepEqual((await run('status')).nodes.map(({ isReachable }) => isReachable), [true, true, true]);
+    assert.equal((await run('verify')).isConsistent, true);
+    await run('backup', 'save', join(dir, 'backup'));
+    const [target] = site.cluster.followersOf(await site.cluster.leader());
+    assert.equal((await run('transfer-leader', target.id)).leaderId, target.id);
+  });
+
+  test('with the leader dead, calls succeed and streams resume without a gap', async () => {
+    await run('create', 'failover');
+    await run('send', 'failover', 'before');
+    const dead = await site.cluster.leader();
+    const tails = [];
+    while (await subscriptionsAt(dead) === 0) {
+      assert.ok(tails.length < 20, 'no subscription reaches the leader');
+      const tail = new Command([...flags, '-o', 'json', 'tail', 'failover']);
+      await tail.runsUntil('the first message', () => tail.stdout !== '');
+      tails.push(tail);
+    }
+    await site.cluster.kill(dead.index);
+    await run('send', 'failover', 'after');
+    for (let i = 0; i < 3; i += 1) {
+      await call('SendMessage', { channelId: 'failover', text: `${i}` });
+      await (await openSocket({ headers: bearer })).close();
+    }
+    for (const tail of tails) {
+      await tail.runsUntil('the last message', () => /"sequence":"5".*\n/.test(tail.stdout));
+      assert.deepEqual(tail.stdout.trim().split('\n').map((line) => JSON.parse(line).sequence), ['1', '2', '3', '4', '5']);
+      await tail.stop();
+    }
+    const { nodes } = await run('status');
+    assert.deepEqual(nodes.filter(({ role }) => role === 'unreachable').map(({ nodeId }) => nodeId), [dead.id]);
+  });
+}
+
+for (const recipe of RECIPES) describe(`conf/proxy/${recipe.file}`, recipe.options, () => recipeTests(recipe));
