@@ -1,4 +1,4 @@
-foreach(module base auth tls raft storage json h2 rpc config store backup chat peer driver presence dispatch
+foreach(module base auth tls raft storage json net http1 h2 rpc config store backup chat peer driver presence dispatch
                daemon)
   add_subdirectory(${module})
 endforeach()

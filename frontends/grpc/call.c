@@ -160,6 +160,9 @@ static uint32_t *find_room(const struct call *call)
 {
     struct grpc_frontend *frontend = call->frontend;
     uint32_t neighbours = h2_call_neighbours(call->stream);
+    if (neighbours > frontend->connection_calls_max && !(is_probe(call) && call->kind->is_unary)) {
+        return NULL;
+    }
     if (is_probe(call) && !call->kind->is_unary) {
         return frontend->watches < PROBES_MAX ? &frontend->watches : NULL;
     }

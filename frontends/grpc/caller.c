@@ -7,7 +7,7 @@
 
 struct identification {
     struct dispatch_login login;
-    struct h2_post post;
+    struct net_task post;
     struct call *call;
     void (*found)(struct call *call, const struct dispatch_status *status);
 };
@@ -20,7 +20,7 @@ static void finish(struct identification *waiting)
 }
 
 /* Server's thread. */
-static void run_post(struct h2_post *post)
+static void run_post(struct net_task *post)
 {
     finish(CONTAINER_OF(post, struct identification, post));
 }

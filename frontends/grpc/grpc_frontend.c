@@ -19,8 +19,7 @@
 #define KEEPALIVE_MS 20000
 #define PING_INTERVAL_MIN_MS 5000 /* clients use 10 s and more */
 #define MESSAGE_WAIT_MS 10000
-#define STREAMS_MAX 1000u /* of a connection */
-/* So that a client receives RESOURCE_EXHAUSTED instead of queueing if few calls are allowed. */
+/* So that a client receives RESOURCE_EXHAUSTED at a limit on calls, instead of queueing. */
 #define STREAMS_OVER_CALLS 64u
 
 /* Takes the call if its path is one of dispatch's methods. */
@@ -81,12 +80,6 @@ static void prepare_busy(struct grpc_frontend *frontend)
         grpc_frontend_make_status(status.code, NO_MEMORY_MESSAGE, &frontend->unknown_details);
 }
 
-static uint32_t streams_max(uint32_t calls_max)
-{
-    return calls_max < STREAMS_MAX - STREAMS_OVER_CALLS ? calls_max + STREAMS_OVER_CALLS
-                                                        : STREAMS_MAX;
-}
-
 static void on_round(void *context, bool is_begin)
 {
     struct grpc_frontend *frontend = context;
@@ -108,7 +101,9 @@ static int listen_on(struct grpc_frontend *frontend, const struct frontend_optio
                                  : BATCH_BYTES_MAX,
         .discard_bytes_max = TOLD_BYTES_MAX,
         .metadata_bytes_max = METADATA_BYTES_MAX,
-        .streams_max = streams_max(frontend->calls_max),
+        .streams_max = STREAMS_OVER_CALLS + (frontend->calls_max < frontend->connection_calls_max
+                                                 ? frontend->calls_max
+                                                 : frontend->connection_calls_max),
         .connections_max = options->max_connections,
         .waiting_max = frontend->calls_max,
         .message_wait_ms = MESSAGE_WAIT_MS,
@@ -178,6 +173,7 @@ static int start(const struct frontend_options *options, void **out, char *error
     frontend->dispatch = options->dispatch;
     frontend->has_reflection = options->has_reflection;
     frontend->calls_max = options->max_calls;
+    frontend->connection_calls_max = options->max_calls_per_connection;
     frontend->max_payload_bytes = options->max_payload_bytes;
     frontend->request_bytes_max = PAYLOAD_FACTOR * options->max_payload_bytes + FIELDS_BYTES_MAX;
     pthread_mutex_init(&frontend->lock, NULL);

@@ -23,7 +23,7 @@
 /* The health watches of all clients. Server's thread. */
 struct health {
     struct dispatch_watcher watcher;
-    struct h2_post post; /* updates the watches; queued while is_refreshing */
+    struct net_task post; /* updates the watches; queued while is_refreshing */
     atomic_bool is_refreshing;
     struct list watches;
 };
@@ -36,6 +36,7 @@ struct grpc_frontend {
     struct descriptor_set descriptors;
     bool has_reflection;
     uint32_t calls_max;
+    uint32_t connection_calls_max;
     uint32_t max_payload_bytes;
     uint32_t request_bytes_max; /* of a request that is no batch */
     struct buf busy_details;    /* details of `busy` */

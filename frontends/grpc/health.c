@@ -118,7 +118,7 @@ static const struct call_kind watch_kind = {
 /* ---- changes ---- */
 
 /* Server's thread. */
-static void tell_all(struct h2_post *post)
+static void tell_all(struct net_task *post)
 {
     struct grpc_frontend *frontend = CONTAINER_OF(post, struct grpc_frontend, health.post);
     /* First, so that later changes cause another update. */

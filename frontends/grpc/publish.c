@@ -8,7 +8,7 @@
 struct publish_call {
     struct call call;                 /* first */
     struct dispatch_publish *publish; /* NULL: not opened, or closed */
-    struct h2_post post;
+    struct net_task post;
     atomic_bool is_posted;
     bool is_receiving;
     bool is_sending;
@@ -75,7 +75,7 @@ static void pump(struct publish_call *publish)
     }
 }
 
-static void run_post(struct h2_post *post)
+static void run_post(struct net_task *post)
 {
     struct publish_call *publish = CONTAINER_OF(post, struct publish_call, post);
     atomic_store(&publish->is_posted, false);

@@ -13,13 +13,13 @@
 struct subscribe_call {
     struct call call; /* first */
     struct dispatch_subscription *subscription;
-    struct h2_post opened;
+    struct net_task opened;
     bool is_over; /* server's thread */
 };
 
 /* ---- dispatch's side: a reader's thread ---- */
 
-static void ask_first(struct h2_post *post)
+static void ask_first(struct net_task *post)
 {
     struct subscribe_call *subscribe = CONTAINER_OF(post, struct subscribe_call, opened);
     h2_call_ask_turn(subscribe->call.stream);

@@ -4,11 +4,11 @@
 struct unary_call {
     struct call call; /* first member */
     struct dispatch_call dispatch;
-    struct h2_post complete;
+    struct net_task complete;
 };
 
 /* Server's thread. */
-static void complete(struct h2_post *post)
+static void complete(struct net_task *post)
 {
     dispatch_complete(&CONTAINER_OF(post, struct unary_call, complete)->dispatch);
 }

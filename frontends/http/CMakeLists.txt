@@ -1,9 +1,5 @@
-file(GLOB SOURCES CONFIGURE_DEPENDS *.c connect/*.c events/*.c stream/*.c ws/*.c)
-raftogram_module(frontend_http SOURCES ${SOURCES} DEPS dispatch json proto tls base LIBS PkgConfig::LWS)
-if(LIBURING_FOUND)
-  target_link_libraries(raftogram_frontend_http PRIVATE PkgConfig::LIBURING)
-  set_source_files_properties(send_ring.c PROPERTIES COMPILE_DEFINITIONS RAFTOGRAM_HAS_LIBURING)
-endif()
+file(GLOB SOURCES CONFIGURE_DEPENDS *.c connect/*.c events/*.c)
+raftogram_module(frontend_http SOURCES ${SOURCES} DEPS frontend_ws frontend_common http1 dispatch json proto)
 
 # A program of the build reads the descriptors of proto/. It writes /openapi.json, and a table of the
 # methods without side effects.

@@ -2,6 +2,7 @@
  */
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/log_limit.h"
 #include "http_internal.h"
 #include "origin.h"
 
@@ -57,20 +58,20 @@ static bool is_for_any_host(const struct http_head *head)
 
 static void log_misdirected(struct session *session, struct bytes host)
 {
+    static _Thread_local struct log_limit limit; /* of this loop */
     char name[LOG_LIMIT_TEXT_BYTES];
     uint64_t suppressed;
     snprintf(name, sizeof(name), "%.*s", (int)host.size, (const char *)host.data);
-    if (log_limit_passes(&session->frontend->misdirected, clock_monotonic_ns(clock_system()), name,
-                         &suppressed)) {
+    if (log_limit_passes(&limit, clock_monotonic_ns(clock_system()), name, &suppressed)) {
         log_warn("http", "refused a request for an unknown host: list it in http.allowed_hosts",
                  LOG_STR("event", "host_refused"), LOG_STR("host", name),
-                 LOG_STR("client", session->address), LOG_U64("suppressed", suppressed));
+                 LOG_STR("client", session->client.address), LOG_U64("suppressed", suppressed));
     }
 }
 
 void session_check_host(struct session *session)
 {
-    struct http_head *head = &session->wire.filter.head;
+    struct http_head *head = &session->http.filter.head;
     struct authority host;
     if (head->host.data == NULL || is_for_any_host(head) || !authority_read(head->host, &host) ||
         authority_is_ip(&host)) {

@@ -296,20 +296,19 @@ static const struct metric http_metric_rows[] = {
         "http_streamed_messages_total", "Chat messages sent in such streams."),
 };
 
-/* Only the service thread changes and prints these figures. */
 static void get_stats(void *context, void *figures)
 {
     const struct http_frontend *frontend = context;
     *(struct http_stats *)figures = (struct http_stats){
         .requests_total = frontend->requests_total,
-        .session_count = frontend->session_count,
-        .socket_count = frontend->socket_count,
-        .sockets_total = frontend->sockets_total,
-        .closed_for_fault_total = frontend->closed_for_fault_total,
-        .calls = frontend->calls,
-        .frames_received_total = frontend->frames_received_total,
-        .frames_sent_total = frontend->frames_sent_total,
-        .messages_sent_total = frontend->messages_sent_total,
+        .session_count = net_port_connections(frontend->port),
+        .socket_count = frontend->ws.socket_count,
+        .sockets_total = frontend->ws.sockets_total,
+        .closed_for_fault_total = frontend->ws.closed_for_fault_total,
+        .calls = frontend->host.calls,
+        .frames_received_total = frontend->ws.frames_received_total,
+        .frames_sent_total = frontend->ws.frames_sent_total,
+        .messages_sent_total = frontend->ws.messages_sent_total,
         .stream_count = frontend->stream_count,
         .streamed_messages_total = frontend->streamed_messages_total,
     };

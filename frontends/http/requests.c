@@ -1,36 +1,14 @@
 /* Handles a complete request: its answer, or the upgrade to a WebSocket. */
-#include "body.h"
 #include "connect/connect.h"
 #include "events/events.h"
 #include "http_internal.h"
-#include "ws/ws.h"
 
 #define PACKED_HERE_BYTES_MAX (256u << 10)
-
-static void note_heard(struct wire *wire)
-{
-    struct session *session = CONTAINER_OF(wire, struct session, wire);
-    if (session->ws != NULL) {
-        ws_hears(session->ws);
-        return;
-    }
-    crowd_note_idle(session);
-    if (!body_charge(session)) {
-        http_filter_refuse(&session->wire.filter, 503,
-                           "this node has no memory left for the body: try again later");
-        body_drop(session);
-        return;
-    }
-    if (http_filter_has_begun(&session->wire.filter) && !session->is_head_timed) {
-        session->is_head_timed = true;
-        session_set_deadline(session, session->crowd.is_reserved ? HTTP_RESERVED_S : HTTP_HEAD_S);
-    }
-}
 
 /* Answers a request that the filter refused. Only calls have their bodies gathered. */
 static void answer_refusal(const struct session *session, struct answer *answer)
 {
-    const struct http_filter *filter = &session->wire.filter;
+    const struct http_filter *filter = &session->http.filter;
     const struct http_head *head = &filter->head;
     if (filter->is_gathered) {
         struct http_head asked; /* the refusal has replaced the filter's head */
@@ -39,31 +17,13 @@ static void answer_refusal(const struct session *session, struct answer *answer)
         if (head->status == 413) {
             message = bytes_equal(asked.path, bytes_of_text(connect_health_method.path))
                           ? "too large: a health check holds only the name of a service"
-                          : body_too_large_text(session->frontend);
+                          : session->frontend->host.too_large_text;
         }
         connect_refuse_body(head->status, message, answer);
         connect_envelop_error(&asked, answer);
     } else {
         answer_error(answer, head->status, head->message);
     }
-}
-
-int requests_end_late(struct session *session)
-{
-    struct http_filter *filter = &session->wire.filter;
-    if (session->responder != NULL) {
-        return session->responder->kind->late(session->responder);
-    }
-    if (!http_filter_has_begun(filter)) {
-        return -1;
-    }
-    struct answer answer = {0};
-    http_filter_refuse(filter, 408,
-                       filter->state == HTTP_FILTER_BODY
-                           ? "the request's body did not come in time"
-                           : "the request's head did not come in time");
-    answer_refusal(session, &answer);
-    return session_answer(session, &answer);
 }
 
 static void refuse_method(struct answer *answer)
@@ -112,7 +72,7 @@ static bool may_see_status(struct session *session, struct answer *answer)
 {
     struct dispatch_status status;
     const struct bytes none = {0};
-    if (dispatch_authorize(session->frontend->dispatch, &session->caller,
+    if (dispatch_authorize(session->frontend->dispatch, &session->client.caller,
                            dispatch_method(DISPATCH_STATUS), none, &status)) {
         return true;
     }
@@ -131,17 +91,8 @@ static bool serve_request(struct session *session, const struct request *request
         answer_error(answer, 404, "only /livez, /readyz and /health are served at this address");
         return false;
     }
-    if (ws_is_handshake(head)) {
-        if (!ws_may_upgrade(frontend, request, answer)) {
-            return false;
-        }
-        if (session->handshake_refusal.code != DISPATCH_OK) {
-            identity_refuse(&session->handshake_refusal, answer);
-        } else {
-            /* Possible only if the state changed after the head was read. */
-            answer_error(answer, 503, "this node is shutting down: use another");
-        }
-        return false;
+    if (upgrade_is_asked(head)) {
+        return upgrade_serve(request, answer);
     }
     if (preflight_is(head)) {
         preflight_serve(session, answer);
@@ -189,8 +140,8 @@ static struct request request_of(struct session *session, struct buf *path)
 {
     return (struct request){.session = session,
                             .path = buf_text(path),
-                            .head = &session->wire.filter.head,
-                            .is_over = crowd_is_over(session)};
+                            .head = &session->http.filter.head,
+                            .is_over = !net_admit(session->http.net)};
 }
 
 /* The page's files and the health of the node are for everybody. */
@@ -210,7 +161,7 @@ static void refuse_caller(const struct request *request, const struct dispatch_s
     if (connect_has_path(request->path)) {
         connect_answer_status(status, answer);
         connect_envelop_error(request->head, answer);
-        body_drop(request->session);
+        http1_drop_body(&request->session->http);
     } else if (events_is_request(request)) {
         events_refuse_caller(status, answer);
     } else {
@@ -218,43 +169,33 @@ static void refuse_caller(const struct request *request, const struct dispatch_s
     }
 }
 
-/* Serves the present request, whose caller had to be awaited. */
-static int serve_known(struct session *session, const struct dispatch_status *status);
-
 /* Serves a request whose path is decoded. `login` is the result of a login that had to be awaited;
  * NULL: nobody has asked yet. True: the answer comes later. */
 static bool serve_path(const struct request *request, const struct dispatch_status *login,
                        struct answer *answer)
 {
     struct dispatch_status status = login != NULL ? *login : (struct dispatch_status){0};
-    enum identity identity = status.code == DISPATCH_OK ? IDENTITY_FOUND : IDENTITY_REFUSED;
-    if (login == NULL && needs_caller(request)) {
-        identity = identity_find(request->session, serve_known, &status);
+    struct session *session = request->session;
+    if (login == NULL && needs_caller(request) && !identity_find(session, &status)) {
+        return true;
     }
     bool is_probe = needs_right(route_find(request->path)) || is_status_call(request);
-    if (identity == IDENTITY_FOUND && needs_caller(request) && !is_probe &&
-        !dispatch_take_seat(request->session->frontend->dispatch, &request->session->caller,
-                            &request->session->seat, &status)) {
-        identity = IDENTITY_REFUSED;
-    }
-    switch (identity) {
-    case IDENTITY_FOUND:
-        return serve_request(request->session, request, answer);
-    case IDENTITY_REFUSED:
+    if (status.code != DISPATCH_OK ||
+        (needs_caller(request) && !is_probe &&
+         !dispatch_take_seat(session->frontend->dispatch, &session->client.caller,
+                             &session->client.seat, &status))) {
         refuse_caller(request, &status, answer);
         return false;
-    case IDENTITY_AWAITED:
-        break;
     }
-    return true;
+    return serve_request(session, request, answer);
 }
 
-static int serve(struct session *session, const struct dispatch_status *login)
+static void serve(struct session *session, const struct dispatch_status *login)
 {
     struct answer answer = {.status = 200};
     struct buf path = {0};
     bool is_deferred = false;
-    const struct http_head *head = &session->wire.filter.head;
+    const struct http_head *head = &session->http.filter.head;
     session->is_of_allowed_origin = frontend_allows_reading(session->frontend, head);
     if (head->status != 0) {
         answer_refusal(session, &answer);
@@ -268,50 +209,39 @@ static int serve(struct session *session, const struct dispatch_status *login)
     }
     buf_finish(&path);
     if (is_deferred) {
-        return 0;
+        return;
     }
-    /* Larger ones would hold the service thread up. A page's tag is that of its plain text. */
+    /* Larger ones would hold the loop up. A page's tag is that of its plain text. */
     if (answer.body.size <= PACKED_HERE_BYTES_MAX && !answer.has_etag) {
         answer_pack(&answer, http_list_accepts(head->accept_encoding, "gzip"));
     }
-    return session_answer(session, &answer);
+    session_answer(session, &answer);
 }
 
-int requests_serve(struct session *session)
+static void on_request(struct http1 *http)
 {
+    struct session *session = CONTAINER_OF(http, struct session, http);
     session->frontend->requests_total++;
-    if (session->wire.filter.state != HTTP_FILTER_REQUEST || session->is_busy) {
-        return -1; /* it did not pass through wire.c */
-    }
-    return serve(session, NULL);
+    serve(session, NULL);
 }
 
-static int serve_known(struct session *session, const struct dispatch_status *status)
+void requests_serve_known(struct session *session, const struct dispatch_status *status)
 {
-    session->responder = NULL;
-    session->is_busy = false;
-    return serve(session, status);
-}
-
-/* The client sends the body only after this answer, which precedes the real one. */
-static void write_continue(struct session *session)
-{
-    static const char text[] = "HTTP/1.1 100 Continue\r\n\r\n";
-    uint8_t block[LWS_PRE + sizeof(text)];
-    memcpy(block + LWS_PRE, text, strlen(text));
-    (void)lws_write(session->wsi, block + LWS_PRE, strlen(text), LWS_WRITE_HTTP_HEADERS);
+    session->http.responder = NULL;
+    serve(session, status);
 }
 
 /* Only calls have bodies that are read. What is refused is refused before its body comes. */
-static size_t body_max(struct wire *wire)
+static size_t on_head(struct http1 *http)
 {
-    struct session *session = CONTAINER_OF(wire, struct session, wire);
-    const struct http_head *head = &session->wire.filter.head;
+    struct session *session = CONTAINER_OF(http, struct session, http);
+    identity_locate(session);
+    session_check_host(session);
+    const struct http_head *head = &session->http.filter.head;
     struct answer answer = {0};
     struct buf path = {0};
     size_t bytes_max = 0;
-    if (session->port == HTTP_PORT_CLIENTS && head->status == 0 &&
-        head->method == HTTP_METHOD_POST &&
+    if (session->port == HTTP_PORT_CLIENTS && head->method == HTTP_METHOD_POST &&
         frontend_allows_host(session->frontend, head, &answer) &&
         decode_path(head, &path, &answer)) {
         const struct request request = request_of(session, &path);
@@ -326,30 +256,25 @@ static size_t body_max(struct wire *wire)
     }
     buf_finish(&path);
     answer_finish(&answer);
-    if (bytes_max > 0 && head->expects_continue && head->body_size <= bytes_max) {
-        write_continue(session);
-    }
     return bytes_max;
 }
 
-static bool may_upgrade(struct wire *wire)
+static void on_done(struct http1 *http)
 {
-    struct session *session = CONTAINER_OF(wire, struct session, wire);
-    const struct http_head *head = &session->wire.filter.head;
-    struct answer answer = {0};
-    struct buf path = {0};
-    bool may = false;
-    if (session->port == HTTP_PORT_CLIENTS && ws_is_handshake(head) &&
-        frontend_allows_host(session->frontend, head, &answer) &&
-        decode_path(head, &path, &answer)) {
-        const struct request request = request_of(session, &path);
-        may =
-            ws_may_upgrade(session->frontend, &request, &answer) && identity_of_handshake(session);
+    struct session *session = CONTAINER_OF(http, struct session, http);
+    answer_drop(session->frontend, &session->answer);
+    /* An idle connection in a proxy's pool belongs to no client. */
+    if (session->is_peer_proxy || http->net == NULL) {
+        dispatch_leave_seat(session->frontend->dispatch, &session->client.seat);
     }
-    buf_finish(&path);
-    answer_finish(&answer);
-    return may;
 }
 
-const struct wire_events requests_wire_events = {
-    .heard = note_heard, .body_max = body_max, .may_upgrade = may_upgrade};
+static void on_closed(struct http1 *http)
+{
+    struct session *session = CONTAINER_OF(http, struct session, http);
+    client_cancel_login(&session->client);
+    client_session_unref(&session->client);
+}
+
+const struct http1_handler requests_handler = {
+    .head = on_head, .request = on_request, .done = on_done, .closed = on_closed};

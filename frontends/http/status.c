@@ -199,8 +199,8 @@ static void append_values(struct session *session, size_t keys_max, struct buf *
 {
     struct value_walk walk = {.out = out, .keys_max = keys_max};
     buf_append_text(out, ",\"kv_data\":{");
-    (void)dispatch_walk_values(session->frontend->dispatch, &session->caller, walk.keys_max + 1,
-                               append_value, &walk);
+    (void)dispatch_walk_values(session->frontend->dispatch, &session->client.caller,
+                               walk.keys_max + 1, append_value, &walk);
     buf_append_byte(out, '}');
     if (walk.is_truncated) {
         append_boolean(out, "kv_truncated", true);

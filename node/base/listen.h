@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 
 #define LISTEN_ADDRESSES_MAX 8
-#define LISTEN_BACKLOG 1024
+#define LISTEN_BACKLOG 65535 /* the kernel lowers it to net.core.somaxconn */
 #define LISTEN_REASON_BYTES_MAX 160
 
 struct listen_address {

@@ -1,1 +1,1 @@
-raftogram_module(h2 DEPS base tls LIBS PkgConfig::NGHTTP2 Threads::Threads)
+raftogram_module(h2 DEPS base net tls LIBS PkgConfig::NGHTTP2 Threads::Threads)

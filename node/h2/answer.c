@@ -27,7 +27,7 @@ void h2_call_wake(struct h2_call *call)
     if (!call->is_queued) {
         call->is_queued = true;
         h2_call_ref(call);
-        h2_server_post(call->server, &call->pump);
+        net_post(call->server->loop, &call->pump);
     }
 }
 
@@ -345,7 +345,7 @@ static ssize_t read_message(nghttp2_session *session, int32_t stream_id, uint8_t
             memset(&call->outgoing, 0, sizeof(call->outgoing));
             note_sent(call);
         } else if (used >= PROGRESS_BYTES_MIN) {
-            call->unsent_ns = call->server->now_ns;
+            call->unsent_ns = h2_now_ns(call->server);
         }
         result = (ssize_t)used;
     }
@@ -405,13 +405,12 @@ static void settle_turn(struct h2_call *call)
  * budget, and no connection. */
 static void end_trust(struct h2_call *call)
 {
-    call->is_trusted = false;
-    call->connection->trusted_count--;
+    h2_call_set_trusted(call, false);
     buf_finish(&call->partial);
     buf_finish(&call->backlog);
 }
 
-void h2_call_pump(struct h2_post *post)
+void h2_call_pump(struct net_task *post)
 {
     struct h2_call *call = CONTAINER_OF(post, struct h2_call, pump);
     pthread_mutex_lock(&call->lock);
@@ -422,7 +421,7 @@ void h2_call_pump(struct h2_post *post)
             end_trust(call);
         }
         if (call->unsent_ns == 0 && (call->outgoing.is_set || call->is_finishing)) {
-            call->unsent_ns = call->server->now_ns;
+            call->unsent_ns = h2_now_ns(call->server);
         }
         bool has_news = call->outgoing.is_set || call->is_finishing || call->is_headers_wanted;
         if (has_news && !call->is_submitted) {

@@ -48,7 +48,6 @@ struct h2_call *h2_call_create(struct h2_connection *connection, int32_t stream_
     buf_init(&call->partial, server->options.receive_bytes_max + (size_t)MESSAGE_PREFIX_BYTES);
     pthread_mutex_init(&call->lock, NULL);
     list_push_back(&connection->calls, &call->link);
-    list_remove(&connection->idle_link);
     connection->call_count++;
     atomic_fetch_add(&server->call_count, 1);
     return call;
@@ -89,8 +88,9 @@ static void start_waiting(struct h2_call *call)
         return;
     }
     call->is_waiting = true;
-    call->begin_ns = server->now_ns;
+    call->begin_ns = h2_now_ns(server);
     list_push_back(&server->waiting, &call->waiting_link);
+    h2_check_at(server, call->begin_ns + server->options.message_wait_ms * NS_PER_MS);
     if (++server->waiting_count > server->options.waiting_max) {
         struct h2_call *oldest = LIST_ENTRY(server->waiting.next, struct h2_call, waiting_link);
         h2_call_end_for_memory(oldest);
@@ -116,12 +116,10 @@ static void leave_connection(struct h2_call *call)
     list_remove(&call->sent_link);
     list_remove(&call->link);
     connection->unsent_bytes -= call->unsent_bytes;
-    connection->trusted_count -= call->is_trusted;
+    h2_call_set_trusted(call, false);
     connection->turns_taken -= call->has_turn;
     call->has_turn = false;
-    if (--connection->call_count == 0 && connection->place == H2_SEATED) {
-        list_push_back(&call->server->idle, &connection->idle_link);
-    }
+    connection->call_count--;
     h2_connection_mark(connection); /* other calls may get a turn */
     call->connection = NULL;
 }
@@ -154,9 +152,7 @@ static void watch_deadline(struct h2_call *call)
         return;
     }
     list_push_back(&server->timed, &call->timed_link);
-    if (call->deadline_ns < server->timed_ns) {
-        server->timed_ns = call->deadline_ns;
-    }
+    h2_check_at(server, call->deadline_ns);
 }
 
 static void refuse_encoding(struct h2_call *call)
@@ -198,7 +194,7 @@ static void drop_headers(struct h2_call *call)
 void h2_call_begin(struct h2_call *call)
 {
     const struct h2_server *server = call->server;
-    const struct tls_connection *tls = call->connection->tls;
+    const struct tls_connection *tls = net_tls(call->connection->net);
     if (tls != NULL && tls_is_plain(tls) && !server->options.is_for_peers) {
         h2_call_end(call, H2_FAILED_PRECONDITION, "this port speaks TLS");
     } else if (call->header_bytes > server->options.metadata_bytes_max) {
@@ -225,7 +221,7 @@ void h2_call_begin(struct h2_call *call)
 
 void h2_call_accept(struct h2_call *call, const struct h2_call_events *events)
 {
-    CHECK(h2_server_is_current(call->server));
+    CHECK(net_is_current(call->server->loop));
     CHECK(!call->is_accepted);
     call->events = *events;
     call->is_accepted = true;
@@ -523,8 +519,10 @@ void h2_call_linger(struct h2_call *call)
         h2_call_reset(call);
         return;
     }
-    call->linger_ns = call->server->now_ns;
+    call->linger_ns = h2_now_ns(call->server);
     list_push_back(&call->server->lingering, &call->linger_link);
+    h2_check_at(call->server,
+ atomic_load(&call->server->is_closing) ? 0 : call->linger_ns + LINGER_NS);
 }
 
 /* RFC 9113 8.1: the answer is complete, and the rest of the request is not needed. */
@@ -538,7 +536,7 @@ void h2_call_reset(struct h2_call *call)
 
 void h2_call_receive(struct h2_call *call)
 {
-    CHECK(h2_server_is_current(call->server));
+    CHECK(net_is_current(call->server->loop));
     CHECK(call->is_accepted);
     CHECK(!call->is_receiving);
     if (call->connection == NULL || is_over(call)) {
@@ -582,18 +580,18 @@ struct bytes h2_call_metadata(const struct h2_call *call, const char *key)
 
 bool h2_call_is_encrypted(const struct h2_call *call)
 {
-    return call->connection != NULL && call->connection->tls != NULL &&
-           tls_is_open(call->connection->tls);
+    const struct net_connection *net = call->connection != NULL ? call->connection->net : NULL;
+    return net != NULL && net_tls(net) != NULL && tls_is_open(net_tls(net));
 }
 
 const struct tls_client *h2_call_client(const struct h2_call *call)
 {
-    return h2_call_is_encrypted(call) ? tls_connection_client(call->connection->tls) : NULL;
+    return h2_call_is_encrypted(call) ? tls_connection_client(net_tls(call->connection->net)) : NULL;
 }
 
 const struct tls_connection *h2_call_tls(const struct h2_call *call)
 {
-    return h2_call_is_encrypted(call) ? call->connection->tls : NULL;
+    return h2_call_is_encrypted(call) ? net_tls(call->connection->net) : NULL;
 }
 
 uint32_t h2_call_neighbours(const struct h2_call *call)
@@ -603,7 +601,7 @@ uint32_t h2_call_neighbours(const struct h2_call *call)
 
 void h2_call_ask_turn(struct h2_call *call)
 {
-    CHECK(h2_server_is_current(call->server));
+    CHECK(net_is_current(call->server->loop));
     if (call->connection == NULL || call->has_turn || is_over(call)) {
         return;
     }

@@ -1,31 +1,27 @@
-/* A connection: a socket, its nghttp2 session, and the bytes to write. Any error dooms it. Doomed
- * connections are destroyed at the end of the thread's round. */
+/* A connection: its nghttp2 session, as a protocol of node/net. */
 #include "h2/h2_internal.h"
 
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/errors.h"
 
-#include <errno.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/epoll.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
-#define READ_BYTES_MAX 65536           /* at a time, so that no connection delays the others */
-#define STRANGER_READ_BYTES_MAX 4096   /* the same, beside the streams of members */
 #define TRUSTED_WINDOW_BYTES (4 << 20) /* for links with a long round trip */
 #define STREAM_WINDOW_BYTES (256 << 10)
 #define CONNECTION_WINDOW_BYTES (1 << 20)
 /* Time limit for a connection's first frame, for its answer to a ping, and for progress of its
  * writes. */
-#define PATIENCE_NS (20 * NS_PER_S)
+#define PATIENCE_MS 20000
+#define PATIENCE_NS (PATIENCE_MS * NS_PER_MS)
 #define HANDSHAKE_NS (10 * NS_PER_S)
 /* Limits of the resets of calls by a client: at once and per second. */
 #define RESETS_BURST 10000
 #define RESETS_RATE 1000
 #define PING_ACKS_MAX 1000
+#define OUT_BYTES 65536u       /* frames that are written at a time */
+#define WATCH_NS NS_PER_S      /* between two looks at answers that wait */
+#define UNTAKEN_NS (5 * NS_PER_S)
 
 /* ---- session ---- */
 
@@ -92,31 +88,13 @@ static int open_session(struct h2_connection *connection)
     return 0;
 }
 
-/* ---- life ---- */
-
-void h2_connection_move(struct h2_connection *connection, enum h2_place place)
-{
-    struct h2_server *server = connection->server;
-    server->seated_count -= connection->place == H2_SEATED;
-    list_remove(&connection->idle_link);
-    list_remove(&connection->reserve_link);
-    connection->place = place;
-    server->seated_count += place == H2_SEATED;
-    if (place == H2_RESERVED) {
-        list_push_back(&server->reserve, &connection->reserve_link);
-    } else if (place == H2_SEATED && connection->call_count == 0) {
-        list_push_back(&server->idle, &connection->idle_link);
-    }
-}
-
 void h2_call_trust(struct h2_call *call)
 {
     struct h2_connection *connection = call->connection;
-    if (call->is_trusted || connection->is_doomed) {
+    if (call->is_trusted || net_is_closed(connection->net)) {
         return;
     }
-    call->is_trusted = true;
-    connection->trusted_count++;
+    h2_call_set_trusted(call, true);
     h2_call_stop_waiting(call);
     /* Without memory the windows stay as they are. */
     (void)nghttp2_session_set_local_window_size(connection->session, NGHTTP2_FLAG_NONE, 0,
@@ -126,339 +104,100 @@ void h2_call_trust(struct h2_call *call)
     h2_connection_mark(connection);
 }
 
-int h2_connection_create(struct h2_server *server, int fd, const struct sockaddr_storage *from,
-                         enum h2_place place)
+/* ---- idleness and time ---- */
+
+/* True if the call waits only for its client: to send the request, or to take the last answer. */
+static bool awaits_client(struct h2_call *call)
 {
-    struct h2_connection *connection = calloc(1, sizeof(*connection));
-    if (connection == NULL) {
-        close(fd);
-        return ERR_NOMEM;
-    }
-    connection->server = server;
-    connection->fd = fd;
-    connection->is_local = client_address_write(from, connection->address);
-    connection->port = client_address_port(from);
-    int rc = open_session(connection);
-    if (rc != 0) {
-        goto free_connection;
-    }
-    if (server->tls != NULL) {
-        rc = tls_connection_create(server->tls, fd, &connection->tls);
-        if (rc != 0) {
-            goto delete_session;
-        }
-    }
-    struct epoll_event event = {.events = EPOLLIN, .data.ptr = connection};
-    if (epoll_ctl(server->epoll_fd, EPOLL_CTL_ADD, fd, &event) != 0) {
-        rc = ERR_IO;
-        goto destroy_tls;
-    }
-    list_init(&connection->calls);
-    list_init(&connection->turns);
-    list_init(&connection->sent);
-    list_init(&connection->dirty_link);
-    list_init(&connection->unread_link);
-    list_init(&connection->idle_link);
-    list_init(&connection->reserve_link);
-    list_push_back(&server->connections, &connection->link);
-    h2_connection_move(connection, place);
-    atomic_fetch_add(&server->connection_count, 1);
-    connection->born_ns = connection->heard_ns = connection->progress_ns = h2_now_ns();
-    /* The settings are sent after the client's first bytes. */
-    return 0;
-destroy_tls:
-    tls_connection_destroy(connection->tls);
-delete_session:
-    nghttp2_session_del(connection->session);
-free_connection:
-    close(fd);
-    free(connection);
-    return rc;
+    pthread_mutex_lock(&call->lock);
+    bool is_untaken = call->is_finishing && call->unsent_ns != 0 &&
+                      call->unsent_ns + UNTAKEN_NS < h2_now_ns(call->server);
+    pthread_mutex_unlock(&call->lock);
+    return call->is_waiting || call->is_answered || is_untaken;
 }
 
-static void drop_out(struct h2_connection *connection)
+/* Calls that wait for their client cost it nothing, so they do not protect their connection from
+ * eviction. A server that closes waits for them all the same. */
+static void note_idleness(struct h2_connection *connection)
 {
-    if (connection->server->options.memory != NULL) {
-        budget_give(connection->server->options.memory, connection->out_end);
+    bool is_idle = !atomic_load(&connection->server->is_closing) ||
+                   (connection->call_count == 0 && net_unsent(connection->net) == 0);
+    for (struct list *link = connection->calls.next; is_idle && link != &connection->calls;
+         link = link->next) {
+        is_idle = awaits_client(LIST_ENTRY(link, struct h2_call, link));
     }
-    free(connection->out);
-    connection->out = NULL;
-    connection->out_begin = 0;
-    connection->out_end = 0;
-}
-
-void h2_connection_destroy(struct h2_connection *connection)
-{
-    struct h2_server *server = connection->server;
-    struct list *link;
-    while ((link = list_pop_front(&connection->calls)) != NULL) {
-        h2_call_close(LIST_ENTRY(link, struct h2_call, link));
-    }
-    if (connection->luggage != NULL) {
-        server->handler.on_disconnect(server->handler.context, connection->luggage);
-    }
-    h2_give(connection, connection->frame_bytes);
-    CHECK(connection->held_bytes == 0);
-    nghttp2_session_del(connection->session);
-    if (connection->tls != NULL) {
-        tls_end(connection->tls);
-        tls_connection_destroy(connection->tls);
-    }
-    close(connection->fd);
-    list_remove(&connection->link);
-    list_remove(&connection->unread_link);
-    h2_connection_move(connection, H2_NOWHERE);
-    list_remove(&connection->dirty_link);
-    drop_out(connection);
-    free(connection);
-    atomic_fetch_sub(&server->connection_count, 1);
-}
-
-void h2_connection_doom(struct h2_connection *connection)
-{
-    if (connection->is_doomed) {
-        return;
-    }
-    connection->is_doomed = true;
-    list_remove(&connection->unread_link);
-    list_remove(&connection->dirty_link);
-    h2_connection_move(connection, H2_NOWHERE);
-    list_push_back(&connection->server->doomed, &connection->dirty_link);
-}
-
-void h2_connection_hang_up(struct h2_connection *connection)
-{
-    if (connection->tls != NULL) {
-        tls_end(connection->tls);
-    }
-    (void)shutdown(connection->fd, SHUT_WR);
+    net_set_idle(connection->net, is_idle);
 }
 
 static bool is_shaking_hands(const struct h2_connection *connection)
 {
-    return connection->tls != NULL && !tls_is_open(connection->tls) &&
-           !tls_is_plain(connection->tls);
+    const struct tls_connection *tls = net_tls(connection->net);
+    return tls != NULL && !tls_is_open(tls) && !tls_is_plain(tls);
 }
 
-void h2_connection_tick(struct h2_connection *connection, uint64_t now_ns)
+/* When the connection is closed or, if it has greeted and no ping is open, pinged. */
+static uint64_t silence_limit_ns(const struct h2_connection *connection)
 {
     const struct h2_server_options *options = &connection->server->options;
-    uint64_t greeting_ns = is_shaking_hands(connection) ? HANDSHAKE_NS : PATIENCE_NS;
-    bool is_silent = !connection->is_greeted && now_ns > connection->born_ns + greeting_ns;
     uint64_t keepalive_ns = options->keepalive_ms * NS_PER_MS;
-    uint64_t answer_ns = options->is_for_peers ? keepalive_ns : PATIENCE_NS;
-    bool is_dead = connection->pinged_ns != 0 && now_ns > connection->pinged_ns + answer_ns;
-    bool is_stuck = connection->out != NULL && now_ns > connection->progress_ns + PATIENCE_NS;
-    if (is_silent || is_dead || is_stuck) {
-        h2_connection_doom(connection);
-        return;
+    if (!connection->is_greeted) {
+        return connection->born_ns + (is_shaking_hands(connection) ? HANDSHAKE_NS : PATIENCE_NS);
     }
-    h2_reset_stalled(connection);
-    if (keepalive_ns > 0 && connection->pinged_ns == 0 && connection->is_greeted &&
-        now_ns > connection->heard_ns + keepalive_ns) {
+    if (connection->pinged_ns != 0) {
+        return connection->pinged_ns + (options->is_for_peers ? keepalive_ns : PATIENCE_NS);
+    }
+    return keepalive_ns > 0 ? connection->heard_ns + keepalive_ns : NET_NEVER;
+}
+
+/* A connection is looked at every WATCH_NS only while something happens on it. */
+static void watch(struct h2_connection *connection)
+{
+    if (!connection->is_watched) {
+        connection->is_watched = true;
+        net_set_deadline(connection->net, h2_now_ns(connection->server) + WATCH_NS);
+    }
+}
+
+static void on_timeout(void *state)
+{
+    struct h2_connection *connection = state;
+    uint64_t now_ns = h2_now_ns(connection->server);
+    if (now_ns >= silence_limit_ns(connection)) {
+        if (!connection->is_greeted || connection->pinged_ns != 0) {
+            net_close(connection->net);
+            return;
+        }
         connection->pinged_ns = now_ns;
         (void)nghttp2_submit_ping(connection->session, NGHTTP2_FLAG_NONE, NULL);
         h2_connection_mark(connection);
     }
-}
-
-/* ---- reading ---- */
-
-static void poll_out(struct h2_connection *connection, bool is_wanted)
-{
-    if (connection->is_polling_out == is_wanted) {
-        return;
+    connection->is_watched = false;
+    net_set_deadline(connection->net, silence_limit_ns(connection));
+    if (h2_reset_stalled(connection) || net_unsent(connection->net) > 0) {
+        watch(connection);
     }
-    struct epoll_event event = {.events = EPOLLIN | (is_wanted ? EPOLLOUT : 0),
-                                .data.ptr = connection};
-    connection->is_polling_out = is_wanted;
-    CHECK(epoll_ctl(connection->server->epoll_fd, EPOLL_CTL_MOD, connection->fd, &event) == 0);
-}
-
-/* As recv(2). */
-static ssize_t receive(struct h2_connection *connection, uint8_t *bytes, size_t size)
-{
-    if (connection->tls == NULL) {
-        return recv(connection->fd, bytes, size, 0);
-    }
-    /* A record has a frame or two: those that have come are handled together. */
-    size_t filled = 0;
-    ssize_t count;
-    do {
-        count = tls_receive(connection->tls, bytes + filled, size - filled, false);
-        filled += count > 0 ? (size_t)count : 0;
-    } while (count > 0 && filled < size && tls_has_bytes(connection->tls));
-    int number = errno;
-    bool is_over = count == 0 || (count < 0 && number != EAGAIN);
-    list_remove(&connection->unread_link);
-    if (tls_has_bytes(connection->tls) || (is_over && filled > 0)) {
-        list_push_back(&connection->server->unread, &connection->unread_link);
-    }
-    if (tls_wants_out(connection->tls)) {
-        poll_out(connection, true);
-    }
-    errno = number;
-    return filled > 0 ? (ssize_t)filled : count;
-}
-
-/* A node that hears nothing pings. On a slow link its ping waits behind its data, and it would give
- * the connection up. So it hears something while its bytes arrive. */
-static void give_sign(struct h2_connection *connection)
-{
-    const struct h2_server *server = connection->server;
-    uint64_t interval_ns = server->options.keepalive_ms * NS_PER_MS / 4;
-    if (server->options.is_for_peers && interval_ns > 0 && connection->out == NULL &&
-        server->now_ns > connection->progress_ns + interval_ns) {
-        (void)nghttp2_submit_window_update(connection->session, NGHTTP2_FLAG_NONE, 0, 1);
-    }
-}
-
-static void read_some(struct h2_connection *connection)
-{
-    uint8_t bytes[READ_BYTES_MAX];
-    bool is_stranger = connection->server->options.is_for_peers && connection->trusted_count == 0;
-    ssize_t size =
-        receive(connection, bytes, is_stranger ? STRANGER_READ_BYTES_MAX : sizeof(bytes));
-    if (size < 0 && (errno == EAGAIN || errno == EINTR)) {
-        return;
-    }
-    if (size <= 0) {
-        h2_connection_doom(connection);
-        return;
-    }
-    connection->heard_ns = connection->server->now_ns;
-    connection->inflated_bytes = 0;
-    connection->pinged_ns = 0; /* any bytes show that it is alive */
-    /* On an error, nghttp2 has queued a GOAWAY with the reason. */
-    if (nghttp2_session_mem_recv(connection->session, bytes, (size_t)size) < 0) {
-        h2_connection_flush(connection);
-        h2_connection_doom(connection);
-        return;
-    }
-    give_sign(connection);
-    h2_connection_mark(connection);
-}
-
-void h2_connection_ready(struct h2_connection *connection, uint32_t events)
-{
-    if (connection->is_doomed) {
-        return;
-    }
-    if ((events & (EPOLLERR | EPOLLHUP)) != 0) {
-        h2_connection_doom(connection);
-        return;
-    }
-    bool is_read_due = (events & EPOLLIN) != 0;
-    if ((events & EPOLLOUT) != 0 && connection->tls != NULL && tls_wants_out(connection->tls)) {
-        poll_out(connection, false);
-        is_read_due = true;
-    }
-    if ((events & EPOLLOUT) != 0 && !is_shaking_hands(connection)) {
-        h2_connection_mark(connection);
-    }
-    if (is_read_due) {
-        read_some(connection);
-    }
-}
-
-void h2_connection_read_on(struct h2_connection *connection)
-{
-    read_some(connection);
+    note_idleness(connection);
 }
 
 /* ---- writing ---- */
 
-/* Copies the frames that are ready and fit. Returns their bytes; -1: the session failed. */
-static ssize_t fill_scratch(struct h2_connection *connection)
-{
-    size_t filled = 0;
-    while (filled < OUT_BYTES) {
-        const uint8_t *data;
-        ssize_t size = nghttp2_session_mem_send(connection->session, &data);
-        if (size < 0 || (size_t)size > OUT_BYTES + OUT_FRAME_BYTES - filled) {
-            return -1;
-        }
-        if (size == 0) {
-            break;
-        }
-        memcpy(connection->server->scratch + filled, data, (size_t)size);
-        filled += (size_t)size;
-    }
-    return (ssize_t)filled;
-}
-
-/* Returns how many bytes the socket accepted; -1: it failed. */
-static ssize_t send_some(struct h2_connection *connection, const uint8_t *data, size_t size)
-{
-    size_t taken = 0;
-    while (taken < size) {
-        ssize_t count = connection->tls != NULL
-                            ? tls_send(connection->tls, data + taken, size - taken)
-                            : send(connection->fd, data + taken, size - taken, MSG_NOSIGNAL);
-        if (count < 0 && errno == EINTR) {
-            continue;
-        }
-        if (count < 0) {
-            return errno == EAGAIN ? (ssize_t)taken : -1;
-        }
-        taken += (size_t)count;
-        connection->progress_ns = connection->server->now_ns;
-    }
-    return (ssize_t)taken;
-}
-
-/* Sends the bytes of the last attempt. Returns false if some are left or the connection failed. */
-static bool send_rest(struct h2_connection *connection)
-{
-    ssize_t taken = send_some(connection, connection->out + connection->out_begin,
-                              connection->out_end - connection->out_begin);
-    if (taken < 0) {
-        h2_connection_doom(connection);
-        return false;
-    }
-    connection->out_begin += (size_t)taken;
-    if (connection->out_begin < connection->out_end) {
-        return false;
-    }
-    drop_out(connection);
-    return true;
-}
-
-static bool keep_rest(struct h2_connection *connection, const uint8_t *data, size_t size)
-{
-    connection->out = malloc(size);
-    if (connection->out == NULL) {
-        return false;
-    }
-    memcpy(connection->out, data, size);
-    connection->out_begin = 0;
-    connection->out_end = size;
-    /* These bytes are frames already and must be kept. */
-    if (connection->server->options.memory != NULL) {
-        budget_take_over(connection->server->options.memory, size);
-    }
-    connection->progress_ns = connection->server->now_ns; /* the time limit begins now */
-    return true;
-}
-
 /* Returns false if the socket accepts no more or the connection failed. */
 static bool write_frames(struct h2_connection *connection)
 {
+    struct net_connection *net = connection->net;
     for (;;) {
-        ssize_t size = fill_scratch(connection);
-        if (size == 0) {
-            return true;
-        }
-        const uint8_t *data = connection->server->scratch;
-        ssize_t taken = size < 0 ? -1 : send_some(connection, data, (size_t)size);
-        if (taken < 0) {
-            h2_connection_doom(connection);
+        const uint8_t *data;
+        ssize_t size = nghttp2_session_mem_send(connection->session, &data);
+        if (size < 0) {
+            net_close(net);
             return false;
         }
-        if (taken < size) {
-            if (!keep_rest(connection, data + taken, (size_t)(size - taken))) {
-                h2_connection_doom(connection);
-            }
+        net_write(net, (struct bytes){data, (size_t)size});
+        connection->sent_ns = size > 0 ? h2_now_ns(connection->server) : connection->sent_ns;
+        if (size == 0) {
+            return net_flush(net);
+        }
+        if (net_unsent(net) >= OUT_BYTES && !net_flush(net)) {
             return false;
         }
     }
@@ -466,9 +205,8 @@ static bool write_frames(struct h2_connection *connection)
 
 static void give_turns(struct h2_connection *connection)
 {
-    while (!connection->is_doomed && connection->out == NULL &&
-           connection->turns_taken < H2_TURNS_MAX && connection->unsent_bytes < UNSENT_BYTES_MAX &&
-           !list_is_empty(&connection->turns)) {
+    while (!net_is_closed(connection->net) && connection->turns_taken < H2_TURNS_MAX &&
+           connection->unsent_bytes < UNSENT_BYTES_MAX && !list_is_empty(&connection->turns)) {
         struct list *link = list_pop_front(&connection->turns);
         struct h2_call *call = LIST_ENTRY(link, struct h2_call, turn_link);
         call->has_turn = true;
@@ -493,32 +231,124 @@ static void tell_clear(struct h2_connection *connection)
     give_turns(connection);
 }
 
-void h2_connection_flush(struct h2_connection *connection)
+static void on_writable(void *state)
 {
-    if (connection->is_doomed || atomic_load(&connection->server->is_hanging_up)) {
-        return;
-    }
-    if (is_shaking_hands(connection)) { /* it had no request yet */
-        h2_connection_doom(connection);
-        return;
-    }
-    bool is_clear = (connection->out == NULL || send_rest(connection)) && write_frames(connection);
-    if (!h2_hold_frames(connection)) {
-        h2_connection_doom(connection);
-        return;
-    }
-    if (!is_clear) {
-        if (!connection->is_doomed) {
-            poll_out(connection, true);
-        }
-        return;
-    }
-    poll_out(connection, false);
+    struct h2_connection *connection = state;
+    bool is_clear = write_frames(connection);
     bool is_over = nghttp2_session_want_read(connection->session) == 0 &&
                    nghttp2_session_want_write(connection->session) == 0;
-    if (is_over || connection->is_leaving) {
-        h2_connection_doom(connection);
+    if (!h2_hold_frames(connection) || (is_clear && (is_over || connection->is_leaving))) {
+        net_close(connection->net);
         return;
     }
-    tell_clear(connection);
+    if (is_clear) {
+        tell_clear(connection);
+    }
+    note_idleness(connection);
+    watch(connection);
+}
+
+/* ---- reading ---- */
+
+/* A node that hears nothing pings. On a slow link its ping waits behind its data, and it would give
+ * the connection up. So it hears something while its bytes arrive. */
+static void give_sign(struct h2_connection *connection)
+{
+    const struct h2_server *server = connection->server;
+    uint64_t interval_ns = server->options.keepalive_ms * NS_PER_MS / 4;
+    if (server->options.is_for_peers && interval_ns > 0 && net_unsent(connection->net) == 0 &&
+        h2_now_ns(server) > connection->sent_ns + interval_ns) {
+        (void)nghttp2_submit_window_update(connection->session, NGHTTP2_FLAG_NONE, 0, 1);
+    }
+}
+
+static size_t on_data(void *state, struct bytes bytes)
+{
+    struct h2_connection *connection = state;
+    connection->heard_ns = h2_now_ns(connection->server);
+    connection->inflated_bytes = 0;
+    connection->pinged_ns = 0; /* any bytes show that it is alive */
+    /* On an error, nghttp2 has queued a GOAWAY with the reason. */
+    if (nghttp2_session_mem_recv(connection->session, bytes.data, bytes.size) < 0) {
+        (void)write_frames(connection);
+        net_close(connection->net);
+    } else if (net_unsent(connection->net) > 0 && !h2_hold_frames(connection)) {
+        net_close(connection->net);
+    } else {
+        give_sign(connection);
+        note_idleness(connection);
+        h2_connection_mark(connection);
+    }
+    return bytes.size;
+}
+
+/* ---- life ---- */
+
+static void on_goodbye(void *state, enum net_goodbye why)
+{
+    struct h2_connection *connection = state;
+    struct h2_server *server = connection->server;
+    if (why == NET_EVICTED && connection->is_greeted) {
+        (void)nghttp2_session_terminate_session(connection->session, NGHTTP2_NO_ERROR);
+        (void)write_frames(connection);
+    } else if (connection->is_greeted || atomic_load(&server->is_closing)) {
+        h2_connection_goaway(connection);
+        h2_check_at(server, 0); /* a server that closes resets lingering calls */
+        note_idleness(connection);
+    } else {
+        net_close(connection->net);
+    }
+}
+
+static void on_closed(void *state)
+{
+    struct h2_connection *connection = state;
+    struct h2_server *server = connection->server;
+    struct list *link;
+    connection->net = NULL;
+    while ((link = list_pop_front(&connection->calls)) != NULL) {
+        h2_call_close(LIST_ENTRY(link, struct h2_call, link));
+    }
+    if (connection->luggage != NULL) {
+        server->handler.on_disconnect(server->handler.context, connection->luggage);
+    }
+    h2_give(connection, connection->frame_bytes);
+    CHECK(connection->held_bytes == 0);
+    nghttp2_session_del(connection->session);
+    list_remove(&connection->link);
+    free(connection);
+}
+
+static const struct net_protocol protocol = {
+    .data = on_data,
+    .writable = on_writable,
+    .timeout = on_timeout,
+    .goodbye = on_goodbye,
+    .closed = on_closed,
+    .read_bytes = NET_READ_BYTES_MAX,
+    .stall_ms = PATIENCE_MS,
+};
+
+void h2_connection_open(void *context, struct net_connection *net)
+{
+    struct h2_server *server = context;
+    struct h2_connection *connection = calloc(1, sizeof(*connection));
+    if (connection == NULL) {
+        return;
+    }
+    connection->server = server;
+    connection->net = net;
+    connection->peer = *net_peer(net);
+    if (open_session(connection) != 0) {
+        free(connection);
+        return;
+    }
+    list_init(&connection->calls);
+    list_init(&connection->turns);
+    list_init(&connection->sent);
+    list_push_back(&server->connections, &connection->link);
+    connection->born_ns = connection->heard_ns = connection->sent_ns = h2_now_ns(server);
+    /* The settings are sent after the client's first bytes. */
+    net_attach(net, &protocol, connection);
+    watch(connection);
 }

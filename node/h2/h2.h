@@ -1,4 +1,4 @@
-/* A gRPC server over HTTP/2 (nghttp2): one for clients, one for other nodes. Each has its own
+/* A gRPC server over HTTP/2 (nghttp2), on node/net: one for clients, one for other nodes. Each has its own
  * thread, so that parsing, handshakes, decompression and writing never run on the node's thread. It
  * carries bytes. The caller interprets them.
  *
@@ -12,17 +12,12 @@
  * unless they say otherwise. No callback runs inside a function of this module. Shutdown:
  * h2_server_stop(), then h2_server_destroy().
  *
- * Reading order: server.c, listener.c, connection.c, client.c, ping.c, request.c, call.c, answer.c;
- * then their ground: thread.c, memory.c, strangers.c, text.c. */
+ * Reading order: server.c, connection.c, client.c, ping.c, request.c, call.c, answer.c; then
+ * memory.c and text.c, which they use. */
 #ifndef RAFTOGRAM_H2_H2_H
 #define RAFTOGRAM_H2_H2_H
 
-#include "base/budget.h"
-#include "base/buf.h"
-#include "base/client_address.h"
-#include "base/list.h"
-#include "base/listen.h"
-#include "tls/tls.h"
+#include "net/net.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -71,8 +66,6 @@ struct h2_server_handler {
     void *context;
 };
 
-#define H2_STRANGERS_MAX 64 /* connections of the peers' port without a trusted call */
-
 struct h2_server_options {
     const char *address;         /* host:port; port 0 picks one, see h2_server_port() */
     struct tls *tls;             /* NULL: plain; outlives the server */
@@ -83,16 +76,15 @@ struct h2_server_options {
     uint32_t discard_bytes_max;
     uint32_t metadata_bytes_max; /* of all request headers */
     uint32_t streams_max;        /* of a connection */
-    uint32_t connections_max;    /* a further one closes the connection that is idle longest */
+    uint32_t connections_max;    /* see net_port_options; 0 on the peers' port */
     uint32_t waiting_max;     /* calls that wait for their message; a further one ends the oldest */
     uint32_t message_wait_ms; /* from the begin of a call, or of a message, to the whole message */
     uint32_t keepalive_ms;    /* interval of the server's pings; 0: none */
     uint32_t ping_interval_min_ms;     /* clients may ping this often, with or without calls */
     struct budget *memory;             /* NULL: unlimited */
     const struct h2_status *no_memory; /* status of a call without memory; outlives the server */
-    /* The port of the other nodes. It may use the descriptors that are kept for them, leaves plain
-     * calls beside TLS to the handler, ends a call with its answer, wants the answer to a ping
-     * within keepalive_ms, and reads little at a time until h2_call_trust(). */
+    /* The port of the other nodes: it has net_policy_for_peers, leaves plain calls beside TLS to
+     * the handler, ends a call with its answer, and wants the answer to a ping within keepalive_ms. */
     bool is_for_peers;
 };
 
@@ -102,7 +94,6 @@ int h2_server_create(const struct h2_server_options *options,
                      const struct h2_server_handler *handler, struct listen_fault *fault,
                      struct h2_server **out);
 int h2_server_port(const struct h2_server *server);
-bool h2_server_is_current(const struct h2_server *server);
 /* Accepts no new connections and sends GOAWAY. Serves calls that arrive before the client has read
  * it. Running calls continue. Returns at once. */
 void h2_server_close(struct h2_server *server);
@@ -115,25 +106,12 @@ void h2_server_stop(struct h2_server *server, uint32_t grace_ms);
 /* Called after h2_server_stop() and the last post. Accepts NULL. */
 void h2_server_destroy(struct h2_server *server);
 
-/* Work for the server's thread, embedded in the object that it is for. */
-struct h2_post {
-    struct list link;
-    void (*run)(struct h2_post *post);
-};
-
 /* Runs `post->run(post)` once, soon. It may be posted again when it runs. */
-void h2_server_post(struct h2_server *server, struct h2_post *post);
+void h2_server_post(struct h2_server *server, struct net_task *post);
 /* As h2_server_post(), but runs the post at once on this thread if the server has few calls and its
  * thread sleeps, so that a lonely call need not wait for another thread. The caller holds no lock.
  * It may block for the time of a small send(2). */
-void h2_server_run(struct h2_server *server, struct h2_post *post);
-
-struct h2_server_stats {
-    uint64_t connections;
-    uint64_t calls;
-};
-
-void h2_server_get_stats(struct h2_server *server, struct h2_server_stats *out);
+void h2_server_run(struct h2_server *server, struct net_task *post);
 
 struct h2_call_events {
     /* One request message (a view, valid during the callback); after h2_call_receive(). */

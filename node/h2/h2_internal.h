@@ -2,7 +2,7 @@
 #ifndef RAFTOGRAM_H2_INTERNAL_H
 #define RAFTOGRAM_H2_INTERNAL_H
 
-#include "base/mailbox.h"
+#include "base/clock.h"
 #include "base/pool.h"
 #include "h2/h2.h"
 
@@ -21,74 +21,34 @@
 #define FEW_CALLS 16u
 #define MESSAGE_PREFIX_BYTES 5u /* of a gRPC message: flag and length */
 
-#define OUT_BYTES 65536u       /* frames that are written at a time */
-#define OUT_FRAME_BYTES 32768u /* one further frame */
+/* How long a client may continue sending after its answer. */
+#define LINGER_NS (3 * NS_PER_S)
 /* A call gets a turn only while the unsent messages of its connection have less than this. */
 #define UNSENT_BYTES_MAX (4u << 20)
 
-struct h2_connection;
-
-enum h2_place {
-    H2_NOWHERE,  /* a connection that is being made or closed */
-    H2_SEATED,   /* one of connections_max */
-    H2_RESERVED, /* beyond them, for a moment */
-};
-
 struct h2_server {
-    struct h2_server_options options;
+    struct h2_server_options options; /* `memory` is never NULL */
     struct h2_server_handler handler;
     int port;
-    struct listen_sockets listeners; /* none after closing */
-    int epoll_fd;
-    pthread_t thread;
-    struct tls_port *tls;   /* NULL: plain */
-    struct mailbox mailbox; /* of h2_post.link */
+    struct net_port *net;
+    struct net_loop *loop;
     atomic_bool is_closing;
-    atomic_bool is_hanging_up;
-    atomic_bool is_ending;        /* the thread ends */
-    atomic_uint_fast64_t stop_ns; /* when running calls are ended; UINT64_MAX: not stopping */
-    atomic_uint_fast64_t connection_count;
     atomic_uint_fast64_t call_count;
-    /* Guards all below, all connections and their calls. Its holder counts as the server's
-     * thread. The thread itself holds it except while it sleeps. */
-    pthread_mutex_t lock;
-    uint64_t now_ns;         /* time of the current round */
-    struct list posts;       /* posts from its own thread, by h2_post.link */
+    /* Server's thread. */
     struct list connections; /* by h2_connection.link */
-    struct list idle;        /* seated, without calls, longest idle first, by idle_link */
-    struct list reserve;     /* oldest first, by h2_connection.reserve_link */
-    struct list dirty;       /* with something to write, by h2_connection.dirty_link */
-    struct list doomed;      /* to be closed, by h2_connection.dirty_link */
-    struct list unread;      /* with decrypted bytes left, by h2_connection.unread_link */
     struct list waiting;     /* for a message, oldest first, by h2_call.waiting_link */
     uint32_t waiting_count;
-    uint32_t seated_count;
-    uint8_t visits[4096]; /* new connections until visits_until_ns, by a hash of the address */
-    uint64_t visits_until_ns;
     uint64_t inflated_bytes; /* in this round */
-    uint8_t *scratch;        /* OUT_BYTES + OUT_FRAME_BYTES: bytes that are being written */
     struct list lingering;   /* answered early, oldest first, by h2_call.linger_link */
     struct list timed;       /* with a deadline, by h2_call.timed_link */
-    uint64_t timed_ns;       /* earliest deadline, or an earlier time */
-    uint64_t tick_ns;        /* when connections are checked next */
-    uint64_t peak_bytes;     /* peak of the budget since memory was returned to the system */
-    uint64_t goodbye_ns;     /* when connections without calls are cut; 0: not yet */
-    bool is_goaway_sent;     /* to all connections */
-    bool is_stopped;         /* under stop_lock */
-    pthread_mutex_t stop_lock;
-    pthread_cond_t stopped;
+    struct net_timer timer;  /* for the calls of these three lists */
 };
 
 struct h2_connection {
     struct h2_server *server;
+    struct net_connection *net; /* NULL while its calls are closed at its end */
+    struct net_peer peer;
     struct list link;
-    struct list idle_link;
-    struct list dirty_link;
-    struct list unread_link;
-    struct list reserve_link;
-    enum h2_place place;
-    int fd;
-    struct tls_connection *tls; /* NULL: plain */
     nghttp2_session *session;
     struct list calls; /* by h2_call.link */
     uint32_t call_count;
@@ -100,24 +60,15 @@ struct h2_connection {
     uint64_t inflated_bytes; /* since its last read */
     struct list sent;        /* calls that await on_sent, by h2_call.sent_link */
     uint64_t unsent_bytes;   /* bytes of its calls' unsent messages */
-    /* Bytes that the socket did not accept; NULL: none. */
-    uint8_t *out;
-    size_t out_begin;
-    size_t out_end;
-    bool is_polling_out;
-    bool is_doomed;
+    bool is_watched; /* its deadline is near */
     bool is_greeted; /* the client's first frame arrived */
     bool is_leaving; /* is closed after everything is written */
-    bool is_warned;  /* by GOAWAY, that its time in the reserve is over */
     uint64_t born_ns;
     uint64_t heard_ns;    /* when the last bytes arrived */
-    uint64_t progress_ns; /* when bytes were last sent, or none were waiting */
+    uint64_t sent_ns; /* when the last frame was written */
     uint64_t pinged_ns;   /* time of the unanswered ping; 0: none */
     uint64_t ping_ns;     /* time of the client's last ping */
     unsigned ping_strikes;
-    char address[CLIENT_ADDRESS_BYTES_MAX]; /* of the client */
-    uint16_t port;
-    bool is_local;
     void *luggage; /* of the handler */
 };
 
@@ -143,7 +94,7 @@ struct h2_answer {
 };
 
 struct h2_call {
-    struct h2_post pump; /* queued while is_queued */
+    struct net_task pump; /* queued while is_queued */
     atomic_uint references;
     struct h2_server *server;
     /* Server's thread. */
@@ -201,14 +152,40 @@ struct h2_call {
     struct h2_answer answer;
 };
 
-/* ---- thread.c ---- */
+static inline uint64_t h2_now_ns(const struct h2_server *server)
+{
+    return net_now_ns(server->loop);
+}
 
-uint64_t h2_now_ns(void);
-/* Marks this thread as the one that does the server's work; NULL: no server's. Returns the previous
- * server. */
-const struct h2_server *h2_server_enter(const struct h2_server *server);
+/* Has the time limits of calls checked no later than `due_ns`. */
+static inline void h2_check_at(struct h2_server *server, uint64_t due_ns)
+{
+    if (due_ns < server->timer.due_ns) {
+        net_timer_set(&server->timer, due_ns);
+    }
+}
+
 /* Marks the connection as having something to write. */
-void h2_connection_mark(struct h2_connection *connection);
+static inline void h2_connection_mark(struct h2_connection *connection)
+{
+    if (connection->net != NULL) {
+        net_wake(connection->net);
+    }
+}
+
+/* A connection is trusted while one of its calls is. */
+static inline void h2_call_set_trusted(struct h2_call *call, bool is_trusted)
+{
+    struct h2_connection *connection = call->connection;
+    if (call->is_trusted == is_trusted) {
+        return;
+    }
+    call->is_trusted = is_trusted;
+    connection->trusted_count += is_trusted ? 1 : -1;
+    if (connection->net != NULL) {
+        net_trust(connection->net, connection->trusted_count > 0);
+    }
+}
 
 /* ---- memory.c ---- */
 
@@ -222,52 +199,15 @@ void h2_give(struct h2_connection *connection, uint64_t bytes);
  * and not read (CVE-2019-9514). Returns false if they are too many. */
 bool h2_hold_frames(struct h2_connection *connection);
 /* Resets the calls whose client takes no answer, if their deadline has passed or others need their
- * slots or memory. */
-void h2_reset_stalled(struct h2_connection *connection);
-
-/* ---- client.c ---- */
-
-bool h2_is_same_address(const struct h2_connection *a, const struct h2_connection *b);
-/* Returns the first connection of the address that has most; NULL if `count` is 0. The time is
- * quadratic in `count`. */
-struct h2_connection *h2_first_of_largest_crowd(struct h2_connection *const *connections,
-                                                size_t count);
-
-/* ---- strangers.c: the peers' port only ---- */
-
-/* Counts a new connection. False: its address begins too many handshakes. */
-bool h2_stranger_may_enter(struct h2_server *server, const struct sockaddr_storage *from);
-/* Returns the connection that makes room for `fd`, if `most` have no trusted call; else NULL. */
-struct h2_connection *h2_stranger_to_replace(const struct h2_server *server, int fd, uint64_t most);
-/* False if `bytes` more would exceed the share of the connection's address. */
+ * slots or memory. Returns true if some answer waits for the client. */
+bool h2_reset_stalled(struct h2_connection *connection);
+/* On the peers' port: false if `bytes` more would exceed the share of the connection's address. */
 bool h2_stranger_may_hold(const struct h2_connection *connection, uint64_t bytes);
-
-/* ---- listener.c ---- */
-
-/* Errors: those of listen_sockets_open(). */
-int h2_listen(struct h2_server *server, struct listen_fault *fault);
-/* Accepts the connections that wait at the listening sockets. */
-void h2_accept(struct h2_server *server);
-/* Seats or closes the connections whose time in the reserve is over. */
-void h2_tick_reserve(struct h2_server *server);
 
 /* ---- connection.c ---- */
 
-/* Takes ownership of `fd`, also on error. Errors: ERR_NOMEM, ERR_IO. */
-int h2_connection_create(struct h2_server *server, int fd, const struct sockaddr_storage *from,
-                         enum h2_place place);
-void h2_connection_move(struct h2_connection *connection, enum h2_place place);
-void h2_connection_ready(struct h2_connection *connection, uint32_t events);
-/* Handles the bytes that were decrypted and not read. */
-void h2_connection_read_on(struct h2_connection *connection);
-/* Tells the client that nothing more is sent. */
-void h2_connection_hang_up(struct h2_connection *connection);
-void h2_connection_flush(struct h2_connection *connection);
-/* Marks the connection to be closed at the end of the round. */
-void h2_connection_doom(struct h2_connection *connection);
-void h2_connection_destroy(struct h2_connection *connection);
-/* Pings the client. Dooms the connection if it is dead, stuck or silent. */
-void h2_connection_tick(struct h2_connection *connection, uint64_t now_ns);
+/* `context` is the server. */
+void h2_connection_open(void *context, struct net_connection *net);
 
 /* ---- ping.c ---- */
 
@@ -305,7 +245,7 @@ void h2_call_wake(struct h2_call *call);
 
 extern struct pool h2_calls; /* of h2_call */
 
-void h2_call_pump(struct h2_post *post);
+void h2_call_pump(struct net_task *post);
 /* Answers in HTTP alone, such as 415. */
 void h2_call_refuse(struct h2_call *call, const char *http_status, const char *message);
 /* Releases the bytes and gives their share of the budget back. */

@@ -4,18 +4,18 @@
 #include "base/check.h"
 #include "base/clock.h"
 
+#include <string.h>
+
 #define STALL_NS (10 * NS_PER_S)
 #define FRAME_BYTES 192u /* of a control frame in nghttp2's queue */
 #define FRAMES_FREE 64u
 #define FRAMES_OF_CALL 3u /* headers, trailers, a window */
 #define FRAMES_MAX 8192u
+#define ADDRESS_SHARE 4u /* on the peers' port, one address uses at most this part of the memory */
 
 bool h2_take(struct h2_connection *connection, uint64_t bytes, bool is_large)
 {
     struct budget *memory = connection->server->options.memory;
-    if (memory == NULL) {
-        return true;
-    }
     uint64_t share = memory->limit_bytes / CONNECTION_SHARE;
     uint64_t kept = is_large ? memory->limit_bytes / KEPT_SHARE : 0;
     if (atomic_load(&connection->held_bytes) + bytes > share ||
@@ -28,16 +28,14 @@ bool h2_take(struct h2_connection *connection, uint64_t bytes, bool is_large)
 
 void h2_take_over(struct h2_connection *connection, uint64_t bytes)
 {
-    if (connection->server->options.memory != NULL) {
-        budget_take_over(connection->server->options.memory, bytes);
-        atomic_fetch_add(&connection->held_bytes, bytes);
-    }
+    budget_take_over(connection->server->options.memory, bytes);
+    atomic_fetch_add(&connection->held_bytes, bytes);
 }
 
 void h2_give(struct h2_connection *connection, uint64_t bytes)
 {
     struct budget *memory = connection->server->options.memory;
-    if (memory != NULL && bytes > 0) {
+    if (bytes > 0) {
         uint64_t before = atomic_fetch_sub(&connection->held_bytes, bytes);
         CHECK(before >= bytes);
         budget_give(memory, bytes);
@@ -84,8 +82,20 @@ bool h2_call_keep(struct h2_call *call, uint64_t bytes)
 bool h2_call_is_crowded(const struct h2_call *call)
 {
     const struct budget *memory = call->server->options.memory;
-    return memory != NULL && call->connection != NULL &&
+    return call->connection != NULL &&
            atomic_load(&call->connection->held_bytes) > memory->limit_bytes / CONNECTION_SHARE / 2;
+}
+
+bool h2_stranger_may_hold(const struct h2_connection *connection, uint64_t bytes)
+{
+    const struct h2_server *server = connection->server;
+    LIST_FOR_EACH (link, &server->connections) {
+        const struct h2_connection *other = LIST_ENTRY(link, struct h2_connection, link);
+        if (strcmp(connection->peer.address, other->peer.address) == 0) {
+            bytes += atomic_load(&other->held_bytes);
+        }
+    }
+    return bytes <= server->options.memory->limit_bytes / ADDRESS_SHARE;
 }
 
 /* ---- answers that are not taken ---- */
@@ -95,24 +105,26 @@ static bool is_in_the_way(const struct h2_call *call)
 {
     const struct h2_server *server = call->server;
     struct budget *memory = server->options.memory;
-    if (server->now_ns < call->unsent_ns + STALL_NS) {
+    if (h2_now_ns(server) < call->unsent_ns + STALL_NS) {
         return false;
     }
     uint64_t bytes = call->held_bytes + call->kept_bytes + call->outgoing.held_bytes;
     bool are_slots_short = atomic_load(&server->call_count) > server->options.waiting_max / 4 * 3;
-    bool is_memory_short = memory != NULL && budget_is_short(memory);
-    return server->now_ns > call->deadline_ns ||
+    bool is_memory_short = budget_is_short(memory);
+    return h2_now_ns(server) > call->deadline_ns ||
            (call->is_finishing && (are_slots_short || server->options.is_for_peers)) ||
            (bytes > call->base_bytes && is_memory_short);
 }
 
-void h2_reset_stalled(struct h2_connection *connection)
+bool h2_reset_stalled(struct h2_connection *connection)
 {
+    bool is_waiting = false;
     LIST_FOR_EACH (link, &connection->calls) {
         struct h2_call *call = LIST_ENTRY(link, struct h2_call, link);
         if (call->unsent_ns == 0 || call->is_answered) {
             continue;
         }
+        is_waiting = true;
         pthread_mutex_lock(&call->lock);
         bool is_due = is_in_the_way(call);
         pthread_mutex_unlock(&call->lock);
@@ -124,4 +136,5 @@ void h2_reset_stalled(struct h2_connection *connection)
             h2_connection_mark(connection);
         }
     }
+    return is_waiting;
 }

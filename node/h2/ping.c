@@ -24,7 +24,7 @@ void h2_connection_on_ping(struct h2_connection *connection, const nghttp2_frame
         }
         return;
     }
-    uint64_t now_ns = connection->server->now_ns;
+    uint64_t now_ns = h2_now_ns(connection->server);
     /* Half of the configured interval: the network shortens gaps between pings. */
     uint64_t least_ns = connection->server->options.ping_interval_min_ms * NS_PER_MS / 2;
     bool is_early = connection->ping_ns != 0 && now_ns < connection->ping_ns + least_ns;

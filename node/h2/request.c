@@ -62,7 +62,7 @@ static bool begins_with(const uint8_t *name, size_t size, const char *wanted)
 static void take_timeout(struct h2_call *call, struct bytes value)
 {
     uint64_t timeout_ns;
-    uint64_t now_ns = call->server->now_ns;
+    uint64_t now_ns = h2_now_ns(call->server);
     if (!h2_parse_timeout(value, &timeout_ns)) {
         call->is_timeout_bad = true;
     } else if (timeout_ns < UINT64_MAX - now_ns) {

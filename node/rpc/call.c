@@ -27,7 +27,7 @@ struct rpc_call {
     struct rpc_proof proof;
     char peer[H2_ENDPOINT_BYTES_MAX];
     struct rpc_due due;
-    struct h2_post read;
+    struct net_task read;
     /* Loop's thread. */
     struct rpc_call_events events;
     bool is_announced;
@@ -224,7 +224,7 @@ static void read_on_and_unlock(struct rpc_call *call)
     }
 }
 
-static void on_read(struct h2_post *post)
+static void on_read(struct net_task *post)
 {
     struct rpc_call *call = CONTAINER_OF(post, struct rpc_call, read);
     pthread_mutex_lock(&call->lock);

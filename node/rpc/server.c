@@ -93,8 +93,7 @@ int rpc_server_create(struct rpc_loop *loop, const struct rpc_server_options *op
         .inflated_bytes_max = RPC_INFLATED_BYTES_MAX,
         .metadata_bytes_max = options->metadata_bytes_max,
         .streams_max = STREAMS_MAX,
-        .connections_max = H2_STRANGERS_MAX,
-        .waiting_max = UINT32_MAX, /* the two above bound it; the oldest may be a member's */
+        .waiting_max = UINT32_MAX, /* the reserve bounds it; the oldest may be a member's */
         .message_wait_ms = MESSAGE_WAIT_MS,
         .keepalive_ms = options->keepalive_ms,
         .ping_interval_min_ms = options->ping_interval_min_ms,

@@ -229,8 +229,7 @@ static void refuse_plain_http(struct tls_connection *connection)
                                  "content-length: 51\r\n"
                                  "connection: close\r\n\r\n"
                                  "{\"error\":\"this port speaks TLS: use https or wss\"}\n";
-    /* Not send(2), which the HTTP frontend replaces by what encrypts. */
-    (void)sendto(connection->fd, answer, sizeof(answer) - 1, MSG_NOSIGNAL | MSG_DONTWAIT, NULL, 0);
+    (void)send(connection->fd, answer, sizeof(answer) - 1, MSG_NOSIGNAL | MSG_DONTWAIT);
     refuse(connection);
 }
 
@@ -290,13 +289,12 @@ void tls_connection_destroy(struct tls_connection *connection)
     }
 }
 
-static ssize_t receive(struct tls_connection *connection, void *data, size_t size, bool is_peek)
+static ssize_t receive(struct tls_connection *connection, void *data, size_t size)
 {
     size_t count = 0;
     ERR_clear_error();
     errno = 0;
-    int rc = is_peek ? SSL_peek_ex(connection->ssl, data, size, &count)
-                     : SSL_read_ex(connection->ssl, data, size, &count);
+    int rc = SSL_read_ex(connection->ssl, data, size, &count);
     bool is_socket_empty = errno == EAGAIN;
     int error = rc == 1 ? SSL_ERROR_NONE : SSL_get_error(connection->ssl, rc);
     connection->wants_out = error == SSL_ERROR_WANT_WRITE;
@@ -320,7 +318,7 @@ static ssize_t receive(struct tls_connection *connection, void *data, size_t siz
     }
 }
 
-ssize_t tls_receive(struct tls_connection *connection, void *data, size_t size, bool is_peek)
+ssize_t tls_receive(struct tls_connection *connection, void *data, size_t size)
 {
     if (connection->state == TLS_SILENT) {
         ssize_t rc = greet(connection);
@@ -333,9 +331,9 @@ ssize_t tls_receive(struct tls_connection *connection, void *data, size_t size, 
     }
     switch (connection->state) {
     case TLS_OPEN:
-        return receive(connection, data, size, is_peek);
+        return receive(connection, data, size);
     case TLS_PLAIN:
-        return recvfrom(connection->fd, data, size, is_peek ? MSG_PEEK : 0, NULL, NULL);
+        return recv(connection->fd, data, size, 0);
     case TLS_DRAINING:
         return drain(connection);
     default:

@@ -13,7 +13,7 @@
  * resumption and no renegotiation: each connection verifies anew, by the certificates of now.
  *
  * Reading order: material.c (files), chain.c (validity), identity.c (struct tls), connection.c,
- * nodes.c (certificates of nodes), exchange.c (a client for the self-test). */
+ * nodes.c (certificates of nodes). */
 #ifndef RAFTOGRAM_TLS_H
 #define RAFTOGRAM_TLS_H
 
@@ -90,9 +90,8 @@ struct tls_client {
 int tls_connection_create(struct tls_port *port, int fd, struct tls_connection **out);
 /* Sends nothing and leaves the socket alone, which may be closed already. Accepts NULL. */
 void tls_connection_destroy(struct tls_connection *connection);
-/* Returns as recv(2): bytes, 0 at the end, or -1 with errno (EAGAIN: nothing yet). `is_peek` leaves
- * the bytes there. */
-ssize_t tls_receive(struct tls_connection *connection, void *data, size_t size, bool is_peek);
+/* Returns as recv(2): bytes, 0 at the end, or -1 with errno (EAGAIN: nothing yet). */
+ssize_t tls_receive(struct tls_connection *connection, void *data, size_t size);
 /* Returns as send(2). After EAGAIN the next call must begin with the same bytes. */
 ssize_t tls_send(struct tls_connection *connection, const void *data, size_t size);
 /* Tells the client that nothing more is sent. Before shutdown(2) and close(2). */
@@ -109,13 +108,5 @@ bool tls_is_open(const struct tls_connection *connection);
 bool tls_is_plain(const struct tls_connection *connection);
 /* NULL: the client showed no certificate. Valid as long as the connection. */
 const struct tls_client *tls_connection_client(const struct tls_connection *connection);
-
-/* ---- the self-test ---- */
-
-/* Sends `request` over `fd`, a connected blocking socket, and reads what comes until the other side
- * ends, `answer` is full or `timeout_ms` is over. With TLS, any certificate will do: the other side
- * is this process. Errors: ERR_IO (nothing came), ERR_NOMEM. */
-int tls_exchange(int fd, bool is_tls, const char *request, char *answer, size_t answer_size,
-                 uint32_t timeout_ms);
 
 #endif

@@ -1,7 +1,7 @@
 /* The query of an event stream, a line end, then a Last-Event-ID, of any bytes: what is accepted
  * makes an id that brings the same cursor back. */
 #include "../../frontends/http/events/cursor.c"
-#include "../../frontends/http/http_head.c"
+#include "../../node/http1/http_head.c"
 
 #include "base/check.h"
 

@@ -1,53 +1,15 @@
 /* A client's stream from any bytes: which requests it holds, and where each one ends, does not
- * depend on the pieces that it comes in; and what libwebsockets gets in their place is one of the
- * two requests of our own, whatever the client wrote. */
-#include "../../frontends/http/http_body.c"
-#include "../../frontends/http/http_filter.c"
-#include "../../frontends/http/http_head.c"
+ * depend on the pieces that it comes in. */
 #include "../../frontends/http/origin.c"
+#include "../../node/http1/http_body.c"
+#include "../../node/http1/http_filter.c"
+#include "../../node/http1/http_head.c"
 
 #include "base/check.h"
 
 #include <stdlib.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-static const char plain[] = "GET / HTTP/1.1\r\n\r\n";
-
-/* As ws_upgrade.c has it. */
-static bool is_key(struct bytes key)
-{
-    const unsigned char *data = key.data;
-    for (size_t i = 0; i < key.size; i++) {
-        if (!isalnum(data[i]) && data[i] != '+' && data[i] != '/' && data[i] != '=') {
-            return false;
-        }
-    }
-    return key.size == 24;
-}
-
-/* It reads as one request again, with no body and nothing behind it. */
-static void check_given(const struct http_filter *filter, bool is_upgrade)
-{
-    char given[HTTP_GIVEN_BYTES_MAX];
-    size_t size = http_filter_give(filter, is_upgrade, given);
-    struct http_filter again;
-    http_filter_init(&again);
-    CHECK(http_filter_take(&again, (struct bytes){given, size}) == size);
-    CHECK(is_upgrade || bytes_equal((struct bytes){given, size}, bytes_of_text(plain)));
-    if (is_upgrade) { /* the other one needs no Host: libwebsockets does not ask */
-        const struct http_head *head = &again.head;
-        CHECK(again.state == HTTP_FILTER_REQUEST);
-        CHECK(head->status == 0);
-        CHECK(head->method == HTTP_METHOD_GET);
-        CHECK(bytes_equal(head->path, bytes_of_text("/ws")));
-        CHECK(bytes_equal(head->websocket_key, filter->head.websocket_key));
-        CHECK(head->body_size == 0 && !head->has_length && !head->is_chunked);
-        CHECK(head->wants_websocket && head->has_connection_upgrade);
-        CHECK(head->offers_subprotocol == filter->head.offers_subprotocol);
-    }
-    http_filter_finish(&again);
-}
 
 static void check_head(const struct http_head *head)
 {
@@ -84,7 +46,7 @@ static void follow(struct bytes in, size_t piece, struct buf *out)
     struct http_filter filter;
     size_t taken = 0;
     http_filter_init(&filter);
-    while (taken < in.size && filter.state != HTTP_FILTER_DRAIN) {
+    while (taken < in.size) {
         size_t left = in.size - taken;
         size_t count = http_filter_take(
             &filter, (struct bytes){(const char *)in.data + taken, piece < left ? piece : left});
@@ -94,11 +56,10 @@ static void follow(struct bytes in, size_t piece, struct buf *out)
         if (filter.state == HTTP_FILTER_REQUEST) {
             check_head(&filter.head);
             note(&filter, taken, out);
-            check_given(&filter, false);
-            if (filter.head.status == 0 && is_key(filter.head.websocket_key)) {
-                check_given(&filter, true);
+            if (http_filter_is_last(&filter)) {
+                break;
             }
-            http_filter_next(&filter, http_filter_is_last(&filter));
+            http_filter_next(&filter);
         }
     }
     http_filter_finish(&filter);

@@ -1,6 +1,6 @@
 /* Whatever a client sends in a WebSocket message: it is read, or refused with a code; ids that are
  * accepted can be echoed as JSON. */
-#include "../../frontends/http/jsonrpc.c"
+#include "../../frontends/common/jsonrpc.c"
 
 #include <stdint.h>
 #include <stdlib.h>

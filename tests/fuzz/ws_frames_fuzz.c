@@ -1,6 +1,6 @@
 /* A client's WebSocket stream from any bytes: what is left of it does not depend on the pieces that
  * it comes in, and has no fault any more. */
-#include "../../frontends/http/ws_frames.c"
+#include "../../frontends/ws/ws_frames.c"
 
 #include "base/buf.h"
 #include "base/check.h"

@@ -22,8 +22,7 @@ ALLOWED = {
     # A server owns its calls, and the last call ends the server.
     "rpc": [{"call", "server"}],
     # One connection: who it is, what it sends, its calls and its subscriptions.
-    "frontend_http": [{"ws", "ws_call", "ws_login", "ws_presence", "ws_send", "ws_subscription",
-                       "ws_upgrade"}],
+    "frontend_ws": [{"ws", "ws_call", "ws_login", "ws_presence", "ws_send", "ws_subscription"}],
 }
 
 

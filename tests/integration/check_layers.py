@@ -25,8 +25,10 @@ MAY_INCLUDE = {
     "backup": {"base", "storage", "store"},
     "chat": {"base", "store"},
     "json": {"base", "proto"},
+    "net": {"base", "tls"},
+    "http1": {"base", "net"},
     "rpc": {"base", "tls", "h2"},
-    "h2": {"base", "tls"},
+    "h2": {"base", "net"},
     "config": {"base", "auth"},
     "peer": {"base", "rpc", "json", "raft", "tls", "proto"},
     "driver": {"base", "raft", "storage", "store", "backup", "chat", "peer"},
@@ -34,7 +36,10 @@ MAY_INCLUDE = {
     "dispatch": {"auth", "base", "json", "proto", "chat", "driver", "presence"},
     "health": {"proto"},
     "frontend_grpc": {"base", "json", "h2", "proto", "dispatch", "health"},
-    "frontend_http": {"base", "json", "tls", "proto", "dispatch", "health"},
+    "frontend_common": {"base", "json", "net", "proto", "dispatch"},
+    "frontend_ws": {"base", "json", "net", "http1", "proto", "frontend_common"},
+    "frontend_http": {"base", "json", "http1", "proto", "dispatch", "health", "frontend_common",
+                      "frontend_ws"},
     "ctl": {"base", "auth", "backup", "json", "rpc", "proto"},
 }
 PROGRAM = "daemon"
@@ -47,6 +52,9 @@ ONLY_HEADERS = {
     ("peer", "raft"): {"node/raft/raft.h"},
     ("frontend_grpc", "dispatch"): {"node/dispatch/dispatch.h", "node/dispatch/frontend.h",
                                     "node/dispatch/login.h"},
+    ("frontend_common", "dispatch"): {"node/dispatch/dispatch.h", "node/dispatch/frontend.h",
+                                      "node/dispatch/login.h"},
+    ("frontend_http", "frontend_ws"): {"frontends/ws/ws.h"},
     ("frontend_http", "dispatch"): {"node/dispatch/dispatch.h", "node/dispatch/frontend.h",
                                     "node/dispatch/login.h"},
 }
@@ -64,7 +72,8 @@ FOREIGN = {
     "jwt.h": {"auth"},
     "argon2.h": {"auth"},
     "yaml.h": {"config"},
-    "libwebsockets.h": {"frontend_http"},
+    "ev.h": {"net"},
+    "libwebsockets.h": {"frontend_ws"},
     "systemd/": {PROGRAM},
 }
 

@@ -2,7 +2,6 @@
  * every limit. */
 #include "health/health.h"
 
-#include "../body.h"
 #include "connect.h"
 #include "json/json.h"
 
@@ -45,9 +44,9 @@ void connect_check_health(const struct request *request, const struct connect_re
     ProtobufCMessage *message;
     struct dispatch_status status;
     bool is_text = false;
-    int rc = connect_decode(session, call, buf_bytes(&session->wire.filter.content), &message,
+    int rc = connect_decode(session, call, buf_bytes(&session->http.filter.content), &message,
                             &is_text, &status);
-    body_drop(session);
+    http1_drop_body(&session->http);
     if (rc != 0) {
         connect_answer_status(&status, answer);
         return;

@@ -1,12 +1,9 @@
 /* Decodes request messages: JSON or protobuf, compressed or not. */
-#include "../body.h"
-#include "../params.h"
 #include "base/errors.h"
+#include "base/gzip.h"
+#include "common/params.h"
 #include "connect.h"
 
-/* The JSON tree of a message; see ws_call.c. */
-#define TREE_FACTOR 8
-#define TREE_PART 4
 #define PROBE_BYTES_MAX 64 /* a probe of this size is decoded at every bound */
 
 static int decode_json(struct http_frontend *frontend, const struct dispatch_method *method,
@@ -15,13 +12,12 @@ static int decode_json(struct http_frontend *frontend, const struct dispatch_met
 {
     json_t *root;
     struct json_error fault;
-    size_t bytes = memory_part(frontend, TREE_PART, TREE_FACTOR * text.size);
+    size_t bytes = client_tree_bytes(&frontend->host, text.size);
     /* Health/Check is the only method that dispatch does not know. */
     bool is_probe = method->id == DISPATCH_STATUS || method->id == DISPATCH_METHOD_COUNT;
     if (is_probe && text.size <= PROBE_BYTES_MAX) {
-        memory_take_over(frontend, bytes);
-    } else if (!memory_take(frontend, bytes)) {
-        memory_note_want(frontend);
+        budget_take_over(frontend->host.memory, bytes);
+    } else if (!budget_take(frontend->host.memory, bytes)) {
         return ERR_NOMEM;
     }
     int rc = json_parse(text, &root, &fault);
@@ -29,7 +25,7 @@ static int decode_json(struct http_frontend *frontend, const struct dispatch_met
         rc = params_decode(method, root, out, is_text, &fault);
         json_decref(root);
     }
-    memory_give(frontend, bytes);
+    budget_give(frontend->host.memory, bytes);
     if (rc == ERR_INVALID) {
         dispatch_status_of_json(method, fault.text, status);
     }
@@ -45,7 +41,8 @@ int connect_decode(const struct session *session, const struct connect_request *
     dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
                         "this node has no memory left for the call: try again later");
     if (call->is_packed && body.size > 0) { /* the protocol never decompresses an empty one */
-        rc = body_unpack(session, body, &plain);
+        buf_init(&plain, session->frontend->options.max_frame_bytes);
+        rc = gzip_inflate(body, &plain);
         body = buf_bytes(&plain);
     }
     if (rc == ERR_CORRUPT) {
@@ -54,7 +51,7 @@ int connect_decode(const struct session *session, const struct connect_request *
     } else if (rc == ERR_FULL) {
         dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, NULL,
                             "when decompressed, the message is %s",
-                            body_too_large_text(session->frontend));
+                            session->frontend->host.too_large_text);
     } else if (rc == 0 && call->is_json) {
         rc = decode_json(session->frontend, call->method, body, out, is_text, status);
     } else if (rc == 0) {

@@ -1,9 +1,8 @@
 /* Subscribe, as a stream of envelopes: a byte of flags, four of length, then the message. The last
  * envelope holds the error, if there was one. */
-#include "../body.h"
-#include "../stream/feed.h"
 #include "base/clock.h"
 #include "base/errors.h"
+#include "common/feed.h"
 #include "connect.h"
 
 #include <stdlib.h>
@@ -12,23 +11,15 @@
 #define ENVELOPE_BYTES 5
 #define FLAG_PACKED 1
 #define FLAG_END 2
-#define PIECE_BYTES (64u << 10) /* of a page that are sent at once */
-#define STALL_MS 60000          /* limit of a client that takes nothing */
 
 struct connect_feed {
-    struct responder responder;
+    struct http1_responder responder;
+    struct session *session;
     struct feed feed;
+    struct feed_source source;
     const char *content_type;
-    struct buf piece;    /* to be sent */
-    struct bytes unsent; /* the rest of the present page */
-    bool has_head;       /* it was sent */
-    bool is_open;        /* the cursor is in place */
-    bool is_sending;     /* the socket has not taken the last piece */
-    bool is_over;        /* the stream ends after the present page, with: */
-    struct buf end;      /* the last envelope */
-    bool is_end_sent;
-    uint64_t deadline_ns; /* UINT64_MAX: none */
-    uint64_t sent_ns;     /* begin of the last piece */
+    bool has_head;  /* it was sent */
+    struct buf end; /* the last envelope, which follows the present page; empty: it goes on */
 };
 
 static void append_envelope(struct buf *out, uint8_t flags, size_t size)
@@ -73,112 +64,53 @@ void connect_envelop_error(const struct http_head *head, struct answer *answer)
 
 /* ---- sending ---- */
 
-/* Wakes the responder when a page arrives, a client is late, or the call's time is over. */
-static void set_deadline(struct connect_feed *stream, uint64_t now_ns)
-{
-    uint64_t left_ms = STALL_MS;
-    if (stream->deadline_ns != UINT64_MAX) {
-        uint64_t until_end_ms =
-            stream->deadline_ns > now_ns ? (stream->deadline_ns - now_ns) / NS_PER_MS + 1 : 1;
-        left_ms = until_end_ms < left_ms ? until_end_ms : left_ms;
-    }
-    session_set_deadline_ms(stream->responder.session, left_ms);
-}
-
-static int write_head(struct connect_feed *stream)
+static void write_head(struct connect_feed *stream)
 {
     struct answer answer = {.status = 200, .content_type = stream->content_type, .is_stream = true};
-    stream->has_head = true;
-    stream->is_sending = true;
-    int rc = session_answer(stream->responder.session, &answer);
-    set_deadline(stream, clock_monotonic_ns(clock_system()));
-    return rc;
-}
-
-/* Takes the next part of the page, whose envelope is in the piece already; then the end. */
-static void fill(struct connect_feed *stream)
-{
-    struct bytes *unsent = &stream->unsent;
-    size_t size = unsent->size < PIECE_BYTES ? unsent->size : PIECE_BYTES;
-    if (size > 0) {
-        buf_append(&stream->piece, unsent->data, size);
-        *unsent = (struct bytes){(const char *)unsent->data + size, unsent->size - size};
-        if (unsent->size == 0 && !stream->is_over) {
-            feed_take_next(&stream->feed);
-        }
-    } else if (stream->is_over && !stream->is_end_sent) {
-        buf_append(&stream->piece, stream->end.data, stream->end.size);
-        stream->is_end_sent = true;
+    if (!stream->has_head) {
+        stream->has_head = true;
+        session_answer(stream->session, &answer);
     }
 }
 
-static int write_stream(struct responder *responder)
+static void on_writable(struct http1_responder *responder)
 {
     struct connect_feed *stream = CONTAINER_OF(responder, struct connect_feed, responder);
-    feed_note_progress(&stream->feed);
-    struct session *session = responder->session;
-    if (!stream->has_head) {
-        return stream->is_open || stream->is_over ? write_head(stream) : 0;
-    }
-    stream->is_sending = false;
-    fill(stream);
-    if (buf_failed(&stream->piece) || buf_failed(&stream->end)) {
-        return -1;
-    }
-    if (stream->piece.size > 0) {
-        stream->is_sending = true;
-        stream->sent_ns = clock_monotonic_ns(clock_system());
-        int rc = session_send(session, buf_bytes(&stream->piece));
-        buf_finish(&stream->piece);
-        return rc;
-    }
-    if (stream->is_end_sent) {
-        int rc = session_end_stream(session);
+    struct http1 *http = &stream->session->http;
+    feed_next(&stream->feed);
+    if (stream->end.size > 0 && http->responder == responder) {
+        http1_send(http, buf_bytes(&stream->end), (struct bytes){0});
+        http1_end_stream(http);
         feed_close(&stream->feed);
-        return rc;
-    }
-    return 0;
-}
-
-static void wake(struct connect_feed *stream)
-{
-    if (stream->responder.session != NULL && !stream->is_sending) {
-        session_wake(stream->responder.session);
     }
 }
 
 static void end(struct connect_feed *stream, const struct dispatch_status *status)
 {
-    if (!stream->is_over) {
-        stream->is_over = true;
-        append_end(&stream->end, status);
-        wake(stream);
+    if (stream->end.size > 0) {
+        return;
     }
+    write_head(stream);
+    append_end(&stream->end, status);
+    if (buf_failed(&stream->end)) {
+        net_close(stream->session->http.net);
+    }
+    net_wake(stream->session->http.net);
 }
 
-static int on_late(struct responder *responder)
+static void on_late(struct http1_responder *responder)
 {
-    struct connect_feed *stream = CONTAINER_OF(responder, struct connect_feed, responder);
-    uint64_t now_ns = clock_monotonic_ns(clock_system());
-    if (stream->is_sending && now_ns >= stream->sent_ns + STALL_MS * NS_PER_MS) {
-        return -1;
-    }
-    if (now_ns >= stream->deadline_ns) {
-        struct dispatch_status status;
-        dispatch_status_set(&status, DISPATCH_DEADLINE_EXCEEDED, NULL, "the deadline passed");
-        stream->deadline_ns = UINT64_MAX;
-        end(stream, &status);
-    }
-    set_deadline(stream, now_ns);
-    return 0;
+    struct dispatch_status status;
+    dispatch_status_set(&status, DISPATCH_DEADLINE_EXCEEDED, NULL, "the deadline passed");
+    end(CONTAINER_OF(responder, struct connect_feed, responder), &status);
 }
 
-static void on_gone(struct responder *responder)
+static void on_gone(struct http1_responder *responder)
 {
     feed_close(&CONTAINER_OF(responder, struct connect_feed, responder)->feed);
 }
 
-static void on_close(struct responder *responder)
+static void on_drain(struct http1_responder *responder)
 {
     struct dispatch_status status;
     dispatch_status_set(&status, DISPATCH_UNAVAILABLE, "DRAINING",
@@ -186,45 +118,38 @@ static void on_close(struct responder *responder)
     end(CONTAINER_OF(responder, struct connect_feed, responder), &status);
 }
 
-static const struct responder_kind stream_kind = {
-    .write = write_stream, .late = on_late, .gone = on_gone, .close = on_close};
-
 /* ---- the feed ---- */
 
-static void on_opened(struct feed *feed, struct feed_source *source)
+static void on_opened(struct feed_source *source)
 {
-    struct connect_feed *stream = CONTAINER_OF(feed, struct connect_feed, feed);
-    (void)source;
-    stream->is_open = true;
-    wake(stream);
+    write_head(CONTAINER_OF(source, struct connect_feed, source));
+    feed_start(source);
 }
 
-static void on_page(struct feed *feed)
+static void on_page(struct feed_source *source, struct bytes encoded, size_t message_count)
 {
-    struct connect_feed *stream = CONTAINER_OF(feed, struct connect_feed, feed);
-    if (!stream->is_over) {
-        stream->unsent = dispatch_page_encoded(feed->current->page, feed->format);
-        append_envelope(&stream->piece, 0, stream->unsent.size);
-        feed->frontend->streamed_messages_total +=
-            dispatch_page_count(feed->current->page, feed->format);
-        wake(stream);
+    struct connect_feed *stream = CONTAINER_OF(source, struct connect_feed, source);
+    uint8_t envelope[8]; /* ends with the flags, which are 0, and the size */
+    if (stream->end.size == 0) {
+        store_u64_be(envelope, encoded.size);
+        http1_send(&stream->session->http,
+                   (struct bytes){envelope + sizeof(envelope) - ENVELOPE_BYTES, ENVELOPE_BYTES},
+                   encoded);
+        stream->session->frontend->streamed_messages_total += message_count;
     }
 }
 
-static void on_ended(struct feed *feed, struct feed_source *source)
+static void on_ended(struct feed_source *source, const struct dispatch_status *status)
 {
-    end(CONTAINER_OF(feed, struct connect_feed, feed), &source->status);
+    end(CONTAINER_OF(source, struct connect_feed, source), status);
 }
 
-static void on_closed(struct feed *feed)
+static void on_closed(struct feed_source *source)
 {
-    struct connect_feed *stream = CONTAINER_OF(feed, struct connect_feed, feed);
-    struct http_frontend *frontend = feed->frontend;
-    buf_finish(&stream->piece);
+    struct connect_feed *stream = CONTAINER_OF(source, struct connect_feed, source);
+    stream->session->frontend->stream_count--;
     buf_finish(&stream->end);
     free(stream);
-    frontend->works--;
-    frontend_check_empty(frontend);
 }
 
 static const struct feed_events feed_events = {
@@ -277,27 +202,24 @@ static enum dispatch_page_format format_of(const struct connect_request *call, b
 static int begin(struct session *session, const struct connect_request *call,
                  ProtobufCMessage *message, enum dispatch_page_format format)
 {
-    struct http_frontend *frontend = session->frontend;
     struct connect_feed *stream = calloc(1, sizeof(*stream));
     if (stream == NULL) {
         protobuf_c_message_free_unpacked(message, NULL);
         return ERR_NOMEM;
     }
-    int rc =
-        feed_open(&stream->feed, frontend, &feed_events, &session->caller, &message, 1, format);
-    if (rc != 0) {
+    feed_init(&stream->feed, &session->client, &feed_events);
+    if (feed_add(&stream->feed, &stream->source, message, format) != 0) {
         free(stream);
-        return rc;
+        return ERR_NOMEM;
     }
-    uint64_t now_ns = clock_monotonic_ns(clock_system());
-    stream->feed.responder = &stream->responder;
-    stream->responder.kind = &stream_kind;
+    stream->session = session;
+    stream->responder = (struct http1_responder){
+        .writable = on_writable, .late = on_late, .gone = on_gone, .drain = on_drain};
     stream->content_type = type_of(call);
-    stream->deadline_ns = call->has_timeout ? now_ns + call->timeout_ms * NS_PER_MS : UINT64_MAX;
-    frontend->works++;
-    session->wire.is_stream = true;
-    session_defer(session, &stream->responder, 0);
-    set_deadline(stream, now_ns);
+    session->frontend->stream_count++;
+    http1_defer(&session->http, &stream->responder,
+                call->has_timeout ? session_now_ns(session) + call->timeout_ms * NS_PER_MS
+                                  : NET_NEVER);
     return 0;
 }
 
@@ -309,11 +231,11 @@ bool connect_stream(const struct request *request, struct connect_request *call,
     ProtobufCMessage *message;
     struct dispatch_status status;
     bool is_text = false;
-    int rc = open_envelope(buf_bytes(&session->wire.filter.content), call, &text, &status);
+    int rc = open_envelope(buf_bytes(&session->http.filter.content), call, &text, &status);
     if (rc == 0) {
         rc = connect_decode(session, call, text, &message, &is_text, &status);
     }
-    body_drop(session);
+    http1_drop_body(&session->http);
     if (rc == 0) {
         rc = begin(session, call, message, format_of(call, is_text));
         dispatch_status_set(&status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",

@@ -1,8 +1,8 @@
 /* Reads and writes the cursors of event streams. */
 #include "cursor.h"
 
-#include "../http_head.h"
 #include "base/errors.h"
+#include "http1/http_head.h"
 
 #include <ctype.h>
 #include <inttypes.h>

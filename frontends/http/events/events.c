@@ -2,8 +2,8 @@
 #include "events.h"
 
 #include "../connect/connect.h"
-#include "../stream/feed.h"
 #include "base/errors.h"
+#include "common/feed.h"
 #include "cursor.h"
 #include "raftogram/v1/messaging.pb-c.h"
 #include "split.h"
@@ -12,23 +12,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define COMMENT_S 15                /* interval of comments, which keep proxies from hanging up */
-#define STALLS_MAX 4                /* intervals without progress before the connection ends */
+#define COMMENT_NS (15 * NS_PER_S)  /* interval of comments, which keep proxies from hanging up */
 #define RETRY_MS 1000               /* time until the browser comes back */
 #define REFUSED_RETRY_MS 2000       /* the same after a refusal at a limit */
 #define EVENT_BYTES_MAX (64u << 10) /* events are gathered up to this size, then sent together */
 
 struct events {
-    struct responder responder;
-    struct feed feed;
+    struct http1_responder responder;
+    struct session *session;
     struct cursor cursor;
-    struct buf piece;    /* memory in which events are built */
     struct bytes unsent; /* the rest of the present page */
-    bool has_head;       /* it was sent */
-    bool is_sending;     /* the socket has not taken the last piece */
-    bool is_over;        /* the stream ends when the last piece is sent */
     bool is_cursor_sent;
-    unsigned stalls;
+    struct feed feed;
+    struct feed_source sources[]; /* one for each channel of the cursor */
 };
 
 /* ---- texts ---- */
@@ -36,7 +32,7 @@ struct events {
 static void append_message(struct events *events, struct bytes message, struct buf *out)
 {
     const struct cursor_channel *channel =
-        &events->cursor.channels[events->feed.current - events->feed.sources];
+        &events->cursor.channels[events->feed.current - events->sources];
     buf_append_text(out, "event: message\nid: ");
     cursor_append(&events->cursor, out);
     buf_append_text(out, "\ndata: {\"channelId\":");
@@ -64,10 +60,9 @@ static bool is_passing(int code)
 }
 
 static void append_end(const struct events *events, const struct feed_source *source,
-                       struct buf *out)
+                       const struct dispatch_status *status, struct buf *out)
 {
-    const struct dispatch_status *status = &source->status;
-    const char *channel_id = events->cursor.channels[source - events->feed.sources].channel_id;
+    const char *channel_id = events->cursor.channels[source - events->sources].channel_id;
     if (is_passing(status->code)) {
         buf_printf(out, ": %s\n", status->message);
         return;
@@ -98,137 +93,117 @@ static void make_head(struct answer *answer)
     answer->is_stream = true;
 }
 
-static int write_head(struct events *events)
+/* Frees `piece`. */
+static void send_piece(struct events *events, struct buf *piece)
 {
-    struct answer answer = {0};
-    make_head(&answer);
-    events->has_head = true;
-    events->is_sending = true;
-    int rc = session_answer(events->responder.session, &answer);
-    session_set_deadline(events->responder.session, COMMENT_S);
-    return rc;
+    struct http1 *http = &events->session->http;
+    if (buf_failed(piece)) {
+        net_close(http->net);
+    } else if (piece->size > 0) {
+        http1_send(http, buf_bytes(piece), (struct bytes){0});
+    }
+    buf_finish(piece);
+    http1_defer(http, &events->responder, session_now_ns(events->session) + COMMENT_NS);
 }
 
-/* Gathers events of the present page. */
-static void fill(struct events *events)
+static void end(struct events *events)
 {
+    http1_end_stream(&events->session->http);
+    feed_close(&events->feed);
+}
+
+/* Sends the next events of the present page. Returns false if there are none. */
+static bool send_events(struct events *events)
+{
+    struct buf piece = {0};
     struct bytes message;
-    while (events->piece.size < EVENT_BYTES_MAX && events->feed.current != NULL) {
-        struct cursor_channel *channel =
-            &events->cursor.channels[events->feed.current - events->feed.sources];
-        if (split_next(&events->unsent, &message, &channel->sequence)) {
-            append_message(events, message, &events->piece);
-            events->feed.frontend->streamed_messages_total++;
-        } else {
-            feed_take_next(&events->feed);
-        }
+    if (events->feed.current == NULL) {
+        return false;
     }
+    struct cursor_channel *channel =
+        &events->cursor.channels[events->feed.current - events->sources];
+    size_t count = 0;
+    while (piece.size < EVENT_BYTES_MAX &&
+           split_next(&events->unsent, &message, &channel->sequence)) {
+        append_message(events, message, &piece);
+        count++;
+    }
+    events->session->frontend->streamed_messages_total += count;
+    send_piece(events, &piece);
+    return count > 0;
 }
 
-static int write_events(struct responder *responder)
+static void on_writable(struct http1_responder *responder)
 {
     struct events *events = CONTAINER_OF(responder, struct events, responder);
-    feed_note_progress(&events->feed);
-    struct session *session = responder->session;
-    if (!events->has_head) {
-        return write_head(events);
-    }
-    events->is_sending = false;
-    events->stalls = 0;
-    if (!events->is_over) {
-        fill(events);
-    }
-    if (buf_failed(&events->piece)) {
-        return -1;
-    }
-    if (events->piece.size > 0) {
-        events->is_sending = true;
-        session_set_deadline(session, COMMENT_S);
-        int rc = session_send(session, buf_bytes(&events->piece));
-        buf_finish(&events->piece);
-        return rc;
-    }
-    if (events->is_over) {
-        int rc = session_end_stream(session);
-        feed_close(&events->feed);
-        return rc;
-    }
-    return 0;
-}
-
-static void wake(struct events *events)
-{
-    if (events->responder.session != NULL && !events->is_sending) {
-        session_wake(events->responder.session);
+    if (!send_events(events)) {
+        feed_next(&events->feed);
     }
 }
 
-static int on_late(struct responder *responder)
+static void on_late(struct http1_responder *responder)
 {
     struct events *events = CONTAINER_OF(responder, struct events, responder);
-    session_set_deadline(responder->session, COMMENT_S);
-    if (events->is_sending) {
-        return ++events->stalls < STALLS_MAX ? 0 : -1;
+    struct buf piece = {0};
+    if (net_unsent(events->session->http.net) == 0) {
+        buf_append_text(&piece, ":\n");
     }
-    buf_append_text(&events->piece, ":\n");
-    wake(events);
-    return 0;
+    send_piece(events, &piece);
 }
 
-static void on_gone(struct responder *responder)
+static void on_gone(struct http1_responder *responder)
 {
     feed_close(&CONTAINER_OF(responder, struct events, responder)->feed);
 }
 
-static void on_close(struct responder *responder)
+static void on_drain(struct http1_responder *responder)
 {
-    struct events *events = CONTAINER_OF(responder, struct events, responder);
-    events->is_over = true;
-    wake(events);
+    end(CONTAINER_OF(responder, struct events, responder));
 }
-
-static const struct responder_kind events_kind = {
-    .write = write_events, .late = on_late, .gone = on_gone, .close = on_close};
 
 /* ---- the feed ---- */
 
-static void on_opened(struct feed *feed, struct feed_source *source)
+static void on_opened(struct feed_source *source)
 {
-    struct events *events = CONTAINER_OF(feed, struct events, feed);
+    struct events *events = CONTAINER_OF(source->feed, struct events, feed);
     memcpy(events->cursor.cluster_id, source->cluster_id, sizeof(source->cluster_id));
-    if (!events->is_cursor_sent && !events->is_over) {
+    if (!events->is_cursor_sent) {
+        struct buf piece = {0};
         events->is_cursor_sent = true;
-        append_cursor(events, &events->piece);
-        wake(events);
+        append_cursor(events, &piece);
+        send_piece(events, &piece);
     }
+    feed_start(source);
 }
 
-static void on_page(struct feed *feed)
+static void on_page(struct feed_source *source, struct bytes encoded, size_t message_count)
 {
-    struct events *events = CONTAINER_OF(feed, struct events, feed);
-    events->unsent = split_begin(dispatch_page_encoded(feed->current->page, feed->format));
-    wake(events);
+    struct events *events = CONTAINER_OF(source->feed, struct events, feed);
+    events->unsent = split_begin(encoded);
+    (void)send_events(events);
 }
 
-static void on_ended(struct feed *feed, struct feed_source *source)
+static void on_ended(struct feed_source *source, const struct dispatch_status *status)
 {
-    struct events *events = CONTAINER_OF(feed, struct events, feed);
-    if (!events->is_over) {
-        events->is_over = true;
-        append_end(events, source, &events->piece);
-        wake(events);
-    }
+    struct events *events = CONTAINER_OF(source->feed, struct events, feed);
+    struct buf piece = {0};
+    append_end(events, source, status, &piece);
+    send_piece(events, &piece);
+    end(events);
 }
 
-static void on_closed(struct feed *feed)
+static void destroy(struct events *events)
 {
-    struct events *events = CONTAINER_OF(feed, struct events, feed);
-    struct http_frontend *frontend = feed->frontend;
+    events->session->frontend->stream_count--;
     cursor_finish(&events->cursor);
-    buf_finish(&events->piece);
     free(events);
-    frontend->works--;
-    frontend_check_empty(frontend);
+}
+
+static void on_closed(struct feed_source *source)
+{
+    if (source->feed->source_count == 0) {
+        destroy(CONTAINER_OF(source->feed, struct events, feed));
+    }
 }
 
 static const struct feed_events feed_events = {
@@ -285,24 +260,38 @@ static ProtobufCMessage *create_query(const struct cursor *cursor, size_t channe
     return &query->base;
 }
 
-/* Errors: ERR_NOMEM. */
-static int open_feed(struct events *events, const struct session *session,
-                     enum dispatch_page_format format)
+/* Takes ownership of the cursor. Errors: ERR_NOMEM. */
+static int begin(struct session *session, struct cursor *cursor, enum dispatch_page_format format)
 {
-    ProtobufCMessage *queries[CURSOR_CHANNELS_MAX];
-    size_t count = 0;
-    while (count < events->cursor.count) {
-        queries[count] = create_query(&events->cursor, count);
-        if (queries[count] == NULL) {
-            while (count > 0) {
-                protobuf_c_message_free_unpacked(queries[--count], NULL);
+    struct events *events = calloc(1, sizeof(*events) + cursor->count * sizeof(events->sources[0]));
+    if (events == NULL) {
+        cursor_finish(cursor);
+        return ERR_NOMEM;
+    }
+    events->session = session;
+    events->cursor = *cursor;
+    events->responder = (struct http1_responder){
+        .writable = on_writable, .late = on_late, .gone = on_gone, .drain = on_drain};
+    session->frontend->stream_count++;
+    feed_init(&events->feed, &session->client, &feed_events);
+    for (size_t i = 0; i < cursor->count; i++) {
+        ProtobufCMessage *query = create_query(cursor, i);
+        if (query == NULL || feed_add(&events->feed, &events->sources[i], query, format) != 0) {
+            feed_close(&events->feed);
+            if (i == 0) {
+                destroy(events);
             }
             return ERR_NOMEM;
         }
-        count++;
     }
-    return feed_open(&events->feed, session->frontend, &feed_events, &session->caller, queries,
-                     count, format);
+    struct answer answer = {0};
+    struct buf piece = {0};
+    make_head(&answer);
+    session_answer(session, &answer);
+    /* No empty line: some clients take that for an event. */
+    buf_printf(&piece, ": raftogram\nretry: %d\n", RETRY_MS);
+    send_piece(events, &piece);
+    return 0;
 }
 
 bool events_is_request(const struct request *request)
@@ -331,28 +320,18 @@ void events_refuse_caller(const struct dispatch_status *status, struct answer *a
 
 bool events_serve(const struct request *request, struct answer *answer)
 {
-    struct session *session = request->session;
     enum dispatch_page_format format;
     const char *fault = "encoding: text or base64";
     bool is_ended = false;
-    struct events *events = calloc(1, sizeof(*events));
-    int rc = events == NULL ? ERR_NOMEM : read_cursor(request, &events->cursor, &is_ended, &fault);
+    struct cursor cursor = {0};
+    int rc = read_cursor(request, &cursor, &is_ended, &fault);
     if (rc == 0 && !read_encoding(request, &format)) {
         rc = ERR_INVALID;
     }
-    if (rc == 0 && !is_ended && request->head->method == HTTP_METHOD_GET) {
-        rc = open_feed(events, session, format);
-        if (rc == 0) {
-            events->feed.responder = &events->responder;
-            events->responder.kind = &events_kind;
-            /* No empty line: some clients take that for an event. */
-            buf_printf(&events->piece, ": raftogram\nretry: %d\n", RETRY_MS);
-            session->frontend->works++;
-            session->wire.is_stream = true;
-            session_defer(session, &events->responder, COMMENT_S);
-            session_wake(session);
-            return true;
-        }
+    if (rc != 0 || is_ended || request->head->method != HTTP_METHOD_GET) {
+        cursor_finish(&cursor);
+    } else if ((rc = begin(request->session, &cursor, format)) == 0) {
+        return true;
     }
     if (rc == ERR_INVALID) {
         answer_error(answer, 400, fault);
@@ -363,9 +342,5 @@ bool events_serve(const struct request *request, struct answer *answer)
     } else {
         make_head(answer);
     }
-    if (events != NULL) {
-        cursor_finish(&events->cursor);
-    }
-    free(events);
     return false;
 }

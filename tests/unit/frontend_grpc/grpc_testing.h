@@ -20,6 +20,7 @@ static const struct frontend_options default_options = {
     .has_reflection = true,
     .max_calls = 100,
     .max_connections = 100,
+    .max_calls_per_connection = 4096,
     .max_payload_bytes = 64 << 10,
 };
 

@@ -68,7 +68,7 @@ static void shake_hands(struct pair *pair, struct tls_connection *server, SSL *c
     char byte;
     for (int i = 0; i < 10 && !(tls_is_open(server) && SSL_is_init_finished(client)); i++) {
         tls_port_begin_round(pair->port);
-        assert_int_equal(tls_receive(server, &byte, 1, false), -1);
+        assert_int_equal(tls_receive(server, &byte, 1), -1);
         assert_int_equal(errno, EAGAIN);
         (void)SSL_do_handshake(client);
     }
@@ -116,17 +116,15 @@ static void test_bytes_that_left_the_socket_are_reported(void **state)
     shake_hands(&pair, pair.server, pair.client);
     assert_false(tls_has_bytes(pair.server));
     assert_int_equal(SSL_write(pair.client, "abcdef", 6), 6);
-    assert_int_equal(tls_receive(pair.server, data, 8, true), 6); /* a look takes nothing */
-    assert_true(tls_has_bytes(pair.server));
-    assert_int_equal(tls_receive(pair.server, data, 4, false), 4);
+    assert_int_equal(tls_receive(pair.server, data, 4), 4);
     assert_memory_equal(data, "abcd", 4);
     assert_true(tls_has_bytes(pair.server));
-    assert_int_equal(tls_receive(pair.server, data, 8, false), 2);
+    assert_int_equal(tls_receive(pair.server, data, 8), 2);
     assert_false(tls_has_bytes(pair.server));
-    assert_int_equal(tls_receive(pair.server, data, 8, false), -1);
+    assert_int_equal(tls_receive(pair.server, data, 8), -1);
     assert_int_equal(errno, EAGAIN);
     assert_int_equal(SSL_shutdown(pair.client), 0);
-    assert_int_equal(tls_receive(pair.server, data, 8, false), 0);
+    assert_int_equal(tls_receive(pair.server, data, 8), 0);
     close_pair(&pair);
 }
 
@@ -137,7 +135,7 @@ static void test_plain_http_is_answered_and_hung_up_on(void **state)
     char answer[512] = "";
     open_pair(&pair, TLS_HTTP1);
     assert_int_equal(write(pair.fds[1], request, strlen(request)), strlen(request));
-    assert_int_equal(tls_receive(pair.server, answer, sizeof(answer), false), -1);
+    assert_int_equal(tls_receive(pair.server, answer, sizeof(answer)), -1);
     assert_int_equal(errno, EAGAIN);
     assert_int_equal(tls_send(pair.server, "secret", 6), -1);
     ssize_t size = read(pair.fds[1], answer, sizeof(answer));
@@ -146,7 +144,7 @@ static void test_plain_http_is_answered_and_hung_up_on(void **state)
     assert_null(memmem(answer, (size_t)size, "secret", 6));
     assert_int_equal(read(pair.fds[1], answer, sizeof(answer)), 0);
     assert_int_equal(shutdown(pair.fds[1], SHUT_WR), 0);
-    assert_int_equal(tls_receive(pair.server, answer, sizeof(answer), false), 0);
+    assert_int_equal(tls_receive(pair.server, answer, sizeof(answer)), 0);
     close_pair(&pair);
 }
 
@@ -156,7 +154,7 @@ static void test_plain_http2_passes_for_a_refusal(void **state)
     char data[8];
     open_pair(&pair, TLS_HTTP2);
     assert_int_equal(write(pair.fds[1], "PRI * ", 6), 6);
-    assert_int_equal(tls_receive(pair.server, data, sizeof(data), false), 6);
+    assert_int_equal(tls_receive(pair.server, data, sizeof(data)), 6);
     assert_true(tls_is_plain(pair.server));
     assert_false(tls_is_open(pair.server));
     close_pair(&pair);
@@ -174,12 +172,12 @@ static void test_one_unfinished_handshake_too_many_ends_the_oldest(void **state)
         assert_int_equal(tls_connection_create(pair.port, fds[i][0], &all[i]), 0);
         assert_int_equal(write(fds[i][1], "\x16\x03", 2), 2); /* the beginning of a ClientHello */
         tls_port_begin_round(pair.port);
-        assert_int_equal(tls_receive(all[i], &byte, 1, false), -1);
+        assert_int_equal(tls_receive(all[i], &byte, 1), -1);
         assert_int_equal(errno, EAGAIN);
     }
-    assert_int_equal(tls_receive(all[0], &byte, 1, false), 0);
+    assert_int_equal(tls_receive(all[0], &byte, 1), 0);
     assert_int_equal(read(fds[0][1], &byte, 1), 0);
-    assert_int_equal(tls_receive(all[1], &byte, 1, false), -1);
+    assert_int_equal(tls_receive(all[1], &byte, 1), -1);
     for (size_t i = 0; i <= TLS_HANDSHAKES_MAX; i++) {
         tls_connection_destroy(all[i]);
         close(fds[i][0]);
@@ -195,13 +193,13 @@ static void test_a_round_takes_a_few_steps_of_handshakes_only(void **state)
     open_pair(&pair, TLS_HTTP2);
     pair.client = begin_client(&pair, pair.fds[1]);
     for (int i = 0; i < 2 * TLS_STEPS_MAX; i++) {
-        assert_int_equal(tls_receive(pair.server, &byte, 1, false), -1);
+        assert_int_equal(tls_receive(pair.server, &byte, 1), -1);
     }
     (void)SSL_do_handshake(pair.client);
-    assert_int_equal(tls_receive(pair.server, &byte, 1, false), -1);
+    assert_int_equal(tls_receive(pair.server, &byte, 1), -1);
     assert_false(tls_is_open(pair.server));
     tls_port_begin_round(pair.port);
-    assert_int_equal(tls_receive(pair.server, &byte, 1, false), -1);
+    assert_int_equal(tls_receive(pair.server, &byte, 1), -1);
     assert_true(tls_is_open(pair.server));
     close_pair(&pair);
 }
@@ -227,12 +225,12 @@ static void test_a_client_that_only_changes_keys_waits_for_the_next_round(void *
     char *records;
     long size = BIO_get_mem_data(memory, &records);
     assert_int_equal(write(pair.fds[1], records, (size_t)size), size);
-    assert_int_equal(tls_receive(pair.server, &byte, 1, false), -1);
+    assert_int_equal(tls_receive(pair.server, &byte, 1), -1);
     assert_int_equal(errno, EAGAIN);
     assert_int_equal(ioctl(pair.fds[0], FIONREAD, &left), 0);
     assert_true(left > size / 2);
     int rounds = 1;
-    while (tls_receive(pair.server, &byte, 1, false) != 1) {
+    while (tls_receive(pair.server, &byte, 1) != 1) {
         assert_int_equal(errno, EAGAIN);
         assert_true(++rounds <= CHANGES);
         /* Else nobody would call again. */
@@ -273,7 +271,7 @@ static void test_a_reload_is_for_new_connections(void **state)
     assert_int_equal(serial_of(client), 2);
     assert_int_equal(serial_of(pair.client), 1);
     assert_int_equal(SSL_write(pair.client, "go on", 5), 5);
-    assert_int_equal(tls_receive(pair.server, data, sizeof(data), false), 5);
+    assert_int_equal(tls_receive(pair.server, data, sizeof(data)), 5);
     SSL_free(client);
     tls_connection_destroy(server);
     close(fds[0]);

@@ -1,0 +1,2 @@
+raftogram_module(frontend_common DEPS dispatch net json proto base)
+target_include_directories(raftogram_frontend_common PUBLIC ${CMAKE_SOURCE_DIR}/frontends)

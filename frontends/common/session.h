@@ -1,0 +1,103 @@
+/* What a protocol on node/net needs to serve a client through dispatch: who the client is, its
+ * login, and its unary calls. Subscriptions are in feed.h. Everything runs on the connection's loop
+ * unless it says otherwise. */
+#ifndef RAFTOGRAM_COMMON_SESSION_H
+#define RAFTOGRAM_COMMON_SESSION_H
+
+#include "dispatch/frontend.h"
+#include "dispatch/login.h"
+#include "net/net.h"
+
+/* What the sessions of one port share. Any thread. */
+struct client_host {
+    const struct frontend_options *options;
+    struct dispatch *dispatch;
+    struct net_port *port;
+    struct budget *memory;
+    atomic_size_t calls;      /* in flight */
+    char too_large_text[124]; /* the error for input over limits.max_frame_bytes */
+};
+
+void client_host_init(struct client_host *host, const struct frontend_options *options,
+                      struct net_port *port);
+/* The charge for the tree of a JSON text, which is many times larger than the text. */
+size_t client_tree_bytes(const struct client_host *host, size_t text_bytes);
+/* For net_port_options.on_round: wakes the node once for all calls of an iteration. */
+void client_host_round(struct client_host *host, bool is_begin);
+
+/* Sets RESOURCE_EXHAUSTED, OVERLOADED. */
+void client_set_overloaded(struct dispatch_status *status, const char *message);
+
+/* ---- sessions ---- */
+
+struct client_session;
+
+struct client_session_kind {
+    /* The result of a client_login() that returned false. */
+    void (*logged_in)(struct client_session *session, const struct dispatch_status *status);
+    /* Frees the object, after its last reference. */
+    void (*destroy)(struct client_session *session);
+};
+
+/* Embedded in the protocol's object, which it keeps alive while dispatch works for it. */
+struct client_session {
+    const struct client_session_kind *kind;
+    struct client_host *host;
+    struct net_loop *loop;
+    size_t references;
+    struct dispatch_caller caller; /* without a principal until the client has logged in */
+    struct dispatch_seat seat;
+    struct client_login *login; /* the password that is being checked; NULL: none */
+    char address[CLIENT_ADDRESS_BYTES_MAX];
+    bool is_private; /* nobody can listen: credentials are accepted */
+};
+
+/* The first reference is the connection's. `session` is zeroed. */
+void client_session_init(struct client_session *session, const struct client_session_kind *kind,
+                         struct client_host *host, const struct net_connection *net);
+/* Moves the client from one protocol's session to another's. */
+void client_session_move(struct client_session *to, struct client_session *from);
+void client_session_ref(struct client_session *session);
+void client_session_unref(struct client_session *session);
+/* Replaces the principal, and takes ownership of it. Accepts NULL. */
+void client_set_principal(struct client_session *session, struct principal *principal);
+
+/* Checks a credential, and makes its principal the session's. Returns true if `status` has the
+ * result. Otherwise `logged_in` follows, unless the login is cancelled. */
+bool client_login(struct client_session *session, const struct dispatch_credential *credential,
+                  struct dispatch_status *status);
+void client_cancel_login(struct client_session *session);
+
+/* ---- unary calls: call.c ---- */
+
+struct client_call;
+
+struct client_call_kind {
+    size_t size; /* of the object, which begins with a struct client_call */
+    /* Encodes dispatch.status or dispatch.response. On the loop or on a reader's thread, never on
+     * the node's. */
+    void (*encode)(struct client_call *call);
+    /* Sends what was encoded. The call is freed afterwards. */
+    void (*finish)(struct client_call *call);
+};
+
+struct client_call {
+    struct dispatch_call dispatch;
+    const struct client_call_kind *kind;
+    struct client_session *session;
+    struct net_task task;
+    size_t bytes; /* taken from the budget */
+    bool is_text; /* messages in the response have `text` */
+    char address[CLIENT_ADDRESS_BYTES_MAX];
+};
+
+/* Takes ownership of `request`. The caller fills in the rest of `dispatch`, and submits it. Returns
+ * NULL beyond limits.max_calls or limits.memory, where only a probe has room. */
+struct client_call *client_call_create(struct client_session *session,
+                                       const struct client_call_kind *kind,
+                                       const struct dispatch_method *method,
+                                       ProtobufCMessage *request, bool is_probe);
+/* In `encode`: appends the response as JSON. */
+void client_call_append_json(const struct client_call *call, struct buf *out);
+
+#endif

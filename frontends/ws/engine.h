@@ -1,0 +1,53 @@
+/* libwebsockets as an engine without I/O: it answers the handshake, parses and unmasks the client's
+ * frames, and frames what is sent. node/net owns the socket, with TLS or without.
+ *
+ * The build renames the library's recv(), send(), shutdown(), close() and sysconf() to functions of
+ * engine.c. Its recv() passes the input through ws_frames.h, and its send() queues on the
+ * connection. The library's poll loop and timers never run. */
+#ifndef RAFTOGRAM_WS_ENGINE_H
+#define RAFTOGRAM_WS_ENGINE_H
+
+#include "http1/http_head.h"
+#include "net/net.h"
+#include "ws_frames.h"
+
+#define WS_HEADROOM_BYTES 16 /* before the payload of ws_engine_write() */
+
+struct lws_vhost;
+struct ws_engine;
+
+struct ws_engine_events {
+    /* A part of a message. `left` bytes of its frame are still to come. */
+    void (*fragment)(struct ws_engine *engine, struct bytes fragment, size_t left, bool is_last,
+                     bool is_binary);
+    void (*close_frame)(struct ws_engine *engine, struct bytes payload);
+    /* A frame violates RFC 6455. */
+    void (*fault)(struct ws_engine *engine);
+};
+
+struct ws_engine {
+    const struct ws_engine_events *events;
+    struct net_connection *net;
+    struct lws *wsi; /* NULL: the library has let go of it */
+    int fd;
+    struct ws_frames frames;
+};
+
+enum ws_frame_kind { WS_TEXT, WS_PING, WS_PONG };
+
+/* One for each loop. It can serve the descriptors below `descriptors_max`. NULL: no memory. */
+struct lws_vhost *ws_engines_create(long descriptors_max);
+/* After all its engines are finished. Accepts NULL. */
+void ws_engines_destroy(struct lws_vhost *engines);
+
+/* Writes the 101 response. `engine` is zeroed. Errors: ERR_NOMEM (nothing is written). */
+int ws_engine_open(struct ws_engine *engine, struct lws_vhost *engines, struct net_connection *net,
+                   const struct http_head *head, const struct ws_engine_events *events);
+void ws_engine_finish(struct ws_engine *engine);
+/* Consumes input, at most up to the end of a frame. Returns how many bytes. */
+size_t ws_engine_read(struct ws_engine *engine, struct bytes input);
+/* `payload` has WS_HEADROOM_BYTES before it. */
+void ws_engine_write(struct ws_engine *engine, enum ws_frame_kind kind, uint8_t *payload,
+                     size_t size);
+
+#endif

@@ -1,0 +1,385 @@
+/* Requests and their answers. */
+#include "base/check.h"
+#include "base/errors.h"
+#include "common/params.h"
+#include "ws_internal.h"
+#include "json/json.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SMALL_ANSWER_BYTES 4096 /* answers up to this size are never left out of a batch */
+
+/* ---- answers ---- */
+
+void ws_append_error_data(struct buf *out, const struct dispatch_status *status)
+{
+    buf_append_text(out, "{\"status\":");
+    json_append_string(out, bytes_of_text(dispatch_code_name(status->code)));
+    if (status->reason != NULL) {
+        buf_append_text(out, ",\"reason\":");
+        json_append_string(out, bytes_of_text(status->reason));
+    }
+    if (status->has_item) {
+        buf_printf(out, ",\"item\":\"%u\"", (unsigned)status->item);
+    }
+    if (status->has_range) {
+        buf_printf(out, ",\"firstSequence\":\"%" PRIu64 "\",\"lastSequence\":\"%" PRIu64 "\"",
+                   status->first_sequence, status->last_sequence);
+    }
+    if (status->is_not_leader) {
+        buf_append_text(out, ",\"leaderGrpcTarget\":");
+        json_append_string(out, bytes_of_text(status->leader_grpc_target));
+        buf_append_text(out, ",\"raftLeaderId\":");
+        json_append_string(out, bytes_of_text(status->leader_id));
+    }
+    buf_append_byte(out, '}');
+}
+
+static void append_error(struct buf *out, const char *id, int code, const char *message,
+                         const struct dispatch_status *status)
+{
+    struct buf data = {0};
+    if (status != NULL) {
+        ws_append_error_data(&data, status);
+    }
+    jsonrpc_append_error(out, id, code, message, status != NULL ? buf_text(&data) : NULL);
+    buf_finish(&data);
+}
+
+/* ---- batches ---- */
+
+static struct ws_batch *create_batch(struct ws *ws)
+{
+    struct ws_batch *batch = calloc(1, sizeof(*batch));
+    if (batch == NULL) {
+        return NULL;
+    }
+    batch->ws = ws;
+    batch->waiting = 1;
+    list_init(&batch->held);
+    ws_begin_text(&batch->text);
+    buf_append_byte(&batch->text, '[');
+    client_session_ref(&ws->session);
+    return batch;
+}
+
+void ws_batch_release(struct ws_batch *batch)
+{
+    if (batch == NULL || --batch->waiting > 0) {
+        return;
+    }
+    struct ws *ws = batch->ws;
+    budget_give(ws->session.host->memory, batch->bytes);
+    if (batch->count > 0) {
+        buf_append_byte(&batch->text, ']');
+        ws_send(ws, &batch->text);
+    } else {
+        buf_finish(&batch->text);
+    }
+    struct list *link;
+    while ((link = list_pop_front(&batch->held)) != NULL) {
+        ws_subscription_start(LIST_ENTRY(link, struct ws_subscription, held_link));
+    }
+    free(batch);
+    client_session_unref(&ws->session);
+}
+
+/* Sends an answer alone or with its batch. Takes ownership of the text. */
+static void deliver(struct ws *ws, struct ws_batch *batch, struct buf *text)
+{
+    if (batch == NULL) {
+        ws_send(ws, text);
+        return;
+    }
+    if (buf_failed(text)) {
+        ws_close(ws, WS_CLOSE_OVERLOADED, "out of memory", true);
+    } else {
+        struct bytes answer = ws_text_of(text);
+        if (batch->count > 0) {
+            buf_append_byte(&batch->text, ',');
+        }
+        buf_append(&batch->text, answer.data, answer.size);
+        budget_take_over(ws->session.host->memory, answer.size);
+        batch->bytes += answer.size;
+        batch->count++;
+    }
+    buf_finish(text);
+}
+
+static void finish_reply(struct ws_reply *reply, struct buf *text)
+{
+    if (reply->id != NULL) {
+        deliver(reply->ws, reply->batch, text);
+    } else {
+        buf_finish(text);
+    }
+    free(reply->id);
+    reply->id = NULL;
+}
+
+void ws_reply_result(struct ws_reply *reply, struct bytes result)
+{
+    struct buf text = {0};
+    ws_begin_text(&text);
+    jsonrpc_open_result(&text, reply->id);
+    buf_append(&text, result.data, result.size);
+    buf_append_byte(&text, '}');
+    finish_reply(reply, &text);
+}
+
+void ws_reply_error(struct ws_reply *reply, int code, const char *message,
+                    const struct dispatch_status *status)
+{
+    struct buf text = {0};
+    ws_begin_text(&text);
+    append_error(&text, reply->id, code, message, status);
+    finish_reply(reply, &text);
+}
+
+void ws_reply_status(struct ws_reply *reply, const struct dispatch_status *status)
+{
+    ws_reply_error(reply, status->code, status->message, status);
+}
+
+static void reply_overloaded(struct ws_reply *reply, const char *message)
+{
+    struct dispatch_status status;
+    client_set_overloaded(&status, message);
+    ws_reply_status(reply, &status);
+}
+
+/* ---- calls ---- */
+
+struct ws_call {
+    struct client_call call; /* first */
+    struct ws_reply reply;
+    bool is_large;
+    size_t answer_bytes; /* taken from the budget */
+    struct buf answer;
+};
+
+static void replace_by_refusal(struct ws_call *call, const char *message)
+{
+    struct dispatch_status status;
+    client_set_overloaded(&status, message);
+    buf_finish(&call->answer);
+    ws_begin_text(&call->answer);
+    append_error(&call->answer, call->reply.id, status.code, status.message, &status);
+}
+
+/* The outcome of a mutation is always reported. A read can be repeated. */
+static void charge_answer(struct ws_call *call)
+{
+    const struct client_host *host = call->call.session->host;
+    if (!call->is_large || call->answer.size <= SMALL_ANSWER_BYTES) {
+        budget_take_over(host->memory, call->answer.size);
+    } else if (!net_take_page(host->port, call->answer.size)) {
+        replace_by_refusal(call, "this node has no memory left for the answer: try again later");
+        return;
+    }
+    call->answer_bytes = call->answer.size;
+}
+
+static void encode_answer(struct client_call *base)
+{
+    struct ws_call *call = CONTAINER_OF(base, struct ws_call, call);
+    const struct dispatch_status *status = &base->dispatch.status;
+    if (call->reply.id == NULL) {
+        return;
+    }
+    ws_begin_text(&call->answer);
+    if (status->code == DISPATCH_OK) {
+        jsonrpc_open_result(&call->answer, call->reply.id);
+        client_call_append_json(base, &call->answer);
+        buf_append_byte(&call->answer, '}');
+    } else {
+        append_error(&call->answer, call->reply.id, status->code, status->message, status);
+    }
+    charge_answer(call);
+}
+
+static void finish_call(struct client_call *base)
+{
+    struct ws_call *call = CONTAINER_OF(base, struct ws_call, call);
+    struct ws *ws = call->reply.ws;
+    struct ws_batch *batch = call->reply.batch;
+    ws->calls--;
+    ws->large_calls -= call->is_large;
+    /* The size of a batch is limited. Answers of mutations are small, so no outcome is lost. */
+    if (batch != NULL && call->answer.size > SMALL_ANSWER_BYTES &&
+        batch->text.size + call->answer.size > WS_BATCH_BYTES_MAX) {
+        replace_by_refusal(call, "the batch's answers are too large: ask for less at once");
+    }
+    finish_reply(&call->reply, &call->answer);
+    budget_give(ws->session.host->memory, call->answer_bytes);
+    ws_batch_release(batch);
+    ws_regulate(ws);
+}
+
+/* Starts a call. Takes ownership of the request message and the reply. `params` may name a trace.
+ */
+static void submit(struct ws_reply *reply, const struct dispatch_method *method,
+                   ProtobufCMessage *request, bool is_text, const json_t *params)
+{
+    static const struct client_call_kind kind = {
+        .size = sizeof(struct ws_call), .encode = encode_answer, .finish = finish_call};
+    struct ws *ws = reply->ws;
+    struct client_call *base = NULL;
+    if (ws->calls < WS_CALLS_MAX) {
+        base = client_call_create(&ws->session, &kind, method, request, false);
+    } else {
+        protobuf_c_message_free_unpacked(request, NULL);
+    }
+    if (base == NULL) {
+        reply_overloaded(reply, "too many calls are in flight: try again later");
+        return;
+    }
+    struct ws_call *call = CONTAINER_OF(base, struct ws_call, call);
+    base->dispatch.connection = ws;
+    base->is_text = is_text;
+    call->reply = *reply;
+    call->is_large = method->id == DISPATCH_READ_HISTORY || method->id == DISPATCH_LIST_CHANNELS;
+    if (reply->batch != NULL) {
+        reply->batch->waiting++;
+    }
+    ws->calls++;
+    ws->large_calls += call->is_large;
+    const char *trace = json_string_value(json_object_get(params, "traceparent"));
+    dispatch_call_set_trace(&base->dispatch, bytes_of_text(trace != NULL ? trace : ""));
+    dispatch_submit(ws->session.host->dispatch, &base->dispatch);
+}
+
+/* `method` is NULL where the fault is in no field. */
+static void refuse_params(struct ws_reply *reply, const struct dispatch_method *method,
+                          const char *message)
+{
+    struct dispatch_status status;
+    dispatch_status_of_json(method, message, &status);
+    ws_reply_error(reply, JSONRPC_INVALID_PARAMS, status.message, &status);
+}
+
+static void run_request(struct ws_reply *reply, const struct jsonrpc_request *request)
+{
+    if (strcmp(request->method, "Authenticate") == 0) {
+        ws_authenticate(reply, request->params);
+        return;
+    }
+    if (ws_refuse_unknown(reply)) {
+        return;
+    }
+    bool is_unsubscribe = strcmp(request->method, "Unsubscribe") == 0;
+    const struct dispatch_method *method = dispatch_method_by_name(request->method);
+    bool is_missing = method == NULL || method->is_client_streaming ||
+                      (method->is_streaming && method->id != DISPATCH_SUBSCRIBE);
+    if (is_missing && !is_unsubscribe) {
+        ws_reply_error(reply, JSONRPC_METHOD_NOT_FOUND, "no such method", NULL);
+        return;
+    }
+    bool needs_params = is_unsubscribe || (method->input->n_fields > 0 && !method->is_listing);
+    if (request->is_unnamed && (needs_params || !request->is_empty)) {
+        refuse_params(reply, NULL, "invalid params: give them by name, in an object");
+        return;
+    }
+    if (is_unsubscribe) {
+        ws_unsubscribe(reply, request->params);
+        return;
+    }
+    ProtobufCMessage *message;
+    struct json_error fault;
+    bool is_text = false;
+    const char *user_id = NULL;
+    int rc =
+        method->id == DISPATCH_SUBSCRIBE ? ws_read_presence(request->params, &user_id, &fault) : 0;
+    if (rc == 0) {
+        rc = params_decode(method, request->params, &message, &is_text, &fault);
+    }
+    if (rc == ERR_INVALID) {
+        refuse_params(reply, method, fault.text);
+    } else if (rc != 0) {
+        reply_overloaded(reply, "out of memory");
+    } else if (method->is_streaming) {
+        ws_subscribe(reply, message, is_text, user_id);
+    } else {
+        submit(reply, method, message, is_text, request->params);
+    }
+}
+
+/* Returns the id as JSON text; NULL: no memory. */
+static char *copy_id(const json_t *id)
+{
+    struct buf text = {0};
+    json_append_scalar(&text, id);
+    char *copy = buf_failed(&text) ? NULL : strdup(buf_text(&text));
+    buf_finish(&text);
+    return copy;
+}
+
+static void serve_request(struct ws *ws, struct ws_batch *batch,
+                          const struct jsonrpc_message *message, size_t index)
+{
+    struct jsonrpc_request request;
+    struct jsonrpc_fault fault = {0};
+    struct ws_reply reply = {.ws = ws, .batch = batch};
+    int rc = jsonrpc_request(message, index, &request, &fault);
+    /* An invalid request without an id is answered with a null id, since it is unknown whether an
+     * answer is expected. */
+    bool wants_answer = request.id != NULL || fault.code == JSONRPC_INVALID_REQUEST;
+    if (wants_answer) {
+        reply.id = request.id != NULL ? copy_id(request.id) : strdup("null");
+    }
+    if (wants_answer && reply.id == NULL) {
+        ws_close(ws, WS_CLOSE_OVERLOADED, "out of memory", true);
+    } else if (rc == 0) {
+        run_request(&reply, &request);
+    } else {
+        ws_reply_error(&reply, fault.code, fault.message, NULL);
+    }
+}
+
+static void serve_batch(struct ws *ws, const struct jsonrpc_message *message)
+{
+    struct ws_batch *batch = create_batch(ws);
+    if (batch == NULL) {
+        ws_close(ws, WS_CLOSE_OVERLOADED, "out of memory", true);
+        return;
+    }
+    for (size_t i = 0; i < message->count; i++) {
+        serve_request(ws, batch, message, i);
+    }
+    ws_batch_release(batch);
+}
+
+static void serve_text(struct ws *ws, struct bytes text)
+{
+    struct jsonrpc_message message;
+    struct jsonrpc_fault fault;
+    int rc = jsonrpc_parse(text, &message, &fault);
+    if (rc == ERR_INVALID) {
+        struct ws_reply reply = {.ws = ws, .id = strdup("null")};
+        ws_reply_error(&reply, fault.code, fault.message, NULL);
+        return;
+    }
+    if (rc != 0) {
+        ws_close(ws, WS_CLOSE_OVERLOADED, "out of memory", true);
+        return;
+    }
+    if (message.is_batch) {
+        serve_batch(ws, &message);
+    } else {
+        serve_request(ws, NULL, &message, 0);
+    }
+    jsonrpc_finish(&message);
+}
+
+void ws_serve_message(struct ws *ws, struct bytes text)
+{
+    size_t bytes = client_tree_bytes(ws->session.host, text.size);
+    if (!budget_take(ws->session.host->memory, bytes)) {
+        ws_close(ws, WS_CLOSE_OVERLOADED, "out of memory", true);
+        return;
+    }
+    serve_text(ws, text);
+    budget_give(ws->session.host->memory, bytes);
+}

@@ -1,0 +1,133 @@
+/* Writes frames. Responses and pages are queued at once. What is only due, such as a heartbeat or a
+ * pong, waits until the socket has taken the rest. */
+#include "ws_internal.h"
+
+#include "base/check.h"
+
+#include <string.h>
+
+#define CLOSE_FRAME 0x88
+
+void ws_begin_text(struct buf *out)
+{
+    (void)buf_extend(out, WS_HEADROOM_BYTES);
+}
+
+struct bytes ws_text_of(const struct buf *text)
+{
+    CHECK(text->size >= WS_HEADROOM_BYTES);
+    return (struct bytes){text->data + WS_HEADROOM_BYTES, text->size - WS_HEADROOM_BYTES};
+}
+
+size_t ws_backlog(const struct ws *ws)
+{
+    size_t unsent = net_unsent(ws->net);
+    return unsent > ws->page_bytes ? unsent - ws->page_bytes : 0;
+}
+
+/* Returns false if the text is not to be sent. */
+static bool begin_frame(struct ws *ws, const struct buf *text)
+{
+    if (ws->net == NULL || ws->is_close_sent) {
+        return false;
+    }
+    if (buf_failed(text) || ws_backlog(ws) + text->size > WS_BACKLOG_MAX) {
+        ws_close(ws, WS_CLOSE_OVERLOADED,
+                 buf_failed(text) ? "out of memory" : "too many answers are not read", true);
+        ws_write_close(ws, ws->close_code, ws->close_reason); /* also if it was closing slowly */
+        return false;
+    }
+    ws->last_sent_ns = ws_now_ns(ws);
+    ws->is_heartbeat_due = false;
+    ws->service->frames_sent_total++;
+    return true;
+}
+
+void ws_send(struct ws *ws, struct buf *text)
+{
+    if (begin_frame(ws, text)) {
+        ws_engine_write(&ws->engine, WS_TEXT, text->data + WS_HEADROOM_BYTES,
+                        text->size - WS_HEADROOM_BYTES);
+    }
+    buf_finish(text);
+}
+
+/* libwebsockets would need the frame in one piece, and so a copy of the page for each reader. */
+void ws_send_page(struct ws *ws, struct buf *text, struct bytes shared)
+{
+    if (begin_frame(ws, text)) {
+        const struct bytes end = bytes_of_text("}");
+        size_t at = WS_HEADROOM_BYTES - WS_HEADER_BYTES_MAX;
+        at += ws_frames_put_header(text->data + at, ws_text_of(text).size + shared.size + end.size);
+        net_write(ws->net, (struct bytes){text->data + at, text->size - at});
+        net_lend(ws->net, shared);
+        net_write(ws->net, end);
+        ws->page_bytes = shared.size;
+    }
+    buf_finish(text);
+}
+
+/* libwebsockets has no call that writes a close frame and then goes on reading. */
+void ws_write_close(struct ws *ws, int code, const char *reason)
+{
+    size_t size = strlen(reason);
+    CHECK(size <= WS_CONTROL_BYTES_MAX - 2);
+    if (!ws->is_close_sent) {
+        const uint8_t head[] = {CLOSE_FRAME, (uint8_t)(size + 2), (uint8_t)(code >> 8),
+                                (uint8_t)code};
+        ws->is_close_sent = true;
+        net_write(ws->net, (struct bytes){head, sizeof(head)});
+        net_write(ws->net, (struct bytes){reason, size});
+    }
+}
+
+static void write_control_frames(struct ws *ws)
+{
+    static const char ping[] = "raftogram"; /* some libraries lose empty pongs */
+    uint8_t block[WS_HEADROOM_BYTES + WS_CONTROL_BYTES_MAX];
+    uint8_t *payload = block + WS_HEADROOM_BYTES;
+    int size;
+    while ((size = ws_frames_take_ping(&ws->engine.frames, payload)) >= 0) {
+        ws_engine_write(&ws->engine, WS_PONG, payload, (size_t)size);
+    }
+    if (ws->is_ping_due) {
+        ws->is_ping_due = false;
+        ws->is_ping_sent = true;
+        ws->ping_sent_ns = ws_now_ns(ws);
+        memcpy(payload, ping, sizeof(ping));
+        ws_engine_write(&ws->engine, WS_PING, payload, strlen(ping));
+    }
+}
+
+void ws_on_writable(void *state)
+{
+    struct ws *ws = state;
+    if (!ws->is_close_sent) {
+        ws->page_bytes = 0;
+        feed_next(&ws->feed);
+    }
+    if (!ws->is_close_sent) {
+        write_control_frames(ws);
+    }
+    if (ws->is_leader_due || ws->is_heartbeat_due) {
+        struct buf text = {0};
+        ws_begin_text(&text);
+        if (ws->is_leader_due) {
+            ws_append_leader(ws->session.host, &text);
+        } else {
+            ws_append_heartbeat(&text);
+        }
+        ws->is_leader_due = ws->is_heartbeat_due = false;
+        ws_send(ws, &text);
+    }
+    ws_regulate(ws);
+}
+
+void ws_on_notice(void *state)
+{
+    struct ws *ws = state;
+    if (ws_is_known(ws)) {
+        ws->is_leader_due = true;
+        net_wake(ws->net);
+    }
+}

@@ -1,0 +1,1 @@
+raftogram_module(http1 DEPS base net)

@@ -1,0 +1,86 @@
+/* HTTP/1.1 as a protocol of node/net: it reads one request at a time, frames the response, and
+ * keeps the deadlines and the memory charges of both. Everything runs on the connection's loop.
+ *
+ * Reading order: server.c, response.c; http_filter.c, http_head.c and http_body.c parse. */
+#ifndef RAFTOGRAM_HTTP1_HTTP1_H
+#define RAFTOGRAM_HTTP1_HTTP1_H
+
+#include "http1/http_filter.h"
+#include "net/net.h"
+
+struct http1;
+
+struct http1_handler {
+    /* The head of a request was read, and is not refused. Returns how many bytes of a body it
+     * accepts; 0: the request is served without its body. */
+    size_t (*head)(struct http1 *http);
+    /* filter.head is a whole request, or has the status of a refusal. The handler calls
+     * http1_respond() or http1_defer(), or upgrades the connection with net_attach(). */
+    void (*request)(struct http1 *http);
+    /* The response was sent, or the connection is gone. May be repeated. */
+    void (*done)(struct http1 *http);
+    /* The last callback. */
+    void (*closed)(struct http1 *http);
+};
+
+struct http1_server {
+    const struct http1_handler *handler;
+    struct net_port *port;
+    uint32_t head_bytes_max;
+    uint32_t idle_ms; /* between two requests */
+};
+
+/* Responds later, or piece by piece. Embedded in the object that does so. Its part ends with a
+ * response that is no stream, with http1_end_stream(), or with `gone`. */
+struct http1_responder {
+    /* The socket has taken all that was sent of a stream. May be NULL. */
+    void (*writable)(struct http1_responder *responder);
+    /* The deadline has passed. */
+    void (*late)(struct http1_responder *responder);
+    /* The connection is lost. May be NULL. */
+    void (*gone)(struct http1_responder *responder);
+    /* The port drains: a stream is to end. NULL for what ends by itself. */
+    void (*drain)(struct http1_responder *responder);
+};
+
+/* One connection. Embedded in the handler's object. */
+struct http1 {
+    const struct http1_server *server;
+    struct net_connection *net; /* NULL when it is gone or upgraded */
+    struct http_filter filter;
+    struct http1_responder *responder; /* NULL: none */
+    size_t head_bytes;                 /* taken from the budget */
+    size_t body_bytes;
+    bool is_busy;     /* from a whole request to the end of its response */
+    bool is_arriving; /* the deadline is that of a request that has begun */
+    bool is_written;  /* the whole response is queued */
+    bool is_last;     /* the connection ends with it */
+};
+
+struct http1_response {
+    int status;
+    const char *content_type;
+    struct bytes fields; /* further headers, each a whole line with CR LF */
+    struct bytes body;   /* must stay valid until `done` */
+    bool is_stream;      /* the body follows by http1_send() */
+    bool is_last;
+    bool has_upgrade; /* `fields` have an Upgrade header */
+};
+
+/* Attaches `http`, which is zeroed, to a new connection. */
+void http1_open(struct http1 *http, const struct http1_server *server, struct net_connection *net);
+/* Frees the body of the request early. */
+void http1_drop_body(struct http1 *http);
+/* Leaves the request to `responder`, which has until `due_ns`. May be repeated with a new time. */
+void http1_defer(struct http1 *http, struct http1_responder *responder, uint64_t due_ns);
+
+void http1_respond(struct http1 *http, const struct http1_response *response);
+/* Sends a piece of a stream: a copy of `text`, then `lent`, which must stay valid until the
+ * responder's `writable` or `gone`. One of them is not empty. */
+void http1_send(struct http1 *http, struct bytes text, struct bytes lent);
+/* Nothing that was lent may be unsent. */
+void http1_end_stream(struct http1 *http);
+/* Appends the Date header with its line end. */
+void http1_append_date(struct buf *out);
+
+#endif

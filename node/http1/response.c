@@ -1,0 +1,136 @@
+/* Frames responses: the status line, the headers that belong to the connection, and chunks. */
+#include "http1/http1.h"
+
+#include "base/check.h"
+
+#include <stdio.h>
+#include <time.h>
+
+static const char *reason_of(int status)
+{
+    static const struct {
+        int status;
+        const char *reason;
+    } reasons[] = {
+        {200, "OK"},
+        {204, "No Content"},
+        {304, "Not Modified"},
+        {400, "Bad Request"},
+        {401, "Unauthorized"},
+        {403, "Forbidden"},
+        {404, "Not Found"},
+        {405, "Method Not Allowed"},
+        {408, "Request Timeout"},
+        {409, "Conflict"},
+        {413, "Content Too Large"},
+        {414, "URI Too Long"},
+        {415, "Unsupported Media Type"},
+        {417, "Expectation Failed"},
+        {421, "Misdirected Request"},
+        {426, "Upgrade Required"},
+        {429, "Too Many Requests"},
+        {431, "Request Header Fields Too Large"},
+        {499, "Client Closed Request"},
+        {500, "Internal Server Error"},
+        {501, "Not Implemented"},
+        {503, "Service Unavailable"},
+        {504, "Gateway Timeout"},
+        {505, "HTTP Version Not Supported"},
+    };
+    for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++) {
+        if (reasons[i].status == status) {
+            return reasons[i].reason;
+        }
+    }
+    CHECK(false);
+    return "";
+}
+
+void http1_append_date(struct buf *out)
+{
+    static const char *const days[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
+    static const char *const months[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
+                                         "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
+    time_t now = time(NULL);
+    struct tm parts;
+    if (gmtime_r(&now, &parts) != NULL) { /* RFC 9110, 5.6.7 */
+        buf_printf(out, "date: %s, %02d %s %04d %02d:%02d:%02d GMT\r\n", days[parts.tm_wday],
+                   parts.tm_mday, months[parts.tm_mon], parts.tm_year + 1900, parts.tm_hour,
+                   parts.tm_min, parts.tm_sec);
+    }
+}
+
+static bool is_chunked(const struct http1 *http)
+{
+    return http->filter.head.minor > 0;
+}
+
+static void append_head(const struct http1 *http, const struct http1_response *response,
+                        struct buf *out)
+{
+    buf_printf(out, "HTTP/1.1 %d %s\r\n", response->status, reason_of(response->status));
+    http1_append_date(out);
+    if (response->status != 304 && response->status != 204) {
+        buf_printf(out, "content-type: %s\r\n", response->content_type);
+        if (!response->is_stream) {
+            buf_printf(out, "content-length: %zu\r\n", response->body.size);
+        } else if (is_chunked(http)) {
+            buf_append_text(out, "transfer-encoding: chunked\r\n");
+        }
+    }
+    if (response->has_upgrade) {
+        buf_printf(out, "connection: upgrade%s\r\n", http->is_last ? ", close" : "");
+    } else if (http->is_last) {
+        buf_append_text(out, "connection: close\r\n");
+    } else if (http->filter.head.minor == 0) {
+        buf_append_text(out, "connection: keep-alive\r\n");
+    }
+    buf_append(out, response->fields.data, response->fields.size);
+    buf_append_text(out, "\r\n");
+}
+
+static void note_written(struct http1 *http)
+{
+    http->responder = NULL;
+    http->is_written = true;
+    net_wake(http->net);
+}
+
+void http1_respond(struct http1 *http, const struct http1_response *response)
+{
+    bool is_head = http->filter.head.method == HTTP_METHOD_HEAD;
+    http->is_last = response->is_last || !net_admit(http->net) ||
+                    http_filter_is_last(&http->filter) ||
+                    (response->is_stream && !is_chunked(http));
+    struct buf head = {0};
+    append_head(http, response, &head);
+    if (buf_failed(&head)) {
+        net_close(http->net);
+    }
+    net_write(http->net, buf_bytes(&head));
+    buf_finish(&head);
+    if (!is_head) {
+        net_lend(http->net, response->body);
+    }
+    if (is_head || !response->is_stream) {
+        note_written(http);
+    }
+}
+
+void http1_send(struct http1 *http, struct bytes text, struct bytes lent)
+{
+    char size[24] = "";
+    if (is_chunked(http)) {
+        snprintf(size, sizeof(size), "%zx\r\n", text.size + lent.size);
+    }
+    net_write(http->net, bytes_of_text(size));
+    net_write(http->net, text);
+    net_lend(http->net, lent);
+    net_write(http->net, bytes_of_text(is_chunked(http) ? "\r\n" : ""));
+}
+
+void http1_end_stream(struct http1 *http)
+{
+    net_write(http->net, bytes_of_text(is_chunked(http) ? "0\r\n\r\n" : ""));
+    note_written(http);
+}

@@ -1,0 +1,215 @@
+/* From the bytes of a connection to its requests, and from the end of a response to the next. */
+#include "http1/http1.h"
+
+#include "base/clock.h"
+
+#define REQUEST_NS (10 * NS_PER_S) /* from the first byte of a request, or of the connection */
+#define STALL_MS 60000             /* of a response without progress */
+#define READ_BYTES 16384
+/* These always fit, so that probes are served. */
+#define UNCHARGED_HEAD_BYTES (8u << 10)
+#define UNCHARGED_BODY_BYTES 256u
+
+static void set_deadline(struct http1 *http, uint64_t after_ns)
+{
+    net_set_deadline(http->net, net_now_ns(net_loop_of(http->net)) + after_ns);
+}
+
+/* ---- memory ---- */
+
+static bool charge(struct http1 *http, enum net_arriving kind, size_t *held_bytes, size_t bytes)
+{
+    if (bytes > *held_bytes &&
+        !net_take_arriving(http->server->port, kind, *held_bytes, bytes - *held_bytes)) {
+        return false;
+    }
+    *held_bytes = bytes > *held_bytes ? bytes : *held_bytes;
+    return true;
+}
+
+void http1_drop_body(struct http1 *http)
+{
+    http_filter_drop_content(&http->filter);
+    net_give_arriving(http->server->port, NET_BODIES, http->body_bytes);
+    http->body_bytes = 0;
+}
+
+static void drop_charges(struct http1 *http)
+{
+    http1_drop_body(http);
+    net_give_arriving(http->server->port, NET_HEADS, http->head_bytes);
+    http->head_bytes = 0;
+}
+
+static void charge_request(struct http1 *http)
+{
+    struct http_filter *filter = &http->filter;
+    if (filter->text.size > UNCHARGED_HEAD_BYTES &&
+        !charge(http, NET_HEADS, &http->head_bytes, filter->text.capacity)) {
+        http_filter_refuse(filter, 503,
+                           "this node has no memory left for the headers: try again later");
+    } else if (filter->state == HTTP_FILTER_BODY &&
+               filter->content.capacity > UNCHARGED_BODY_BYTES &&
+               !charge(http, NET_BODIES, &http->body_bytes, filter->content.capacity)) {
+        http_filter_refuse(filter, 503,
+                           "this node has no memory left for the body: try again later");
+        http1_drop_body(http);
+    }
+}
+
+/* ---- requests ---- */
+
+static void ask_for_body(struct http1 *http)
+{
+    const struct http_head *head = &http->filter.head;
+    size_t bytes_max = http->server->handler->head(http);
+    if (bytes_max == 0) {
+        return;
+    }
+    if (head->expects_continue && head->body_size <= bytes_max) {
+        net_write(http->net, bytes_of_text("HTTP/1.1 100 Continue\r\n\r\n"));
+    }
+    http_filter_gather(&http->filter, bytes_max);
+}
+
+static void serve(struct http1 *http)
+{
+    http->is_busy = true;
+    http->is_arriving = false;
+    net_set_idle(http->net, false);
+    http->server->handler->request(http);
+}
+
+static size_t on_data(void *state, struct bytes bytes)
+{
+    struct http1 *http = state;
+    struct http_filter *filter = &http->filter;
+    size_t taken = 0;
+    while (taken < bytes.size && !http->is_busy) {
+        taken += http_filter_take(
+            filter, (struct bytes){(const char *)bytes.data + taken, bytes.size - taken});
+        charge_request(http);
+        if (filter->state == HTTP_FILTER_REQUEST && !filter->is_gathered &&
+            filter->head.status == 0) {
+            ask_for_body(http);
+        }
+        if (filter->state == HTTP_FILTER_REQUEST) {
+            serve(http);
+        }
+    }
+    if (!http->is_busy) {
+        /* It may be evicted, but after those that have been silent for longer. */
+        net_set_idle(http->net, false);
+        net_set_idle(http->net, true);
+    }
+    if (!http->is_busy && !http->is_arriving && http_filter_has_begun(filter)) {
+        http->is_arriving = true;
+        set_deadline(http, REQUEST_NS);
+    }
+    return taken;
+}
+
+void http1_defer(struct http1 *http, struct http1_responder *responder, uint64_t due_ns)
+{
+    http->responder = responder;
+    net_set_deadline(http->net, due_ns);
+}
+
+static void on_timeout(void *state)
+{
+    struct http1 *http = state;
+    if (http->responder != NULL) {
+        http->responder->late(http->responder);
+    } else if (http_filter_has_begun(&http->filter)) {
+        http_filter_refuse(&http->filter, 408,
+                           http->filter.state == HTTP_FILTER_BODY
+                               ? "the request's body did not come in time"
+                               : "the request's head did not come in time");
+        serve(http);
+    } else if (!http->is_busy) {
+        net_close(http->net);
+    }
+}
+
+/* ---- ends ---- */
+
+static void complete(struct http1 *http)
+{
+    http->is_busy = false;
+    http->is_written = false;
+    http->server->handler->done(http);
+    drop_charges(http);
+    if (http->is_last) {
+        net_finish(http->net);
+        return;
+    }
+    http_filter_next(&http->filter);
+    set_deadline(http, http->server->idle_ms * NS_PER_MS);
+    net_set_idle(http->net, true);
+    net_resume(http->net);
+}
+
+static void on_writable(void *state)
+{
+    struct http1 *http = state;
+    if (http->is_written) {
+        complete(http);
+    } else if (http->responder != NULL && http->responder->writable != NULL) {
+        http->responder->writable(http->responder);
+    }
+}
+
+/* A client that has closed its side still gets its responses, but no stream. */
+static void on_ended(void *state, bool has_input)
+{
+    struct http1 *http = state;
+    if (http->responder != NULL && http->responder->drain != NULL) {
+        net_close(http->net);
+    } else if (!http->is_busy && !has_input) {
+        net_finish(http->net);
+    }
+}
+
+static void on_goodbye(void *state, enum net_goodbye why)
+{
+    struct http1 *http = state;
+    if (why == NET_DRAIN && http->responder != NULL && http->responder->drain != NULL) {
+        http->responder->drain(http->responder);
+    }
+}
+
+static void on_closed(void *state)
+{
+    struct http1 *http = state;
+    struct http1_responder *responder = http->responder;
+    http->net = NULL;
+    http->responder = NULL;
+    if (responder != NULL && responder->gone != NULL) {
+        responder->gone(responder);
+    }
+    http->server->handler->done(http);
+    drop_charges(http);
+    http_filter_finish(&http->filter);
+    http->server->handler->closed(http);
+}
+
+static const struct net_protocol protocol = {
+    .data = on_data,
+    .ended = on_ended,
+    .writable = on_writable,
+    .timeout = on_timeout,
+    .goodbye = on_goodbye,
+    .closed = on_closed,
+    .read_bytes = READ_BYTES,
+    .stall_ms = STALL_MS,
+};
+
+void http1_open(struct http1 *http, const struct http1_server *server, struct net_connection *net)
+{
+    http->server = server;
+    http->net = net;
+    http_filter_init(&http->filter);
+    http->filter.head_bytes_max = server->head_bytes_max;
+    net_attach(net, &protocol, http);
+    set_deadline(http, REQUEST_NS);
+}

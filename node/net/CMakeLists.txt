@@ -1,0 +1,5 @@
+raftogram_module(net DEPS base tls LIBS ${EV_LIBRARY} Threads::Threads)
+if(LIBURING_FOUND)
+  target_link_libraries(raftogram_net PRIVATE PkgConfig::LIBURING)
+  set_source_files_properties(send_ring.c PROPERTIES COMPILE_DEFINITIONS RAFTOGRAM_HAS_LIBURING)
+endif()

@@ -1,0 +1,130 @@
+/* Reads from a connection, once in an iteration, and keeps what its protocol leaves. */
+#include "net/net_internal.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/socket.h>
+
+/* At a time: in the reserve, while input waits, and while memory is short. */
+#define SMALL_READ_BYTES 4096
+
+void net_drop_input(struct net_connection *connection)
+{
+    budget_give(connection->loop->port->memory, connection->input.size);
+    buf_finish(&connection->input);
+}
+
+static void keep(struct net_connection *connection, const uint8_t *data, size_t size)
+{
+    buf_append(&connection->input, data, size);
+    if (buf_failed(&connection->input)) {
+        net_close(connection);
+        return;
+    }
+    budget_take_over(connection->loop->port->memory, size);
+    connection->is_paused = true;
+}
+
+/* Returns how many bytes are consumed. */
+static size_t offer(struct net_connection *connection, const uint8_t *data, size_t size)
+{
+    size_t taken = 0;
+    while (taken < size && !connection->is_closed && !connection->is_finishing) {
+        const struct net_protocol *protocol = connection->protocol;
+        void *state = connection->state;
+        taken += protocol->data(state, (struct bytes){data + taken, size - taken});
+        if (connection->protocol != protocol) {
+            protocol->closed(state);
+        } else if (!connection->is_finishing) {
+            return taken;
+        }
+    }
+    return size;
+}
+
+static void offer_kept(struct net_connection *connection)
+{
+    struct buf *input = &connection->input;
+    size_t taken = offer(connection, input->data, input->size);
+    if (taken == input->size) {
+        net_drop_input(connection);
+        return;
+    }
+    budget_give(connection->loop->port->memory, taken);
+    memmove(input->data, input->data + taken, input->size - taken);
+    buf_cut(input, input->size - taken);
+    connection->is_paused = true;
+}
+
+/* As recv(2). Sets `*has_more` if the socket would not become readable for what is left. */
+static ssize_t receive(struct net_connection *connection, uint8_t *data, size_t size,
+                       bool *has_more)
+{
+    if (connection->tls == NULL) {
+        return recv(connection->watcher.fd, data, size, 0);
+    }
+    size_t filled = 0;
+    ssize_t count;
+    do {
+        count = tls_receive(connection->tls, data + filled, size - filled);
+        filled += count > 0 ? (size_t)count : 0;
+    } while (count > 0 && filled < size && tls_has_bytes(connection->tls));
+    bool is_over = count == 0 || (count < 0 && errno != EAGAIN);
+    *has_more = tls_has_bytes(connection->tls) || (is_over && filled > 0);
+    return filled > 0 ? (ssize_t)filled : count;
+}
+
+static void read_socket(struct net_connection *connection)
+{
+    struct net_loop *loop = connection->loop;
+    size_t size = connection->is_finishing ? NET_READ_BYTES_MAX : connection->protocol->read_bytes;
+    if (connection->place == NET_RESERVED || connection->input.size > 0 ||
+        budget_is_short(loop->port->memory)) {
+        size = SMALL_READ_BYTES;
+    }
+    bool has_more = false;
+    ssize_t count = receive(connection, loop->scratch, size, &has_more);
+    if (count > 0) {
+        size_t taken =
+            connection->input.size == 0 ? offer(connection, loop->scratch, (size_t)count) : 0;
+        if (taken < (size_t)count) {
+            keep(connection, loop->scratch + taken, (size_t)count - taken);
+        }
+    } else if (count == 0) {
+        connection->is_input_over = true;
+    } else if (errno != EAGAIN && errno != EINTR) {
+        net_close(connection);
+    }
+    if (has_more && net_wants_input(connection) && list_is_empty(&connection->unread_link)) {
+        list_push_back(&loop->unread, &connection->unread_link);
+    }
+}
+
+static void tell_end(struct net_connection *connection)
+{
+    const struct net_protocol *protocol = connection->protocol;
+    bool has_input = connection->input.size > 0;
+    if (protocol != NULL && connection->is_finishing) {
+        return;
+    }
+    if (protocol != NULL && protocol->ended != NULL) {
+        protocol->ended(connection->state, has_input);
+    } else if (!has_input) {
+        net_close(connection);
+    }
+}
+
+void net_read(struct net_connection *connection)
+{
+    list_remove(&connection->unread_link);
+    if (connection->input.size > 0 && !connection->is_paused) {
+        offer_kept(connection);
+    }
+    if (net_wants_input(connection)) {
+        read_socket(connection);
+    }
+    if (connection->is_input_over && !connection->is_closed) {
+        tell_end(connection);
+    }
+    net_watch(connection);
+}

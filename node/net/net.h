@@ -1,0 +1,236 @@
+/* The connection layer under every port: event loops, listeners, TLS, output queues, deadlines,
+ * eviction, memory charges and draining. No operation but a broadcast visits idle connections.
+ *
+ *   struct net_port        listeners, limits and one or more loops, each with a thread of its own
+ *   struct net_connection  one socket; it stays on one loop
+ *   struct net_protocol    the callbacks that interpret its bytes
+ *
+ * Callbacks run on the connection's loop, and never inside a function of this header. Functions of
+ * a connection or a timer must be called on its loop. The others may be called on any thread.
+ *
+ * Reading order: port.c, listener.c, crowd.c (who is evicted), loop.c, life.c, input.c, output.c;
+ * then connection.c, task.c and memory.c, which they all use. */
+#ifndef RAFTOGRAM_NET_NET_H
+#define RAFTOGRAM_NET_NET_H
+
+#include "base/budget.h"
+#include "base/buf.h"
+#include "base/client_address.h"
+#include "base/list.h"
+#include "base/listen.h"
+#include "tls/tls.h"
+
+#include <ev.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#define NET_LOOPS_MAX 64
+#define NET_READ_BYTES_MAX 65536
+#define NET_NEVER UINT64_MAX
+
+struct net_connection;
+struct net_loop;
+struct net_port;
+
+/* ---- tasks and timers ---- */
+
+/* Work for a loop, embedded in the object that it is for. Zeroed, with `run` set. */
+struct net_task {
+    struct list link;
+    void (*run)(struct net_task *task);
+    atomic_bool is_posted;
+};
+
+/* Runs the task once, soon. A task that is posted and has not started is not posted again. */
+void net_post(struct net_loop *loop, struct net_task *task);
+/* As net_post(), but if the loop sleeps, runs the task and sends its output on this thread, which
+ * saves a wake-up. The caller holds no lock. */
+void net_run(struct net_loop *loop, struct net_task *task);
+bool net_is_current(const struct net_loop *loop);
+/* The monotonic time at which the current iteration began. On the loop. */
+uint64_t net_now_ns(const struct net_loop *loop);
+/* From 0 to the port's loop_count - 1. */
+size_t net_loop_index(const struct net_loop *loop);
+
+struct net_timer {
+    ev_timer watcher;
+    struct net_loop *loop;
+    void (*run)(struct net_timer *timer);
+    uint64_t due_ns;
+    uint64_t armed_ns; /* when the watcher fires; never after due_ns */
+};
+
+void net_timer_init(struct net_timer *timer, struct net_loop *loop,
+                    void (*run)(struct net_timer *timer));
+/* Replaces the time at which it runs once. Postponing is free. NET_NEVER stops it, which is
+ * required before it is freed. */
+void net_timer_set(struct net_timer *timer, uint64_t due_ns);
+
+/* ---- protocols ---- */
+
+enum net_goodbye {
+    NET_DRAIN,   /* finish the work in progress, and have the client go elsewhere */
+    NET_EVICTED, /* the connection is closed after the callback; net_flush() sends last words */
+};
+
+/* `state` is that of net_attach(). */
+struct net_protocol {
+    /* Returns how many bytes it has consumed. The rest is offered again after net_resume(). */
+    size_t (*data)(void *state, struct bytes bytes);
+    /* The client has closed its side. Repeated after each net_resume(). NULL: the connection is
+     * closed when no input is left. */
+    void (*ended)(void *state, bool has_input);
+    /* The socket has taken all output, or net_wake() was called and there is none. */
+    void (*writable)(void *state);
+    void (*timeout)(void *state);
+    void (*goodbye)(void *state, enum net_goodbye why);
+    /* See net_port_notify(). May be NULL. */
+    void (*notice)(void *state);
+    /* The last callback. The connection must not be used in it or later. */
+    void (*closed)(void *state);
+    size_t read_bytes; /* in one iteration; at most NET_READ_BYTES_MAX */
+    /* A client that takes no output for so long is closed. 0: only while memory is short. */
+    uint32_t stall_ms;
+};
+
+/* Sets the protocol. Called again inside `data`, it upgrades the connection: the earlier protocol
+ * gets `closed` when that callback has returned, and the new one gets the remaining input. */
+void net_attach(struct net_connection *connection, const struct net_protocol *protocol,
+                void *state);
+
+/* ---- connections ---- */
+
+struct net_peer {
+    char address[CLIENT_ADDRESS_BYTES_MAX];
+    uint16_t port;
+    bool is_local;
+};
+
+const struct net_peer *net_peer(const struct net_connection *connection);
+struct net_loop *net_loop_of(const struct net_connection *connection);
+/* NULL: the listener has no TLS. */
+const struct tls_connection *net_tls(const struct net_connection *connection);
+/* Only to identify the connection: all I/O is this module's. */
+int net_descriptor(const struct net_connection *connection);
+
+/* Queues a copy, which is sent at the end of the iteration. The protocol bounds the queue. Without
+ * memory the connection is closed. */
+void net_write(struct net_connection *connection, struct bytes bytes);
+/* As net_write(), without a copy. The bytes must stay valid until `writable` or `closed`. */
+void net_lend(struct net_connection *connection, struct bytes bytes);
+/* Sends now. Returns true if nothing is left and the connection is open. */
+bool net_flush(struct net_connection *connection);
+size_t net_unsent(const struct net_connection *connection);
+/* Asks for `writable`. */
+void net_wake(struct net_connection *connection);
+/* Asks for the input that `data` has left. */
+void net_resume(struct net_connection *connection);
+/* Replaces the time of `timeout`. */
+void net_set_deadline(struct net_connection *connection, uint64_t due_ns);
+/* Closes the connection at the end of the iteration, and drops its output. */
+void net_close(struct net_connection *connection);
+/* Closes the connection after its output. Input is discarded for a few more seconds, since the
+ * kernel would answer it with a reset, and the client might lose the output. */
+void net_finish(struct net_connection *connection);
+bool net_is_closed(const struct net_connection *connection);
+
+/* ---- admission: crowd.c ---- */
+
+/* An idle connection may be evicted for a new one. Connections begin idle. */
+void net_set_idle(struct net_connection *connection, bool is_idle);
+/* Called before work is accepted: marks the connection as not idle. Returns false if it is beyond
+ * the port's limit, so that only probes may be served. */
+bool net_admit(struct net_connection *connection);
+/* Exempts the connection from all limits on connections, or returns it to the reserve. */
+void net_trust(struct net_connection *connection, bool is_trusted);
+
+struct net_policy {
+    uint32_t reserve_max;       /* connections that are not admitted; at most 64 */
+    uint32_t reserve_short_max; /* those among them that use descriptors kept from clients */
+    uint32_t reserve_ms;        /* how long they may stay; 0: no limit */
+    uint32_t descriptors_kept;  /* one of ACCEPT_KEPT_BY_* */
+    uint32_t accepts_max;       /* in one iteration */
+    uint32_t handshakes_max;    /* of one address in a second; 0: no limit */
+};
+
+extern const struct net_policy net_policy_for_clients;
+/* For a port that admits nobody: the protocol calls net_trust() for members of the cluster. */
+extern const struct net_policy net_policy_for_peers;
+
+/* ---- ports ---- */
+
+struct net_port_options {
+    const char *name; /* of its threads, and in log lines */
+    size_t loop_count;
+    struct tls *tls; /* NULL: none; outlives the port */
+    enum tls_protocol tls_protocol;
+    const struct net_policy *policy;
+    /* Admitted connections. Lowered, with a log line, to what descriptors and memory allow. */
+    uint32_t connections_max;
+    uint32_t connection_bytes; /* memory of an idle connection, without TLS */
+    struct budget *memory;     /* NULL: unlimited */
+    /* Around the reads of one iteration. May be NULL. */
+    void (*on_round)(void *context, bool is_begin);
+    void *context;
+};
+
+struct net_listener_options {
+    const char *address; /* host:port; port 0 picks one */
+    bool is_plain;       /* without the port's TLS */
+    /* Calls net_attach(), or else the connection is closed. `context` is the port's. */
+    void (*open)(void *context, struct net_connection *connection);
+};
+
+/* Errors: ERR_NOMEM, ERR_IO. */
+int net_port_create(const struct net_port_options *options, struct net_port **out);
+/* Before net_port_start(), at most twice. `number` may be NULL.
+ * Errors: those of listen_sockets_open(). */
+int net_port_listen(struct net_port *port, const struct net_listener_options *options,
+                    struct listen_fault *fault, int *number);
+/* Starts the threads. Errors: ERR_NOMEM. */
+int net_port_start(struct net_port *port);
+struct net_loop *net_port_loop(struct net_port *port, size_t index);
+size_t net_port_connections(const struct net_port *port);
+/* Calls `notice` for every connection, soon. */
+void net_port_notify(struct net_port *port);
+/* Between these two no callback of the port runs. Not on one of its loops. */
+void net_port_pause(struct net_port *port);
+void net_port_continue(struct net_port *port);
+/* net_port_stop() waits until each hold is released. For work that outlives its connection. On a
+ * loop of the port. */
+void net_port_hold(struct net_port *port);
+void net_port_release(struct net_port *port);
+
+/* Stops accepting, and says NET_DRAIN to all connections. Returns at once. */
+void net_port_close(struct net_port *port);
+/* Shuts down the sending side of all connections before the process ends. Returns at once. */
+void net_port_hang_up(struct net_port *port);
+/* Closes the port, waits up to grace_ms for connections that are not idle, closes all, and waits
+ * for the holds. Tasks still run afterwards. Not on one of its loops. */
+void net_port_stop(struct net_port *port, uint32_t grace_ms);
+/* After net_port_stop() and the last post, or if it was not started. Accepts NULL. */
+void net_port_destroy(struct net_port *port);
+
+/* ---- memory: memory.c ---- */
+
+/* Input that has arrived in part. Each kind has a share of the budget. */
+enum net_arriving {
+    NET_HEADS,
+    NET_BODIES,
+    NET_MESSAGES,
+    NET_ARRIVING_KINDS,
+};
+
+/* Never NULL. */
+struct budget *net_memory(const struct net_port *port);
+/* Charges a page or a large response, which can wait. A part of the budget stays free for calls. */
+bool net_take_page(struct net_port *port, size_t bytes);
+/* Charges `bytes` more of an input that has `held_bytes` so far. */
+bool net_take_arriving(struct net_port *port, enum net_arriving kind, size_t held_bytes,
+                       size_t bytes);
+void net_give_arriving(struct net_port *port, enum net_arriving kind, size_t bytes);
+/* True if the budget is short, or large inputs have used up the share. */
+bool net_is_short_for(const struct net_port *port, enum net_arriving kind);
+
+#endif
