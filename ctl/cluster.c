@@ -757,20 +757,23 @@ static bool has_status_of(const struct node_answer *answers, size_t count, const
     return false;
 }
 
-/* Returns the number of members if one that the others can reach has not responded, else 0. */
-static size_t count_members_if_incomplete(const struct node_answer *answers, size_t count)
+/* Returns how often each address may be asked in total; 0 if every reachable member has responded.
+ */
+static size_t rounds_allowed(const struct node_answer *answers, size_t count)
 {
+    bool has_status = false;
     for (size_t i = 0; i < count; i++) {
         const Raftogram__V1__StatusResponse *status = answers[i].status;
+        has_status = has_status || status != NULL;
         for (size_t j = 0; status != NULL && j < status->n_members; j++) {
             const Raftogram__V1__Member *member = status->members[j];
             if (strcmp(member->state, "unreachable") != 0 &&
                 !has_status_of(answers, count, member->node_id)) {
-                return status->n_members;
+                return SAMPLES_PER_MEMBER * status->n_members;
             }
         }
     }
-    return 0;
+    return has_status ? 0 : SAMPLES_PER_MEMBER;
 }
 
 /* Asks each address on a new connection, and appends the answers of nodes that are new. */
@@ -794,16 +797,20 @@ static size_t sample(struct cluster *cluster, uint64_t timeout_ms, struct node_a
 
 size_t cluster_ask_members(struct cluster *cluster, uint64_t timeout_ms, struct node_answer *out)
 {
+    if (!cluster->is_forwarding) {
+        return cluster_ask_all(cluster, timeout_ms, out);
+    }
+    /* A load balancer may choose a node that hangs, so no round gets all the time. */
+    uint64_t round_ms = timeout_ms / 2;
     uint64_t deadline_ns = now_ns() + timeout_ms * NS_PER_MS;
-    size_t count = cluster_ask_all(cluster, timeout_ms, out);
-    for (size_t round = 1; cluster->is_forwarding &&
-                           round < SAMPLES_PER_MEMBER * count_members_if_incomplete(out, count);
-         round++) {
+    size_t count = cluster_ask_all(cluster, round_ms, out);
+    for (size_t round = 1; round < rounds_allowed(out, count); round++) {
         uint64_t now = now_ns();
-        if (now >= deadline_ns) {
+        uint64_t left_ms = deadline_ns > now ? (deadline_ns - now) / NS_PER_MS : 0;
+        if (left_ms == 0) {
             break;
         }
-        count = sample(cluster, (deadline_ns - now) / NS_PER_MS, out, count);
+        count = sample(cluster, left_ms < round_ms ? left_ms : round_ms, out, count);
     }
     return count;
 }

@@ -1,5 +1,7 @@
-// raftogramctl -forward, given only a follower. proxy_recipes.test.mjs runs it through load balancers.
+// raftogramctl -forward, at a follower or a TCP load balancer. proxy_recipes.test.mjs runs it through nginx and HAProxy.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
 import { after, before, describe, test } from 'node:test';
 import { Cluster } from './lib/cluster.mjs';
 import { ctl } from './lib/ctl.mjs';
@@ -38,6 +40,24 @@ describe('raftogramctl -forward', () => {
     assert.deepEqual([leaderId, hasQuorum], [leader.id, true]);
     assert.deepEqual(nodes.map(({ isReachable, role }) => [isReachable, role]),
       cluster.nodes.map((node) => [node === follower, node === leader ? 'leader' : 'follower']));
+  });
+
+  test('status reaches every node through a TCP load balancer whose first choice hangs', async (t) => {
+    let connections = 0;
+    const balancer = createServer((client) => {
+      connections += 1;
+      if (connections === 1) {
+        client.on('error', () => {}).resume();
+        return;
+      }
+      const [host, port] = cluster.nodes[connections % 3].grpc.split(':');
+      const node = connect(port, host);
+      for (const [from, to] of [[client, node], [node, client]]) from.on('error', () => to.destroy()).pipe(to);
+    });
+    await once(balancer.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => balancer.close());
+    const { nodes } = await json('-addr', `127.0.0.1:${balancer.address().port}`, 'status');
+    assert.deepEqual(nodes.map(({ isReachable }) => isReachable), [true, true, true]);
   });
 
   test('compact is refused with its remedy', async () => {
