@@ -1,15 +1,20 @@
-"""Prints the results of the section `connections`, and compares them with their goals."""
+"""Prints and documents the results of the section `connections`, and compares them with their goals."""
 
 import operator
+import pathlib
 import statistics
 from collections.abc import Callable
 from typing import NamedTuple
 
+import figures
 import report
 from connection_clients import Result
+from connections import SENDS_CONNECTIONS
 
 KIB = 1024
 SIZING_COUNTS = (100_000, 1_000_000)
+BEGIN = "<!-- connections of `./do bench --docs`: begin -->\n"
+END = "<!-- connections: end -->\n"
 RELATIONS = {"at most": operator.le, "at least": operator.ge, "under": operator.lt}
 
 
@@ -21,6 +26,14 @@ class Metric(NamedTuple):
     goal: tuple[str, float] | None = None
     is_relative_to_nats: bool = False  # divided by NATS's value of the same round
     is_worst_judged: bool = False  # the goal must hold in every round, not only for the median
+
+
+def sends_metrics(connections: int) -> list[Metric]:
+    key, shape = f"on{connections}", f"{connections} connections"
+    return [Metric("sends", f"{shape}, WebSocket, a second", lambda run: run[key]["websocket"], 0),
+            Metric("sends", f"{shape}, gRPC, a second", lambda run: run[key]["grpc"], 0),
+            Metric("sends", f"{shape}, WebSocket / gRPC", lambda run: run[key]["websocket"] / run[key]["grpc"],
+                   goal=("at least", 0.9))]
 
 
 METRICS = [
@@ -57,9 +70,7 @@ METRICS = [
     Metric("reconnect", "elections", lambda run: run["elections"], 0, ("at most", 0), is_worst_judged=True),
     Metric("reconnect", "missing or repeated", lambda run: run["missing"] + run["repeated"], 0, ("at most", 0),
            is_worst_judged=True),
-    Metric("sends", "WebSocket, a second", lambda run: run["websocket"], 0),
-    Metric("sends", "gRPC, a second", lambda run: run["grpc"], 0),
-    Metric("sends", "WebSocket / gRPC", lambda run: run["websocket"] / run["grpc"], goal=("at least", 0.9)),
+    *(metric for connections in SENDS_CONNECTIONS for metric in sends_metrics(connections)),
     Metric("fan-out", "million deliveries a second", lambda run: run["deliveries"] / 1e6),
     Metric("fan-out", "rate / NATS core's", lambda run: run["deliveries"], goal=("at least", 1.1),
            is_relative_to_nats=True),
@@ -101,7 +112,8 @@ def sizing_rows(runs: list[Result]) -> list[list[str]]:
             for run in runs if "bytesEach" in run]
 
 
-def print_all(document: Result) -> None:
+def tables(document: Result) -> list[tuple[str, list[str], list[list[str]]]]:
+    """The title, the headings and the rows of each."""
     systems = list(dict.fromkeys(run["system"] for run in document["runs"]))
     rows = []
     for metric in METRICS:
@@ -111,14 +123,33 @@ def print_all(document: Result) -> None:
                      for system in systems]
             goal = f"{metric.goal[0]} {metric.goal[1]:g}" if metric.goal else ""
             rows.append([metric.row, metric.text, *cells, goal, verdict(metric, runs)])
-    report.print_table(f"{document['connections']:,} WebSocket connections. Three nodes for channels, reconnect "
-                       f"({document['rate']:,} messages a second), sends and fan-out; otherwise one",
-                       ["row", "metric", *systems, "goal", "result"], rows)
+    title = (f"{document['connections']:,} WebSocket connections. Three nodes for channels, reconnect "
+             f"({document['rate']:,} messages a second), sends and fan-out; otherwise one")
     if not document["isFullSize"]:
-        print("\nThe goals are meant for the default --connections, --window and --rate; this run had others.")
-    report.print_table("GiB of RSS on one node, extrapolated from the slope; the kernel's socket memory is extra",
-                       ["system", "connections", *(f"{count:,}" for count in SIZING_COUNTS)],
-                       sizing_rows(document["runs"]))
-    for run in document["runs"]:
-        if "problem" in run:
-            print(f"\n{run['row']}, {run['system']}, round {run['round']}: {run['problem']}")
+        title += ". The goals are meant for the default --connections, --window and --rate; this run had others"
+    return [(title, ["row", "metric", *systems, "goal", "result"], rows),
+            ("GiB of RSS on one node, extrapolated from the slope; the kernel's socket memory is extra",
+             ["system", "connections", *(f"{count:,}" for count in SIZING_COUNTS)], sizing_rows(document["runs"]))]
+
+
+def problems(document: Result) -> list[str]:
+    return [f"{run['row']}, {run['system']}, round {run['round']}: {run['problem']}"
+            for run in document["runs"] if "problem" in run]
+
+
+def print_all(document: Result) -> None:
+    for table in tables(document):
+        report.print_table(*table)
+    for text in problems(document):
+        print(f"\n{text}")
+
+
+def write(session: Result, root: pathlib.Path) -> None:
+    """Replaces the section's results in docs/performance.md. `session` is the document of the whole run."""
+    parts = [figures.wrapped(f"{figures.machine_text(session)} The servers and the clients share the cores. "
+                             f"{figures.run_text(session)}")]
+    for title, headings, rows in tables(session["connections"]):
+        if rows:
+            parts += [figures.wrapped(f"{title}."), figures.table(headings, rows)]
+    parts += [figures.wrapped(f"{text}.") for text in problems(session["connections"])]
+    figures.replace_between(root / "docs/performance.md", BEGIN, END, "\n".join(parts))

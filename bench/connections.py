@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
 import connection_servers
+import foreign
 import measure
 from clusters import Failure, process_memory_bytes
 from connection_clients import Clients, Result, Unfinished, cause
@@ -25,6 +26,7 @@ HEARTBEAT_SECONDS = 5  # heartbeats come in bursts, so a fair window is a multip
 SETTLE_SECONDS = 1.0
 WARMUP_SECONDS = 0.3
 SENDS_IN_FLIGHT = 64
+SENDS_CONNECTIONS = (2, 64)  # a backend that pipelines, and browsers with one send each
 DESCRIPTORS_AT_REST = 100  # more than any of the servers has open without clients
 
 OWN = ("raftogram", "raftogram-before")
@@ -236,16 +238,34 @@ class Section:
         return {**result, "missing": after["missing"], "repeated": after["repeated"], "elections": elections,
                 "resumedSeconds": (result["lastReadyNs"] - killed_ns) / 1e9}
 
+    def send_rate(self, servers: Servers, protocol: str, connections: int) -> float:
+        """Without client message ids, since h2load repeats one request. gRPC's own library is the client only if
+        h2load is missing: it takes much more of the shared cores than the WebSocket client."""
+        assert isinstance(servers, connection_servers.Raftogram)
+        leader = servers.await_leader()
+        seconds, size = self.arguments.seconds, self.arguments.size
+        to = servers.http_address(leader) if protocol == "websocket" else servers.address(leader)
+        if protocol == "grpc" and self.bench.has_foreign:
+            foreign.prepare(self.bench, servers, "raftogram", to, size)
+            result = foreign.load(to, "write", "raftogram", SENDS_IN_FLIGHT, seconds, size, connections)
+        else:
+            result = self.bench.run("ws-send" if protocol == "websocket" else "send", "-to", to, "-no-ids",
+                                    "-in-flight", SENDS_IN_FLIGHT, "-connections", connections, "-seconds", seconds,
+                                    "-warmup", 0, "-size", size)
+        if result["outcomes"]["ok"] == 0:
+            raise Failure(f"no send succeeded over {protocol}{cause(result)}")
+        return float(result["throughput"])
+
     def sends(self, system: str) -> Result:
-        """The loads of the sections ws-write and write, in the order A B B A."""
-        rates: dict[str, list[float]] = {"ws-write": [], "write": []}
+        """The same load over both protocols, in the order A B B A, for each number of connections."""
+        result: Result = {"grpcClient": "h2load" if self.bench.has_foreign else "raftogram-bench"}
+        order = ("websocket", "grpc", "grpc", "websocket")
         with self.servers(system, 3) as servers:
-            for work in ("ws-write", "write", "write", "ws-write"):
-                result = measure.load(self.bench, servers, work, SENDS_IN_FLIGHT, self.arguments.seconds,
-                                      self.arguments.size)
-                rates[work].append(result["throughput"])
-        return {"websocket": statistics.mean(rates["ws-write"]), "grpc": statistics.mean(rates["write"]),
-                "grpcClient": "h2load" if self.bench.has_foreign else "raftogram-bench"}
+            self.send_rate(servers, "websocket", SENDS_CONNECTIONS[0])  # warms the new cluster up
+            for connections in SENDS_CONNECTIONS:
+                rates = [self.send_rate(servers, protocol, connections) for protocol in order]
+                result[f"on{connections}"] = {"websocket": (rates[0] + rates[3]) / 2, "grpc": (rates[1] + rates[2]) / 2}
+        return result
 
     def fan_out(self, system: str) -> Result:
         with self.servers(system, 3) as servers:

@@ -59,6 +59,27 @@ def wrapped(text):
     return textwrap.fill(text, WIDTH, break_long_words=False, break_on_hyphens=False) + "\n"
 
 
+def machine_text(document):
+    about = document["machine"]
+    versions = {name: re.search(r"\d[\d.]+", text).group()
+                for name, text in document["versions"].items() if name != "raftogram"}
+    others = ", ".join(f"{name} {version}" for name, version in versions.items())
+    return (f"{about['cpu']}, {about['cores']} cores, {about['memoryBytes'] / 2**30:.0f} GiB, "
+            f"{about['system']}, Linux {about['kernel'].split('-')[0]}{others and '; '}{others}.")
+
+
+def run_text(document):
+    about = document["machine"]
+    return (f"One run, {document['options']['rounds']} rounds; median (range), "
+            f"{document['options']['size']}-byte payloads. Load average "
+            f"{about['loadAtStart']:.1f} at the start, {about['loadAtEnd']:.1f} at the end.")
+
+
+def replace_between(path, begin, end, text):
+    before, rest = path.read_text().split(begin)
+    path.write_text(before + begin + "\n" + text + "\n" + end + rest.split(end)[1])
+
+
 class Figures:
     def __init__(self, document):
         self.document = document
@@ -209,17 +230,9 @@ class Figures:
     # ---- the texts
 
     def section(self):
-        about = self.document["machine"]
-        versions = {name: re.search(r"\d[\d.]+", text).group()
-                    for name, text in self.document["versions"].items() if name != "raftogram"}
-        others = ", ".join(f"{name} {version}" for name, version in versions.items())
         parts = [wrapped(
-            f"{about['cpu']}, {about['cores']} cores, {about['memoryBytes'] / 2**30:.0f} GiB, "
-            f"{about['system']}, Linux {about['kernel'].split('-')[0]}; {others}. Three nodes of "
-            f"each system and the client share the {about['cores']} cores. One run, "
-            f"{self.document['options']['rounds']} rounds; median (range), "
-            f"{self.document['options']['size']}-byte payloads. Load average "
-            f"{about['loadAtStart']:.1f} at the start, {about['loadAtEnd']:.1f} at the end.")]
+            f"{machine_text(self.document)} Three nodes of each system and the client share the "
+            f"{self.document['machine']['cores']} cores. {run_text(self.document)}")]
         parts.append(wrapped(
             "Rates are per second and latencies in ms. CPU is the CPU time per operation in us, "
             "summed over the three nodes. Cells with slashes list raftogram / etcd / NATS, and p99 "
@@ -262,10 +275,7 @@ class Figures:
 
 def write(document, root):
     figures = Figures(document)
-    path = root / "docs/performance.md"
-    text = path.read_text()
-    before, rest = text.split(BEGIN)
-    path.write_text(before + BEGIN + "\n" + figures.section() + "\n" + END + rest.split(END)[1])
+    replace_between(root / "docs/performance.md", BEGIN, END, figures.section())
     path = root / "README.md"
     text = path.read_text()
     begin = text.index(README_BEGIN)

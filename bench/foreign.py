@@ -61,11 +61,11 @@ def prepare(bench, cluster, kind, to, size):
         cluster.has_foreign = True
 
 
-def load(to, work, kind, in_flight, seconds, size):
+def load(to, work, kind, in_flight, seconds, size, connections=None):
     """The same fields as raftogram-bench's."""
     path, body = CALLS[work, kind]
     body = body(size)
-    connections = max(1, in_flight // STREAMS_A_CONNECTION)
+    connections = connections or max(1, in_flight // STREAMS_A_CONNECTION)
     with tempfile.TemporaryDirectory(prefix="raftogram-h2load-") as folder:
         request, log = pathlib.Path(folder) / "request", pathlib.Path(folder) / "log"
         request.write_bytes(b"\0" + len(body).to_bytes(4, "big") + body)
