@@ -252,7 +252,8 @@ int dispatch_subscribe(struct dispatch *dispatch, const struct dispatch_caller *
                        const struct dispatch_subscription_events *events,
                        struct dispatch_subscription **out)
 {
-    Raftogram__V1__SubscribeRequest *query = (Raftogram__V1__SubscribeRequest *)(void *)request;
+    Raftogram__V1__SubscribeRequest *query =
+        CONTAINER_OF(request, Raftogram__V1__SubscribeRequest, base);
     struct dispatch_status status = {0};
     struct client *client = NULL;
     if (may_subscribe(dispatch, caller, query, &status)) {
