@@ -27,6 +27,7 @@ SETTLE_SECONDS = 1.0
 WARMUP_SECONDS = 0.3
 SENDS_IN_FLIGHT = 64
 SENDS_CONNECTIONS = (2, 64)  # a backend that pipelines, and browsers with one send each
+TLS_TIME_FACTOR = 4  # of --time-limit: handshakes take the clients' one thread about 3 ms each on shared cores
 DESCRIPTORS_AT_REST = 100  # more than any of the servers has open without clients
 
 OWN = ("raftogram", "raftogram-before")
@@ -62,7 +63,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
                             f"of idle ({PING_SECONDS}, a ping period)")
     group.add_argument("--rate", type=int, default=1000, help="messages a second of channels and reconnect (1000)")
     group.add_argument("--time-limit", type=float, default=30, metavar="SECONDS",
-                       help="of each step, such as connecting; past it the row is reported as unfinished (30)")
+                       help="of each step, such as connecting; past it the row is reported as unfinished (30; "
+                            f"{TLS_TIME_FACTOR} times that with TLS)")
 
 
 def check_arguments(parser: argparse.ArgumentParser, arguments: argparse.Namespace) -> None:
@@ -151,7 +153,7 @@ class Section:
                    "-channels", str(max(1, count // SUBSCRIBERS_PER_CHANNEL)), "-size", str(self.arguments.size),
                    "-send", servers.websocket_address(sender),
                    *(f"-to={servers.websocket_address(node)}" for node in nodes), *flags]
-        with Clients(command, self.arguments.time_limit) as clients:
+        with Clients(command, self.arguments.time_limit * (TLS_TIME_FACTOR if "-tls" in flags else 1)) as clients:
             clients.prepare()
             yield clients
 

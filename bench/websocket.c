@@ -554,6 +554,8 @@ static int start(struct socket_pool *pool)
         if (pool->tls == NULL) {
             return ERR_NOMEM;
         }
+        /* The same, cheap key exchange with every server. */
+        CHECK(SSL_CTX_set1_groups_list(pool->tls, "X25519") == 1);
         SSL_CTX_set_mode(pool->tls, SSL_MODE_ENABLE_PARTIAL_WRITE |
                                         SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
                                         SSL_MODE_RELEASE_BUFFERS);
