@@ -111,6 +111,9 @@ static size_t on_data(void *state, struct bytes bytes)
 
 void http1_defer(struct http1 *http, struct http1_responder *responder, uint64_t due_ns)
 {
+    if (responder != http->responder && responder->drain != NULL) {
+        net_resume(http->net); /* repeats `ended` if the client left before the stream began */
+    }
     http->responder = responder;
     net_set_deadline(http->net, due_ns);
 }

@@ -10,7 +10,7 @@ import { EventReader } from './lib/events.mjs';
 import { call, exchange } from './lib/http.mjs';
 import { fieldBytes, frame } from './lib/raw.mjs';
 import { authSection, Issuer, writeUsers } from './lib/tokens.mjs';
-import { WebSocket, WsClient } from './lib/websocket.mjs';
+import { RawSocket, WebSocket, WsClient } from './lib/websocket.mjs';
 
 const SUBSCRIBE = '/raftogram.v1.Messenger/Subscribe';
 const CHECK = '/grpc.health.v1.Health/Check';
@@ -135,6 +135,18 @@ http: {allowed_origins: ["${ORIGIN}"]}`;
     await until('every response', () => readers.every((reader) => reader.isEnded || reader.lastEventId));
     assert.ok(readers.some((reader) => reader.isEnded));
     for (const reader of readers) assert.deepEqual([reader.response.statusCode, reader.retry > 0], [200, true]);
+  });
+
+  test('a stream ends if its client left while the password was checked', async (t) => {
+    const socket = new RawSocket(node.http);
+    t.after(() => socket.destroy());
+    const body = frame('{"channelId":"a"}');
+    await whileHashing(() => {
+      socket.write(`POST ${SUBSCRIBE} HTTP/1.1\r\nHost: localhost\r\nAuthorization: ${basic('ops').authorization}\r\n`);
+      socket.write(`Content-Type: ${STREAM_TYPE}\r\nContent-Length: ${body.length}\r\n\r\n`);
+      socket.socket.end(body);
+    });
+    await until('the node to close the connection', () => socket.isClosed, { timeout: 20000 });
   });
 
   test('an event stream without a valid credential is refused for good', async () => {
