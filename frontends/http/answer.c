@@ -86,7 +86,7 @@ static void append_origin_fields(const struct session *session, struct buf *out)
         struct bytes origin = session->http.filter.head.origin;
         buf_append_text(out, "access-control-allow-origin: ");
         buf_append(out, origin.data, origin.size);
-        buf_append_text(out, "\r\n");
+        buf_append_text(out, "\r\naccess-control-expose-headers: *\r\n");
     }
 }
 

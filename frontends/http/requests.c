@@ -5,25 +5,31 @@
 
 #define PACKED_HERE_BYTES_MAX (256u << 10)
 
-/* Answers a request that the filter refused. Only calls have their bodies gathered. */
-static void answer_refusal(const struct session *session, struct answer *answer)
+/* Answers a request that the filter refused, perhaps before its head was whole. Only calls have
+ * their bodies gathered. A temporary refusal takes the form in which its client retries. */
+static void answer_refusal(struct session *session, struct answer *answer)
 {
-    const struct http_filter *filter = &session->http.filter;
-    const struct http_head *head = &filter->head;
-    if (filter->is_gathered) {
-        struct http_head asked; /* the refusal has replaced the filter's head */
-        http_head_read(buf_bytes(&filter->text), &asked);
+    const struct http_head *head = &session->http.filter.head;
+    struct buf path = {0};
+    (void)http_decode(head->path, &path);
+    const struct request request = {.session = session, .path = buf_text(&path), .head = head};
+    bool is_temporary = head->status == 408 || head->status == 503;
+    if (is_temporary && events_is_request(&request)) {
+        events_answer_retry(head->message, answer);
+    } else if (session->http.filter.is_gathered ||
+               (is_temporary && connect_has_path(request.path))) {
         const char *message = head->message;
         if (head->status == 413) {
-            message = bytes_equal(asked.path, bytes_of_text(connect_health_method.path))
+            message = connect_is_health_path(request.path)
                           ? "too large: a health check holds only the name of a service"
                           : session->frontend->host.too_large_text;
         }
         connect_refuse_body(head->status, message, answer);
-        connect_envelop_error(&asked, answer);
+        connect_envelop_error(head, answer);
     } else {
         answer_error(answer, head->status, head->message);
     }
+    buf_finish(&path);
 }
 
 static void refuse_method(struct answer *answer)

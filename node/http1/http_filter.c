@@ -24,8 +24,9 @@ bool http_filter_has_begun(const struct http_filter *filter)
 
 void http_filter_refuse(struct http_filter *filter, int status, const char *message)
 {
-    filter->head = (struct http_head){0};
-    http_head_refuse(&filter->head, status, message);
+    size_t size = filter->end.size > 0 ? filter->end.size : filter->end.looked;
+    http_head_refuse_partial((struct bytes){filter->text.data, size}, status, message,
+                             &filter->head);
     filter->state = HTTP_FILTER_REQUEST;
 }
 

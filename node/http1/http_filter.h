@@ -40,7 +40,7 @@ void http_filter_drop_content(struct http_filter *filter);
 /* Takes bytes up to the end of the head of the next request. Returns how many were taken; 0 while a
  * request is not answered. */
 size_t http_filter_take(struct http_filter *filter, struct bytes in);
-/* Replaces the next request by a refusal. */
+/* Refuses the request that is arriving. `head` keeps what is known of it. */
 void http_filter_refuse(struct http_filter *filter, int status, const char *message);
 /* True if the request must be the last of the connection: it says so, or what follows cannot be
  * trusted. */

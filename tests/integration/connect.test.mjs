@@ -30,7 +30,7 @@ describe('Connect', () => {
   async function sendSlowly(node) {
     const socket = new RawSocket(node.http);
     const since = Date.now();
-    socket.write(`POST ${SEND} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 1000\r\n\r\n{`);
+    socket.write(`POST ${SEND} HTTP/1.1\r\nHost: localhost\r\nOrigin: http://friend.example\r\nContent-Type: application/json\r\nContent-Length: 1000\r\n\r\n{`);
     const drip = setInterval(() => socket.write(' '), 500);
     await until('the answer and the end', () => socket.isEnded);
     clearInterval(drip);
@@ -253,6 +253,7 @@ describe('Connect', () => {
   test('a body that comes too slowly is 408, and the connection ends', async () => {
     const { received, took } = await slow;
     assert.match(received, /^HTTP\/1\.1 408 /);
+    assert.match(received, /^access-control-allow-origin: http:\/\/friend\.example\r$/m);
     assert.ok(took < 20000 && took > 5000, `${took} ms`);
   });
 

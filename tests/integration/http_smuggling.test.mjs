@@ -215,8 +215,8 @@ describe('requests that are none', () => {
     assert.equal(answers[0].headers.connection, 'close');
   });
 
-  test('a head that does not come within 10 s is 408', async () => {
-    const begun = ['GET /livez HTTP/1.1\r\nHo', `GET /livez HTTP/1.1\r\nX: ${'a'.repeat(5000)}`];
+  test('a head that does not come within 10 s is 408, or a retry for an event stream', async () => {
+    const begun = ['GET /livez HTTP/1.1\r\nHo', `GET /livez HTTP/1.1\r\nX: ${'a'.repeat(5000)}`, 'GET /v1/events?chan'];
     const sockets = begun.map((text) => {
       const socket = new RawSocket(node.http);
       socket.write(text);
@@ -227,11 +227,10 @@ describe('requests that are none', () => {
     await until('the answers', () => sockets.every((socket) => socket.isEnded));
     clearInterval(trickle);
     assert.ok(Date.now() - since > 8000);
-    for (const socket of sockets) {
-      const [answer] = answersIn(socket.received);
-      assert.equal(answer.status, 408);
-      socket.destroy();
-    }
+    const answers = sockets.map((socket) => answersIn(socket.received)[0]);
+    sockets.forEach((socket) => socket.destroy());
+    assert.deepEqual(answers.map((answer) => answer.status), [408, 408, 200]);
+    assert.match(answers[2].body, /^retry: \d+$/m);
   });
 
   test('there is no WebSocket over HTTP/1.0, with a body, or with a faulty key', async () => {

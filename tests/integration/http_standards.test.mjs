@@ -110,6 +110,37 @@ describe('the HTTP port', () => {
     }
   });
 
+  test('a body that is rejected gets CORS headers', async () => {
+    const origin = `Origin: ${ORIGIN}`;
+    const cases = [[list(origin, 'Content-Length: 100000000'), 413], [`${list(origin, 'Transfer-Encoding: chunked')}x\r\n`, 400],
+      [list(origin, 'X: bare\nLF'), 400]];
+    for (const [text, status] of cases) {
+      const response = await raw(text);
+      assert.deepEqual([response.status, response.headers['access-control-allow-origin']], [status, ORIGIN]);
+    }
+  });
+
+  test('a page on an allowed origin may read every response header', async () => {
+    const exposed = async (origin) => (await exchange(node, '/health', { headers: { origin } })).headers['access-control-expose-headers'];
+    assert.deepEqual([await exposed(ORIGIN), await exposed('https://other.example')], ['*', undefined]);
+  });
+
+  test('a client that closes its side gets the responses to all its requests', async () => {
+    const socket = new RawSocket(node.http);
+    const send = `${head(`POST ${MESSENGER}SendMessage HTTP/1.1`, 'Content-Type: application/json', 'Content-Length: 28')}{"channelId":"a","text":"x"}`;
+    socket.socket.end(send.replace('close', 'keep-alive').repeat(50));
+    await until('the end of the connection', () => socket.isClosed);
+    assert.equal(socket.received.toString().match(/HTTP\/1\.1 200 /g).length, 50);
+  });
+
+  test('a lastEventId that cannot be decoded does not restart the stream', async () => {
+    assert.equal((await exchange(node, '/v1/events?channel=a&lastEventId=%zz', { method: 'HEAD' })).status, 400);
+  });
+
+  test('an envelope that is cut off is invalid', async () => {
+    assert.equal(endError(await post('Subscribe', { 'content-type': STREAM_TYPE }, Buffer.alloc(3))).code, 'invalid_argument');
+  });
+
   // Sends `text` on new connections until the node has no memory for one, and returns that response.
   async function exhaust(t, text) {
     const sockets = [];
@@ -128,5 +159,20 @@ describe('the HTTP port', () => {
   test('a body that finds no memory is OVERLOADED', async (t) => {
     const response = await exhaust(t, subscribe('Content-Length: 900001') + ' '.repeat(900000));
     assert.equal(endError(response).details[0]?.debug.reason, 'OVERLOADED');
+  });
+
+  // A head whose last field never ends.
+  const endless = (text) => `${text.slice(0, -2)}Cookie: ${'a'.repeat(250 << 10)}`;
+
+  test('an event stream whose headers find no memory is told to retry', async (t) => {
+    const { status, headers, bytes } = await exhaust(t, endless(head('GET /v1/events?channel=a HTTP/1.1', `Origin: ${ORIGIN}`)));
+    assert.deepEqual([status, headers['content-type'], headers['access-control-allow-origin']], [200, 'text/event-stream', ORIGIN]);
+    assert.match(bytes.toString(), /^retry: \d+$/m);
+  });
+
+  test('a Connect call whose headers find no memory is OVERLOADED', async (t) => {
+    assert.equal(endError(await exhaust(t, endless(subscribe()))).details[0].debug.reason, 'OVERLOADED');
+    const { status, bytes } = await exhaust(t, endless(list()));
+    assert.deepEqual([status, JSON.parse(bytes).details[0].debug.reason], [503, 'OVERLOADED']);
   });
 });

@@ -80,7 +80,7 @@ void connect_append_error_members(const struct dispatch_status *status, struct b
 void connect_answer_status(const struct dispatch_status *status, struct answer *answer);
 /* The same for a refusal that has an HTTP status of its own. */
 void connect_refuse(int http_status, int code, const char *message, struct answer *answer);
-/* The same for a body that could not be read; the code follows from the HTTP status. */
+/* The same for a request that could not be read; the code follows from the HTTP status. */
 void connect_refuse_body(int http_status, const char *message, struct answer *answer);
 
 #endif

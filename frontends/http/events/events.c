@@ -220,9 +220,9 @@ static int read_cursor(const struct request *request, struct cursor *out, bool *
     struct bytes last_id = request->head->last_event_id;
     int rc = cursor_parse(request->head->query, out, fault);
     /* For clients that cannot set the header. */
-    if (last_id.size == 0 && http_find_argument(request->head->query, "lastEventId", &value) &&
-        http_decode_value(value, &argument)) {
-        last_id = buf_bytes(&argument);
+    if (last_id.size == 0 && http_find_argument(request->head->query, "lastEventId", &value)) {
+        /* One that cannot be decoded is no cursor either, and is refused below. */
+        last_id = http_decode_value(value, &argument) ? buf_bytes(&argument) : bytes_of_text("%");
     }
     size_t size = strlen(CURSOR_ENDED);
     *is_ended = last_id.size >= size && memcmp(last_id.data, CURSOR_ENDED, size) == 0;

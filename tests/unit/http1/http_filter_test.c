@@ -84,7 +84,7 @@ static void test_a_faulty_body_is_a_refusal_and_the_end(void **state)
 static void test_nothing_follows_a_refusal(void **state)
 {
     assert_requests("GET / HTTP/1.1\r\n\r\n" NEXT, "400G ");
-    assert_requests("GET / HTTP/1.1\n" NEXT, "400? ");
+    assert_requests("GET / HTTP/1.1\n" NEXT, "400G ");
     assert_requests("POST / HTTP/1.1\r\n" HOST "Transfer-Encoding:\r\n\r\n" NEXT, "400P ");
     assert_requests("POST / HTTP/1.1\r\n" HOST "Expect: 100-continue\r\n"
                     "Content-Length: 30\r\n\r\n" NEXT NEXT,
