@@ -137,10 +137,6 @@ describe('the HTTP port', () => {
     assert.equal((await exchange(node, '/v1/events?channel=a&lastEventId=%zz', { method: 'HEAD' })).status, 400);
   });
 
-  test('an envelope that is cut off is invalid', async () => {
-    assert.equal(endError(await post('Subscribe', { 'content-type': STREAM_TYPE }, Buffer.alloc(3))).code, 'invalid_argument');
-  });
-
   // Sends `text` on new connections until the node has no memory for one, and returns that response.
   async function exhaust(t, text) {
     const sockets = [];

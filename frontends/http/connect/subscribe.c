@@ -162,14 +162,12 @@ static int open_envelope(struct bytes body, struct connect_request *call, struct
                          struct dispatch_status *status)
 {
     const uint8_t *data = body.data;
-    if (body.size == 0) {
+    if (body.size < ENVELOPE_BYTES) {
         dispatch_status_set(status, DISPATCH_UNIMPLEMENTED, NULL, "the request has no message");
         return ERR_INVALID;
     }
-    bool is_cut = body.size < ENVELOPE_BYTES;
-    size_t size =
-        is_cut ? 0 : (size_t)data[1] << 24 | (size_t)data[2] << 16 | (size_t)data[3] << 8 | data[4];
-    if (is_cut || size > body.size - ENVELOPE_BYTES || (data[0] & ~FLAG_PACKED) != 0) {
+    size_t size = (size_t)data[1] << 24 | (size_t)data[2] << 16 | (size_t)data[3] << 8 | data[4];
+    if (size > body.size - ENVELOPE_BYTES || (data[0] & ~FLAG_PACKED) != 0) {
         dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",
                             "the envelope of the message is faulty");
         return ERR_INVALID;
