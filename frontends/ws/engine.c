@@ -223,7 +223,7 @@ void ws_engine_finish(struct ws_engine *engine)
     engine->net = NULL;
     current.input = (struct bytes){0};
     if (engine->wsi != NULL) {
-        service(engine, POLLHUP);
+        service(engine, LWS_POLLHUP); /* POLLHUP and POLLERR: version 4.3 needs both */
     }
     CHECK(engine->wsi == NULL);
     ws_frames_finish(&engine->frames);
