@@ -4,7 +4,6 @@
 #include "raftogram/v1/messaging.pb-c.h"
 #include "json/json.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* Whose dispatch_complete() this thread is in, until that call is done. */
@@ -17,7 +16,7 @@ static void run_finish(struct net_task *task)
     atomic_fetch_sub(&session->host->calls, 1);
     budget_give(session->host->memory, call->bytes);
     call->kind->finish(call);
-    free(call);
+    pool_give(call->kind->pool, call);
     client_session_unref(session);
 }
 
@@ -72,10 +71,10 @@ struct client_call *client_call_create(struct client_session *session,
                                        ProtobufCMessage *request, bool is_probe)
 {
     /* Most of a request is in strings and bytes. */
-    size_t bytes = kind->size + 2 * protobuf_c_message_get_packed_size(request);
-    struct client_call *call = calloc(1, kind->size);
+    size_t bytes = kind->pool->size + 2 * protobuf_c_message_get_packed_size(request);
+    struct client_call *call = pool_take(kind->pool);
     if (call == NULL || !take_room(session->host, bytes, is_probe)) {
-        free(call);
+        pool_give(kind->pool, call);
         protobuf_c_message_free_unpacked(request, NULL);
         return NULL;
     }

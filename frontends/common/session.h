@@ -4,6 +4,7 @@
 #ifndef RAFTOGRAM_COMMON_SESSION_H
 #define RAFTOGRAM_COMMON_SESSION_H
 
+#include "base/pool.h"
 #include "dispatch/frontend.h"
 #include "dispatch/login.h"
 #include "net/net.h"
@@ -73,7 +74,7 @@ void client_cancel_login(struct client_session *session);
 struct client_call;
 
 struct client_call_kind {
-    size_t size; /* of the object, which begins with a struct client_call */
+    struct pool *pool; /* of objects that begin with a struct client_call */
     /* Encodes dispatch.status or dispatch.response. On the loop or on a reader's thread, never on
      * the node's. */
     void (*encode)(struct client_call *call);

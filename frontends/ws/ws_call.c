@@ -223,8 +223,9 @@ static void finish_call(struct client_call *base)
 static void submit(struct ws_reply *reply, const struct dispatch_method *method,
                    ProtobufCMessage *request, bool is_text, const json_t *params)
 {
+    static struct pool pool = POOL(struct ws_call);
     static const struct client_call_kind kind = {
-        .size = sizeof(struct ws_call), .encode = encode_answer, .finish = finish_call};
+        .pool = &pool, .encode = encode_answer, .finish = finish_call};
     struct ws *ws = reply->ws;
     struct client_call *base = NULL;
     if (ws->calls < WS_CALLS_MAX) {

@@ -254,7 +254,8 @@ bool bytes_is_utf8(struct bytes bytes)
     const uint8_t *next = bytes.data;
     size_t left = bytes.size;
     while (left > 0) {
-        size_t length = bytes_utf8_character((struct bytes){.data = next, .size = left});
+        bool is_ascii = left >= 8 && (load_u64(next) & 0x8080808080808080u) == 0;
+        size_t length = is_ascii ? 8 : bytes_utf8_character((struct bytes){next, left});
         if (length == 0) {
             return false;
         }

@@ -68,8 +68,9 @@ static void answer_late(struct http1_responder *responder)
     session_answer(CONTAINER_OF(responder, struct connect_work, responder)->session, &answer);
 }
 
+static struct pool works = POOL(struct connect_work);
 static const struct client_call_kind call_kind = {
-    .size = sizeof(struct connect_work), .encode = encode_answer, .finish = send_answer};
+    .pool = &works, .encode = encode_answer, .finish = send_answer};
 
 /* ---- requests ---- */
 
