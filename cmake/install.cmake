@@ -14,6 +14,20 @@ install(FILES conf/config.yaml.dist conf/single.yaml conf/prometheus-alerts.yml 
 install(DIRECTORY proto/ DESTINATION ${CMAKE_INSTALL_DATADIR}/raftogram/proto
         FILES_MATCHING PATTERN "*.proto")
 
+# The daemon contains libwebsockets, whose license requires its notice in every copy. Debian's slim
+# container images drop all documentation except files named "copyright".
+if(RAFTOGRAM_FRONTEND_HTTP)
+  set(LWS_LICENSE ${LWS_PREFIX}/share/doc/libwebsockets-dev/copyright
+      CACHE FILEPATH "the license notice of libwebsockets, which is installed with the daemon")
+  if(EXISTS ${LWS_LICENSE})
+    file(REAL_PATH ${LWS_LICENSE} license)
+    install(FILES ${license} DESTINATION ${CMAKE_INSTALL_DOCDIR}/libwebsockets RENAME copyright)
+  else()
+    message(WARNING "${LWS_LICENSE} is missing; before you distribute this build, set "
+                    "-DLWS_LICENSE to the license file of libwebsockets")
+  endif()
+endif()
+
 # The manual links to conf/ and proto/ as they lie in the source tree. These symlinks make the same
 # links work in the installed copy.
 file(RELATIVE_PATH PROTO_FROM_DOCDIR ${CMAKE_INSTALL_FULL_DOCDIR}
