@@ -44,8 +44,7 @@ struct metric_source {
     const struct metric *rows;
     size_t row_count;
     size_t size; /* of the structure that read() fills; at most METRIC_FIGURES_BYTES_MAX */
-    /* Fills the structure. Runs on the thread that shows the figures, the service thread of the
-     * HTTP frontend; must not block for long. */
+    /* Fills the structure. Runs on a loop of the HTTP port; must not block for long. */
     void (*read)(void *context, void *figures);
     void *context;
 };

@@ -135,7 +135,7 @@ describe('docs/errors.md', () => {
 });
 
 describe('docs/websocket.md', () => {
-  const code = [...filesBelow(join(ROOT, 'frontends/http/ws'), /\.[ch]$/), join(ROOT, 'node/presence/notices.c')]
+  const code = [...filesBelow(join(ROOT, 'frontends/ws'), /\.[ch]$/), join(ROOT, 'node/presence/notices.c')]
     .map(read).join('\n');
 
   test('lists exactly the close codes that the daemon has', () => {
