@@ -145,8 +145,10 @@ struct lws_vhost *ws_engines_create(long descriptors_max)
         .port = CONTEXT_PORT_NO_LISTEN,
         .protocols = protocols,
         .options = LWS_SERVER_OPTION_EXPLICIT_VHOSTS,
+        /* NOLINTBEGIN(bugprone-narrowing-conversions): they are int only up to version 4.1 */
         .gid = (gid_t)-1,
         .uid = (uid_t)-1,
+        /* NOLINTEND(bugprone-narrowing-conversions) */
         .vhost_name = "raftogram",
         .server_string = "raftogram",
         .max_http_header_data2 = 2 * HANDSHAKE_BYTES_MAX,
