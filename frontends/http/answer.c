@@ -97,7 +97,7 @@ static void append_fields(struct session *session, struct buf *out)
     if (answer->is_stream) {
         buf_append_text(out, "x-accel-buffering: no\r\n"); /* or nginx holds the pieces back */
     }
-    if (answer->is_packed && answer->status != 304) {
+    if (answer->is_packed) {
         buf_append_text(out, "content-encoding: gzip\r\n");
     }
     append_origin_fields(session, out);

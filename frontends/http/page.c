@@ -7,8 +7,6 @@
 #include <ctype.h>
 #include <string.h>
 
-#define TAGS_BYTES_MAX 512
-
 /* True if the text, which a client wrote, is safe in a policy. */
 static bool is_authority(struct bytes text)
 {
@@ -61,18 +59,6 @@ static void append_policy(struct http_frontend *frontend, const struct request *
     buf_append_text(out, "; base-uri 'none'; form-action 'self'; frame-ancestors 'none'");
 }
 
-static bool is_known_already(const struct request *request, const char *etag)
-{
-    char tags[TAGS_BYTES_MAX];
-    struct bytes value = request->head->if_none_match;
-    if (value.size == 0 || value.size >= sizeof(tags)) {
-        return false;
-    }
-    memcpy(tags, value.data, value.size);
-    tags[value.size] = '\0';
-    return static_etag_matches(tags, etag);
-}
-
 static int find_embedded(const struct request *request, struct answer *answer)
 {
     const struct static_file *file = static_find(request->path);
@@ -98,12 +84,16 @@ static int find_content(struct http_frontend *frontend, const struct request *re
 
 static void add_tag(const struct request *request, struct answer *answer)
 {
-    answer->has_etag = true;
     static_etag(answer_content(answer), answer->etag);
-    if (is_known_already(request, answer->etag)) {
-        answer->status = 304;
+    answer->status = http_head_evaluate_conditions(request->head, answer->etag);
+    answer->has_etag = answer->status != 412;
+    if (answer->status != 200) {
         answer->shared = (struct bytes){0};
+        answer->is_packed = false;
         buf_finish(&answer->body);
+    }
+    if (answer->status == 412) {
+        answer_error(answer, 412, "the file has changed: ask again without If-Match");
     }
 }
 
@@ -137,6 +127,10 @@ void serve_page(struct http_frontend *frontend, const struct request *request,
     int rc = find_content(frontend, request, answer);
     if (rc == ERR_NOT_FOUND) {
         answer_error(answer, 404, "no such page");
+        return;
+    }
+    if (rc == ERR_NOMEM) {
+        answer_error(answer, 503, "out of memory or file descriptors: try again later");
         return;
     }
     if (rc != 0) {

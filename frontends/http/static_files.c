@@ -122,27 +122,3 @@ void static_etag(struct bytes content, char out[STATIC_ETAG_BYTES])
     snprintf(out, STATIC_ETAG_BYTES, "\"%016llx\"",
              (unsigned long long)checksum64(content.data, content.size));
 }
-
-bool static_etag_matches(const char *header, const char *etag)
-{
-    size_t size = strlen(etag);
-    for (const char *at = header; *at != '\0';) {
-        at += strspn(at, " \t,");
-        if (*at == '*') {
-            return true;
-        }
-        /* If-None-Match compares weakly (RFC 9110, 13.1.2). */
-        if (strncmp(at, "W/", 2) == 0) {
-            at += 2;
-        }
-        size_t length = strcspn(at, ",");
-        while (length > 0 && (at[length - 1] == ' ' || at[length - 1] == '\t')) {
-            length--;
-        }
-        if (length == size && strncmp(at, etag, size) == 0) {
-            return true;
-        }
-        at += strcspn(at, ",");
-    }
-    return false;
-}

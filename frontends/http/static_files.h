@@ -35,7 +35,5 @@ bool static_path_is_plain(const char *path);
 const char *static_type(const char *path);
 /* Makes a strong entity tag with its quotes. */
 void static_etag(struct bytes content, char out[STATIC_ETAG_BYTES]);
-/* True if If-None-Match, a list of tags or "*", matches the tag. */
-bool static_etag_matches(const char *header, const char *etag);
 
 #endif

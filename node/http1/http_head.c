@@ -349,7 +349,6 @@ static bool note_field(struct bytes name, struct bytes value, struct http_head *
         const char *name;
         size_t offset;
     } fields[] = {
-        {"if-none-match", offsetof(struct http_head, if_none_match)},
         {"content-type", offsetof(struct http_head, content_type)},
         {"content-encoding", offsetof(struct http_head, content_encoding)},
         {"accept-encoding", offsetof(struct http_head, accept_encoding)},
@@ -468,6 +467,38 @@ bool http_head_next_value(struct bytes *fields, const char *name, struct bytes *
         }
     }
     return false;
+}
+
+/* ---- conditions ---- */
+
+enum match { MATCH_NOT_ASKED, MATCH_FOUND, MATCH_NONE };
+
+/* Looks for `etag`, which has no comma, or "*" in all lines of a field. */
+static enum match match_tags(struct bytes fields, const char *name, const char *etag, bool is_weak)
+{
+    enum match match = MATCH_NOT_ASKED;
+    struct bytes list;
+    while (http_head_next_value(&fields, name, &list)) {
+        match = MATCH_NONE;
+        while (list.size > 0) {
+            struct bytes tag = trim(take_until(&list, ','));
+            if (is_weak && tag.size > 2 && memcmp(tag.data, "W/", 2) == 0) {
+                (void)take_until(&tag, '/');
+            }
+            if (has_text(tag, "*") || has_text(tag, etag)) {
+                return MATCH_FOUND;
+            }
+        }
+    }
+    return match;
+}
+
+int http_head_evaluate_conditions(const struct http_head *head, const char *etag)
+{
+    if (match_tags(head->fields, "if-match", etag, false) == MATCH_NONE) {
+        return 412;
+    }
+    return match_tags(head->fields, "if-none-match", etag, true) == MATCH_FOUND ? 304 : 200;
 }
 
 /* ---- targets ---- */

@@ -45,7 +45,6 @@ struct http_head {
     struct bytes websocket_key;
     struct bytes websocket_version;
     struct bytes origin;
-    struct bytes if_none_match;
 
     struct bytes content_type;
     struct bytes content_encoding;
@@ -74,6 +73,9 @@ void http_head_read(struct bytes text, struct http_head *out);
 /* Takes the next value of the field `name` from `*fields`, which begins as those of a head that was
  * not refused. Returns false if there is none. */
 bool http_head_next_value(struct bytes *fields, const char *name, struct bytes *out);
+/* Returns the status of a GET or HEAD of content with this strong tag, as If-Match and
+ * If-None-Match decide: 200, 304 or 412 (RFC 9110, 13.2.2). */
+int http_head_evaluate_conditions(const struct http_head *head, const char *etag);
 void http_head_refuse(struct http_head *out, int status, const char *message);
 /* False if the head is refused, or HTTP does not define its method. The connection then ends. */
 bool http_head_is_understood(const struct http_head *head);

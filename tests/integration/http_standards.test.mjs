@@ -125,6 +125,22 @@ describe('the HTTP port', () => {
     assert.deepEqual([await exposed(ORIGIN), await exposed('https://other.example')], ['*', undefined]);
   });
 
+  test('If-Match and If-None-Match are evaluated, in this order and over all their lines', async () => {
+    const { etag } = (await exchange(node, '/app.js')).headers;
+    const cases = [
+      [[`If-None-Match: ${etag}`, 'If-None-Match: "x"'], 304],
+      [[`If-None-Match: ${'"x", '.repeat(200)}${etag}`], 304],
+      [[`If-None-Match: ${etag.slice(1, -1)}, "x",,`], 200],
+      [['If-Match: "x"'], 412],
+      [[`If-Match: W/${etag}`], 412],
+      [['If-Match: "x"', `If-None-Match: ${etag}`], 412],
+      [[`If-Match: "x", ${etag}`, 'If-Match: "y"'], 200],
+      [['If-Match: *', `If-None-Match: W/${etag}`], 304],
+    ];
+    for (const [fields, status] of cases) assert.equal(await statusOf(head('GET /app.js HTTP/1.1', ...fields)), status, String(fields));
+    assert.equal(await statusOf(head('GET /none.js HTTP/1.1', 'If-Match: "x"')), 404);
+  });
+
   test('a client that closes its side gets the responses to all its requests', async () => {
     const socket = new RawSocket(node.http);
     const send = `${head(`POST ${MESSENGER}SendMessage HTTP/1.1`, 'Content-Type: application/json', 'Content-Length: 28')}{"channelId":"a","text":"x"}`;

@@ -63,18 +63,6 @@ static void test_tags_follow_the_content(void **state)
     assert_int_equal(a[strlen(a) - 1], '"');
 }
 
-static void test_a_known_tag_is_found_in_any_list(void **state)
-{
-    assert_true(static_etag_matches("\"a\"", "\"a\""));
-    assert_true(static_etag_matches("W/\"a\"", "\"a\""));
-    assert_true(static_etag_matches("\"x\", W/\"a\" , \"y\"", "\"a\""));
-    assert_true(static_etag_matches("*", "\"a\""));
-    assert_false(static_etag_matches("", "\"a\""));
-    assert_false(static_etag_matches("a", "\"a\""));
-    assert_false(static_etag_matches("\"ab\"", "\"a\""));
-    assert_false(static_etag_matches("\"b\",,", "\"a\""));
-}
-
 static void test_a_folder_serves_its_files_only(void **state)
 {
     char root[64];
@@ -126,7 +114,6 @@ int main(void)
         cmocka_unit_test(test_only_plain_paths_are_served),
         cmocka_unit_test(test_types_go_by_the_ending),
         cmocka_unit_test(test_tags_follow_the_content),
-        cmocka_unit_test(test_a_known_tag_is_found_in_any_list),
         cmocka_unit_test(test_a_folder_serves_its_files_only),
         cmocka_unit_test(test_a_file_is_not_missing_when_descriptors_are),
     };
