@@ -36,6 +36,8 @@ foreach(module ${modules})
                           PkgConfig::JANSSON)
     if(module MATCHES "^(frontend_grpc|h2)$") # the client of their tests
       target_link_libraries(${name} PRIVATE raftogram_rpc)
+    elseif(module STREQUAL "rpc" OR name STREQUAL "publish_target_test") # the server of their tests
+      target_link_libraries(${name} PRIVATE raftogram_peer)
     endif()
     add_test(NAME ${name} COMMAND ${name})
     # The tests with threads, their own or their module's, are those that `./do test tsan` runs.

@@ -1,1 +1,1 @@
-raftogram_module(peer DEPS base raft rpc json proto tls)
+raftogram_module(peer DEPS base raft rpc h2 json proto tls)

@@ -85,7 +85,7 @@ static void answer(struct peer *peer, struct rpc_call *call, const Phalanx__Memb
         peer_call_refuse(call, GRPC_STATUS_RESOURCE_EXHAUSTED, "out of memory");
     } else {
         const struct bytes message = buf_bytes(&body);
-        const struct rpc_status status = {.code = GRPC_STATUS_OK};
+        const struct h2_status status = {.code = GRPC_STATUS_OK};
         rpc_call_finish(call, &message, &status);
     }
     buf_finish(&body);

@@ -4,7 +4,7 @@
 
 void peer_call_refuse(struct rpc_call *call, int code, const char *reason)
 {
-    const struct rpc_status status = {.code = code, .message = reason};
+    const struct h2_status status = {.code = code, .message = reason};
     rpc_call_finish(call, NULL, &status);
 }
 

@@ -178,7 +178,7 @@ static const struct transport_ops transport_ops = {
 static void on_call(void *context, struct rpc_call *call)
 {
     struct peer *peer = context;
-    const char *path = rpc_call_path(call);
+    const char *path = h2_call_path(rpc_call_request(call));
     if (atomic_load(&peer->is_stopping)) {
         peer_call_refuse(call, GRPC_STATUS_UNAVAILABLE, "the node is stopping");
     } else if (!peer_admit(peer, call)) {

@@ -18,6 +18,7 @@
 #define RAFTOGRAM_PEER_PEER_H
 
 #include "base/cluster.h"
+#include "base/listen.h"
 #include "peer/transport.h"
 #include "rpc/rpc.h"
 

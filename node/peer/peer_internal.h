@@ -1,6 +1,6 @@
 /* What the files of this module share: peer.c (the whole), link.c (the stream to each other node),
  * stream.c (their streams to us), query.c (the unary calls), sending.c and receiving.c (snapshots).
- * Below them: identity.c, incoming.c, report.c, wire.c.
+ * Below them: identity.c, incoming.c, report.c, wire.c, and the server (server.h).
  *
  * Locks: a link's or an incoming call's own lock may be held when peer->lock is taken, never the
  * other way round. Events are posted without any of them, from the loop's thread only. */
@@ -10,6 +10,7 @@
 #include "base/log_limit.h"
 #include "base/random.h"
 #include "peer/peer.h"
+#include "peer/server.h"
 #include "peer/wire.h"
 #include "rpc/name.h"
 

@@ -69,7 +69,7 @@ static void answer_query(struct peer_event *event, const struct peer_answer *ans
         peer_call_refuse(query->incoming.call, GRPC_STATUS_RESOURCE_EXHAUSTED, "out of memory");
     } else if (query->incoming.call != NULL) {
         const struct bytes message = buf_bytes(&body);
-        const struct rpc_status status = {.code = GRPC_STATUS_OK};
+        const struct h2_status status = {.code = GRPC_STATUS_OK};
         rpc_call_finish(query->incoming.call, &message, &status);
     }
     pthread_mutex_unlock(&query->incoming.lock);

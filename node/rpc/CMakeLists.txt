@@ -1,1 +1,1 @@
-raftogram_module(rpc DEPS base tls h2 LIBS grpc_core)
+raftogram_module(rpc DEPS base tls LIBS grpc_core)

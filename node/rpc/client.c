@@ -1,4 +1,4 @@
-/* One outgoing call. As in call.c, any thread starts operations under the lock, and they complete
+/* One outgoing call. Any thread starts operations under the lock, and they complete
  * on the loop's thread. The call is over when RECV_STATUS and all other operations have
  * completed. */
 #include "base/check.h"

@@ -34,7 +34,6 @@ struct rpc_tag {
 };
 
 grpc_completion_queue *rpc_loop_queue(struct rpc_loop *loop);
-bool rpc_loop_is_current(const struct rpc_loop *loop);
 
 /* Converts a time. clock.h and gRPC's monotonic clock are the same clock. UINT64_MAX: never. */
 gpr_timespec rpc_timespec(uint64_t monotonic_ns);
@@ -51,6 +50,12 @@ struct rpc_message {
  * (more than bytes_max), ERR_CORRUPT (cannot be decompressed), ERR_NOMEM. */
 int rpc_message_init(struct rpc_message *message, grpc_byte_buffer *buffer, size_t bytes_max);
 void rpc_message_finish(struct rpc_message *message);
+
+struct rpc_status {
+    int code; /* GRPC_STATUS_* */
+    const char *message;
+};
+
 /* Returns the status of a call whose message failed. */
 struct rpc_status rpc_message_status(int error);
 /* Returns a buffer of one slice with a copy of `bytes`. */

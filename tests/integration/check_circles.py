@@ -20,7 +20,7 @@ ALLOWED = {
     # One algorithm: each part changes the state of the others.
     "raft": [{"election", "membership", "raft", "reads", "replication", "snapshot", "transfer"}],
     # A server owns its calls, and the last call ends the server.
-    "rpc": [{"call", "server"}],
+    "peer": [{"call", "server"}],
     # One connection: who it is, what it sends, its calls and its subscriptions.
     "frontend_ws": [{"ws", "ws_call", "ws_login", "ws_presence", "ws_send", "ws_subscription"}],
 }

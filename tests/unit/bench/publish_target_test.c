@@ -2,7 +2,7 @@
 #include "base/check.h"
 #include "bench/load.h"
 #include "bench/targets.h"
-#include "rpc/rpc.h"
+#include "peer/server.h"
 
 #include <grpc/status.h>
 #include <raftogram/v1/messaging.pb-c.h>
@@ -43,7 +43,7 @@ struct fake_stream {
 
 static void finish(struct rpc_call *call, int code, const char *text)
 {
-    const struct rpc_status status = {.code = code, .message = text};
+    const struct h2_status status = {.code = code, .message = text};
     struct bytes empty = {"", 0};
     rpc_call_finish(call, code == GRPC_STATUS_OK ? &empty : NULL, &status);
 }
@@ -123,7 +123,8 @@ static void on_call(void *context, struct rpc_call *call)
     CHECK(stream != NULL);
     stream->messenger = messenger;
     stream->call = call;
-    bool is_publish = strcmp(rpc_call_path(call), "/raftogram.v1.Messenger/Publish") == 0;
+    bool is_publish =
+        strcmp(h2_call_path(rpc_call_request(call)), "/raftogram.v1.Messenger/Publish") == 0;
     messenger->streams += is_publish;
     const struct rpc_call_events events = {
         .on_message = is_publish ? on_frame : on_create_channel,

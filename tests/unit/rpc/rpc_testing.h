@@ -7,7 +7,7 @@
 #include "base/errors.h"
 #include "lib/await.h"
 #include "lib/rpc_run.h"
-#include "rpc/rpc.h"
+#include "peer/server.h"
 
 #include <pthread.h>
 #include <setjmp.h>
@@ -52,7 +52,7 @@ struct served {
 
 static inline void finish_with(struct rpc_call *call, int code, const char *text)
 {
-    const struct rpc_status status = {.code = code, .message = text};
+    const struct h2_status status = {.code = code, .message = text};
     rpc_call_finish(call, NULL, &status);
 }
 
@@ -70,7 +70,7 @@ static inline void ignore_half_close(struct rpc_call *call, void *context)
 
 static inline void echo_message(struct rpc_call *call, struct bytes message, void *context)
 {
-    const struct rpc_status ok = {.code = GRPC_STATUS_OK};
+    const struct h2_status ok = {.code = GRPC_STATUS_OK};
     rpc_call_finish(call, &message, &ok);
 }
 
@@ -120,7 +120,7 @@ static inline void upload_half_close(struct rpc_call *call, void *context)
     char text[32];
     int length = snprintf(text, sizeof(text), "%zu", served->received_bytes);
     const struct bytes total = {text, (size_t)length};
-    const struct rpc_status ok = {.code = GRPC_STATUS_OK};
+    const struct h2_status ok = {.code = GRPC_STATUS_OK};
     rpc_call_finish(call, &total, &ok);
 }
 
@@ -142,7 +142,7 @@ static inline void chat_half_close(struct rpc_call *call, void *context)
 static inline void answer_details(struct rpc_call *call)
 {
     static const char raw[] = {8, 9, 0, (char)0xff, 'x'};
-    const struct rpc_status status = {
+    const struct h2_status status = {
         .code = GRPC_STATUS_FAILED_PRECONDITION,
         .message = "not leader: retry",
         .trailers = {{"grpc-status-details-bin", {raw, sizeof(raw)}}, {"hint", {"abc", 3}}},
@@ -153,9 +153,9 @@ static inline void answer_details(struct rpc_call *call)
 
 static inline void answer_metadata(struct rpc_call *call)
 {
-    const struct rpc_status ok = {.code = GRPC_STATUS_OK};
-    struct bytes value = rpc_call_metadata(call, "token");
-    CHECK(rpc_call_metadata(call, "absent").data == NULL);
+    const struct h2_status ok = {.code = GRPC_STATUS_OK};
+    struct bytes value = h2_call_metadata(rpc_call_request(call), "token");
+    CHECK(h2_call_metadata(rpc_call_request(call), "absent").data == NULL);
     CHECK(strncmp(rpc_call_peer(call), "ipv4:127.0.0.1:", 15) == 0);
     rpc_call_finish(call, &value, &ok);
 }
@@ -167,8 +167,8 @@ static inline void *finish_elsewhere(void *argument)
 {
     struct rpc_call *call = argument;
     const struct bytes message = {"elsewhere", 9};
-    const struct rpc_status ok = {.code = GRPC_STATUS_OK};
-    CHECK(strcmp(rpc_call_path(call), "/elsewhere") == 0);
+    const struct h2_status ok = {.code = GRPC_STATUS_OK};
+    CHECK(strcmp(h2_call_path(rpc_call_request(call)), "/elsewhere") == 0);
     rpc_call_finish(call, &message, &ok);
     rpc_call_unref(call);
     CHANGE(elsewhere_finished++);
@@ -195,8 +195,8 @@ static inline void hold_for_test(struct rpc_call *call, struct fixture *fixture)
 static inline void test_on_call(void *context, struct rpc_call *call)
 {
     struct fixture *fixture = context;
-    const char *path = rpc_call_path(call);
-    CHANGE(fixture->deadline_ns = rpc_call_deadline_ns(call));
+    const char *path = h2_call_path(rpc_call_request(call));
+    CHANGE(fixture->deadline_ns = h2_call_deadline_ns(rpc_call_request(call)));
     if (strcmp(path, "/details") == 0) {
         answer_details(call);
         return;

@@ -137,7 +137,7 @@ static void test_passed_deadline_closes_the_call_as_cancelled(void **state)
     assert_true(fixture.deadline_ns <= options.deadline_ns + 500 * NS_PER_MS);
     /* A finish after the end does nothing; what is held stays readable. */
     finish_with(fixture.held, GRPC_STATUS_OK, NULL);
-    assert_string_equal(rpc_call_path(fixture.held), "/hold");
+    assert_string_equal(h2_call_path(rpc_call_request(fixture.held)), "/hold");
     assert_int_equal(rpc_call_send(fixture.held, bytes_of_text("x")), ERR_CLOSED);
     fixture_finish(&fixture);
 }

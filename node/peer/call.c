@@ -4,8 +4,7 @@
 #include "base/errors.h"
 #include "base/references.h"
 #include "base/table_hash.h"
-#include "rpc/rpc_internal.h"
-#include "rpc/server_internal.h"
+#include "peer/server_internal.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -234,8 +233,8 @@ static void on_read(struct net_task *post)
 
 static void on_message(struct h2_call *h2, struct bytes bytes, void *context)
 {
-    static const struct rpc_status second = {.code = GRPC_STATUS_INTERNAL,
-                                             .message = "a unary call has one request message"};
+    static const struct h2_status second = {.code = GRPC_STATUS_INTERNAL,
+                                            .message = "a unary call has one request message"};
     struct rpc_call *call = context;
     pthread_mutex_lock(&call->lock);
     bool is_second = call->is_unary && call->message_bytes > 0;
@@ -246,7 +245,8 @@ static void on_message(struct h2_call *h2, struct bytes bytes, void *context)
     }
     struct message *message = malloc(sizeof(*message) + bytes.size);
     if (message == NULL) {
-        const struct rpc_status status = rpc_message_status(ERR_NOMEM);
+        static const struct h2_status status = {.code = GRPC_STATUS_RESOURCE_EXHAUSTED,
+                                                .message = "out of memory for the message"};
         rpc_call_finish(call, NULL, &status);
         return;
     }
@@ -323,24 +323,14 @@ int rpc_call_begin(struct rpc_server *server, struct h2_call *h2, const struct r
 
 /* ---- public ---- */
 
-const char *rpc_call_path(const struct rpc_call *call)
+const struct h2_call *rpc_call_request(const struct rpc_call *call)
 {
-    return h2_call_path(call->h2);
+    return call->h2;
 }
 
 const char *rpc_call_peer(const struct rpc_call *call)
 {
     return call->peer;
-}
-
-uint64_t rpc_call_deadline_ns(const struct rpc_call *call)
-{
-    return h2_call_deadline_ns(call->h2);
-}
-
-struct bytes rpc_call_metadata(const struct rpc_call *call, const char *key)
-{
-    return h2_call_metadata(call->h2, key);
 }
 
 bool rpc_call_verify(const struct rpc_call *call, char reason[TLS_REASON_BYTES_MAX])
@@ -401,19 +391,11 @@ int rpc_call_send(struct rpc_call *call, struct bytes message)
 }
 
 void rpc_call_finish(struct rpc_call *call, const struct bytes *message,
-                     const struct rpc_status *status)
+                     const struct h2_status *status)
 {
-    _Static_assert(RPC_STATUS_METADATA_MAX <= H2_TRAILERS_MAX, "all trailers fit");
-    CHECK(status->trailer_count <= RPC_STATUS_METADATA_MAX);
-    struct h2_status answer = {
-        .code = status->code, .message = status->message, .trailer_count = status->trailer_count};
-    for (size_t i = 0; i < status->trailer_count; i++) {
-        answer.trailers[i] =
-            (struct h2_metadata){status->trailers[i].key, status->trailers[i].value};
-    }
     pthread_mutex_lock(&call->lock);
     call->is_finishing = true;
     drop_messages(call);
     pthread_mutex_unlock(&call->lock);
-    h2_call_finish(call->h2, message, &answer);
+    h2_call_finish(call->h2, message, status);
 }

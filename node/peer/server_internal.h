@@ -3,11 +3,10 @@
  *
  * Locks: a call's lock may be held when that of the handover is taken, never the other way round.
  */
-#ifndef RAFTOGRAM_RPC_SERVER_INTERNAL_H
-#define RAFTOGRAM_RPC_SERVER_INTERNAL_H
+#ifndef RAFTOGRAM_PEER_SERVER_INTERNAL_H
+#define RAFTOGRAM_PEER_SERVER_INTERNAL_H
 
-#include "h2/h2.h"
-#include "rpc/rpc.h"
+#include "peer/server.h"
 
 #include <pthread.h>
 

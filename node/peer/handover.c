@@ -2,7 +2,7 @@
  * bounded time between two turns. Their addresses take turns, since a member's first message is a
  * stranger's too. */
 #include "base/check.h"
-#include "rpc/server_internal.h"
+#include "peer/server_internal.h"
 
 #define STRANGERS_NS_MAX NS_PER_MS
 

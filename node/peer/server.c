@@ -1,8 +1,7 @@
 /* A server for other nodes: a port of h2/h2.h, its bounds, and the certificates of its callers. */
 #include "base/check.h"
 #include "base/errors.h"
-#include "rpc/rpc_internal.h"
-#include "rpc/server_internal.h"
+#include "peer/server_internal.h"
 
 #include <stdlib.h>
 

@@ -134,7 +134,7 @@ static void test_stop_cancels_what_outlives_the_grace(void **state)
     /* References outlive the server, but not the call. */
     rpc_server_destroy(fixture.server);
     fixture.server = NULL;
-    assert_string_equal(rpc_call_path(fixture.held), "/hold");
+    assert_string_equal(h2_call_path(rpc_call_request(fixture.held)), "/hold");
     assert_int_equal(rpc_call_send(fixture.held, bytes_of_text("x")), ERR_CLOSED);
     fixture_finish(&fixture);
 }
