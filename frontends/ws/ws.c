@@ -49,7 +49,8 @@ void ws_set_timer(struct ws *ws)
 
 static void drop_message(struct ws *ws)
 {
-    net_give_arriving(ws->session.host->port, NET_MESSAGES, ws->message.size);
+    net_give_arriving(ws->session.host->port, NET_MESSAGES, ws->message_bytes);
+    ws->message_bytes = 0;
     buf_finish(&ws->message);
 }
 
@@ -134,23 +135,30 @@ static void take_message(struct ws *ws, struct bytes text)
 
 static bool append_fragment(struct ws *ws, struct bytes fragment)
 {
-    struct net_port *port = ws->session.host->port;
-    size_t before = ws->message.size;
-    if ((!ws_is_known(ws) && before + fragment.size > WS_STRANGER_BYTES_MAX) ||
-        !net_take_arriving(port, NET_MESSAGES, before, fragment.size)) {
-        return false;
+    buf_append(&ws->message, fragment.data, fragment.size);
+    return !buf_failed(&ws->message) &&
+           (ws_is_known(ws) || ws->message.size <= WS_STRANGER_BYTES_MAX);
+}
+
+/* Charges the message that a read has left unfinished. One that a read holds whole needs no share.
+ */
+static void keep_message(struct ws *ws)
+{
+    size_t before = ws->message_bytes;
+    if (!net_take_arriving(ws->session.host->port, NET_MESSAGES, before,
+                           ws->message.size - before)) {
+        drop_message(ws);
+        ws_close(ws, WS_CLOSE_OVERLOADED, "out of memory", true);
+        return;
+    }
+    ws->message_bytes = ws->message.size;
+    if (before == 0 || ws->message.size / WS_PROGRESS_BYTES > before / WS_PROGRESS_BYTES) {
+        ws->message_progress_ns = ws_now_ns(ws);
     }
     if (before == 0) {
         ws->message_since_ns = ws_now_ns(ws);
+        ws_set_timer(ws);
     }
-    if (before == 0 || (before + fragment.size) / WS_PROGRESS_BYTES > before / WS_PROGRESS_BYTES) {
-        ws->message_progress_ns = ws_now_ns(ws);
-    }
-    buf_append(&ws->message, fragment.data, fragment.size);
-    if (ws->message.size == before) { /* no memory, or nothing to append */
-        net_give_arriving(port, NET_MESSAGES, fragment.size);
-    }
-    return !buf_failed(&ws->message);
 }
 
 static void on_fragment(struct ws_engine *engine, struct bytes fragment, size_t left, bool is_last,
@@ -181,7 +189,6 @@ static size_t on_data(void *state, struct bytes bytes)
 {
     struct ws *ws = state;
     size_t taken = 0;
-    bool had_message = ws->message.size > 0;
     note_heard(ws);
     while (taken < bytes.size && !ws->is_paused && !ws->is_close_received) {
         taken += ws_engine_read(
@@ -190,8 +197,8 @@ static size_t on_data(void *state, struct bytes bytes)
     if (ws->engine.frames.ping_count > 0) {
         net_wake(ws->net);
     }
-    if (ws->message.size > 0 && !had_message) {
-        ws_set_timer(ws);
+    if (ws->message.size > ws->message_bytes) {
+        keep_message(ws);
     }
     return taken;
 }
@@ -213,6 +220,8 @@ void ws_close(struct ws *ws, int code, const char *reason, bool is_now)
     if (is_now) {
         ws_write_close(ws, code, reason);
     }
+    ws->is_paused = false; /* a client that writes must get to read the code */
+    net_resume(ws->net);
     ws_set_timer(ws);
     net_wake(ws->net);
 }

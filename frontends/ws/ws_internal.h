@@ -63,6 +63,7 @@ struct ws {
     bool is_expiring_told;        /* the client knows that its credential ends soon */
     uint64_t login_until_ns;      /* the client must have logged in by then */
     struct buf message;           /* received part of the current message */
+    size_t message_bytes;         /* taken from the budget for it */
     uint64_t message_since_ns;    /* arrival of its first byte */
     uint64_t message_progress_ns; /* the same, or of its latest WS_PROGRESS_BYTES */
     size_t calls;

@@ -51,10 +51,11 @@ struct http1 {
     struct http1_responder *responder; /* NULL: none */
     size_t head_bytes;                 /* taken from the budget */
     size_t body_bytes;
-    bool is_busy;     /* from a whole request to the end of its response */
-    bool is_arriving; /* the deadline is that of a request that has begun */
-    bool is_written;  /* the whole response is queued */
-    bool is_last;     /* the connection ends with it */
+    bool is_busy;       /* from a whole request to the end of its response */
+    bool is_arriving;   /* the deadline is that of a request that has begun */
+    bool is_written;    /* the whole response is queued */
+    bool is_last;       /* the connection ends with it */
+    bool is_input_lost; /* so it does if input behind a stream was dropped */
 };
 
 struct http1_response {

@@ -52,6 +52,8 @@ static size_t take_head(struct http_filter *filter, struct bytes in)
     }
     size_t room = filter->head_bytes_max - text->size;
     size_t taken = in.size < room ? in.size : room;
+    const char *end = memmem(in.data, taken, "\r\n\r\n", 4); /* so that no body makes `text` grow */
+    taken = end != NULL ? (size_t)(end - (const char *)in.data) + 4 : taken;
     buf_append(text, in.data, taken);
     if (buf_failed(text)) {
         http_filter_refuse(filter, 503, "out of memory: try again later");

@@ -7,8 +7,9 @@
 #define STALL_MS 60000             /* of a response without progress */
 #define READ_BYTES 16384
 /* These always fit, so that probes are served. */
-#define UNCHARGED_HEAD_BYTES (8u << 10)
+#define UNCHARGED_HEAD_BYTES 1024u
 #define UNCHARGED_BODY_BYTES 256u
+#define SERVED_HEAD_BYTES (8u << 10) /* also without a charge, if it has arrived whole */
 
 static void set_deadline(struct http1 *http, uint64_t after_ns)
 {
@@ -44,8 +45,9 @@ static void drop_charges(struct http1 *http)
 static void charge_request(struct http1 *http)
 {
     struct http_filter *filter = &http->filter;
-    if (filter->text.size > UNCHARGED_HEAD_BYTES &&
-        !charge(http, NET_HEADS, &http->head_bytes, filter->text.capacity)) {
+    if (filter->text.capacity > UNCHARGED_HEAD_BYTES &&
+        !charge(http, NET_HEADS, &http->head_bytes, filter->text.capacity) &&
+        (filter->state == HTTP_FILTER_HEAD || filter->text.size > SERVED_HEAD_BYTES)) {
         http_filter_refuse(filter, 503,
                            "this node has no memory left for the headers: try again later");
     } else if (filter->state == HTTP_FILTER_BODY &&
@@ -80,6 +82,11 @@ static void serve(struct http1 *http)
     http->server->handler->request(http);
 }
 
+static bool is_streaming(const struct http1 *http)
+{
+    return http->responder != NULL && http->responder->drain != NULL;
+}
+
 static size_t on_data(void *state, struct bytes bytes)
 {
     struct http1 *http = state;
@@ -105,6 +112,11 @@ static size_t on_data(void *state, struct bytes bytes)
     if (!http->is_busy && !http->is_arriving && http_filter_has_begun(filter)) {
         http->is_arriving = true;
         set_deadline(http, REQUEST_NS);
+    }
+    if (taken < bytes.size && is_streaming(http)) {
+        /* Input that waited behind an endless response would hide the client's end. */
+        http->is_input_lost = true;
+        return bytes.size;
     }
     return taken;
 }
@@ -142,7 +154,7 @@ static void complete(struct http1 *http)
     http->is_written = false;
     http->server->handler->done(http);
     drop_charges(http);
-    if (http->is_last) {
+    if (http->is_last || http->is_input_lost) {
         net_finish(http->net);
         return;
     }
@@ -166,7 +178,7 @@ static void on_writable(void *state)
 static void on_ended(void *state, bool has_input)
 {
     struct http1 *http = state;
-    if (http->responder != NULL && http->responder->drain != NULL) {
+    if (is_streaming(http)) {
         net_close(http->net);
     } else if (!http->is_busy && !has_input) {
         net_finish(http->net);
@@ -176,7 +188,7 @@ static void on_ended(void *state, bool has_input)
 static void on_goodbye(void *state, enum net_goodbye why)
 {
     struct http1 *http = state;
-    if (why == NET_DRAIN && http->responder != NULL && http->responder->drain != NULL) {
+    if (why == NET_DRAIN && is_streaming(http)) {
         http->responder->drain(http->responder);
     }
 }

@@ -52,16 +52,27 @@ static void evict(struct net_connection *connection)
     net_post(connection->loop, &connection->loop->settle_task);
 }
 
-/* Looks at the first connections of `list`. Returns the first of the address that has most; NULL if
- * there are fewer than `least`. */
-static struct net_connection *choose(struct list *list, size_t least, bool is_short_only)
+static bool is_short(const struct net_connection *connection)
+{
+    return connection->is_short;
+}
+
+static bool is_on_this_loop(const struct net_connection *connection)
+{
+    return net_is_current(connection->loop);
+}
+
+/* Looks at the first connections of `list` that pass `filter`, which may be NULL. Returns the first
+ * of the address that has most; NULL if there are fewer than `least`. */
+static struct net_connection *choose(struct list *list, size_t least,
+                                     bool (*filter)(const struct net_connection *connection))
 {
     struct net_connection *candidates[CANDIDATES_MAX];
     size_t count = 0;
     for (struct list *link = list->next; link != list && count < CANDIDATES_MAX;
          link = link->next) {
         struct net_connection *connection = LIST_ENTRY(link, struct net_connection, crowd_link);
-        if (connection->is_short || !is_short_only) {
+        if (filter == NULL || filter(connection)) {
             candidates[count++] = connection;
         }
     }
@@ -86,8 +97,8 @@ static bool move_to_reserve(struct net_connection *connection)
     struct net_port *port = connection->loop->port;
     const struct net_policy *policy = port->options.policy;
     struct net_connection *victim =
-        connection->is_short ? choose(&port->reserve, policy->reserve_short_max, true) : NULL;
-    victim = victim != NULL ? victim : choose(&port->reserve, policy->reserve_max, false);
+        connection->is_short ? choose(&port->reserve, policy->reserve_short_max, is_short) : NULL;
+    victim = victim != NULL ? victim : choose(&port->reserve, policy->reserve_max, NULL);
     if (victim != NULL) {
         evict(victim);
     }
@@ -129,7 +140,7 @@ bool net_crowd_enter(struct net_connection *connection)
     pthread_mutex_lock(&port->lock);
     bool has_room = has_room_for(connection);
     struct net_connection *idle =
-        has_room || connection->is_short ? NULL : choose(&port->idle, 1, false);
+        has_room || connection->is_short ? NULL : choose(&port->idle, 1, NULL);
     if (idle != NULL && is_young(idle, connection->born_ns)) {
         is_evicting = move_to_reserve(idle); /* it may be a probe whose request is on its way */
     } else if (idle != NULL) {
@@ -150,7 +161,9 @@ bool net_crowd_enter(struct net_connection *connection)
 bool net_crowd_shed(struct net_port *port)
 {
     pthread_mutex_lock(&port->lock);
-    struct net_connection *idle = choose(&port->idle, 1, false);
+    /* Another loop would free the descriptor only for a later client. */
+    struct net_connection *idle = choose(&port->idle, 1, is_on_this_loop);
+    idle = idle != NULL ? idle : choose(&port->idle, 1, NULL);
     if (idle != NULL) {
         evict(idle);
     }
@@ -185,7 +198,7 @@ bool net_admit(struct net_connection *connection)
         pthread_mutex_lock(&port->lock);
         bool may_move = connection->place == NET_RESERVED;
         struct net_connection *idle =
-            may_move && !has_room_for(connection) ? choose(&port->idle, 1, false) : NULL;
+            may_move && !has_room_for(connection) ? choose(&port->idle, 1, NULL) : NULL;
         if (idle != NULL) {
             move(idle, NET_RESERVED);
         }

@@ -67,14 +67,16 @@ static uint32_t welcome(const struct net_listener *listener, int fd,
         close(fd);
         return 0;
     }
+    net_port_hold(port);
     const int on = 1;
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+    connection->loop = &port->loops[port->next_loop++ % port->options.loop_count];
     if (accept_is_short(fd, ACCEPT_KEPT_BY_CLIENTS)) {
+        connection->loop = port->loops; /* where it can be traded in its turn */
         fd = trade_descriptor(port, fd);
         connection->is_short = accept_is_short(fd, ACCEPT_KEPT_BY_CLIENTS);
     }
     connection->watcher.fd = fd;
-    connection->loop = &port->loops[port->next_loop++ % port->options.loop_count];
     connection->listener = listener;
     connection->peer = peer;
     connection->address_hash = hash;
@@ -85,7 +87,6 @@ static uint32_t welcome(const struct net_listener *listener, int fd,
     list_init(&connection->blocked_link);
     list_init(&connection->crowd_link);
     atomic_fetch_add(&port->connection_count, 1);
-    net_port_hold(port);
     if (!net_crowd_enter(connection)) {
         return 1;
     }

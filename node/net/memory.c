@@ -16,6 +16,7 @@
 #define TRIM_BYTES_MIN (8u << 20)
 
 static const size_t small_bytes_max[NET_ARRIVING_KINDS] = {
+    [NET_HEADS] = 8u << 10,      /* with a token and some cookies */
     [NET_BODIES] = 16u << 10,    /* a body comes before its credential is verified */
     [NET_MESSAGES] = 128u << 10, /* an ordinary send */
 };

@@ -46,7 +46,7 @@ struct net_connection {
     struct net_chunk *first;
     struct net_chunk *last;
     size_t unsent_bytes;
-    size_t queued_bytes;  /* of all chunks, with the sent part of the first */
+    size_t queued_bytes;  /* since the queue was empty: what was lent is held until then */
     uint64_t progress_ns; /* when the socket last took bytes, or began to refuse them */
     /* Set on arrival. */
     uint64_t born_ns;

@@ -100,7 +100,6 @@ static void note_sent(struct net_connection *connection, size_t count)
     struct net_chunk *chunk;
     while ((chunk = connection->first) != NULL && count >= chunk->size - chunk->sent) {
         count -= chunk->size - chunk->sent;
-        connection->queued_bytes -= chunk->size;
         connection->first = chunk->next;
         budget_give(connection->loop->port->memory, sizeof(*chunk) + chunk->capacity);
         free(chunk);
@@ -109,6 +108,7 @@ static void note_sent(struct net_connection *connection, size_t count)
         chunk->sent += count;
     } else {
         connection->last = NULL;
+        connection->queued_bytes = 0;
     }
 }
 

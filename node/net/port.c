@@ -13,6 +13,8 @@
 #include <unistd.h>
 
 #define CONNECTIONS_MIN 16 /* however few descriptors there are */
+/* The default of earlier releases, whose configurations must admit as many as before. */
+#define CONNECTIONS_AT_ANY_MEMORY 4096
 /* Time that idle connections have to leave by themselves when a port stops. */
 #define GOODBYE_NS (100 * NS_PER_MS)
 
@@ -25,6 +27,7 @@ static void lower_limit(struct net_port *port)
         return;
     }
     uint64_t most = port->memory->limit_bytes / 4 * 3 / net_connection_bytes(port);
+    most = most < CONNECTIONS_AT_ANY_MEMORY ? CONNECTIONS_AT_ANY_MEMORY : most;
     const char *cause = "limits.memory";
     struct rlimit limit;
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {
@@ -97,7 +100,8 @@ size_t net_port_connections(const struct net_port *port)
 
 void net_port_notify(struct net_port *port)
 {
-    for (size_t i = 0; i < port->options.loop_count; i++) {
+    /* A port that has stopped has no connection, and some of its loops may have ended. */
+    for (size_t i = 0; i < port->options.loop_count && !atomic_load(&port->is_stopping); i++) {
         net_post(&port->loops[i], &port->loops[i].notify_task);
     }
 }

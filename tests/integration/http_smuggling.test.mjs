@@ -1,6 +1,5 @@
-// What libwebsockets must never see: bytes that two readers could take for different requests, and
-// the upgrades that its own code stumbles over. All of it is answered by us, and nothing that stands
-// in a body is ever served.
+// Request smuggling: bytes that two parsers could split into different requests, and malformed upgrades.
+// Each gets a response from the node, and nothing inside a body is ever served as a request.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
