@@ -316,7 +316,7 @@ static void *run_reloads(void *context)
         sleep_at_bell(state, LOOK_INTERVAL_NS);
         bool has_changed = is_early || daemon_stamp_files(daemon) != state->stamp ||
                            (auth_has_changed(daemon->auth) && !is_auth_changed);
-        if (has_changed && !atomic_load(&state->is_asked)) {
+        if (has_changed && !atomic_load(&state->is_asked) && !atomic_load(&state->is_ending)) {
             await_settled(daemon, state);
         }
         bool is_asked = atomic_exchange(&state->is_asked, false);
