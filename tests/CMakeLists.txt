@@ -53,8 +53,14 @@ foreach(module ${modules})
   endforeach()
 endforeach()
 
+target_link_options(ws_engine_test PRIVATE LINKER:--wrap=ws_engine_recv,--wrap=sysconf)
+
 get_property(thread_tests GLOBAL PROPERTY RAFTOGRAM_THREAD_TESTS)
 add_custom_target(thread_tests DEPENDS ${thread_tests})
+
+if(RAFTOGRAM_SANITIZE MATCHES "thread")
+  target_sources(raftogram PRIVATE integration/tsan_join.c)
+endif()
 
 # Damages the store of a node that is down, for tests/integration/backup.test.mjs.
 add_executable(raftogram-alter-store integration/alter_store.c)
@@ -74,7 +80,10 @@ if(NOT RAFTOGRAM_SANITIZE)
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/integration/check_hardening.py
                    $<IF:$<CONFIG:Release,RelWithDebInfo,MinSizeRel>,--optimised,--debug>
                    $<TARGET_FILE:raftogram> $<TARGET_FILE:raftogramctl>)
-  set_tests_properties(check_hardening PROPERTIES LABELS unit)
+  add_test(NAME check_exports
+           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/integration/check_exports.py $<TARGET_FILE:raftogram>
+                   ${CMAKE_BINARY_DIR}/frontends/ws/libwebsockets_engine.a)
+  set_tests_properties(check_hardening check_exports PROPERTIES LABELS unit)
 endif()
 
 add_subdirectory(sim)

@@ -1,5 +1,6 @@
 # One program per *_fuzz.c, linked with every module that opens no socket (body_fuzz.c also with the one
-# that reads calls). As a CTest each one runs over its seeds in corpus/<name>/.
+# that reads calls, wire_fuzz.c with HTTP and the WebSocket). As a CTest each one runs over its seeds in
+# corpus/<name>/.
 #
 # With RAFTOGRAM_FUZZ they are libFuzzer's, and the code under test is instrumented, for clang:
 #   cmake -S . -B build/fuzz -G Ninja -DCMAKE_C_COMPILER=clang -DRAFTOGRAM_FUZZ=ON \
@@ -12,12 +13,12 @@ if(RAFTOGRAM_FUZZ AND NOT CMAKE_C_COMPILER_ID MATCHES "Clang")
 endif()
 
 set(FUZZ_MODULES)
-foreach(module base auth tls raft storage store backup chat json config dispatch)
+foreach(module base auth tls raft storage store backup chat json config dispatch http1 frontend_ws)
   # Linking is left alone: only the fuzz targets have libFuzzer's main.
   if(RAFTOGRAM_FUZZ)
     target_compile_options(raftogram_${module} PRIVATE -fsanitize=fuzzer-no-link)
   endif()
-  if(NOT module STREQUAL "dispatch")
+  if(NOT module MATCHES "^(dispatch|http1|frontend_ws)$")
     list(APPEND FUZZ_MODULES raftogram_${module})
   endif()
 endforeach()
@@ -41,6 +42,9 @@ foreach(file ${files})
   target_link_libraries(${name} PRIVATE raftogram_testlib ${FUZZ_MODULES} raftogram_proto)
   if(name STREQUAL "body_fuzz")
     target_link_libraries(${name} PRIVATE raftogram_dispatch)
+  endif()
+  if(name STREQUAL "wire_fuzz")
+    target_link_libraries(${name} PRIVATE raftogram_frontend_ws)
   endif()
   add_test(NAME ${name} COMMAND ${name} ${replay} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${corpus})
   set_tests_properties(${name} PROPERTIES TIMEOUT 120 LABELS fuzz)

@@ -224,6 +224,70 @@ static void test_a_short_close_is_left_alone(void **state)
     }
 }
 
+static void test_take_stops_at_the_end_of_each_frame(void **state)
+{
+    const size_t sizes[] = {put_frame(stream, 0x81, "abc", 3), put_frame(stream + 9, 0x89, "p", 1),
+                            put_frame(stream + 16, 0x81, "", 0),
+                            put_frame(stream + 22, 0x81, payload, 200)};
+    struct bytes in = {stream, 22 + sizes[3]};
+    struct ws_frames frames = {0};
+    for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
+        const struct bytes before = in;
+        size_t size = ws_frames_take(&frames, &in, passed, 1000);
+        assert_int_equal(before.size - in.size, sizes[i]);
+        assert_int_equal(size, i == 1 ? 0 : sizes[i]); /* the ping is kept */
+        assert_memory_equal(passed, before.data, size);
+    }
+    assert_int_equal(ws_frames_take(&frames, &in, passed, 1000), 0);
+    assert_int_equal(frames.ping_count, 1);
+    ws_frames_finish(&frames);
+}
+
+static void test_take_passes_what_follow_does_and_stays_within_the_room(void **state)
+{
+    static uint8_t expected[4096];
+    size_t size = put_frame(stream, 0x01, payload, 1000);
+    size += put_frame(stream + size, 0x8a, payload, 100);
+    size += put_frame(stream + size, 0x80, payload, 126);
+    size += put_frame(stream + size, 0x83, payload, 300); /* invalid */
+    size += put_frame(stream + size, 0x88, "\x03\xf4", 2);
+    struct ws_frames frames = {0};
+    size_t expected_size = follow(&frames, stream, size, size, expected);
+    for (size_t room = WS_FRAMES_EXTRA + 1; room < 300; room++) {
+        struct bytes in = {stream, size};
+        size_t total = 0;
+        frames = (struct ws_frames){0};
+        while (in.size > 0) {
+            size_t before = in.size;
+            passed[total + room] = 0xa5;
+            size_t count = ws_frames_take(&frames, &in, passed + total, room);
+            assert_true(count <= room && in.size < before);
+            assert_int_equal(passed[total + room], 0xa5);
+            total += count;
+        }
+        assert_int_equal(total, expected_size);
+        assert_memory_equal(passed, expected, total);
+    }
+}
+
+static void test_headers_have_the_shortest_length(void **state)
+{
+    static const struct {
+        uint64_t size;
+        struct bytes header;
+    } cases[] = {
+        {125, {"\x81\x7d", 2}},
+        {126, {"\x81\x7e\0\x7e", 4}},
+        {65535, {"\x81\x7e\xff\xff", 4}},
+        {65536, {"\x81\x7f\0\0\0\0\0\1\0\0", 10}},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        uint8_t out[WS_HEADER_BYTES_MAX];
+        size_t begin = ws_frames_put_header(out, cases[i].size);
+        assert_true(bytes_equal((struct bytes){out + begin, sizeof(out) - begin}, cases[i].header));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -235,6 +299,9 @@ int main(void)
         cmocka_unit_test(test_of_too_many_pings_the_latest_stay),
         cmocka_unit_test(test_only_the_codes_1012_to_1014_are_replaced),
         cmocka_unit_test(test_a_short_close_is_left_alone),
+        cmocka_unit_test(test_take_stops_at_the_end_of_each_frame),
+        cmocka_unit_test(test_take_passes_what_follow_does_and_stays_within_the_room),
+        cmocka_unit_test(test_headers_have_the_shortest_length),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
