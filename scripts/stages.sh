@@ -35,17 +35,24 @@ stage_asan() {
     run_ctest "$BUILD_ASAN" -LE layers
 }
 
+# The unit tests with threads, then the daemon with several event loops.
 stage_tsan() {
     configure tsan
-    ninja -C "$BUILD_TSAN" thread_tests
+    ninja -C "$BUILD_TSAN" thread_tests raftogram
     # clang 14's runtime cannot place its shadow when the kernel randomises addresses widely.
     local fixed_addresses=()
     if setarch -R true 2>/dev/null; then
         fixed_addresses=(setarch -R)
     fi
-    TSAN_OPTIONS="suppressions=$PWD/tests/lib/tsan.supp halt_on_error=1" \
-        "${fixed_addresses[@]}" ctest --test-dir "$BUILD_TSAN" --output-on-failure \
+    export TSAN_OPTIONS="suppressions=$PWD/tests/lib/tsan.supp halt_on_error=1"
+    "${fixed_addresses[@]}" ctest --test-dir "$BUILD_TSAN" --output-on-failure \
         --no-tests=error -L threads
+    ensure_node_modules
+    (
+        cd tests/integration
+        TSAN_OPTIONS+=" ignore_noninstrumented_modules=1" RAFTOGRAM_BUILD=$OLDPWD/$BUILD_TSAN \
+            "${fixed_addresses[@]}" node ../run_files.mjs http_threads.test.mjs
+    )
 }
 
 stage_integration() {
@@ -65,7 +72,7 @@ stage_integration_asan() {
         RAFTOGRAM_BUILD=$OLDPWD/$BUILD_ASAN node ../run_files.mjs --jobs 2 \
             walk.test.mjs kill.test.mjs errors.test.mjs encodings.test.mjs wire.test.mjs bounds.test.mjs ws_protocol.test.mjs \
             http_smuggling.test.mjs http.test.mjs connect.test.mjs tls.test.mjs peer_tls.test.mjs secure.test.mjs \
-            publish.test.mjs
+            publish.test.mjs http_threads.test.mjs connection_limits.test.mjs
     )
 }
 

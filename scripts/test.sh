@@ -17,7 +17,7 @@ prepare() {
     fi
     if [[ " $* " == *" tsan "* ]]; then
         configure tsan
-        ninja -C "$BUILD_TSAN" thread_tests
+        ninja -C "$BUILD_TSAN" thread_tests raftogram
     fi
     if [[ " $* " == *" package "* ]]; then
         do_release
