@@ -1,6 +1,8 @@
 /* Deadlines, tasks, broadcasts and the end of a port. */
 #include "net_testing.h"
 
+#include "net/net_internal.h"
+
 #include <pthread.h>
 
 /* ---- deadlines ---- */
@@ -117,6 +119,8 @@ static struct peer *run_on_this_thread(void (*action)(struct peer *peer))
 {
     start_port();
     struct peer *peer = connect_peer();
+    /* Otherwise its timer would make up for a lost wake-up. */
+    ON_LOOP(peer, net_timer_set(&net_loop_of(peer->net)->tick, NET_NEVER));
     borrowed.task.run = run_if_borrowed;
     borrowed.thread = pthread_self();
     borrowed.action = action;

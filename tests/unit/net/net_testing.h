@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 #define PEERS_MAX 80
-#define PATIENCE_NS (60 * NS_PER_S)
+#define PATIENCE_NS (40 * NS_PER_S) /* libev wakes by itself after 60 s */
 #define STEP_MS 250 /* of the clock; a timer that is a second late waits for input first */
 
 /* Both ends of a connection. The server's protocol records its callbacks here. */
