@@ -1,6 +1,10 @@
 /* Who is admitted and who is evicted. On one loop and on four. */
 #include "net_testing.h"
 
+#include "net/net_internal.h"
+
+#include <sys/resource.h>
+
 #define RESERVE_MAX 3
 #define RESERVE_MS 3000
 
@@ -157,15 +161,29 @@ static void test_trusted_connections_are_outside_all_limits(void **state)
     assert_evicted("xxxxx...");
 }
 
+/* Of a port whose memory fits so many idle connections. */
+static uint32_t limit_with_memory_for(uint32_t fitting)
+{
+    struct rlimit limit;
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
+    limit.rlim_cur = limit.rlim_max;
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
+    if (limit.rlim_cur < 8192) {
+        skip(); /* the descriptors would decide */
+    }
+    bench.options.connection_bytes = (uint32_t)(bench.memory.limit_bytes / 4 * 3 / fitting);
+    start(100000);
+    return bench.port->options.connections_max;
+}
+
 static void test_the_limit_is_lowered_to_what_memory_allows(void **state)
 {
-    enum { FITTING = 24 };
-    bench.options.connection_bytes = (uint32_t)(bench.memory.limit_bytes / 4 * 3 / FITTING);
-    start(1000);
-    for (int i = 0; i < FITTING; i++) {
-        (void)connect_busy();
-    }
-    assert_false(admit(connect_peer()));
+    assert_int_equal(limit_with_memory_for(6144), 6144);
+}
+
+static void test_memory_never_lowers_the_limit_below_4096(void **state)
+{
+    assert_int_equal(limit_with_memory_for(24), 4096);
 }
 
 static void test_an_address_begins_a_limited_number_of_handshakes_in_a_second(void **state)
@@ -206,7 +224,8 @@ int main(void)
         ONE_AND_FOUR(test_the_reserve_is_drained_after_its_time_and_evicted_a_second_later),
         ONE_AND_FOUR(test_the_reserve_is_admitted_if_there_is_capacity_by_then),
         ONE_AND_FOUR(test_trusted_connections_are_outside_all_limits),
-        ONE_AND_FOUR(test_the_limit_is_lowered_to_what_memory_allows),
+        PLAIN(test_the_limit_is_lowered_to_what_memory_allows),
+        PLAIN(test_memory_never_lowers_the_limit_below_4096),
         cmocka_unit_test_setup_teardown(
             test_an_address_begins_a_limited_number_of_handshakes_in_a_second, set_up_tls,
             tear_down),
