@@ -14,7 +14,6 @@ struct subscribe_call {
     struct call call; /* first */
     struct dispatch_subscription *subscription;
     struct net_task opened;
-    bool is_over; /* server's thread */
 };
 
 /* ---- dispatch's side: a reader's thread ---- */
@@ -127,7 +126,6 @@ static void turn(struct call *call)
 static void closed(struct call *call)
 {
     struct subscribe_call *subscribe = (struct subscribe_call *)call;
-    subscribe->is_over = true;
     if (subscribe->subscription != NULL) {
         dispatch_subscription_close(subscribe->subscription);
     }

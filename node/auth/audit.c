@@ -271,39 +271,9 @@ static void *run(void *context)
             drop(audit, 1);
         }
         free(line);
-        pthread_cond_broadcast(&audit->changed);
     }
     pthread_mutex_unlock(&audit->lock);
     return NULL;
-}
-
-static int start_thread(struct audit *audit)
-{
-    int error = thread_start_masked(&audit->thread, run, audit);
-    if (error != 0) {
-        return ERR_NOMEM;
-    }
-    (void)pthread_setname_np(audit->thread, "audit");
-    return 0;
-}
-
-static int init_locks(struct audit *audit)
-{
-    pthread_condattr_t attributes;
-    if (pthread_condattr_init(&attributes) != 0) {
-        return ERR_NOMEM;
-    }
-    (void)pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    int error = pthread_cond_init(&audit->changed, &attributes);
-    pthread_condattr_destroy(&attributes);
-    if (error != 0) {
-        return ERR_NOMEM;
-    }
-    if (pthread_mutex_init(&audit->lock, NULL) != 0) {
-        pthread_cond_destroy(&audit->changed);
-        return ERR_NOMEM;
-    }
-    return 0;
 }
 
 int audit_create(const char *node_id, int fd, struct audit **out)
@@ -317,13 +287,16 @@ int audit_create(const char *node_id, int fd, struct audit **out)
     audit->next_fd = -1;
     list_init(&audit->lines);
     audit->node_id = strdup(node_id);
-    if (audit->node_id == NULL || init_locks(audit) != 0) {
+    if (audit->node_id == NULL) {
         goto free_memory;
     }
-    rc = start_thread(audit);
+    pthread_mutex_init(&audit->lock, NULL);
+    pthread_cond_init(&audit->changed, NULL);
+    rc = thread_start_masked(&audit->thread, run, audit);
     if (rc != 0) {
         goto finish_locks;
     }
+    (void)pthread_setname_np(audit->thread, "audit");
     *out = audit;
     return 0;
 finish_locks:
@@ -346,26 +319,6 @@ void audit_switch(struct audit *audit, int fd)
     audit->next_fd = fd;
     pthread_cond_broadcast(&audit->changed);
     pthread_mutex_unlock(&audit->lock);
-}
-
-bool audit_flush(struct audit *audit, uint32_t timeout_ms)
-{
-    struct timespec until;
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += (time_t)(timeout_ms / 1000);
-    until.tv_nsec += (long)(timeout_ms % 1000) * 1000000;
-    if (until.tv_nsec >= 1000000000) {
-        until.tv_sec++;
-        until.tv_nsec -= 1000000000;
-    }
-    int error = 0;
-    pthread_mutex_lock(&audit->lock);
-    while (audit->queued_bytes > 0 && error == 0) {
-        error = pthread_cond_timedwait(&audit->changed, &audit->lock, &until);
-    }
-    bool is_flushed = audit->queued_bytes == 0;
-    pthread_mutex_unlock(&audit->lock);
-    return is_flushed;
 }
 
 void audit_destroy(struct audit *audit)

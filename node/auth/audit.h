@@ -51,8 +51,6 @@ void audit_switch(struct audit *audit, int fd);
 void audit_write(struct audit *audit, const struct audit_event *event);
 /* Lines dropped since the start. Any thread; accepts NULL. */
 uint64_t audit_dropped_total(const struct audit *audit);
-/* Waits until all lines are written or `timeout_ms` has passed. False: they are not. */
-bool audit_flush(struct audit *audit, uint32_t timeout_ms);
 /* Writes what is queued and ends the thread. Accepts NULL. */
 void audit_destroy(struct audit *audit);
 

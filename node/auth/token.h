@@ -48,8 +48,6 @@ int token_key_read_public(struct bytes pem, struct token_key **out, const char *
 int token_key_read_private(struct bytes pem, struct token_key **out, const char **reason);
 /* Accepts NULL. */
 void token_key_destroy(struct token_key *key);
-/* "ES256", "RS256" or "EdDSA". */
-const char *token_key_algorithm(const struct token_key *key);
 /* The public part as PEM text; for a private key, too. */
 struct bytes token_key_public_pem(const struct token_key *key);
 

@@ -195,11 +195,6 @@ void token_key_destroy(struct token_key *key)
     free(key);
 }
 
-const char *token_key_algorithm(const struct token_key *key)
-{
-    return key->algorithm;
-}
-
 struct bytes token_key_public_pem(const struct token_key *key)
 {
     return buf_bytes(&key->public_pem);

@@ -13,11 +13,6 @@ uint64_t checksum64_seed(uint64_t seed, const void *data, size_t size)
     return XXH3_64bits_withSeed(data, size, seed);
 }
 
-uint32_t checksum32(const void *data, size_t size)
-{
-    return (uint32_t)checksum64(data, size);
-}
-
 struct hash128 hash128(const void *data, size_t size)
 {
     XXH128_hash_t hash = XXH3_128bits(data, size);

@@ -13,8 +13,6 @@ struct hash128 {
 uint64_t checksum64(const void *data, size_t size);
 /* Chains parts: pass the previous result as `seed`. */
 uint64_t checksum64_seed(uint64_t seed, const void *data, size_t size);
-/* The low half of checksum64(), for headers that are short of room. */
-uint32_t checksum32(const void *data, size_t size);
 struct hash128 hash128(const void *data, size_t size);
 
 #endif

@@ -57,8 +57,6 @@ int log_start(void);
 /* Waits until all lines are written, at most `timeout_ms`: before the process ends. False: some
  * are not written. It reads only counters, so it may be called with any lock held. */
 bool log_flush(uint32_t timeout_ms);
-/* After log_flush(): ends the thread. False: it still waits for the reader. */
-bool log_stop(uint32_t timeout_ms);
 /* Lines dropped since the start. Any thread. */
 uint64_t log_dropped_total(void);
 

@@ -35,7 +35,6 @@ static struct {
     pthread_mutex_t lock;  /* all below */
     pthread_cond_t changed;
     bool is_running;
-    bool is_stopping;
     log_writer_notice *make_notice;
     size_t notice_after; /* of `untold`: due when so many bytes of the ring are written */
     size_t begin;        /* of the ring's contents */
@@ -173,15 +172,10 @@ static void *run(void *context)
         }
         if (writer.size > 0) {
             write_line(text);
-        } else if (writer.is_stopping) {
-            break;
         } else if (!is_notice_due() || writer.is_broken) {
             pthread_cond_wait(&writer.changed, &writer.lock);
         }
     }
-    writer.is_running = false;
-    pthread_cond_broadcast(&writer.changed);
-    pthread_mutex_unlock(&writer.lock);
     return NULL;
 }
 
@@ -192,7 +186,6 @@ int log_writer_start(log_writer_notice *make_notice)
     bool is_running = writer.is_running;
     writer.is_running = true;
     writer.make_notice = make_notice;
-    writer.is_stopping = false;
     pthread_mutex_unlock(&writer.lock);
     if (is_running) {
         return 0;
@@ -221,24 +214,6 @@ bool log_flush(uint32_t timeout_ms)
     return false;
 }
 
-bool log_stop(uint32_t timeout_ms)
-{
-    (void)log_flush(timeout_ms);
-    struct timespec until;
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += timeout_ms / 1000 + 1;
-    pthread_mutex_lock(&writer.lock);
-    writer.is_stopping = true;
-    pthread_cond_broadcast(&writer.changed);
-    int error = 0;
-    while (writer.is_running && error == 0) {
-        error = pthread_cond_clockwait(&writer.changed, &writer.lock, CLOCK_MONOTONIC, &until);
-    }
-    bool is_over = !writer.is_running;
-    pthread_mutex_unlock(&writer.lock);
-    return is_over;
-}
-
 uint64_t log_dropped_total(void)
 {
     return atomic_load(&writer.dropped);
@@ -247,7 +222,7 @@ uint64_t log_dropped_total(void)
 bool log_writer_put(const char *text, size_t size)
 {
     pthread_mutex_lock(&writer.lock);
-    bool is_queued = writer.is_running && !writer.is_stopping;
+    bool is_queued = writer.is_running;
     if (is_queued) {
         push(text, size);
         pthread_cond_signal(&writer.changed);

@@ -17,7 +17,6 @@
 #include "tls/tls.h"
 
 #include <pthread.h>
-#include <semaphore.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -81,12 +80,6 @@ struct daemon_reload {
     struct config *config; /* the file as it was read last; NULL: daemon->config */
 };
 
-/* A compaction's wait for the store's thread. */
-struct daemon_sweep {
-    atomic_uint_fast64_t index; /* what was trimmed up to this entry is to go; 0: nobody waits */
-    sem_t done;
-};
-
 /* Of the compactions that a node does by itself. */
 struct daemon_compaction {
     atomic_bool is_running;
@@ -146,7 +139,6 @@ struct daemon {
     uint64_t sweep_ns;    /* when the next step is due: store thread */
     uint64_t learn_ns;    /* the same of learning client ids */
     struct ageing ageing; /* store thread */
-    struct daemon_sweep awaited_sweep;
     struct daemon_reserve reserve;
     struct daemon_compaction compaction;   /* store thread */
     atomic_uint_least64_t damage_since_ns; /* 0: no damage is known */
@@ -198,10 +190,6 @@ int daemon_start_store(struct daemon *daemon);
 bool daemon_stop_store(struct daemon *daemon);
 /* The node's thread, as node_options.flush_store: `context` is the daemon. */
 void daemon_flush_store(void *context);
-/* The snapshot thread: waits until the rows of what is trimmed by now have left the store, for 20 s
- * at most, or until daemon_end_sweep_wait(). */
-void daemon_await_sweep(struct daemon *daemon);
-void daemon_end_sweep_wait(struct daemon *daemon);
 
 /* snapshot_thread.c */
 
@@ -221,7 +209,6 @@ int daemon_compact(void *context, bool is_erasing,
 
 /* compaction.c */
 
-uint64_t daemon_free_bytes(const char *path);
 /* Compacts the store if that is due. Returns when to ask again. Store thread. */
 uint64_t daemon_consider_compaction(struct daemon *daemon, uint64_t now_ns);
 

@@ -306,7 +306,6 @@ int dispatch_run_apart(struct dispatch *dispatch, void (*fn)(void *context), voi
 /* ---- stream_answers.c: on the stream's thread ---- */
 
 struct dispatch *stream_dispatch(const struct dispatch_stream *stream);
-uint64_t stream_deadline_ns(const struct dispatch_stream *stream);
 /* True when nobody wants the answers any more, or the node is shutting down. */
 bool stream_is_over(const struct dispatch_stream *stream);
 /* Waits until the next answer is asked for, and delivers it. False: the stream is over, or its

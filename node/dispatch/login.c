@@ -43,11 +43,6 @@ bool dispatch_is_password(struct bytes authorization)
     return auth_split_header(authorization, &secret) == AUTH_SCHEME_BASIC;
 }
 
-struct principal *dispatch_keep_principal(struct principal *principal)
-{
-    return principal_keep(principal);
-}
-
 void dispatch_drop_principal(struct principal *principal)
 {
     principal_drop(principal);

@@ -51,7 +51,6 @@ bool dispatch_login(struct dispatch *dispatch, const struct dispatch_credential 
 /* Looks at a principal again, for a connection that has kept it: replaced if the rules have
  * changed. False: its credential has expired or is not valid any more. */
 bool dispatch_refresh_principal(struct dispatch *dispatch, struct principal **principal);
-struct principal *dispatch_keep_principal(struct principal *principal);
 /* Accepts NULL. */
 void dispatch_drop_principal(struct principal *principal);
 

@@ -15,11 +15,6 @@ struct dispatch *stream_dispatch(const struct dispatch_stream *stream)
     return stream->dispatch;
 }
 
-uint64_t stream_deadline_ns(const struct dispatch_stream *stream)
-{
-    return stream->deadline_ns;
-}
-
 static bool is_ending(const struct dispatch_stream *stream)
 {
     return atomic_load(&stream->dispatch->is_ending);

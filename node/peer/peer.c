@@ -388,11 +388,6 @@ int peer_send_note(struct peer *peer, raft_member to, struct bytes note)
     return link != NULL ? peer_link_send_note(link, note) : ERR_CLOSED;
 }
 
-int peer_port(const struct peer *peer)
-{
-    return rpc_server_port(peer->server);
-}
-
 void peer_stop(struct peer *peer)
 {
     if (peer->is_stopped) {

@@ -74,8 +74,6 @@ struct peer;
 int peer_create(const struct peer_options *options, struct peer **out);
 void peer_start(struct peer *peer);
 struct transport *peer_transport(struct peer *peer);
-/* Returns the port that it listens on. */
-int peer_port(const struct peer *peer);
 /* Ends all streams and waits until no more event is posted. Events may be released, and queries
  * answered without effect, at any later time, also after peer_destroy(). */
 void peer_stop(struct peer *peer);

@@ -114,14 +114,12 @@ struct found {
     size_t size;
     int version; /* 0: not readable */
     char owner[IDENTITY_BYTES_MAX];
-    bool has_valid_checksum;
 };
 
 static void parse_identity(struct found *found)
 {
     found->version = 0;
     found->owner[0] = '\0';
-    found->has_valid_checksum = false;
     int length = 0;
     if (sscanf(found->text, "raftogram data_dir %d%n", &found->version, &length) != 1 ||
         found->text[length] != '\n') {
@@ -134,11 +132,6 @@ static void parse_identity(struct found *found)
         return;
     }
     snprintf(found->owner, sizeof(found->owner), "%.*s", (int)(end - owner - 9), owner + 9);
-    char line[64];
-    size_t text_size = (size_t)(end + 1 - found->text);
-    snprintf(line, sizeof(line), CHECKSUM_LABEL "%016" PRIx64 "\n",
-             checksum64(found->text, text_size));
-    found->has_valid_checksum = strcmp(end + 1, line) == 0;
 }
 
 /* True if the text or the checksum is ours and the rest is damaged. */

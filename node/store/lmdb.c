@@ -367,7 +367,6 @@ static void lmdb_get_stats(struct store *base, struct store_stats *out)
     *out = (struct store_stats){.bytes_used = atomic_load(&store->bytes_used),
                                 .bytes_max = atomic_load(&store->bytes_max),
                                 .bytes_free = atomic_load(&store->bytes_free),
-                                .last_commit_ns = atomic_load(&store->last_commit_ns),
                                 .commits = atomic_load(&store->commits)};
 }
 

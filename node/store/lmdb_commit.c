@@ -8,7 +8,6 @@
 #include "store/lmdb_internal.h"
 
 #include "base/check.h"
-#include "base/clock.h"
 #include "base/errors.h"
 
 #include <stdlib.h>
@@ -480,7 +479,6 @@ static int free_pages(struct lmdb_store *store)
 int store_commit(struct store *base, const struct store_batch *batch)
 {
     struct lmdb_store *store = (struct lmdb_store *)base;
-    uint64_t begin = clock_monotonic_ns(clock_system());
     int rc = try_commit(store, batch, true);
     if (rc == ERR_NO_SPACE) {
         rc = free_pages(store);
@@ -489,7 +487,6 @@ int store_commit(struct store *base, const struct store_batch *batch)
     if (rc != 0) {
         return rc;
     }
-    atomic_store(&store->last_commit_ns, clock_monotonic_ns(clock_system()) - begin);
     atomic_fetch_add(&store->commits, 1);
     return 0;
 }

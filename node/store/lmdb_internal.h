@@ -88,7 +88,6 @@ struct lmdb_store {
     size_t open_reads;
 
     atomic_uint_least64_t bytes_used;
-    atomic_uint_least64_t last_commit_ns;
     atomic_uint_least64_t commits;
     atomic_uint_least64_t bytes_max;
     atomic_uint_least64_t bytes_free;

@@ -153,7 +153,6 @@ struct store_stats {
     uint64_t bytes_used;
     uint64_t bytes_max;
     uint64_t bytes_free; /* of bytes_used: pages that hold nothing */
-    uint64_t last_commit_ns;
     uint64_t commits;
 };
 

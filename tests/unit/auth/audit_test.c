@@ -2,6 +2,7 @@
 #include "auth/audit.h"
 
 #include "base/errors.h"
+#include "lib/await.h"
 #include "lib/scratch.h"
 
 #include <jansson.h>
@@ -59,6 +60,12 @@ static size_t read_lines(const char *name, json_t **out, size_t max)
     return count;
 }
 
+static bool has_line(void)
+{
+    struct stat status;
+    return stat(path, &status) == 0 && status.st_size > 0;
+}
+
 static const char *value(const json_t *line, const char *key)
 {
     return json_string_value(json_object_get(line, key));
@@ -69,7 +76,7 @@ static void test_a_line_has_the_keys_of_the_contract(void **state)
     json_t *lines[4];
     struct audit *audit = open_audit();
     audit_write(audit, &event);
-    assert_true(audit_flush(audit, 10000));
+    AWAIT(has_line());
     assert_int_equal(read_lines(path, lines, 4), 1);
     assert_int_equal(json_object_size(lines[0]), 7);
     assert_string_equal(value(lines[0], "time"), "2027-01-15T08:00:00.123Z");
@@ -115,7 +122,7 @@ static void test_after_a_switch_lines_go_to_the_new_file(void **state)
     int fd = -1;
     struct audit *audit = open_audit();
     audit_write(audit, &event);
-    assert_true(audit_flush(audit, 10000));
+    AWAIT(has_line());
     snprintf(moved, sizeof(moved), "%s.1", path);
     assert_int_equal(rename(path, moved), 0);
     assert_int_equal(audit_open_file(path, &fd, error, sizeof(error)), 0);
@@ -141,8 +148,7 @@ static void test_what_cannot_be_written_is_counted_and_told(void **state)
     assert_int_equal(audit_open_file("/dev/full", &fd, error, sizeof(error)), 0);
     assert_int_equal(audit_create("node1", fd, &audit), 0);
     audit_write(audit, &event);
-    assert_true(audit_flush(audit, 10000));
-    assert_int_equal(audit_dropped_total(audit), 1);
+    AWAIT(audit_dropped_total(audit) == 1);
     assert_int_equal(audit_open_file(path, &fd, error, sizeof(error)), 0);
     audit_switch(audit, fd);
     audit_write(audit, &event);
@@ -164,7 +170,6 @@ static void test_a_flood_of_refusals_is_told_by_number(void **state)
     refusal.kind = AUDIT_STRANGER_REFUSAL;
     for (int i = 0; i < FLOOD; i++) {
         audit_write(audit, &refusal);
-        assert_true(i % 100 != 0 || audit_flush(audit, 10000));
     }
     assert_int_equal(audit_dropped_total(audit), 500);
     audit_write(audit, &event); /* what was done is written */
@@ -220,7 +225,6 @@ static void test_lines_of_several_threads_are_whole_or_counted(void **state)
     for (int i = 0; i < 4; i++) {
         assert_int_equal(pthread_join(threads[i], NULL), 0);
     }
-    assert_true(audit_flush(audit, 60000));
     uint64_t dropped = audit_dropped_total(audit);
     audit_destroy(audit);
     size_t count = read_lines(path, lines, 4096);

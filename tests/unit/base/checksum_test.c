@@ -17,7 +17,6 @@ static void test_values_are_those_of_xxh3(void **state)
     struct hash128 hash = hash128("", 0);
     assert_true(hash.high == UINT64_C(0x99aa06d3014798d8));
     assert_true(hash.low == UINT64_C(0x6001c324468d497f));
-    assert_true(checksum32("", 0) == UINT32_C(0x38d394c2));
 }
 
 static void test_every_flipped_bit_is_noticed(void **state)

@@ -359,10 +359,10 @@ static int start_thread(void **state)
     return 0;
 }
 
-/* What is left is read, so that the thread can end. */
-static int end_thread(void **state)
+/* What is left is read, so that the thread is idle when its pipe is closed. */
+static int drain_thread(void **state)
 {
-    while (!log_stop(0)) {
+    while (!log_flush(5)) {
         written();
     }
     return tear_down(state);
@@ -495,15 +495,6 @@ static void test_a_reader_that_has_gone_costs_lines_and_nothing_else(void **stat
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_nobody_waits_for_a_reader_that_has_stopped,
-                                        start_thread, end_thread),
-        cmocka_unit_test_setup_teardown(test_dropped_lines_are_told_in_their_place, start_thread,
-                                        end_thread),
-        cmocka_unit_test_setup_teardown(
-            test_the_thread_keeps_the_order_and_writes_all_before_the_end, start_thread,
-            end_thread),
-        cmocka_unit_test_setup_teardown(test_a_reader_that_has_gone_costs_lines_and_nothing_else,
-                                        start_thread, end_thread),
         cmocka_unit_test_setup_teardown(test_line_is_json_with_its_keys_in_order, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_time_is_rfc3339_utc_with_milliseconds, set_up,
@@ -532,6 +523,16 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_errno_is_kept, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_lines_of_threads_do_not_mix, set_up, tear_down),
+        /* Last, because the thread never ends. */
+        cmocka_unit_test_setup_teardown(test_nobody_waits_for_a_reader_that_has_stopped,
+                                        start_thread, drain_thread),
+        cmocka_unit_test_setup_teardown(test_dropped_lines_are_told_in_their_place, start_thread,
+                                        drain_thread),
+        cmocka_unit_test_setup_teardown(
+            test_the_thread_keeps_the_order_and_writes_all_before_the_end, start_thread,
+            drain_thread),
+        cmocka_unit_test_setup_teardown(test_a_reader_that_has_gone_costs_lines_and_nothing_else,
+                                        start_thread, drain_thread),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -212,7 +212,6 @@ static void test_committed_state_is_there_after_reopening(void **state)
     assert_int_equal(stats.commits, 5);
     assert_int_equal(stats.bytes_max, MAP_BYTES);
     assert_in_range(stats.bytes_used, 1, MAP_BYTES);
-    assert_true(stats.last_commit_ns > 0);
     store->ops->close(store);
 }
 
