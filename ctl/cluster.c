@@ -10,6 +10,7 @@
 #include "google/rpc/error_details.pb-c.h"
 #include "google/rpc/status.pb-c.h"
 #include "raftogram/v1/messaging.pb-c.h"
+#include "json/json.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -957,11 +958,7 @@ static ProtobufCMessage *attempt(struct cluster *cluster, const struct cluster_c
 
 static bool pack(const ProtobufCMessage *request, struct buf *out)
 {
-    size_t size = protobuf_c_message_get_packed_size(request);
-    uint8_t *data = size > 0 ? buf_extend(out, size) : NULL;
-    if (data != NULL) {
-        protobuf_c_message_pack(request, data);
-    }
+    json_pack_protobuf(request, out);
     return !buf_failed(out);
 }
 

@@ -7,6 +7,7 @@
 #include "raftogram/v1/messaging.pb-c.h"
 #include "stop.h"
 #include "verbs.h"
+#include "json/json.h"
 
 #include <stdatomic.h>
 #include <stdio.h>
@@ -106,16 +107,12 @@ static bool open_stream(struct tail *tail)
     request.after_sequence = tail->cursor;
     request.cluster_id = tail->cluster_id;
     struct buf packed = {0};
-    uint8_t *data =
-        buf_extend(&packed, raftogram__v1__subscribe_request__get_packed_size(&request));
+    json_pack_protobuf(&request.base, &packed);
     struct rpc_channel *channel = cluster_channel(tail->cluster, tail->index, &tail->end);
     const struct rpc_client_options options = {.path = SUBSCRIBE_PATH, .deadline_ns = UINT64_MAX};
     const struct rpc_client_events events = {on_headers, on_message, NULL, on_closed, tail};
-    bool is_open = false;
-    if (data != NULL && channel != NULL) {
-        raftogram__v1__subscribe_request__pack(&request, data);
-        is_open = rpc_stream_open(channel, &options, &events, &tail->call) == 0;
-    }
+    bool is_open = !buf_failed(&packed) && channel != NULL &&
+                   rpc_stream_open(channel, &options, &events, &tail->call) == 0;
     if (is_open) {
         /* It fails when the stream has ended already. on_closed() reports that. */
         (void)rpc_stream_send(tail->call, buf_bytes(&packed), false);

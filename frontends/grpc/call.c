@@ -28,10 +28,7 @@ static void encode(const struct call *call, const ProtobufCMessage *message, str
                     out);
         return;
     }
-    uint8_t *room = buf_extend(out, protobuf_c_message_get_packed_size(message));
-    if (room != NULL) {
-        protobuf_c_message_pack(message, room);
-    }
+    json_pack_protobuf(message, out);
 }
 
 struct h2_status grpc_frontend_make_status(int code, const char *message, const struct buf *details)

@@ -4,28 +4,14 @@
 
 #include <string.h>
 
-static bool begins_with(struct bytes text, struct bytes prefix)
-{
-    return text.size >= prefix.size &&
-           (prefix.size == 0 || memcmp(text.data, prefix.data, prefix.size) == 0);
-}
-
-/* As strcmp(). */
-static int compare(struct bytes a, struct bytes b)
-{
-    size_t size = a.size < b.size ? a.size : b.size;
-    int order = size > 0 ? memcmp(a.data, b.data, size) : 0;
-    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
-}
-
 /* Narrows a pattern to the names that begin with `prefix`. False: it has none of them. */
 static bool narrow(const struct auth_rule *rule, struct bytes prefix, struct auth_range *out)
 {
     *out = (struct auth_range){{rule->prefix, rule->size}, rule->is_open};
-    if (begins_with(out->prefix, prefix)) {
+    if (bytes_has_prefix(out->prefix, prefix)) {
         return true;
     }
-    bool is_wider = rule->is_open && begins_with(prefix, out->prefix);
+    bool is_wider = rule->is_open && bytes_has_prefix(prefix, out->prefix);
     out->prefix = prefix;
     return is_wider;
 }
@@ -34,13 +20,13 @@ static bool narrow(const struct auth_rule *rule, struct bytes prefix, struct aut
 static bool find_begin(const struct auth_range *range, struct bytes after, struct bytes *out)
 {
     const uint8_t *data = after.data;
-    if (after.size == 0 || compare(after, range->prefix) < 0) {
+    if (after.size == 0 || bytes_compare(after, range->prefix) < 0) {
         *out = range->prefix;
         return true;
     }
     *out = after;
     bool is_over = after.size > range->prefix.size && data[range->prefix.size] == AUTH_RANGE_END;
-    return range->is_open && begins_with(after, range->prefix) && !is_over;
+    return range->is_open && bytes_has_prefix(after, range->prefix) && !is_over;
 }
 
 /* Replaces `*best` if the rule has an earlier name, or as early a one and more. */
@@ -52,7 +38,7 @@ static void consider(const struct auth_rule *rule, struct bytes prefix, struct b
     if (!narrow(rule, prefix, &range) || !find_begin(&range, after, &begin)) {
         return;
     }
-    int order = best->prefix.data == NULL ? -1 : compare(begin, *best_begin);
+    int order = best->prefix.data == NULL ? -1 : bytes_compare(begin, *best_begin);
     bool has_more = range.is_open && (!best->is_open || range.prefix.size < best->prefix.size);
     if (order < 0 || (order == 0 && has_more)) {
         *best = range;

@@ -64,6 +64,9 @@ uint64_t load_u64_be(const void *data);
 void store_u64_be(void *data, uint64_t value);
 
 bool bytes_equal(struct bytes a, struct bytes b);
+/* Less than, equal to or greater than 0, bytewise; a prefix sorts first. */
+int bytes_compare(struct bytes a, struct bytes b);
+bool bytes_has_prefix(struct bytes bytes, struct bytes prefix);
 struct bytes bytes_of_text(const char *text);
 /* True if `bytes` is well-formed UTF-8 (RFC 3629: no surrogates, no over-long forms). */
 bool bytes_is_utf8(struct bytes bytes);

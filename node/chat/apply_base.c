@@ -1,12 +1,11 @@
 /* What all commands share when they are applied: look-ups, hashes, changed channels. */
 #include "chat/apply_base.h"
 
+#include "base/array.h"
 #include "base/checksum.h"
 #include "base/errors.h"
 
 #include <stdlib.h>
-
-enum { TOUCHED_CAPACITY_MIN = 64 };
 
 /* ---- reading the store ---- */
 
@@ -225,18 +224,7 @@ void apply_hash_numbers(struct store_meta *working, uint64_t a, uint64_t b, uint
 
 int apply_reserve_touched(struct applier *applier)
 {
-    if (applier->touched_count < applier->touched_capacity) {
-        return 0;
-    }
-    size_t capacity =
-        applier->touched_capacity != 0 ? applier->touched_capacity * 2 : TOUCHED_CAPACITY_MIN;
-    struct touched_channel *touched = realloc(applier->touched, capacity * sizeof(*touched));
-    if (touched == NULL) {
-        return ERR_NOMEM;
-    }
-    applier->touched = touched;
-    applier->touched_capacity = capacity;
-    return 0;
+    return ARRAY_RESERVE(&applier->touched, applier->touched_count, &applier->touched_capacity);
 }
 
 void apply_touch(struct applier *applier, struct overlay_channel *channel)

@@ -6,13 +6,6 @@
 
 #include <string.h>
 
-int bytes_compare(struct bytes a, struct bytes b)
-{
-    size_t common = a.size < b.size ? a.size : b.size;
-    int order = common > 0 ? memcmp(a.data, b.data, common) : 0;
-    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
-}
-
 /* Returns the number of levels of a key: 1, and each further one with probability 1/4. */
 static unsigned height_of(struct bytes key)
 {

@@ -20,9 +20,6 @@ struct ordered {
     struct ordered_node *head[ORDERED_LEVELS];
 };
 
-/* Less than, equal to or greater than 0, bytewise; a prefix sorts first. */
-int bytes_compare(struct bytes a, struct bytes b);
-
 /* The node's key must be set and not be in the map. */
 void ordered_insert(struct ordered *ordered, struct ordered_node *node);
 /* The node must be in the map. */

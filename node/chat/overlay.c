@@ -1,6 +1,7 @@
 /* The overlay: channels and values in memory, and their two generations. */
 #include "chat/overlay.h"
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/references.h"
@@ -12,7 +13,6 @@
 enum {
     RUN_CAPACITY_MIN = 4,
     RUN_SHRINK_MIN = 64,
-    LIST_CAPACITY_MIN = 64,
     MESSAGE_OVERHEAD = 32, /* allocator, slots in the run and in the generation */
     ROTATE_MAX = 8,
 };
@@ -36,21 +36,6 @@ static void add_memory(struct overlay *overlay, size_t bytes)
 {
     overlay->active->memory_bytes += bytes;
     atomic_fetch_add_explicit(&overlay->memory_bytes, bytes, memory_order_relaxed);
-}
-
-/* Returns the array with room for one more element, moved if needed. Returns NULL and changes
- * nothing if there is no memory. */
-static void *grow(void *array, size_t count, size_t *capacity, size_t element_size)
-{
-    if (count < *capacity) {
-        return array;
-    }
-    size_t grown = *capacity != 0 ? *capacity * 2 : LIST_CAPACITY_MIN;
-    void *moved = realloc(array, grown * element_size);
-    if (moved != NULL) {
-        *capacity = grown;
-    }
-    return moved;
 }
 
 /* ---- channels ---- */
@@ -272,26 +257,14 @@ int overlay_load_channel(struct overlay *overlay, const struct store_channel *ro
 
 static int reserve_listing(struct generation *generation)
 {
-    struct listed_channel *channels =
-        grow(generation->channels, generation->channel_count, &generation->channel_capacity,
-             sizeof(*generation->channels));
-    if (channels == NULL) {
-        return ERR_NOMEM;
-    }
-    generation->channels = channels;
-    return 0;
+    return ARRAY_RESERVE(&generation->channels, generation->channel_count,
+                         &generation->channel_capacity);
 }
 
 static int reserve_message(struct generation *generation)
 {
-    struct store_message *messages =
-        grow(generation->messages, generation->message_count, &generation->message_capacity,
-             sizeof(struct store_message));
-    if (messages == NULL) {
-        return ERR_NOMEM;
-    }
-    generation->messages = messages;
-    return 0;
+    return ARRAY_RESERVE(&generation->messages, generation->message_count,
+                         &generation->message_capacity);
 }
 
 /* Lists the channel in the active generation. Must follow reserve_listing(). */
@@ -620,8 +593,7 @@ struct overlay_value *value_ref(struct overlay_value *value)
 
 void value_unref(struct overlay_value *value)
 {
-    if (value != NULL &&
-        atomic_fetch_sub_explicit(&value->references, 1, memory_order_acq_rel) == 1) {
+    if (value != NULL && references_drop(&value->references)) {
         free(value);
     }
 }

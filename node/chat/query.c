@@ -1,4 +1,5 @@
 /* Reads on any thread. References are taken under the lock; everything else runs without it. */
+#include "base/array.h"
 #include "base/check.h"
 #include "base/errors.h"
 #include "chat/chat_internal.h"
@@ -431,12 +432,6 @@ int chat_read_oldest_page(struct chat *chat, const struct channel_key *channel, 
 
 /* ---- lists ---- */
 
-static bool has_prefix(struct bytes bytes, struct bytes prefix)
-{
-    return bytes.size >= prefix.size &&
-           (prefix.size == 0 || memcmp(bytes.data, prefix.data, prefix.size) == 0);
-}
-
 /* The channels in memory of a list, as of its begin. */
 struct listed_infos {
     struct listed_info {
@@ -458,21 +453,6 @@ struct channel_list {
     char cursor[COMMAND_ID_BYTES_MAX];
 };
 
-static int reserve_info(struct listed_infos *listed)
-{
-    if (listed->count < listed->capacity) {
-        return 0;
-    }
-    size_t capacity = listed->capacity != 0 ? listed->capacity * 2 : 16;
-    struct listed_info *rows = realloc(listed->rows, capacity * sizeof(*rows));
-    if (rows == NULL) {
-        return ERR_NOMEM;
-    }
-    listed->rows = rows;
-    listed->capacity = capacity;
-    return 0;
-}
-
 /* Copies the first `max` published channels in memory of the list, and the deleted ones among them.
  * Under the lock. */
 static int take_listed(struct chat *chat, const struct channel_list *list, size_t max,
@@ -482,13 +462,13 @@ static int take_listed(struct chat *chat, const struct channel_list *list, size_
     int rc = 0;
     struct ordered_node *node =
         ordered_seek(&chat->overlay.channels, list->from, list->is_exclusive);
-    for (; node != NULL && live < max && has_prefix(node->key, list->prefix) && rc == 0;
+    for (; node != NULL && live < max && bytes_has_prefix(node->key, list->prefix) && rc == 0;
          node = ordered_next(node)) {
         const struct overlay_channel *channel = CONTAINER_OF(node, struct overlay_channel, order);
         if (!channel->is_published) {
             continue;
         }
-        rc = reserve_info(out);
+        rc = ARRAY_RESERVE(&out->rows, out->count, &out->capacity);
         if (rc == 0) {
             struct listed_info *row = &out->rows[out->count++];
             fill_info_of_channel(channel, &row->info);
@@ -502,7 +482,7 @@ static int take_listed(struct chat *chat, const struct channel_list *list, size_
 static int next_row(struct chat *chat, struct channel_list *list)
 {
     int rc = chat->ops->seek_channel(list->read.read, list->from, list->is_exclusive, &list->row);
-    list->has_row = rc == 0 && has_prefix(list->row.id, list->prefix);
+    list->has_row = rc == 0 && bytes_has_prefix(list->row.id, list->prefix);
     if (!list->has_row) {
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }
@@ -631,14 +611,8 @@ struct value_list {
 
 static int value_list_add(struct value_list *list, struct overlay_value *value)
 {
-    if (list->count == list->capacity) {
-        size_t capacity = list->capacity != 0 ? list->capacity * 2 : 64;
-        struct overlay_value **values = realloc(list->values, capacity * sizeof(*values));
-        if (values == NULL) {
-            return ERR_NOMEM;
-        }
-        list->values = values;
-        list->capacity = capacity;
+    if (ARRAY_RESERVE(&list->values, list->count, &list->capacity) != 0) {
+        return ERR_NOMEM;
     }
     list->values[list->count++] = value_ref(value);
     return 0;
@@ -670,7 +644,7 @@ static int take_values(struct chat *chat, const struct value_range *range, size_
     int rc = 0;
     while (rc == 0 && live < limit) {
         struct overlay_value *value = overlay_next_value(&cursor);
-        if (value == NULL || !has_prefix(value_key(value), range->prefix)) {
+        if (value == NULL || !bytes_has_prefix(value_key(value), range->prefix)) {
             break;
         }
         live += value->is_deleted ? 0 : 1;
@@ -692,7 +666,7 @@ static int next_value_row(struct chat *chat, struct value_row *row, const struct
 {
     int rc = chat->ops->seek_value(row->read.read, range->from, range->is_exclusive, &row->key,
                                    &row->value);
-    row->has_row = rc == 0 && has_prefix(row->key, range->prefix);
+    row->has_row = rc == 0 && bytes_has_prefix(row->key, range->prefix);
     if (rc != 0) {
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }

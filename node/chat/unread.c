@@ -1,6 +1,7 @@
 /* Counts unread messages by blocks of authors' tags. */
 #include "chat/unread.h"
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/errors.h"
 #include "chat/chat_internal.h"
@@ -174,14 +175,8 @@ static uint32_t tag_of_message(const struct message *message)
 
 static int add_mention(struct unread *unread, struct block *block, struct mention mention)
 {
-    if (block->mention_count == block->mentions_max) {
-        size_t mentions_max = block->mentions_max == 0 ? 16 : 2 * block->mentions_max;
-        struct mention *mentions = realloc(block->mentions, mentions_max * sizeof(*mentions));
-        if (mentions == NULL) {
-            return ERR_NOMEM;
-        }
-        block->mentions = mentions;
-        block->mentions_max = mentions_max;
+    if (ARRAY_RESERVE(&block->mentions, block->mention_count, &block->mentions_max) != 0) {
+        return ERR_NOMEM;
     }
     block->mentions[block->mention_count++] = mention;
     unread->mention_count++;

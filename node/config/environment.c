@@ -207,16 +207,6 @@ static int enter_section(const struct setting *setting, int mapping, const char 
     return set_pair(setting, mapping, name, *out);
 }
 
-static const struct config_key *find_key(const struct config_section *section, const char *name)
-{
-    for (size_t i = 0; section != NULL && i < section->key_count; i++) {
-        if (strcmp(section->keys[i].name, name) == 0) {
-            return &section->keys[i];
-        }
-    }
-    return NULL;
-}
-
 /* Takes the next part of a name, in lower case. Returns what follows it, or NULL at the end. */
 static const char *take_part(const char *path, char out[static KEY_BYTES_MAX])
 {
@@ -253,7 +243,7 @@ static int merge_one(const struct setting *setting, const char *path,
     for (int depth = 0; depth < NESTING_MAX; depth++) {
         char name[KEY_BYTES_MAX];
         const char *rest = take_part(path, name);
-        const struct config_key *key = find_key(section, name);
+        const struct config_key *key = config_find_key(section, name);
         if (rest == NULL) {
             return set_value(setting, mapping, key, name);
         }

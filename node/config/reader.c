@@ -2,6 +2,7 @@
 #include "config/reader.h"
 
 #include "base/address.h"
+#include "base/array.h"
 #include "base/buf.h"
 #include "base/check.h"
 #include "base/duration.h"
@@ -95,15 +96,9 @@ int config_reader_line(const struct config_reader *reader, const void *field)
 
 static int remember_line(struct config_reader *reader, const void *field, int line)
 {
-    if (reader->place_count == reader->place_capacity) {
-        size_t capacity = reader->place_capacity == 0 ? 64 : 2 * reader->place_capacity;
-        struct config_place *places = realloc(reader->places, capacity * sizeof(*places));
-        if (places == NULL) {
-            snprintf(reader->error, reader->error_size, "%s: out of memory", reader->file);
-            return ERR_NOMEM;
-        }
-        reader->places = places;
-        reader->place_capacity = capacity;
+    if (ARRAY_RESERVE(&reader->places, reader->place_count, &reader->place_capacity) != 0) {
+        snprintf(reader->error, reader->error_size, "%s: out of memory", reader->file);
+        return ERR_NOMEM;
     }
     reader->places[reader->place_count++] = (struct config_place){.field = field, .line = line};
     return 0;
@@ -576,9 +571,9 @@ static int read_value(struct config_reader *reader, const struct config_key *key
     return rc;
 }
 
-static const struct config_key *find_key(const struct config_section *section, const char *name)
+const struct config_key *config_find_key(const struct config_section *section, const char *name)
 {
-    for (size_t i = 0; i < section->key_count; i++) {
+    for (size_t i = 0; section != NULL && i < section->key_count; i++) {
         if (strcmp(section->keys[i].name, name) == 0) {
             return &section->keys[i];
         }
@@ -613,7 +608,7 @@ static int read_pair(struct config_reader *reader, const struct config_section *
         return config_reader_fail(reader, line_of(name), key_path,
                                   "unknown key; merge keys are not supported, write the keys out");
     }
-    const struct config_key *key = find_key(section, text_of(name));
+    const struct config_key *key = config_find_key(section, text_of(name));
     if (key == NULL || strlen(text_of(name)) != name->data.scalar.length) {
         return fail_unknown_key(reader, section, line_of(name), key_path);
     }

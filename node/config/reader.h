@@ -74,6 +74,9 @@ struct config_reader {
     size_t place_capacity;
 };
 
+/* Returns NULL if `section` is NULL or has no such key. */
+const struct config_key *config_find_key(const struct config_section *section, const char *name);
+
 /* Writes `FILE:LINE: KEY: reason` to the reader's error, or `VARIABLE: KEY: reason` for a value
  * from the environment, and returns ERR_INVALID. */
 int config_reader_fail(struct config_reader *reader, int line, const char *key, const char *format,

@@ -1,6 +1,7 @@
 /* The log thread: writes and syncs the log while the node's turns go on. */
 #include "base/clock.h"
 #include "base/errors.h"
+#include "base/thread.h"
 #include "base/unconst.h"
 #include "daemon/daemon_internal.h"
 
@@ -31,13 +32,9 @@ static bool await_write(struct log_writer *writer, uint64_t wait_ns)
     }
     uint64_t until_ns = clock_monotonic_ns(clock_system());
     until_ns = wait_ns < UINT64_MAX - until_ns ? until_ns + wait_ns : UINT64_MAX;
-    struct timespec until = {.tv_sec = (time_t)(until_ns / NS_PER_S),
-                             .tv_nsec = (long)(until_ns % NS_PER_S)};
-    int error = 0;
     pthread_mutex_lock(&log->lock);
     log->is_awaited = true;
-    while (!atomic_load(&log->is_done) && error == 0) {
-        error = pthread_cond_clockwait(&log->done, &log->lock, CLOCK_MONOTONIC, &until);
+    while (!atomic_load(&log->is_done) && thread_wait_until(&log->done, &log->lock, until_ns)) {
     }
     log->is_awaited = false;
     pthread_mutex_unlock(&log->lock);

@@ -5,6 +5,7 @@
 #include "dispatch/dispatch_internal.h"
 #include "google/rpc/error_details.pb-c.h"
 #include "google/rpc/status.pb-c.h"
+#include "json/json.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -132,10 +133,7 @@ void dispatch_status_encode(const struct dispatch_status *status, struct buf *ou
     rpc.message = unconst(status->message);
     rpc.n_details = count;
     rpc.details = details;
-    uint8_t *data = buf_extend(out, google__rpc__status__get_packed_size(&rpc));
-    if (data != NULL) {
-        google__rpc__status__pack(&rpc, data);
-    }
+    json_pack_protobuf(&rpc.base, out);
     buf_finish(&texts[0]);
     buf_finish(&texts[1]);
 }

@@ -4,6 +4,7 @@
 #include "base/unconst.h"
 #include "dispatch/dispatch_internal.h"
 #include "phalanx/consensus.pb-c.h"
+#include "json/json.h"
 
 #include <string.h>
 
@@ -19,10 +20,7 @@ void access_describe(struct dispatch *dispatch, const struct dispatch_caller *ca
     message.n_roles = principal->role_count;
     message.roles = unconst(principal->roles);
     message.method = unconst(method->name);
-    uint8_t *room = buf_extend(out, phalanx__caller__get_packed_size(&message));
-    if (room != NULL) {
-        (void)phalanx__caller__pack(&message, room);
-    }
+    json_pack_protobuf(&message.base, out);
 }
 
 /* ---- the leader ---- */

@@ -123,11 +123,7 @@ static size_t encode_page(const struct stored_messages *messages, enum dispatch_
         Raftogram__V1__SubscribeChunk chunk = RAFTOGRAM__V1__SUBSCRIBE_CHUNK__INIT;
         chunk.n_messages = messages->count;
         chunk.messages = messages->list;
-        size_t size = protobuf_c_message_get_packed_size(&chunk.base);
-        uint8_t *data = buf_extend(out, size);
-        if (data != NULL) {
-            protobuf_c_message_pack(&chunk.base, data);
-        }
+        json_pack_protobuf(&chunk.base, out);
         return messages->count;
     }
     buf_append_text(out, "{\"messages\":");

@@ -1,6 +1,7 @@
 /* What a method does on the thread of its stream: waits, reads, answers. */
 #include "base/container.h"
 #include "base/errors.h"
+#include "base/thread.h"
 #include "base/unconst.h"
 #include "dispatch/dispatch_internal.h"
 
@@ -32,12 +33,8 @@ bool stream_is_over(const struct dispatch_stream *stream)
 /* Waits for a change, for LOOK_NS at most. Under the lock. */
 static void wait_a_little(struct dispatch_stream *stream)
 {
-    struct timespec until;
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    uint64_t ns = (uint64_t)until.tv_nsec + LOOK_NS;
-    until.tv_sec += (time_t)(ns / NS_PER_S);
-    until.tv_nsec = (long)(ns % NS_PER_S);
-    (void)pthread_cond_clockwait(&stream->changed, &stream->lock, CLOCK_MONOTONIC, &until);
+    uint64_t until_ns = clock_monotonic_ns(clock_system()) + LOOK_NS;
+    (void)thread_wait_until(&stream->changed, &stream->lock, until_ns);
 }
 
 bool stream_answer(struct dispatch_stream *stream, const ProtobufCMessage *answer)

@@ -9,6 +9,7 @@
 #include "base/container.h"
 #include "base/errors.h"
 #include "base/log.h"
+#include "base/thread.h"
 #include "base/unconst.h"
 #include "chat/chat.h"
 #include "dispatch/dispatch_internal.h"
@@ -296,9 +297,7 @@ bool dispatch_verify_take_note(struct dispatch *dispatch, int from, struct bytes
 /* Waits for a report until then. Under the lock. */
 static bool wait_for_report(struct dispatch_verify *verify, uint64_t until_ns)
 {
-    const struct timespec until = {.tv_sec = (time_t)(until_ns / NS_PER_S),
-                                   .tv_nsec = (long)(until_ns % NS_PER_S)};
-    return pthread_cond_clockwait(&verify->changed, &verify->lock, CLOCK_MONOTONIC, &until) == 0;
+    return thread_wait_until(&verify->changed, &verify->lock, until_ns);
 }
 
 /* The newest index after `after` that this node has reported; 0: none. Under the lock. */

@@ -1,4 +1,5 @@
 /* Effects of raft_step(): staging in the log, messages to peers, ready reads. */
+#include "base/array.h"
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/log.h"
@@ -144,14 +145,8 @@ static void hold_message(struct node *node, const struct raft_outgoing *outgoing
     if (node->core.held_count == NODE_HELD_MAX) {
         return; /* the disk hangs; lost, as on the wire */
     }
-    if (node->core.held_count == node->core.held_capacity) {
-        size_t capacity = node->core.held_capacity == 0 ? 64 : 2 * node->core.held_capacity;
-        struct raft_outgoing *held = realloc(node->core.held, capacity * sizeof(*held));
-        if (held == NULL) {
-            return; /* lost, as on the wire */
-        }
-        node->core.held = held;
-        node->core.held_capacity = capacity;
+    if (ARRAY_RESERVE(&node->core.held, node->core.held_count, &node->core.held_capacity) != 0) {
+        return; /* lost, as on the wire */
     }
     node->core.held[node->core.held_count++] = *outgoing;
 }

@@ -72,6 +72,8 @@ bool json_is_body(const ProtobufCMessageDescriptor *descriptor, struct bytes bod
  * JSON_UNPACK_EXTRA_BYTES), ERR_NOMEM. */
 int json_unpack_protobuf(const ProtobufCMessageDescriptor *descriptor, struct bytes body,
                          ProtobufCMessage **out);
+/* Appends the message as protobuf. The buffer has the error. */
+void json_pack_protobuf(const ProtobufCMessage *message, struct buf *out);
 /* As json_decode(), from a parsed value, which the caller keeps. Use json_parse(): jansson alone
  * refuses integers beyond int64 and rounds reals. `error` may be NULL. It refuses `text` together
  * with `payload`, where json_decode() ignores the text. */

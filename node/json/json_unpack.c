@@ -1,5 +1,5 @@
-/* Unpacks protobuf within a bound of memory. protobuf-c has none: it takes about 100 bytes for a
- * field of 2. */
+/* Packs protobuf, and unpacks it within a bound of memory. protobuf-c has none: it takes about 100
+ * bytes for a field of 2. */
 #include "base/errors.h"
 #include "json/json.h"
 
@@ -39,4 +39,12 @@ int json_unpack_protobuf(const ProtobufCMessageDescriptor *descriptor, struct by
     ProtobufCAllocator allocator = {allocate, release, &allowance};
     *out = protobuf_c_message_unpack(descriptor, &allocator, body.size, body.data);
     return *out != NULL ? 0 : allowance.error;
+}
+
+void json_pack_protobuf(const ProtobufCMessage *message, struct buf *out)
+{
+    uint8_t *room = buf_extend(out, protobuf_c_message_get_packed_size(message));
+    if (room != NULL) {
+        protobuf_c_message_pack(message, room);
+    }
 }

@@ -73,10 +73,7 @@ static void answer(struct peer *peer, struct rpc_call *call, const Phalanx__Memb
     response.leader_term = peer->directory_term;
     response.members.data = peer->directory.data;
     response.members.len = peer->directory.size;
-    uint8_t *room = buf_extend(&body, phalanx__members_response__get_packed_size(&response));
-    if (room != NULL) {
-        phalanx__members_response__pack(&response, room);
-    }
+    json_pack_protobuf(&response.base, &body);
     pthread_mutex_unlock(&peer->lock);
     if (response.is_cluster && peer_is_call_of(peer, call, request->node_id)) {
         post_introduction(peer, request);

@@ -31,10 +31,7 @@ static void pack(const ProtobufCMessage *message, bool is_json, struct buf *out)
         json_encode(message, JSON_NAMES_GO, out);
         return;
     }
-    uint8_t *room = buf_extend(out, protobuf_c_message_get_packed_size(message));
-    if (room != NULL) {
-        protobuf_c_message_pack(message, room);
-    }
+    json_pack_protobuf(message, out);
 }
 
 static void encode_answer(const struct query *query, const struct peer_answer *answer,

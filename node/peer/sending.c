@@ -6,6 +6,7 @@
 #include "base/unconst.h"
 #include "peer/peer_internal.h"
 #include "phalanx/consensus.pb-c.h"
+#include "json/json.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,12 +38,8 @@ struct peer_sending {
 static int pack_part(struct peer_sending *sending, const Phalanx__SnapshotPart *part)
 {
     buf_reset(&sending->out);
-    uint8_t *room = buf_extend(&sending->out, phalanx__snapshot_part__get_packed_size(part));
-    if (room == NULL) {
-        return ERR_NOMEM;
-    }
-    phalanx__snapshot_part__pack(part, room);
-    return 0;
+    json_pack_protobuf(&part->base, &sending->out);
+    return buf_failed(&sending->out) ? ERR_NOMEM : 0;
 }
 
 static ProtobufCBinaryData view(struct bytes bytes)

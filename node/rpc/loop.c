@@ -1,10 +1,12 @@
 /* The loop: one completion queue, the thread that empties it, and posted functions in a heap by
  * deadline. The only public way to put an event into a queue is an empty batch on a call. So the
  * loop keeps a call on a lame channel to wake its thread. */
+#include "base/array.h"
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/list.h"
 #include "base/log.h"
+#include "base/thread.h"
 #include "rpc/rpc_internal.h"
 
 #include <dlfcn.h>
@@ -17,7 +19,6 @@
 
 #define THREAD_NAME_MAX 15
 #define GRPC_END_S_MAX 3
-#define POSTS_CAPACITY_FIRST 16
 /* Most queued events that are handled before posted functions and turns. */
 #define EVENTS_BEFORE_POSTS_MAX 256
 
@@ -114,14 +115,8 @@ static void heap_swap(struct post *a, struct post *b)
 
 static int heap_push(struct rpc_loop *loop, struct post post)
 {
-    if (loop->post_count == loop->post_capacity) {
-        size_t capacity = loop->post_capacity == 0 ? POSTS_CAPACITY_FIRST : loop->post_capacity * 2;
-        struct post *posts = realloc(loop->posts, capacity * sizeof(*posts));
-        if (posts == NULL) {
-            return ERR_NOMEM;
-        }
-        loop->posts = posts;
-        loop->post_capacity = capacity;
+    if (ARRAY_RESERVE(&loop->posts, loop->post_count, &loop->post_capacity) != 0) {
+        return ERR_NOMEM;
     }
     size_t at = loop->post_count++;
     loop->posts[at] = post;
@@ -385,17 +380,15 @@ static void end_grpc(void)
         return;
     }
     pthread_detach(thread);
-    struct timespec until;
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += GRPC_END_S_MAX;
+    uint64_t until_ns = clock_monotonic_ns(clock_system()) + GRPC_END_S_MAX * NS_PER_S;
     pthread_mutex_lock(&ends.lock);
     unsigned wanted = ++ends.begun;
-    int error = 0;
-    while (ends.done < wanted && error == 0) {
-        error = pthread_cond_clockwait(&ends.changed, &ends.lock, CLOCK_MONOTONIC, &until);
+    bool is_in_time = true;
+    while (ends.done < wanted && is_in_time) {
+        is_in_time = thread_wait_until(&ends.changed, &ends.lock, until_ns);
     }
     pthread_mutex_unlock(&ends.lock);
-    if (error != 0) {
+    if (!is_in_time) {
         log_warn("rpc", "gRPC does not shut down; continuing without waiting for it");
     }
 }

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/errors.h"
+#include "base/thread.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -157,11 +158,10 @@ void rpc_name_look_up(struct rpc_name *name)
 
 void rpc_name_wait(struct rpc_name *name, uint64_t until_ns)
 {
-    const struct timespec until = {(time_t)(until_ns / NS_PER_S), (long)(until_ns % NS_PER_S)};
     pthread_mutex_lock(&name->lock);
     while (name->found.count == 0 && name->is_looking &&
            clock_monotonic_ns(clock_system()) < until_ns) {
-        pthread_cond_timedwait(&name->changed, &name->lock, &until);
+        (void)thread_wait_until(&name->changed, &name->lock, until_ns);
     }
     pthread_mutex_unlock(&name->lock);
 }
@@ -241,11 +241,7 @@ int rpc_name_create(const char *address, void (*on_found)(void *context), void *
     name->context = context;
     name->is_numeric = look_up(parsed.host, AI_NUMERICHOST, &name->found) == 0;
     pthread_mutex_init(&name->lock, NULL);
-    pthread_condattr_t attributes;
-    pthread_condattr_init(&attributes);
-    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    pthread_cond_init(&name->changed, &attributes);
-    pthread_condattr_destroy(&attributes);
+    pthread_cond_init(&name->changed, NULL);
     *out = name;
     return 0;
 }
