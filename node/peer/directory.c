@@ -20,10 +20,6 @@
 
 /* ---- answering ---- */
 
-struct question {
-    struct peer_incoming incoming; /* first member */
-};
-
 struct introduction_event {
     struct peer_event event;
     char node_id[CLUSTER_NODE_ID_BYTES_MAX + 1];
@@ -78,61 +74,26 @@ static void answer(struct peer *peer, struct rpc_call *call, const Phalanx__Memb
     if (response.is_cluster && peer_is_call_of(peer, call, request->node_id)) {
         post_introduction(peer, request);
     }
-    if (buf_failed(&body)) {
-        peer_call_refuse(call, GRPC_STATUS_RESOURCE_EXHAUSTED, "out of memory");
-    } else {
-        const struct bytes message = buf_bytes(&body);
-        const struct h2_status status = {.code = GRPC_STATUS_OK};
-        rpc_call_finish(call, &message, &status);
-    }
+    peer_call_answer(call, &body);
     buf_finish(&body);
 }
 
 static void on_question(struct rpc_call *call, struct bytes message, void *context)
 {
-    struct question *question = context;
+    struct peer_incoming *incoming = context;
     ProtobufCMessage *request;
     if (json_unpack_protobuf(&phalanx__members_request__descriptor, message, &request) != 0) {
         peer_call_refuse(call, GRPC_STATUS_INVALID_ARGUMENT, "not a MembersRequest");
         return;
     }
-    answer(question->incoming.peer, call, (const Phalanx__MembersRequest *)request);
+    answer(incoming->peer, call, (const Phalanx__MembersRequest *)request);
     protobuf_c_message_free_unpacked(request, NULL);
-}
-
-static void on_half_close(struct rpc_call *call, void *context)
-{
-    peer_call_refuse(call, GRPC_STATUS_INVALID_ARGUMENT, "no request message");
-}
-
-static void on_question_closed(struct rpc_call *call, bool is_cancelled, void *context)
-{
-    struct question *question = context;
-    peer_incoming_end(&question->incoming);
-}
-
-static void destroy_question(struct peer_incoming *incoming)
-{
-    free(CONTAINER_OF(incoming, struct question, incoming));
 }
 
 void peer_directory_accept(struct peer *peer, struct rpc_call *call)
 {
-    struct question *question = calloc(1, sizeof(*question));
-    if (question == NULL) {
-        peer_call_refuse(call, GRPC_STATUS_RESOURCE_EXHAUSTED, "out of memory");
-        return;
-    }
-    question->incoming.greeting_ns_max = QUESTION_NS_MAX;
-    question->incoming.destroy = destroy_question;
-    const struct rpc_call_events events = {
-        .on_message = on_question,
-        .on_half_close = on_half_close,
-        .on_closed = on_question_closed,
-        .context = question,
-        .is_unary = true,
-    };
-    peer_incoming_begin(&question->incoming, peer, call, &events);
+    const struct rpc_call_events events = {.on_message = on_question, .is_unary = true};
+    (void)peer_incoming_accept(peer, call, sizeof(struct peer_incoming), QUESTION_NS_MAX, events);
 }
 
 void peer_directory_set(struct peer *peer, const struct peer_directory *directory)

@@ -2,15 +2,44 @@
 #include "base/clock.h"
 #include "peer/peer_internal.h"
 
+#include <stdlib.h>
+
 void peer_call_refuse(struct rpc_call *call, int code, const char *reason)
 {
     const struct h2_status status = {.code = code, .message = reason};
     rpc_call_finish(call, NULL, &status);
 }
 
-void peer_incoming_begin(struct peer_incoming *incoming, struct peer *peer, struct rpc_call *call,
-                         const struct rpc_call_events *events)
+void peer_call_answer(struct rpc_call *call, const struct buf *body)
 {
+    if (buf_failed(body)) {
+        peer_call_refuse(call, GRPC_STATUS_RESOURCE_EXHAUSTED, "out of memory");
+        return;
+    }
+    const struct bytes message = buf_bytes(body);
+    const struct h2_status status = {.code = GRPC_STATUS_OK};
+    rpc_call_finish(call, &message, &status);
+}
+
+static void refuse_empty(struct rpc_call *call, void *context)
+{
+    peer_call_refuse(call, GRPC_STATUS_INVALID_ARGUMENT, "no request message");
+}
+
+static void end(struct rpc_call *call, bool is_cancelled, void *context)
+{
+    peer_incoming_end(context);
+}
+
+void *peer_incoming_accept(struct peer *peer, struct rpc_call *call, size_t size,
+                           uint64_t greeting_ns_max, struct rpc_call_events events)
+{
+    struct peer_incoming *incoming = calloc(1, size);
+    if (incoming == NULL) {
+        peer_call_refuse(call, GRPC_STATUS_RESOURCE_EXHAUSTED, "out of memory");
+        return NULL;
+    }
+    incoming->greeting_ns_max = greeting_ns_max;
     incoming->peer = peer;
     incoming->call = call;
     incoming->begun_ns = clock_monotonic_ns(clock_system());
@@ -20,8 +49,12 @@ void peer_incoming_begin(struct peer_incoming *incoming, struct peer *peer, stru
     pthread_mutex_lock(&peer->lock);
     list_push_back(&peer->incoming, &incoming->link);
     pthread_mutex_unlock(&peer->lock);
-    rpc_call_accept(call, events);
+    events.context = incoming;
+    events.on_half_close = events.on_half_close != NULL ? events.on_half_close : refuse_empty;
+    events.on_closed = events.on_closed != NULL ? events.on_closed : end;
+    rpc_call_accept(call, &events);
     rpc_call_receive(call);
+    return incoming;
 }
 
 void peer_incoming_trust(struct peer_incoming *incoming)
@@ -51,6 +84,9 @@ void peer_incoming_unref(struct peer_incoming *incoming)
 {
     if (atomic_fetch_sub_explicit(&incoming->references, 1, memory_order_acq_rel) == 1) {
         pthread_mutex_destroy(&incoming->lock);
-        incoming->destroy(incoming);
+        if (incoming->finish != NULL) {
+            incoming->finish(incoming);
+        }
+        free(incoming);
     }
 }

@@ -195,13 +195,16 @@ struct peer_incoming {
     atomic_bool has_greeted;
     atomic_uint references;
     pthread_mutex_t lock;
-    struct rpc_call *call; /* NULL after the call closed */
-    void (*destroy)(struct peer_incoming *incoming);
+    struct rpc_call *call;                          /* NULL after the call closed */
+    void (*finish)(struct peer_incoming *incoming); /* before it is freed; may be NULL */
 };
 
-/* Begins the call with one reference, which peer_incoming_end() drops. */
-void peer_incoming_begin(struct peer_incoming *incoming, struct peer *peer, struct rpc_call *call,
-                         const struct rpc_call_events *events);
+/* Accepts the call with `events`, whose context becomes the result: `size` zeroed bytes that begin
+ * with a struct peer_incoming. It has one reference, which peer_incoming_end() drops. Without
+ * on_half_close a missing request is refused, and without on_closed the call is just ended.
+ * Returns NULL if out of memory: the call was refused. */
+void *peer_incoming_accept(struct peer *peer, struct rpc_call *call, size_t size,
+                           uint64_t greeting_ns_max, struct rpc_call_events events);
 /* Its first message has shown that it is a member's one stream, or one snapshot. Loop's thread. */
 void peer_incoming_trust(struct peer_incoming *incoming);
 /* Called by on_closed. The call is not used afterwards. */
@@ -210,6 +213,8 @@ void peer_incoming_ref(struct peer_incoming *incoming);
 void peer_incoming_unref(struct peer_incoming *incoming);
 
 void peer_call_refuse(struct rpc_call *call, int code, const char *reason);
+/* Ends a unary call with `body`, or refuses it if the buffer has failed. */
+void peer_call_answer(struct rpc_call *call, const struct buf *body);
 
 /* ---- links: link.c ---- */
 

@@ -62,12 +62,8 @@ static void answer_query(struct peer_event *event, const struct peer_answer *ans
     buf_init(&body, 0);
     encode_answer(query, answer, &query_event->message.raft, &body);
     pthread_mutex_lock(&query->incoming.lock);
-    if (query->incoming.call != NULL && buf_failed(&body)) {
-        peer_call_refuse(query->incoming.call, GRPC_STATUS_RESOURCE_EXHAUSTED, "out of memory");
-    } else if (query->incoming.call != NULL) {
-        const struct bytes message = buf_bytes(&body);
-        const struct h2_status status = {.code = GRPC_STATUS_OK};
-        rpc_call_finish(query->incoming.call, &message, &status);
+    if (query->incoming.call != NULL) {
+        peer_call_answer(query->incoming.call, &body);
     }
     pthread_mutex_unlock(&query->incoming.lock);
     buf_finish(&body);
@@ -194,38 +190,11 @@ static void on_message(struct rpc_call *call, struct bytes message, void *contex
     buf_finish(&packed);
 }
 
-static void on_half_close(struct rpc_call *call, void *context)
-{
-    peer_call_refuse(call, GRPC_STATUS_INVALID_ARGUMENT, "no request message");
-}
-
-static void on_closed(struct rpc_call *call, bool is_cancelled, void *context)
-{
-    struct query *query = context;
-    peer_incoming_end(&query->incoming);
-}
-
-static void destroy(struct peer_incoming *incoming)
-{
-    free(CONTAINER_OF(incoming, struct query, incoming));
-}
-
 void peer_query_accept(struct peer *peer, struct rpc_call *call, enum raft_message_kind kind)
 {
-    struct query *query = calloc(1, sizeof(*query));
-    if (query == NULL) {
-        peer_call_refuse(call, GRPC_STATUS_RESOURCE_EXHAUSTED, "out of memory");
-        return;
+    const struct rpc_call_events events = {.on_message = on_message, .is_unary = true};
+    struct query *query = peer_incoming_accept(peer, call, sizeof(*query), QUERY_NS_MAX, events);
+    if (query != NULL) {
+        query->kind = kind;
     }
-    query->kind = kind;
-    query->incoming.greeting_ns_max = QUERY_NS_MAX;
-    query->incoming.destroy = destroy;
-    const struct rpc_call_events events = {
-        .on_message = on_message,
-        .on_half_close = on_half_close,
-        .on_closed = on_closed,
-        .context = query,
-        .is_unary = true,
-    };
-    peer_incoming_begin(&query->incoming, peer, call, &events);
 }

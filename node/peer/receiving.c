@@ -183,11 +183,6 @@ static void on_half_close(struct rpc_call *call, void *context)
     peer_call_refuse(call, GRPC_STATUS_CANCELLED, "the sender abandoned the snapshot");
 }
 
-static void on_sent(struct rpc_call *call, void *context)
-{
-    /* Nothing waits: a stream has one answer. */
-}
-
 static void on_closed(struct rpc_call *call, bool is_cancelled, void *context)
 {
     struct peer_receiving *receiving = context;
@@ -207,29 +202,15 @@ static void on_closed(struct rpc_call *call, bool is_cancelled, void *context)
     peer_incoming_end(&receiving->incoming);
 }
 
-static void destroy(struct peer_incoming *incoming)
-{
-    free(CONTAINER_OF(incoming, struct peer_receiving, incoming));
-}
-
 void peer_receiving_accept(struct peer *peer, struct rpc_call *call)
 {
-    struct peer_receiving *receiving = calloc(1, sizeof(*receiving));
-    if (receiving == NULL) {
-        peer_call_refuse(call, GRPC_STATUS_RESOURCE_EXHAUSTED, "out of memory for a snapshot");
-        return;
-    }
-    receiving->from = RAFT_NO_MEMBER;
-    receiving->incoming.greeting_ns_max = OFFER_NS_MAX;
-    receiving->incoming.destroy = destroy;
     const struct rpc_call_events events = {
-        .on_message = on_message,
-        .on_half_close = on_half_close,
-        .on_sent = on_sent,
-        .on_closed = on_closed,
-        .context = receiving,
-    };
-    peer_incoming_begin(&receiving->incoming, peer, call, &events);
+        .on_message = on_message, .on_half_close = on_half_close, .on_closed = on_closed};
+    struct peer_receiving *receiving =
+        peer_incoming_accept(peer, call, sizeof(*receiving), OFFER_NS_MAX, events);
+    if (receiving != NULL) {
+        receiving->from = RAFT_NO_MEMBER;
+    }
 }
 
 /* ---- the driver's answer ---- */

@@ -58,7 +58,7 @@ struct rpc_call_events {
     /* The client half-closed: no more messages. */
     void (*on_half_close)(struct rpc_call *call, void *context);
     /* The message given to rpc_call_send() has left for the transport: the next may be sent.
-     * May be NULL for calls that never use rpc_call_send(). */
+     * May be NULL. */
     void (*on_sent)(struct rpc_call *call, void *context);
     /* Called exactly once, as the last event: the call is over (finished, cancelled by the client,
      * deadline passed, connection lost). The context may be freed. References to the call must

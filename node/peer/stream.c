@@ -566,30 +566,24 @@ static void on_closed(struct rpc_call *call, bool is_cancelled, void *context)
     peer_incoming_end(&stream->incoming);
 }
 
-static void destroy(struct peer_incoming *incoming)
+static void finish(struct peer_incoming *incoming)
 {
-    struct peer_stream *stream = stream_of(incoming);
-    buf_finish(&stream->challenge);
-    free(stream);
+    buf_finish(&stream_of(incoming)->challenge);
 }
 
 void peer_stream_accept(struct peer *peer, struct rpc_call *call)
 {
-    struct peer_stream *stream = calloc(1, sizeof(*stream));
-    if (stream == NULL) {
-        peer_call_refuse(call, GRPC_STATUS_RESOURCE_EXHAUSTED, "out of memory for a stream");
-        return;
-    }
-    stream->from = RAFT_NO_MEMBER;
-    snprintf(stream->address, sizeof(stream->address), "%s", rpc_call_peer(call));
-    stream->incoming.greeting_ns_max = HELLO_NS_MAX;
-    stream->incoming.destroy = destroy;
     const struct rpc_call_events events = {
         .on_message = on_message,
         .on_half_close = on_half_close,
         .on_sent = on_sent,
         .on_closed = on_closed,
-        .context = stream,
     };
-    peer_incoming_begin(&stream->incoming, peer, call, &events);
+    struct peer_stream *stream =
+        peer_incoming_accept(peer, call, sizeof(*stream), HELLO_NS_MAX, events);
+    if (stream != NULL) {
+        stream->from = RAFT_NO_MEMBER;
+        snprintf(stream->address, sizeof(stream->address), "%s", rpc_call_peer(call));
+        stream->incoming.finish = finish;
+    }
 }

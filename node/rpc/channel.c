@@ -1,6 +1,7 @@
 /* A channel: gRPC's connection to one address, and how it dials again. */
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/unconst.h"
 #include "rpc/rpc_internal.h"
 
 #include <arpa/inet.h>
@@ -15,6 +16,14 @@
 /* Time limit of one dial. gRPC derives it from MIN_RECONNECT_BACKOFF_MS, which does not delay the
  * next dial after a refused one. */
 #define DIAL_MS_MIN 1000
+/* Time after a ping without an answer until the peer is considered gone. */
+#define KEEPALIVE_TIMEOUT_MS_MIN 500
+#define RPC_ARGS_MAX 20
+
+struct rpc_args {
+    grpc_arg list[RPC_ARGS_MAX];
+    size_t count;
+};
 
 struct rpc_channel {
     struct rpc_loop *loop;
@@ -39,6 +48,37 @@ static const char *target_scheme(const char *address)
     return inet_pton(AF_INET, host, &parsed) == 1 ? "ipv4:" : "";
 }
 
+/* Keys and texts must outlive `args`. */
+static void rpc_args_add(struct rpc_args *args, const char *key, uint32_t value)
+{
+    CHECK(args->count < RPC_ARGS_MAX);
+    grpc_arg *arg = &args->list[args->count++];
+    arg->type = GRPC_ARG_INTEGER;
+    arg->key = unconst(key); /* gRPC only reads it */
+    arg->value.integer = value > INT32_MAX ? INT32_MAX : (int)value;
+}
+
+static void rpc_args_add_text(struct rpc_args *args, const char *key, const char *value)
+{
+    CHECK(args->count < RPC_ARGS_MAX);
+    grpc_arg *arg = &args->list[args->count++];
+    arg->type = GRPC_ARG_STRING;
+    arg->key = unconst(key); /* gRPC only reads them */
+    arg->value.string = unconst(value);
+}
+
+static void rpc_args_add_keepalive(struct rpc_args *args, uint32_t keepalive_ms)
+{
+    rpc_args_add(args, GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
+    if (keepalive_ms == 0) {
+        return;
+    }
+    rpc_args_add(args, GRPC_ARG_KEEPALIVE_TIME_MS, keepalive_ms);
+    rpc_args_add(args, GRPC_ARG_KEEPALIVE_TIMEOUT_MS,
+                 keepalive_ms < KEEPALIVE_TIMEOUT_MS_MIN ? KEEPALIVE_TIMEOUT_MS_MIN : keepalive_ms);
+    rpc_args_add(args, GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
+}
+
 static void add_args(struct rpc_args *args, const struct rpc_channel_options *options)
 {
     uint32_t backoff_min_ms =
@@ -49,7 +89,10 @@ static void add_args(struct rpc_args *args, const struct rpc_channel_options *op
     rpc_args_add(args, GRPC_ARG_ENABLE_RETRIES, 0);
     rpc_args_add(args, GRPC_ARG_ENABLE_HTTP_PROXY, 0);
     rpc_args_add(args, GRPC_ARG_SERVICE_CONFIG_DISABLE_RESOLUTION, 1);
-    rpc_args_add_common(args, options->receive_bytes_max);
+    rpc_args_add(args, GRPC_ARG_ENABLE_CHANNELZ, 0);
+    rpc_args_add(args, GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, options->receive_bytes_max);
+    /* rpc_message_init() decompresses, within bounds. */
+    rpc_args_add(args, GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
     rpc_args_add(args, GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, backoff_min_ms);
     rpc_args_add(args, GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, backoff_max_ms);
     rpc_args_add(args, GRPC_ARG_MIN_RECONNECT_BACKOFF_MS,

@@ -284,7 +284,7 @@ static void *run(void *argument)
         }
     }
     grpc_completion_queue_shutdown(loop->queue);
-    /* Servers and channels are destroyed, so none of their events can be left. */
+    /* The channels are destroyed, so none of their events can be left. */
     grpc_event event =
         grpc_completion_queue_next(loop->queue, gpr_inf_future(GPR_CLOCK_MONOTONIC), NULL);
     CHECK(event.type == GRPC_QUEUE_SHUTDOWN);

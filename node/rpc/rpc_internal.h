@@ -74,23 +74,6 @@ void rpc_metadata_unref(grpc_metadata *metadata, size_t count);
  * was refused by trailers alone. gRPC reports empty initial metadata for both. */
 #define RPC_HEADERS_MARK "raftogram-stream"
 
-/* Arguments for a channel. */
-#define RPC_ARGS_MAX 20
-
-struct rpc_args {
-    grpc_arg list[RPC_ARGS_MAX];
-    size_t count;
-};
-
-/* `key` must outlive `args`. */
-void rpc_args_add(struct rpc_args *args, const char *key, uint32_t value);
-/* `key` and `value` must outlive `args`. */
-void rpc_args_add_text(struct rpc_args *args, const char *key, const char *value);
-/* Adds what all channels have. */
-void rpc_args_add_common(struct rpc_args *args, uint32_t receive_bytes_max);
-/* Adds pings, with and without calls; 0: none. */
-void rpc_args_add_keepalive(struct rpc_args *args, uint32_t keepalive_ms);
-
 /* ---- tls.c ---- */
 
 /* Returns NULL if out of memory. `nodes` outlives the credentials. */
