@@ -4,6 +4,7 @@
 
 #include "backup/backup.h"
 #include "base/errors.h"
+#include "base/write.h"
 #include "complain.h"
 #include "output.h"
 #include "progress.h"
@@ -45,21 +46,6 @@ static bool is_stdout(const struct save *save)
 }
 
 /* ---- the stream, on the loop's thread ---- */
-
-static int write_all(int fd, const uint8_t *data, size_t size)
-{
-    while (size > 0) {
-        ssize_t n = write(fd, data, size);
-        if (n < 0 && errno != EINTR) {
-            return errno;
-        }
-        if (n > 0) {
-            data += n;
-            size -= (size_t)n;
-        }
-    }
-    return 0;
-}
 
 static void take_header(struct save *save, Raftogram__V1__BackupChunk *chunk)
 {
@@ -239,18 +225,9 @@ static int open_partial(struct save *save)
     return lock_partial(save, O_EXCL);
 }
 
-struct reading {
-    struct progress progress;
-    uint64_t bytes;
-};
-
 static int look(void *context)
 {
-    struct reading *reading = context;
-    reading->bytes += SNAPSHOT_CHUNK_BYTES;
-    progress_show(&reading->progress, reading->bytes < reading->progress.total
-                                          ? reading->bytes
-                                          : reading->progress.total);
+    progress_advance(context, SNAPSHOT_CHUNK_BYTES);
     return stop_is_wanted() ? ERR_CLOSED : 0;
 }
 
@@ -261,11 +238,11 @@ static int check_partial(const struct save *save)
     struct backup_file backup;
     int rc = backup_open(fs_posix(), save->partial, &backup, error, sizeof(error));
     if (rc == 0) {
-        struct reading reading = {0};
-        const struct backup_watch watch = {.look = look, .context = &reading};
-        progress_begin(&reading.progress, "checking", backup.bytes);
+        struct progress progress = {0};
+        const struct backup_watch watch = {.look = look, .context = &progress};
+        progress_begin(&progress, "checking", backup.bytes);
         rc = backup_check_chunks(&backup, &watch, error, sizeof(error));
-        progress_end(&reading.progress);
+        progress_end(&progress);
         backup_close(&backup);
     }
     if (rc != 0) {

@@ -7,6 +7,7 @@
 #include "text.h"
 #include "json/json.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -146,6 +147,15 @@ void message_output_init(struct message_output *output, bool is_json)
         .is_json = is_json,
         .table = {.headers = message_headers, .columns = 4},
     };
+}
+
+void output_format_time(uint64_t unix_ms, char *out, size_t size)
+{
+    time_t seconds = (time_t)(unix_ms / 1000);
+    struct tm tm;
+    if (gmtime_r(&seconds, &tm) == NULL || strftime(out, size, "%Y-%m-%dT%H:%M:%SZ", &tm) == 0) {
+        snprintf(out, size, "%" PRIu64 " ms", unix_ms);
+    }
 }
 
 /* Formats a time in UTC, as the daemon's logs do. */

@@ -37,6 +37,9 @@ void output_json_text(const char *text);
  * with a comma. It may be NULL. */
 void output_json(const ProtobufCMessage *message, const char *before);
 
+/* Writes a time in UTC, to the second. */
+void output_format_time(uint64_t unix_ms, char *out, size_t size);
+
 /* Prints messages for history and tail, as a table or as JSON. */
 struct message_output {
     bool is_json;

@@ -69,6 +69,12 @@ void progress_show(struct progress *progress, uint64_t done_bytes)
     fflush(stderr);
 }
 
+void progress_advance(struct progress *progress, uint64_t bytes)
+{
+    progress->done += bytes;
+    progress_show(progress, progress->done < progress->total ? progress->done : progress->total);
+}
+
 void progress_end(struct progress *progress)
 {
     if (progress->is_shown) {

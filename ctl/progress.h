@@ -9,6 +9,7 @@ struct progress {
     bool is_shown; /* stderr is a terminal */
     const char *what;
     uint64_t total;
+    uint64_t done; /* by progress_advance() */
     uint64_t begun_ns;
     uint64_t drawn_ns;
 };
@@ -16,6 +17,8 @@ struct progress {
 void progress_begin(struct progress *progress, const char *what, uint64_t total_bytes);
 /* Draws at most ten times a second. */
 void progress_show(struct progress *progress, uint64_t done_bytes);
+/* Shows `bytes` more than its last call did, up to the total. */
+void progress_advance(struct progress *progress, uint64_t bytes);
 /* Removes the bar. */
 void progress_end(struct progress *progress);
 

@@ -16,18 +16,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 /* ---- what a backup is ---- */
-
-static void format_time(uint64_t unix_ms, char *out, size_t size)
-{
-    time_t seconds = (time_t)(unix_ms / 1000);
-    struct tm tm;
-    if (gmtime_r(&seconds, &tm) == NULL || strftime(out, size, "%Y-%m-%dT%H:%M:%SZ", &tm) == 0) {
-        snprintf(out, size, "%" PRIu64 " ms", unix_ms);
-    }
-}
 
 static void print_json(const Raftogram__V1__BackupHeader *header, const char *path, FILE *file)
 {
@@ -54,7 +44,7 @@ void backup_print(const Raftogram__V1__BackupHeader *header, const char *path, b
     }
     char taken[64];
     char size[PROGRESS_SIZE_BYTES];
-    format_time(header->taken_unix_ms, taken, sizeof(taken));
+    output_format_time(header->taken_unix_ms, taken, sizeof(taken));
     progress_size(header->size_bytes, size);
     if (path != NULL) {
         struct buf shown = {0};
@@ -98,32 +88,23 @@ static void print_info(const struct backup_file *backup, bool is_json)
 
 /* ---- info, verify ---- */
 
-struct checking {
-    struct progress progress;
-    uint64_t bytes;
-};
-
 static int look(void *context)
 {
-    struct checking *checking = context;
-    checking->bytes += SNAPSHOT_CHUNK_BYTES;
-    progress_show(&checking->progress, checking->bytes < checking->progress.total
-                                           ? checking->bytes
-                                           : checking->progress.total);
+    progress_advance(context, SNAPSHOT_CHUNK_BYTES);
     return 0;
 }
 
 static int check(struct backup_file *backup, char *error, size_t error_size)
 {
-    struct checking checking = {0};
-    const struct backup_watch watch = {.look = look, .context = &checking};
-    progress_begin(&checking.progress, "reading", backup->bytes);
+    struct progress progress = {0};
+    const struct backup_watch watch = {.look = look, .context = &progress};
+    progress_begin(&progress, "reading", backup->bytes);
     int rc = backup_check_chunks(backup, &watch, error, error_size);
-    progress_end(&checking.progress);
+    progress_end(&progress);
     if (rc == 0) {
-        progress_begin(&checking.progress, "checking the rows", 0);
+        progress_begin(&progress, "checking the rows", 0);
         rc = backup_check_rows(backup, &watch, error, error_size);
-        progress_end(&checking.progress);
+        progress_end(&progress);
     }
     return rc;
 }

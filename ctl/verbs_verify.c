@@ -6,21 +6,8 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 
 #define VERIFY_PATH "/raftogram.v1.Cluster/Verify"
-
-static void format_time(uint64_t unix_ms, char *out, size_t size)
-{
-    time_t seconds = (time_t)(unix_ms / 1000);
-    struct tm tm;
-    if (unix_ms == 0) {
-        snprintf(out, size, "not since its start");
-    } else if (gmtime_r(&seconds, &tm) == NULL ||
-               strftime(out, size, "%Y-%m-%dT%H:%M:%SZ", &tm) == 0) {
-        snprintf(out, size, "%" PRIu64 " ms", unix_ms);
-    }
-}
 
 static void print_table(const Raftogram__V1__VerifyResponse *response)
 {
@@ -28,8 +15,10 @@ static void print_table(const Raftogram__V1__VerifyResponse *response)
     struct table table = {.headers = headers, .columns = 4};
     for (size_t i = 0; i < response->n_members; i++) {
         const Raftogram__V1__VerifiedMember *member = response->members[i];
-        char scrubbed[64];
-        format_time(member->last_scrub_unix_ms, scrubbed, sizeof(scrubbed));
+        char scrubbed[64] = "not since its start";
+        if (member->last_scrub_unix_ms != 0) {
+            output_format_time(member->last_scrub_unix_ms, scrubbed, sizeof(scrubbed));
+        }
         table_add_text(&table, member->node_id);
         if (member->error[0] != '\0') {
             table_add_text(&table, "-");

@@ -235,6 +235,16 @@ void call_unref(struct call *call)
     }
 }
 
+void call_on_ended(void *call, const struct dispatch_status *status)
+{
+    call_fail(call, status);
+}
+
+void call_on_released(void *call)
+{
+    call_unref(call);
+}
+
 /* ---- events ---- */
 
 static void fail_internally(struct call *call, const char *reason)

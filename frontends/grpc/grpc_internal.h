@@ -125,6 +125,9 @@ void call_start(struct grpc_frontend *frontend, struct h2_call *stream,
                 const struct call_kind *kind, const struct dispatch_method *method);
 void call_ref(struct call *call);
 void call_unref(struct call *call);
+/* call_fail() and call_unref() as dispatch's events. The context begins with a struct call. */
+void call_on_ended(void *call, const struct dispatch_status *status);
+void call_on_released(void *call);
 
 /* Ends the call with an answer or with a status alone. Any thread. Does nothing if the call is
  * over. */

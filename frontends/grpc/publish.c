@@ -94,19 +94,13 @@ static void on_changed(void *context)
     }
 }
 
-static void on_closed(void *context)
-{
-    struct publish_call *publish = context;
-    call_unref(&publish->call);
-}
-
 /* ---- the client's side: the server's thread ---- */
 
 static void begin(struct call *call)
 {
     struct publish_call *publish = (struct publish_call *)call;
     const struct dispatch_publish_events events = {
-        .changed = on_changed, .closed = on_closed, .context = publish};
+        .changed = on_changed, .closed = call_on_released, .context = publish};
     struct bytes forward = h2_call_metadata(call->stream, "raftogram-forward");
     bool may_forward = bytes_equal(forward, bytes_of_text("1"));
     publish->post.run = run_post;

@@ -21,18 +21,6 @@ static void on_answer(void *context, const ProtobufCMessage *answer)
     /* After other errors the call is over, and its end closes the stream. */
 }
 
-static void on_ended(void *context, const struct dispatch_status *status)
-{
-    struct stream_call *stream = context;
-    call_fail(&stream->call, status);
-}
-
-static void on_stream_closed(void *context)
-{
-    struct stream_call *stream = context;
-    call_unref(&stream->call);
-}
-
 /* ---- the client's side: the server's thread ---- */
 
 static void run(struct call *call, ProtobufCMessage *request)
@@ -40,8 +28,8 @@ static void run(struct call *call, ProtobufCMessage *request)
     struct stream_call *stream = (struct stream_call *)call;
     const struct dispatch_stream_events events = {
         .answer = on_answer,
-        .ended = on_ended,
-        .closed = on_stream_closed,
+        .ended = call_on_ended,
+        .closed = call_on_released,
         .context = stream,
     };
     struct dispatch_status status;

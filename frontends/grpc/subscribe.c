@@ -74,18 +74,6 @@ static void on_idle(void *context)
     h2_call_end_turn(subscribe->call.stream);
 }
 
-static void on_ended(void *context, const struct dispatch_status *status)
-{
-    struct subscribe_call *subscribe = context;
-    call_fail(&subscribe->call, status);
-}
-
-static void on_subscription_closed(void *context)
-{
-    struct subscribe_call *subscribe = context;
-    call_unref(&subscribe->call);
-}
-
 /* ---- the client's side: the server's thread ---- */
 
 static void run(struct call *call, ProtobufCMessage *request)
@@ -95,8 +83,8 @@ static void run(struct call *call, ProtobufCMessage *request)
         .opened = on_opened,
         .page = on_page,
         .idle = on_idle,
-        .ended = on_ended,
-        .closed = on_subscription_closed,
+        .ended = call_on_ended,
+        .closed = call_on_released,
         .context = subscribe,
         .format = page_format(call),
     };

@@ -6,6 +6,7 @@
 #include "base/errors.h"
 #include "base/list.h"
 #include "base/thread.h"
+#include "base/write.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -75,22 +76,6 @@ int audit_open_file(const char *path, int *fd, char *error, size_t error_size)
     }
     *fd = opened;
     return 0;
-}
-
-static bool write_text(int fd, const char *text, size_t size)
-{
-    while (size > 0) {
-        ssize_t written = write(fd, text, size);
-        if (written < 0 && errno == EINTR) {
-            continue;
-        }
-        if (written <= 0) {
-            return false;
-        }
-        text += written;
-        size -= (size_t)written;
-    }
-    return true;
 }
 
 /* ---- lines ---- */
@@ -264,7 +249,7 @@ static void *run(void *context)
         struct audit_line *line = LIST_ENTRY(link, struct audit_line, link);
         int fd = audit->fd;
         pthread_mutex_unlock(&audit->lock);
-        bool is_written = write_text(fd, line->text, line->size);
+        bool is_written = write_all(fd, line->text, line->size) == 0;
         pthread_mutex_lock(&audit->lock);
         audit->queued_bytes -= line->size;
         if (!is_written) {

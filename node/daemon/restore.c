@@ -7,6 +7,7 @@
 
 #include "backup/backup.h"
 #include "base/errors.h"
+#include "base/write.h"
 #include "storage/data_dir.h"
 #include "store/copy.h"
 
@@ -77,21 +78,6 @@ static int open_data_dir(struct restore *restore)
 
 /* ---- the file ---- */
 
-static int write_all(struct restore *restore, const uint8_t *data, size_t size)
-{
-    while (size > 0) {
-        ssize_t n = write(restore->fd, data, size);
-        if (n < 0 && errno != EINTR) {
-            return fail_errno(restore);
-        }
-        if (n > 0) {
-            data += n;
-            size -= (size_t)n;
-        }
-    }
-    return 0;
-}
-
 static int copy_store(struct restore *restore)
 {
     struct backup_file *backup = &restore->backup;
@@ -102,8 +88,8 @@ static int copy_store(struct restore *restore)
         if (rc != 0) {
             snprintf(restore->error, restore->error_size, "%s: damaged: chunk %" PRIu32 ": %s",
                      backup->path, i, error_text(rc));
-        } else {
-            rc = write_all(restore, data, snapshot_chunk_bytes(&backup->manifest, i));
+        } else if (write_all(restore->fd, data, snapshot_chunk_bytes(&backup->manifest, i)) != 0) {
+            rc = fail_errno(restore);
         }
     }
     free(data);
