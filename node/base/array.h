@@ -22,11 +22,11 @@ static inline int array_reserve(void *array, size_t count, size_t *capacity, siz
     size_t grown = *capacity != 0 ? *capacity * 2 : ARRAY_CAPACITY_MIN;
     void *elements;
     memcpy((void *)&elements, array, sizeof(elements)); /* a pointer of any type */
-    elements = realloc(elements, grown * element_size);
-    if (elements == NULL) {
+    void *moved = realloc(elements, grown * element_size);
+    if (moved == NULL) {
         return ERR_NOMEM;
     }
-    memcpy(array, (const void *)&elements, sizeof(elements));
+    memcpy(array, (const void *)&moved, sizeof(moved));
     *capacity = grown;
     return 0;
 }
