@@ -223,6 +223,13 @@ void net_mute(struct net_connection *connection)
 static void linger(struct net_connection *connection)
 {
     const struct net_protocol *protocol = connection->protocol;
+    if (connection->tls != NULL && !tls_end(connection->tls)) {
+        connection->progress_ns = connection->loop->now_ns;
+        list_remove(&connection->blocked_link);
+        list_push_back(&connection->loop->blocked, &connection->blocked_link);
+        net_watch(connection);
+        return;
+    }
     connection->protocol = NULL;
     protocol->closed(connection->state);
     net_mute(connection);

@@ -50,6 +50,7 @@ struct tls_connection {
     SSL *ssl; /* NULL while TLS_SILENT */
     bool has_bytes;
     bool wants_out;
+    bool is_end_sent;
     bool has_client;
     size_t drained;
     struct tls_client client;
@@ -382,14 +383,17 @@ ssize_t tls_send(struct tls_connection *connection, const void *data, size_t siz
     return (ssize_t)sent;
 }
 
-void tls_end(struct tls_connection *connection)
+bool tls_end(struct tls_connection *connection)
 {
-    if (connection->state == TLS_OPEN &&
-        (SSL_get_shutdown(connection->ssl) & SSL_SENT_SHUTDOWN) == 0) {
+    if (connection->state == TLS_OPEN && !connection->is_end_sent) {
         ERR_clear_error();
-        (void)SSL_shutdown(connection->ssl);
+        int rc = SSL_shutdown(connection->ssl);
+        connection->is_end_sent =
+            rc >= 0 || SSL_get_error(connection->ssl, rc) != SSL_ERROR_WANT_WRITE;
         ERR_clear_error();
+        return connection->is_end_sent;
     }
+    return true;
 }
 
 bool tls_has_bytes(const struct tls_connection *connection)

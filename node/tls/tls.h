@@ -94,8 +94,9 @@ void tls_connection_destroy(struct tls_connection *connection);
 ssize_t tls_receive(struct tls_connection *connection, void *data, size_t size);
 /* Returns as send(2). After EAGAIN the next call must begin with the same bytes. */
 ssize_t tls_send(struct tls_connection *connection, const void *data, size_t size);
-/* Tells the client that nothing more is sent. Before shutdown(2) and close(2). */
-void tls_end(struct tls_connection *connection);
+/* Tells the client that nothing more is sent. Before shutdown(2) and close(2). Returns false if
+ * the socket is full: the call may be repeated when it is writable. */
+bool tls_end(struct tls_connection *connection);
 /* True if bytes may have been taken from the socket and not been received: it would not become
  * readable for them. */
 bool tls_has_bytes(const struct tls_connection *connection);

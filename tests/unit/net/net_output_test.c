@@ -133,9 +133,6 @@ static void test_finish_delivers_all_output_to_a_client_that_goes_on_sending(voi
 {
     start_port();
     struct peer *peer = connect_peer();
-    if (peer->ssl != NULL) { /* close_notify is not sent if the output has just filled the socket */
-        (void)SSL_set_options(peer->ssl, SSL_OP_IGNORE_UNEXPECTED_EOF);
-    }
     ON_LOOP(peer, net_lend(peer->net, pattern(0, LARGE_BYTES)); net_finish(peer->net));
     send_bytes(peer, pattern(0, LARGE_BYTES));
     assert_true(HOLDS(peer->closed == 0)); /* the bytes are still lent */
