@@ -157,7 +157,8 @@ static uint32_t *find_room(const struct call *call)
 {
     struct grpc_frontend *frontend = call->frontend;
     uint32_t neighbours = h2_call_neighbours(call->stream);
-    if (neighbours > frontend->connection_calls_max && !(is_probe(call) && call->kind->is_unary)) {
+    if (h2_call_position(call->stream) > frontend->connection_calls_max &&
+        !(is_probe(call) && call->kind->is_unary)) {
         return NULL;
     }
     if (is_probe(call) && !call->kind->is_unary) {

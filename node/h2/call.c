@@ -48,7 +48,7 @@ struct h2_call *h2_call_create(struct h2_connection *connection, int32_t stream_
     buf_init(&call->partial, server->options.receive_bytes_max + (size_t)MESSAGE_PREFIX_BYTES);
     pthread_mutex_init(&call->lock, NULL);
     list_push_back(&connection->calls, &call->link);
-    connection->call_count++;
+    call->position = ++connection->call_count;
     atomic_fetch_add(&server->call_count, 1);
     return call;
 }
@@ -522,7 +522,7 @@ void h2_call_linger(struct h2_call *call)
     call->linger_ns = h2_now_ns(call->server);
     list_push_back(&call->server->lingering, &call->linger_link);
     h2_check_at(call->server,
- atomic_load(&call->server->is_closing) ? 0 : call->linger_ns + LINGER_NS);
+                atomic_load(&call->server->is_closing) ? 0 : call->linger_ns + LINGER_NS);
 }
 
 /* RFC 9113 8.1: the answer is complete, and the rest of the request is not needed. */
@@ -586,12 +586,18 @@ bool h2_call_is_encrypted(const struct h2_call *call)
 
 const struct tls_client *h2_call_client(const struct h2_call *call)
 {
-    return h2_call_is_encrypted(call) ? tls_connection_client(net_tls(call->connection->net)) : NULL;
+    return h2_call_is_encrypted(call) ? tls_connection_client(net_tls(call->connection->net))
+                                      : NULL;
 }
 
 const struct tls_connection *h2_call_tls(const struct h2_call *call)
 {
     return h2_call_is_encrypted(call) ? net_tls(call->connection->net) : NULL;
+}
+
+uint32_t h2_call_position(const struct h2_call *call)
+{
+    return call->position;
 }
 
 uint32_t h2_call_neighbours(const struct h2_call *call)

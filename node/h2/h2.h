@@ -1,6 +1,6 @@
-/* A gRPC server over HTTP/2 (nghttp2), on node/net: one for clients, one for other nodes. Each has its own
- * thread, so that parsing, handshakes, decompression and writing never run on the node's thread. It
- * carries bytes. The caller interprets them.
+/* A gRPC server over HTTP/2 (nghttp2), on node/net: one for clients, one for other nodes. Each has
+ * its own thread, so that parsing, handshakes, decompression and writing never run on the node's
+ * thread. It carries bytes. The caller interprets them.
  *
  * Bounds: streams and held bytes of a connection, connections, bytes of all connections (`memory`),
  * the time until a call's message is complete, calls that wait for their message, and bytes that
@@ -84,7 +84,8 @@ struct h2_server_options {
     struct budget *memory;             /* NULL: unlimited */
     const struct h2_status *no_memory; /* status of a call without memory; outlives the server */
     /* The port of the other nodes: it has net_policy_for_peers, leaves plain calls beside TLS to
-     * the handler, ends a call with its answer, and wants the answer to a ping within keepalive_ms. */
+     * the handler, ends a call with its answer, and wants the answer to a ping within keepalive_ms.
+     */
     bool is_for_peers;
 };
 
@@ -168,6 +169,8 @@ bool h2_call_is_local(const struct h2_call *call);
 void **h2_call_luggage(struct h2_call *call);
 /* Returns the number of open calls of its connection, including itself. Server's thread. */
 uint32_t h2_call_neighbours(const struct h2_call *call);
+/* That number when the call began: later calls of the same burst do not count. */
+uint32_t h2_call_position(const struct h2_call *call);
 /* If all of connections_max are at work, a few more connections are a reserve for probes, for some
  * seconds each. Returns false if the call's connection is one of them and there is still no room:
  * the handler then serves only probes. While the call is open. Server's thread. */

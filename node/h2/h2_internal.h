@@ -60,14 +60,14 @@ struct h2_connection {
     uint64_t inflated_bytes; /* since its last read */
     struct list sent;        /* calls that await on_sent, by h2_call.sent_link */
     uint64_t unsent_bytes;   /* bytes of its calls' unsent messages */
-    bool is_watched; /* its deadline is near */
-    bool is_greeted; /* the client's first frame arrived */
-    bool is_leaving; /* is closed after everything is written */
+    bool is_watched;         /* its deadline is near */
+    bool is_greeted;         /* the client's first frame arrived */
+    bool is_leaving;         /* is closed after everything is written */
     uint64_t born_ns;
-    uint64_t heard_ns;    /* when the last bytes arrived */
-    uint64_t sent_ns; /* when the last frame was written */
-    uint64_t pinged_ns;   /* time of the unanswered ping; 0: none */
-    uint64_t ping_ns;     /* time of the client's last ping */
+    uint64_t heard_ns;  /* when the last bytes arrived */
+    uint64_t sent_ns;   /* when the last frame was written */
+    uint64_t pinged_ns; /* time of the unanswered ping; 0: none */
+    uint64_t ping_ns;   /* time of the client's last ping */
     unsigned ping_strikes;
     void *luggage; /* of the handler */
 };
@@ -100,6 +100,7 @@ struct h2_call {
     /* Server's thread. */
     struct h2_connection *connection; /* NULL after the end of the call */
     int32_t stream_id;
+    uint32_t position; /* see h2_call_position() */
     struct list link;
     struct list waiting_link;
     struct list timed_link;

@@ -57,6 +57,13 @@ test('a call beyond limits.max_calls_per_connection is refused instead of waitin
   await until('the place that became free', () => client.history({ channelId }));
 });
 
+test('of a burst beyond limits.max_calls_per_connection, only the excess is refused', async (t) => {
+  const { other, subscribe } = await start(t, 'limits: {max_calls_per_connection: 100}');
+  const burst = subscribe(130);
+  await until('the refusals', () => burst.slice(100).every(({ isEnded }) => isEnded));
+  await delivered(other, burst.slice(0, 100));
+});
+
 test('limits.max_connections is lowered to what the descriptors allow, and that limit holds', async (t) => {
   const { node, sockets } = await start(t, 'limits: {max_connections: 5000}', ['prlimit', '--nofile=1024:1024']);
   await node.process.event('max_connections_lowered', { module: 'grpc' });
