@@ -1,6 +1,5 @@
 /* Which hosts and origins this node serves: origin.h applied to the configuration and the members.
  */
-#include "base/clock.h"
 #include "base/log.h"
 #include "base/log_limit.h"
 #include "http_internal.h"
@@ -30,12 +29,35 @@ static void get_rules(struct http_frontend *frontend, const char *peers[CLUSTER_
     };
 }
 
-bool frontend_allows_origin(struct http_frontend *frontend, const struct http_head *head)
+/* `key` names `value` in the line. */
+static void log_refusal(const struct session *session, const char *event, const char *message,
+                        const char *key, struct bytes value)
 {
+    static _Thread_local struct log_limit limit; /* of this loop */
+    char text[LOG_LIMIT_TEXT_BYTES];
+    uint64_t suppressed;
+    snprintf(text, sizeof(text), "%.*s", (int)value.size, (const char *)value.data);
+    if (log_limit_passes(&limit, session_now_ns(session), text, &suppressed)) {
+        log_warn("http", message, LOG_STR("event", event), LOG_STR(key, text),
+                 LOG_STR("client", session->client.address), LOG_U64("suppressed", suppressed));
+    }
+}
+
+bool session_allows_origin(struct session *session)
+{
+    const struct http_head *head = &session->http.filter.head;
     const char *peers[CLUSTER_MEMBERS_MAX];
     struct origin_rules rules;
-    get_rules(frontend, peers, &rules);
-    return origin_is_allowed(&rules, head->origin, head->host);
+    get_rules(session->frontend, peers, &rules);
+    rules.is_forwarded_https = session->is_forwarded_https;
+    if (origin_is_allowed(&rules, head->origin, head->host)) {
+        return true;
+    }
+    log_refusal(session, "origin_refused",
+                "refused a WebSocket of an unknown origin: set http.public_url, or list it in "
+                "http.allowed_origins",
+                "origin", head->origin);
+    return false;
 }
 
 bool frontend_allows_reading(struct http_frontend *frontend, const struct http_head *head)
@@ -56,19 +78,6 @@ static bool is_for_any_host(const struct http_head *head)
            bytes_equal(head->path, bytes_of_text("/readyz"));
 }
 
-static void log_misdirected(struct session *session, struct bytes host)
-{
-    static _Thread_local struct log_limit limit; /* of this loop */
-    char name[LOG_LIMIT_TEXT_BYTES];
-    uint64_t suppressed;
-    snprintf(name, sizeof(name), "%.*s", (int)host.size, (const char *)host.data);
-    if (log_limit_passes(&limit, clock_monotonic_ns(clock_system()), name, &suppressed)) {
-        log_warn("http", "refused a request for an unknown host: list it in http.allowed_hosts",
-                 LOG_STR("event", "host_refused"), LOG_STR("host", name),
-                 LOG_STR("client", session->client.address), LOG_U64("suppressed", suppressed));
-    }
-}
-
 void session_check_host(struct session *session)
 {
     struct http_head *head = &session->http.filter.head;
@@ -82,7 +91,9 @@ void session_check_host(struct session *session)
     get_rules(session->frontend, peers, &rules);
     head->is_misdirected = !origin_host_is_allowed(&rules, head->host);
     if (head->is_misdirected) {
-        log_misdirected(session, host.host);
+        log_refusal(session, "host_refused",
+                    "refused a request for an unknown host: list it in http.allowed_hosts", "host",
+                    host.host);
     }
 }
 

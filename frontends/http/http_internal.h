@@ -72,6 +72,7 @@ struct session {
     struct answer answer;         /* that is being sent */
     bool is_of_allowed_origin;    /* the request is that of a page that may read the answer */
     bool is_peer_proxy;           /* the other end of the connection is a trusted proxy */
+    bool is_forwarded_https;      /* it has received the present request over TLS */
     struct http1_responder login; /* while a password is checked */
 };
 
@@ -87,8 +88,8 @@ void session_create(struct http_frontend *frontend, struct net_connection *net,
 
 /* ---- hosts.c ---- */
 
-/* True if a page of the head's Origin may open a WebSocket here. */
-bool frontend_allows_origin(struct http_frontend *frontend, const struct http_head *head);
+/* True if a page of the head's Origin may open a WebSocket here. Logs it if not. */
+bool session_allows_origin(struct session *session);
 /* True if a page of the head's Origin may read the answer: it is listed, and of another site. */
 bool frontend_allows_reading(struct http_frontend *frontend, const struct http_head *head);
 /* Decides whether the Host of a new request is served here, and logs it if not. */

@@ -24,6 +24,7 @@ void identity_locate(struct session *session)
         }
     }
     memcpy(session->client.address, forwarded.address, sizeof(session->client.address));
+    session->is_forwarded_https = forwarded.is_https;
     session->client.is_private = forwarded_is_private(&forwarded);
 }
 

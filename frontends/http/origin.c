@@ -294,8 +294,11 @@ bool origin_is_allowed(const struct origin_rules *rules, struct bytes origin, st
     if (!read_origin(origin, &from)) {
         return false;
     }
+    const struct origin_rules secure = {.is_tls = true};
     /* A host that is not allowed is also not allowed as an origin. */
-    return (authority_read(host, &place) && is_at(rules, &from, &place) &&
+    return (authority_read(host, &place) &&
+            (is_at(rules, &from, &place) ||
+             (rules->is_forwarded_https && is_at(&secure, &from, &place))) &&
             origin_host_is_allowed(rules, host)) ||
            is_public_origin(rules, &from) || is_of_a_peer(rules, &from);
 }

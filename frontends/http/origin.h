@@ -31,6 +31,7 @@ struct origin_rules {
     const char *const *hosts; /* http.allowed_hosts */
     size_t host_count;
     const char *machine_name;   /* NULL: unknown */
+    bool is_forwarded_https;    /* the request reached a trusted proxy over TLS */
     const char *public_url;     /* http.public_url; NULL or "": none */
     const char *const *origins; /* http.allowed_origins, websocket.allowed_origins */
     size_t origin_count;

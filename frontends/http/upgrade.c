@@ -62,7 +62,7 @@ static bool may_upgrade(struct http_frontend *frontend, const struct request *re
         answer_error(answer, 400, fault);
         return false;
     }
-    if (head->origin.data != NULL && !frontend_allows_origin(frontend, head)) {
+    if (head->origin.data != NULL && !session_allows_origin(request->session)) {
         answer_error(answer, 403,
                      "this origin may not connect: list it in websocket.allowed_origins");
         return false;

@@ -29,6 +29,7 @@ const char *proxy_range_parse(const char *text, struct proxy_range *out);
 /* Who sent one request, as far as its headers have been read. */
 struct forwarded {
     char address[CLIENT_ADDRESS_BYTES_MAX]; /* the client's */
+    bool is_https;                          /* a trusted proxy says so */
 
     /* Private. */
     const struct proxies *proxies;
@@ -38,7 +39,6 @@ struct forwarded {
     bool has_for;
     bool is_remote; /* the client, or a proxy after it, is not known to be on loopback */
     bool has_proto;
-    bool is_https;
 };
 
 /* Begins a request on a connection from `peer`, which must outlive `out`. Returns true if that is a

@@ -132,6 +132,17 @@ audit: {file: ${join(dir, 'audit.log')}}
     assert.equal((await post(node, 'ListChannels', {}, { ...bearer, ...via('192.0.2.1', ['https', 'http']) }, proxy)).status, 401);
   });
 
+  test('a page behind a proxy that ends TLS on any port may connect, and another origin is logged', async () => {
+    const page = (proto, origin = 'https://localhost:8443') => new WsClient(node.http,
+      { origin, headers: { host: 'localhost:8443', ...via('192.0.2.1', proto) } });
+    const allowed = page('https');
+    await allowed.opened;
+    await allowed.close();
+    await assert.rejects(page('https', 'https://localhost:8444').opened, { status: 403 });
+    await node.process.event('origin_refused', { origin: 'https://localhost:8444', client: '192.0.2.1' });
+    await assert.rejects(page('http').opened, { status: 403 });
+  });
+
   test('a WebSocket and gRPC calls have the forwarded address', async () => {
     const ws = await WsClient.open(node.http, { headers: { ...bearer, ...via('192.0.2.8', 'https') } });
     assert.equal(await audited((message) => ws.call('CreateChannel', message)), '192.0.2.8');
