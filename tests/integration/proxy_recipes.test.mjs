@@ -123,6 +123,21 @@ function recipeTests(recipe) {
       assert.equal(new Set(sockets.map((socket) => socket.of('hello')[0].nodeId)).size, 3);
       for (const { socket } of sockets) socket.terminate();
     });
+
+    test('a gRPC call does not wait behind 1,100 subscriptions of its connection', async (t) => {
+      const client = new Client(site.grpc, grpc.credentials.createSsl(site.authority.pem), { metadata: { ...bearer, 'raftogram-forward': '1' } });
+      await client.createChannel({ channelId: 'many' });
+      const subscriptions = Array.from({ length: 1100 }, () => client.subscribe({ channelId: 'many' }));
+      t.after(() => {
+        for (const subscription of subscriptions) subscription.cancel();
+        client.close();
+      });
+      await client.send({ channelId: 'many', payload: Buffer.from('hi') });
+      await until('the message', () => subscriptions.every(({ messages, error }) => {
+        if (error) throw new Hopeless(error);
+        return messages.length === 1;
+      }));
+    });
   }
 
   test('raftogramctl -forward reaches every node, and the leader where it must', async () => {
