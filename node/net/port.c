@@ -138,14 +138,6 @@ void net_port_hang_up(struct net_port *port)
     request(port, &port->is_hanging_up);
 }
 
-/* Requires the lock. Returns false if the time has come. */
-static bool wait_until(struct net_port *port, uint64_t until_ns)
-{
-    const struct timespec until = {.tv_sec = (time_t)(until_ns / NS_PER_S),
-                                   .tv_nsec = (long)(until_ns % NS_PER_S)};
-    return pthread_cond_clockwait(&port->changed, &port->lock, CLOCK_MONOTONIC, &until) == 0;
-}
-
 void net_port_stop(struct net_port *port, uint32_t grace_ms)
 {
     uint64_t end_ns = clock_monotonic_ns(clock_system()) + grace_ms * NS_PER_MS;
@@ -153,11 +145,12 @@ void net_port_stop(struct net_port *port, uint32_t grace_ms)
     net_port_close(port);
     pthread_mutex_lock(&port->lock);
     while (goodbye_ns == 0 || (port->busy_count > 0 && goodbye_ns < end_ns)) {
-        while (port->busy_count > 0 && wait_until(port, end_ns)) {
+        while (port->busy_count > 0 && thread_wait_until(&port->changed, &port->lock, end_ns)) {
         }
         goodbye_ns = clock_monotonic_ns(clock_system()) + GOODBYE_NS;
         goodbye_ns = goodbye_ns < end_ns ? goodbye_ns : end_ns;
-        while (atomic_load(&port->holds) > 0 && wait_until(port, goodbye_ns)) {
+        while (atomic_load(&port->holds) > 0 &&
+               thread_wait_until(&port->changed, &port->lock, goodbye_ns)) {
         }
     }
     request(port, &port->is_stopping);

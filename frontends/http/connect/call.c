@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/errors.h"
 #include "connect.h"
+#include "json/json.h"
 
 /* Time that dispatch has beyond the deadline of a call, until the client gets an answer without it:
  * the node's thread may hang. */
@@ -34,11 +35,7 @@ static void encode_answer(struct client_call *call)
     if (work->request.is_json) {
         client_call_append_json(call, &answer->body);
     } else {
-        size_t size = protobuf_c_message_get_packed_size(call->dispatch.response);
-        uint8_t *data = buf_extend(&answer->body, size);
-        if (data != NULL) {
-            protobuf_c_message_pack(call->dispatch.response, data);
-        }
+        json_pack_protobuf(call->dispatch.response, &answer->body);
     }
     answer_pack(answer, work->request.accepts_gzip);
     if (!answer_charge(work->session->frontend, answer, work->request.is_read_only)) {

@@ -29,11 +29,8 @@ static void answer_health(int health, bool is_json, struct answer *answer)
     answer->content_type = is_json ? "application/json" : "application/proto";
     if (is_json) {
         json_encode(&response.base, JSON_NAMES_CAMEL, &answer->body);
-        return;
-    }
-    uint8_t *data = buf_extend(&answer->body, protobuf_c_message_get_packed_size(&response.base));
-    if (data != NULL) {
-        protobuf_c_message_pack(&response.base, data);
+    } else {
+        json_pack_protobuf(&response.base, &answer->body);
     }
 }
 
