@@ -54,7 +54,7 @@ bool session_allows_origin(struct session *session)
         return true;
     }
     log_refusal(session, "origin_refused",
-                "refused a WebSocket of an unknown origin: set http.public_url, or list it in "
+                "refused a page of an unknown origin: set http.public_url, or list it in "
                 "http.allowed_origins",
                 "origin", head->origin);
     return false;

@@ -88,7 +88,7 @@ void session_create(struct http_frontend *frontend, struct net_connection *net,
 
 /* ---- hosts.c ---- */
 
-/* True if a page of the head's Origin may open a WebSocket here. Logs it if not. */
+/* True if a page of the head's Origin may open a WebSocket or call here. Logs it if not. */
 bool session_allows_origin(struct session *session);
 /* True if a page of the head's Origin may read the answer: it is listed, and of another site. */
 bool frontend_allows_reading(struct http_frontend *frontend, const struct http_head *head);

@@ -35,7 +35,7 @@ function recipeTests(recipe) {
     const token = issuer.token('root', ['admin']);
     bearer = { authorization: `Bearer ${token}` };
     writeFileSync(join(dir, 'token'), token, { mode: 0o600 });
-    site = await startBehind(recipe, dir, { extra: `${authSection(issuer)}audit: {file: ${join(dir, 'audit.log')}}\n`, metadata: bearer });
+    site = await startBehind(recipe, dir, { extra: `${authSection(issuer)}limits: {per_client: {subscriptions: 0, calls: 0}}\naudit: {file: ${join(dir, 'audit.log')}}\n`, metadata: bearer });
     tls = { secureContext: createSecureContext({ ca: site.authority.pem }), servername: site.url.hostname };
     flags = ['-forward', '-addr', site.grpc, '-ca', site.authority.cert, '-token-file', join(dir, 'token'), '-timeout', '30s'];
   });

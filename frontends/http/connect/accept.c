@@ -210,7 +210,7 @@ bool connect_accept(struct http_frontend *frontend, const struct request *reques
     /* Browsers let any page send some POSTs without asking first. */
     if (head->method == HTTP_METHOD_POST && head->origin.data != NULL &&
         (bytes_equal(head->origin, bytes_of_text("null")) ||
-         !frontend_allows_origin(frontend, head))) {
+         !session_allows_origin(request->session))) {
         connect_refuse(403, DISPATCH_PERMISSION_DENIED,
                        "this origin may not call: list it in http.allowed_origins", answer);
         return false;
