@@ -19,8 +19,8 @@
 #define RESETS_BURST 10000
 #define RESETS_RATE 1000
 #define PING_ACKS_MAX 1000
-#define OUT_BYTES 65536u       /* frames that are written at a time */
-#define WATCH_NS NS_PER_S      /* between two looks at answers that wait */
+#define OUT_BYTES 65536u  /* frames that are written at a time */
+#define WATCH_NS NS_PER_S /* between two looks at answers that wait */
 #define UNTAKEN_NS (5 * NS_PER_S)
 
 /* ---- session ---- */
@@ -327,6 +327,7 @@ static const struct net_protocol protocol = {
     .closed = on_closed,
     .read_bytes = NET_READ_BYTES_MAX,
     .stall_ms = PATIENCE_MS,
+    .is_flushing = true,
 };
 
 void h2_connection_open(void *context, struct net_connection *net)

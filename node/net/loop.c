@@ -189,6 +189,7 @@ void net_loop_finish(struct net_loop *loop)
     }
     mailbox_finish(&loop->mailbox);
     tls_port_destroy(loop->tls);
+    free(loop->spare);
     free(loop->scratch);
     pthread_mutex_destroy(&loop->lock);
 }

@@ -92,6 +92,8 @@ struct net_protocol {
     size_t read_bytes; /* in one iteration; at most NET_READ_BYTES_MAX */
     /* A client that takes no output for so long is closed. 0: only while memory is short. */
     uint32_t stall_ms;
+    /* It calls net_flush() after it has written, so all connections can share one large buffer. */
+    bool is_flushing;
 };
 
 /* Sets the protocol. Called again inside `data`, it upgrades the connection: the earlier protocol
@@ -119,7 +121,8 @@ int net_descriptor(const struct net_connection *connection);
 void net_write(struct net_connection *connection, struct bytes bytes);
 /* As net_write(), without a copy. The bytes must stay valid until `writable` or `closed`. */
 void net_lend(struct net_connection *connection, struct bytes bytes);
-/* Sends now. Returns true if nothing is left and the connection is open. */
+/* Sends now. Returns true if nothing is left and the connection is open. What `writable` writes and
+ * sends this way causes no further `writable`. */
 bool net_flush(struct net_connection *connection);
 size_t net_unsent(const struct net_connection *connection);
 /* Asks for `writable`. */

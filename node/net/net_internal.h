@@ -87,7 +87,9 @@ struct net_loop {
     struct list unread;  /* have input for which the socket does not become readable */
     struct list blocked; /* their sockets are full */
     struct list doomed;
-    uint8_t *scratch; /* NET_READ_BYTES_MAX */
+    const struct net_connection *writing; /* whose `writable` runs */
+    struct net_chunk *spare;              /* a free one of the largest size */
+    uint8_t *scratch;                     /* NET_READ_BYTES_MAX */
 };
 
 struct net_port {

@@ -34,12 +34,15 @@ struct net_chunk {
 
 static struct net_chunk *add_chunk(struct net_connection *connection, size_t capacity)
 {
-    struct net_chunk *chunk = malloc(sizeof(*chunk) + capacity);
+    struct net_loop *loop = connection->loop;
+    struct net_chunk *chunk = capacity == CHUNK_BYTES_MAX ? loop->spare : NULL;
+    loop->spare = chunk != NULL ? NULL : loop->spare;
+    chunk = chunk != NULL ? chunk : malloc(sizeof(*chunk) + capacity);
     if (chunk == NULL) {
         net_close(connection);
         return NULL;
     }
-    budget_take_over(connection->loop->port->memory, sizeof(*chunk) + capacity);
+    budget_take_over(loop->port->memory, sizeof(*chunk) + capacity);
     *chunk = (struct net_chunk){.data = chunk->own, .capacity = capacity};
     *(connection->last != NULL ? &connection->last->next : &connection->first) = chunk;
     connection->last = chunk;
@@ -51,7 +54,9 @@ static void note_queued(struct net_connection *connection, size_t size)
     connection->last->size += size;
     connection->unsent_bytes += size;
     connection->queued_bytes += size;
-    net_wake(connection);
+    if (connection != connection->loop->writing) {
+        net_wake(connection);
+    }
 }
 
 static bool takes_output(const struct net_connection *connection)
@@ -67,6 +72,7 @@ void net_write(struct net_connection *connection, struct bytes bytes)
     struct net_chunk *chunk = connection->last;
     if (chunk == NULL || chunk->size + bytes.size > chunk->capacity) {
         size_t capacity = chunk != NULL ? 2 * chunk->capacity : 0;
+        capacity = connection->protocol->is_flushing ? CHUNK_BYTES_MAX : capacity;
         capacity = capacity < CHUNK_BYTES_MIN   ? CHUNK_BYTES_MIN
                    : capacity < CHUNK_BYTES_MAX ? capacity
                                                 : CHUNK_BYTES_MAX;
@@ -102,7 +108,11 @@ static void note_sent(struct net_connection *connection, size_t count)
         count -= chunk->size - chunk->sent;
         connection->first = chunk->next;
         budget_give(connection->loop->port->memory, sizeof(*chunk) + chunk->capacity);
-        free(chunk);
+        if (chunk->capacity == CHUNK_BYTES_MAX && connection->loop->spare == NULL) {
+            connection->loop->spare = chunk;
+        } else {
+            free(chunk);
+        }
     }
     if (chunk != NULL) {
         chunk->sent += count;
@@ -261,7 +271,12 @@ void net_flush_dirty(struct net_loop *loop, bool may_use_ring)
                 linger(connection);
                 continue;
             }
+            loop->writing = connection;
             connection->protocol->writable(connection->state);
+            loop->writing = NULL;
+            if (may_send(connection)) {
+                net_wake(connection);
+            }
         }
     }
 }
