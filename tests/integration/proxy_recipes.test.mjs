@@ -25,17 +25,18 @@ after(killCommands);
 function recipeTests(recipe) {
   let site;
   let dir;
+  let issuer;
   let bearer;
   let tls;
   let flags;
 
   before(async () => {
     dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
-    const issuer = new Issuer(dir);
+    issuer = new Issuer(dir);
     const token = issuer.token('root', ['admin']);
     bearer = { authorization: `Bearer ${token}` };
     writeFileSync(join(dir, 'token'), token, { mode: 0o600 });
-    site = await startBehind(recipe, dir, { extra: `${authSection(issuer)}limits: {per_client: {subscriptions: 0, calls: 0}}\naudit: {file: ${join(dir, 'audit.log')}}\n`, metadata: bearer });
+    site = await startBehind(recipe, dir, { extra: `${authSection(issuer)}audit: {file: ${join(dir, 'audit.log')}}\n`, metadata: bearer });
     tls = { secureContext: createSecureContext({ ca: site.authority.pem }), servername: site.url.hostname };
     flags = ['-forward', '-addr', site.grpc, '-ca', site.authority.cert, '-token-file', join(dir, 'token'), '-timeout', '30s'];
   });
@@ -127,7 +128,9 @@ function recipeTests(recipe) {
     test('a gRPC call does not wait behind 1,100 subscriptions of its connection', async (t) => {
       const client = new Client(site.grpc, grpc.credentials.createSsl(site.authority.pem), { metadata: { ...bearer, 'raftogram-forward': '1' } });
       await client.createChannel({ channelId: 'many' });
-      const subscriptions = Array.from({ length: 1100 }, () => client.subscribe({ channelId: 'many' }));
+      // nginx opens a connection to a node for each call, and a subject may have 64.
+      const users = Array.from({ length: 22 }, (_, i) => ({ authorization: `Bearer ${issuer.token(`user${i}`, ['admin'])}` }));
+      const subscriptions = Array.from({ length: 1100 }, (_, i) => client.subscribe({ channelId: 'many' }, { metadata: users[i % 22] }));
       t.after(() => {
         for (const subscription of subscriptions) subscription.cancel();
         client.close();
