@@ -11,8 +11,8 @@
 #define FRAMES_FREE 64u
 #define FRAMES_OF_CALL 3u /* headers, trailers, a window */
 #define FRAMES_MAX 8192u
-#define ADDRESS_SHARE 4u /* on the peers' port, one address uses at most this part of the memory \
-                          */
+/* On the peers' port, one address uses at most this part of the memory. */
+#define ADDRESS_SHARE 4u
 
 bool h2_take(struct h2_connection *connection, uint64_t bytes, bool is_large)
 {
