@@ -112,10 +112,9 @@ static void assert_gathered(const char *text, size_t bytes_max, int status, cons
         assert_int_equal(filter.head.status, status);
         assert_string_equal(buf_text(&filter.content), content);
         assert_int_equal(http_filter_is_last(&filter), status != 0);
-        if (http_filter_is_last(&filter)) {
-            break;
+        if (status == 0) {
+            http_filter_next(&filter);
         }
-        http_filter_next(&filter);
         if (status == 0) {
             assert_string_equal(text + taken, NEXT);
             assert_int_equal(filter.state, HTTP_FILTER_HEAD);
