@@ -114,6 +114,7 @@ int h2_server_create(const struct h2_server_options *options,
         .tls_protocol = is_for_peers ? TLS_NODES : TLS_HTTP2,
         .policy = is_for_peers ? &net_policy_for_peers : &net_policy_for_clients,
         .connections_max = options->connections_max,
+        .is_limited_to_half = true, /* its clients multiplex; browsers need more */
         .connection_bytes = CONNECTION_BYTES,
         .memory = options->memory,
         .on_round = on_round,

@@ -171,6 +171,7 @@ struct net_port_options {
     const struct net_policy *policy;
     /* Admitted connections. Lowered, with a log line, to what descriptors and memory allow. */
     uint32_t connections_max;
+    bool is_limited_to_half;   /* of the descriptors; else to seven eighths */
     uint32_t connection_bytes; /* memory of an idle connection, without TLS */
     struct budget *memory;     /* NULL: unlimited */
     /* Around the reads of one iteration. May be NULL. */

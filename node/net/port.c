@@ -18,7 +18,7 @@
 /* Time that idle connections have to leave by themselves when a port stops. */
 #define GOODBYE_NS (100 * NS_PER_MS)
 
-/* A port leaves an eighth of the descriptors to the others. Its idle connections, which are not
+/* A port leaves a part of the descriptors to the others. Its idle connections, which are not
  * charged to the budget, may need three quarters of that much memory. */
 static void lower_limit(struct net_port *port)
 {
@@ -33,8 +33,9 @@ static void lower_limit(struct net_port *port)
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {
         uint64_t spare =
             limit.rlim_cur > ACCEPT_KEPT_BY_CLIENTS ? limit.rlim_cur - ACCEPT_KEPT_BY_CLIENTS : 0;
-        cause = spare / 8 * 7 < most ? "the limit on open files" : cause;
-        most = spare / 8 * 7 < most ? spare / 8 * 7 : most;
+        uint64_t share = spare / 8 * (port->options.is_limited_to_half ? 4 : 7);
+        cause = share < most ? "the limit on open files" : cause;
+        most = share < most ? share : most;
     }
     most = most < CONNECTIONS_MIN ? CONNECTIONS_MIN : most;
     if (most < wanted) {

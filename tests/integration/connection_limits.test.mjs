@@ -83,3 +83,9 @@ test('a limits.max_connections that fits is not lowered', async (t) => {
   const { node } = await start(t, 'limits: {max_connections: 100}');
   assert.deepEqual(node.process.events('max_connections_lowered'), []);
 });
+
+test('gRPC clients leave half of the descriptors to WebSockets', async (t) => {
+  const { node } = await start(t, '', ['prlimit', '--nofile=1024:1024']);
+  const { limit } = await node.process.event('max_connections_lowered', { module: 'grpc' });
+  assert.ok(limit >= 448 && limit <= 512, `${limit}`);
+});
