@@ -127,6 +127,12 @@ static const struct config_key defaults_keys[] = {
 };
 static const struct config_section defaults_section = SECTION_OF(defaults_keys);
 
+static const struct config_key files_keys[] = {
+    NUMBER("max_bytes", struct config_files, max_bytes, CONFIG_SIZE, 1, 256 * MIB),
+    NUMBER("quota", struct config_files, quota_bytes, CONFIG_SIZE, 0, UINT64_MAX),
+};
+static const struct config_section files_section = SECTION_OF(files_keys);
+
 static const struct config_key grpc_keys[] = {
     {.name = "reflection", .kind = CONFIG_BOOL, .offset = offsetof(struct config, grpc_reflection)},
 };
@@ -233,6 +239,7 @@ static const struct config_key root_keys[] = {
     SECTION_AT("raft", offsetof(struct config, raft), raft_section, false),
     SECTION_AT("limits", offsetof(struct config, limits), limits_section, false),
     SECTION_AT("defaults", 0, defaults_section, false),
+    SECTION_AT("files", offsetof(struct config, files), files_section, false),
     SECTION_AT("grpc", 0, grpc_section, false),
     SECTION_AT("http", 0, http_section, false),
     SECTION_AT("websocket", offsetof(struct config, websocket), websocket_section, false),
@@ -269,6 +276,7 @@ static void set_defaults(struct config *config)
         .per_client = {.connections = 64, .calls = 256, .subscriptions = 1000},
     };
     config_set_security_defaults(config);
+    config->files.max_bytes = 25 * MIB;
     config->grpc_reflection = true;
     config->http_max_header_bytes = 32 * KIB;
     config->http_idle_timeout_ns = 120 * NS_PER_S;

@@ -93,6 +93,11 @@ struct config_retention {
     bool expire_newest;
 };
 
+struct config_files {
+    uint64_t max_bytes;   /* of one file */
+    uint64_t quota_bytes; /* of all; 0: files are off */
+};
+
 struct config_websocket {
     char allowed_origins[CONFIG_ORIGINS_MAX][CONFIG_ORIGIN_BYTES_MAX + 1];
     size_t allowed_origin_count;
@@ -128,6 +133,7 @@ struct config {
     struct config_raft raft;
     struct config_limits limits;
     struct config_retention default_retention;
+    struct config_files files;
     bool grpc_reflection;
     char http_web_root[CONFIG_PATH_BYTES_MAX + 1]; /* "" for the embedded page */
     char http_allowed_hosts[CONFIG_HOSTS_MAX][CONFIG_HOST_BYTES_MAX + 1];

@@ -1,0 +1,60 @@
+/* Files, for frontends: the streams UploadFile and DownloadFile.
+ *
+ * A download is a series of unary calls of DISPATCH_DOWNLOAD_FILE (dispatch_submit()), so a stalled
+ * one holds nothing in dispatch. Each response has `file`, and at most
+ * DISPATCH_DOWNLOAD_BYTES_MAX of `data` from the request's offset on: none if that is at or past
+ * the end. Every call checks the caller's permission again. All but the first set `is_continued`. */
+#ifndef RAFTOGRAM_DISPATCH_FILES_H
+#define RAFTOGRAM_DISPATCH_FILES_H
+
+#include "dispatch/dispatch.h"
+
+#define DISPATCH_DOWNLOAD_BYTES_MAX (256u << 10)
+/* What dispatch holds of one upload at most. The frontend charges it to the memory budget. */
+#define DISPATCH_UPLOAD_BYTES_MAX (256u << 10)
+
+/* One upload. It continues across a change of the leader. Its owner calls all functions, one at a
+ * time, and ends it if its client stalls. */
+struct dispatch_upload;
+struct Raftogram__V1__File;
+
+struct dispatch_upload_head {
+    struct bytes channel_id;
+    struct bytes name;
+    struct bytes content_type; /* may be empty */
+    uint64_t size;             /* 0: unknown, or empty */
+    const void *connection;    /* as in struct dispatch_call */
+};
+
+struct dispatch_upload_events {
+    /* dispatch_upload_poll() has news, or dispatch_upload_write() takes more. Any thread, with a
+     * lock held: must only signal. Does not run after dispatch_upload_close() has returned. */
+    void (*changed)(void *context);
+    void *context;
+};
+
+/* Copies `caller` and `head`. `*out` is valid until dispatch_upload_close().
+ * Errors: ERR_CLOSED (refused: `status` says why). */
+int dispatch_upload_open(struct dispatch *dispatch, const struct dispatch_caller *caller,
+                         const struct dispatch_upload_head *head,
+                         const struct dispatch_upload_events *events, struct dispatch_upload **out,
+                         struct dispatch_status *status);
+
+enum dispatch_upload_state {
+    DISPATCH_UPLOAD_OPENING, /* the cluster has not accepted it yet */
+    DISPATCH_UPLOAD_OPEN,
+    DISPATCH_UPLOAD_STORED, /* `*file` is set, and valid until dispatch_upload_close() */
+    DISPATCH_UPLOAD_FAILED, /* `status` is set */
+};
+enum dispatch_upload_state dispatch_upload_poll(struct dispatch_upload *upload,
+                                                const struct Raftogram__V1__File **file,
+                                                struct dispatch_status *status);
+/* Copies the next bytes of the file, also while it is opening. Returns how many it has taken; if
+ * not all, `changed` follows. */
+size_t dispatch_upload_write(struct dispatch_upload *upload, struct bytes data);
+/* Says that all bytes have been written. */
+void dispatch_upload_end(struct dispatch_upload *upload);
+/* Removes what was stored of the file, unless dispatch_upload_poll() has returned it. */
+void dispatch_upload_close(struct dispatch_upload *upload);
+
+#endif
