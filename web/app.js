@@ -25,9 +25,13 @@ import { finishLogout } from './logout.js';
 import { memory } from './memory.js';
 import { MessageActions } from './message_actions.js';
 import { linkChannels } from './message_view.js';
+import { mountCompose } from './mount_compose.js';
+import { mountFiles } from './mount_files.js';
+import { mountTimeline } from './mount_timeline.js';
 import { Notices } from './notices.js';
 import { Outbox } from './outbox.js';
 import { OutboxView } from './outbox_view.js';
+import { emitPage, page } from './page.js';
 import { People } from './people.js';
 import { Person } from './person.js';
 import { ReadMarks } from './read_marks.js';
@@ -147,6 +151,10 @@ const composer = new Composer({
 });
 new MessageActions({ timeline, composer, change }); // eslint-disable-line no-new
 const panel = new ClusterPanel({ client, getToken: login.getPeerToken });
+Object.assign(page, { client, login, channels, conversations, timeline, composer, outbox, marks, person, people, goTo, send, change });
+mountTimeline();
+mountCompose();
+mountFiles();
 
 // Takes a node's word on who the user is. For another subject the channel is opened again, with that
 // subject's draft and position.
@@ -181,6 +189,7 @@ function lock() {
   composer.show(null);
   for (const id of ['announcer', 'versions-list']) byId(id).replaceChildren();
   notices.closeAll();
+  emitPage('lock');
   document.title = 'raftogram';
 }
 
@@ -191,6 +200,7 @@ function forget(isLost) {
   memory.forgetChannels(isLost);
   outbox.discardIn(isLost);
   notices.forget(isLost);
+  emitPage('forget', isLost);
   if (timeline.channelId === null || !isLost(timeline.channelId)) return;
   composer.show(timeline.channelId);
   channelSettings.clear();
@@ -249,6 +259,7 @@ function showChannel() {
   channelsChanged();
   composer.show(channelId || null);
   notices.show(channelId || null);
+  emitPage('channel', channelId || null);
 }
 
 function goTo(channelId, { replace = false } = {}) {
@@ -290,6 +301,7 @@ function channelsChanged() {
   linkChannels();
   byId('read-all-button').hidden = !channels.hasUnread;
   showTitle(isOpen ? `${label} · ` : '');
+  emitPage('change');
 }
 
 // "(12) @2 #general · raftogram": 12 unread messages, 2 of which mention the user.
@@ -377,12 +389,12 @@ for (const id of ['cluster-button', 'cluster-chip']) byId(id).addEventListener('
 // ---- writing ------------------------------------------------------------------------------------
 
 // Returns whether the message was accepted. A message is sent under the name that is shown.
-function send({ channelId, text, targetSequence }) {
+function send(message) {
   if (!person.name) {
     person.ask(() => composer.submit());
     return false;
   }
-  if (!outbox.add({ channelId, authorId: person.name, text, targetSequence })) return false;
+  if (!outbox.add({ ...message, authorId: person.name })) return false;
   people.sent();
   timeline.toEnd();
   return true;

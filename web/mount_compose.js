@@ -1,0 +1,3 @@
+// Mounts the features of the message box.
+
+export function mountCompose() {}

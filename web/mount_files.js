@@ -1,0 +1,3 @@
+// Mounts the features of files and search.
+
+export function mountFiles() {}

@@ -1,0 +1,3 @@
+// Mounts the features of the messages and threads.
+
+export function mountTimeline() {}
