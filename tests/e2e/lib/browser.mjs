@@ -10,11 +10,25 @@ const SHOTS = process.env.RAFTOGRAM_SCREENSHOTS ??
 
 const PATIENCE_MS = 60000; // for whatever a test awaits: the machine may be busy
 
+// Chromium reads only the last --disable-features, so this repeats what Playwright relies on.
+const PLAYWRIGHT_DISABLED = [
+  'AvoidUnnecessaryBeforeUnloadCheckSync', 'BoundaryEventDispatchTracksNodeRemoval', 'DestroyProfileOnBrowserClose',
+  'DialMediaRouteProvider', 'GlobalMediaControls', 'HttpsUpgrades', 'LensOverlay', 'MediaRouter', 'OptimizationHints',
+  'PaintHolding', 'RenderDocument', 'ThirdPartyStoragePartitioning', 'Translate',
+];
+// Even without a screen, each context would start renderers for the browser's own toolbar, and a spare one. They take
+// more CPU time than most tests.
+const UNUSED = [
+  'InitialWebUI', 'SpareRendererForSitePerProcess', 'WebUIOmniboxAimPopup', 'WebUIOmniboxFullPopup', 'WebUIOmniboxPopup',
+  'WebUIReloadButton',
+];
+
 export function launch(...more) {
   return chromium.launch({
     executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
     args: ['--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking',
-      '--disable-component-update', '--disable-sync', '--disable-dev-shm-usage', ...more],
+      '--disable-component-update', '--disable-sync', '--disable-dev-shm-usage', '--disable-software-rasterizer',
+      `--disable-features=${[...PLAYWRIGHT_DISABLED, ...UNUSED]}`, ...more],
   });
 }
 
