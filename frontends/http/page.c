@@ -54,7 +54,7 @@ static void append_policy(struct http_frontend *frontend, const struct request *
     struct dispatch_node_status node;
     dispatch_get_node_status(frontend->dispatch, &node);
     buf_append_text(out, "default-src 'none'; script-src 'self'; style-src 'self'; "
-                         "img-src 'self' data:; font-src 'self'; manifest-src 'self'; "
+                         "img-src 'self' data: blob:; font-src 'self'; manifest-src 'self'; "
                          "connect-src 'self'");
     append_sources(out, frontend->tls != NULL, request->head->host);
     append_source(out, " wss://", request->head->host); /* behind a proxy with TLS */
