@@ -69,6 +69,7 @@ const timeline = new Timeline({
   // Where nobody asks who calls, nobody moderates.
   allows: (right) => (right !== 'moderate' || login.subject !== '') && conversations.allows(right, timeline.channelId),
   visibleFrom: () => conversations.visibleFrom,
+  channelOf: (channelId) => channels.get(channelId),
   onRead: (channelId, sequence) => {
     memory.setRead(channelId, sequence);
     marks.read(channelId, sequence);

@@ -292,7 +292,7 @@ export class Channels {
   #record(row) {
     const { channelId, topic = '', isPrivate = false, isDirect = false, memberCount = 0, memberIds = [] } = row;
     const name = titleOf(row, this.#person.name);
-    const channel = { channelId, name, topic, isPrivate, isDirect, memberCount, memberIds };
+    const channel = { channelId, name, topic, isPrivate, isDirect, memberCount, memberIds, firstSequence: Number(row.firstSequence ?? 1) };
     Object.assign(channel, { lastSequence: Number(row.lastSequence), unread: 0, mentions: 0, sweep: this.#sweep });
     channel.unread = this.#memory.unreadIn(channelId, channel.lastSequence);
     channel.sought = [name, ...(isPrivate ? memberIds : [channelId])].join('\n').toLowerCase();
@@ -312,8 +312,9 @@ export class Channels {
       } else {
         isRenamed ||= known.name !== channel.name;
         const lastSequence = Math.max(known.lastSequence, channel.lastSequence);
+        const firstSequence = Math.max(known.firstSequence, channel.firstSequence);
         const { name, sought, topic, memberCount } = channel;
-        Object.assign(known, { name, sought, topic, memberCount, lastSequence });
+        Object.assign(known, { name, sought, topic, memberCount, firstSequence, lastSequence });
       }
       this.#count(known ?? channel);
     }
@@ -328,6 +329,7 @@ export class Channels {
     for (const channel of channels) {
       const { channelId, lastSequence } = channel;
       this.#marks.read(channelId, lastSequence);
+      if (this.#memory.unreadMarkIn(channelId)) this.#memory.setUnreadMarkIn(channelId, undefined);
       if (channel.marks) channel.marks = { read: lastSequence, last: lastSequence, unread: 0, mentions: 0 };
     }
     this.#recountAll();
@@ -357,6 +359,7 @@ export class Channels {
     channel.unread = Math.max(0, this.#unreadIn(channel) - (isSending ? 1 : 0));
     const isNewest = channel.marks && this.#memory.markIn(channel.channelId) <= channel.marks.read;
     channel.mentions = isNewest ? Math.min(channel.marks.mentions, channel.unread) : 0;
+    channel.unread += this.#memory.unreadMarkIn(channel.channelId)?.count ?? 0;
     if (channel.isDirect) channel.mentions = channel.unread;
   }
 

@@ -1,6 +1,8 @@
 // Formats values for the page.
 import { cut, firstCharacter } from './text.js';
 
+export { explain } from './errors.js';
+
 const clock = new Intl.DateTimeFormat(undefined, { timeStyle: 'short' });
 const fullDate = new Intl.DateTimeFormat(undefined, { dateStyle: 'full', timeStyle: 'medium' });
 const thisYear = new Intl.DateTimeFormat(undefined, { weekday: 'long', day: 'numeric', month: 'long' });
@@ -74,27 +76,4 @@ export function slug(name) {
   const id = letters.replace(/[^\p{L}\p{N}\p{M}]+/gu, '-').replace(/(^|-)\p{M}+/gu, '$1');
   const whole = id.replace(/-{2,}/g, '-').replace(/^-/, '');
   return cut(whole, { charactersMax: SLUG_CHARACTERS_MAX, bytesMax: ID_BYTES_MAX }).replace(/-$/, '');
-}
-
-// Describes an error for the author of the message.
-export function explain(error) {
-  switch (error.reason) {
-    case 'NOT_CONNECTED': return 'no node could be reached';
-    case 'TIMEOUT': case 'CONNECTION_LOST': case 'COMMIT_UNKNOWN':
-      return 'no answer came, so it may or may not be stored';
-    case 'NO_QUORUM': return 'the cluster has no quorum';
-    case 'CURSOR_TRIMMED': return 'the oldest messages are not there any more';
-    case 'CHANNEL_NOT_FOUND': return 'there is no such channel';
-    case 'CHANNEL_DELETED': return 'the channel was deleted';
-    case 'REMOVED_FROM_CHANNEL': return 'you are no longer a member';
-    case 'TARGET_NOT_FOUND': return 'that message is not there any more';
-    case 'NOT_AUTHOR': return 'only its author may do that';
-    case 'PAYLOAD_TOO_LARGE': case 'FRAME_TOO_LARGE': return 'it is too long';
-    case 'OVERLOADED': case 'QUEUE_FULL': return 'the cluster is overloaded';
-    case 'DISK_FULL': return 'the disk of the cluster is full';
-    case 'CORRUPT': return 'what the disk has of it is damaged';
-    case 'CLUSTER_CHANGED': return 'the cluster is another one now';
-    case 'OTHER_NAME': return 'it was written under another name, before the login';
-    default: return error.message || 'it failed';
-  }
 }

@@ -16,8 +16,8 @@ const PROBLEMS = {
   USER_EXISTS: 'This username is taken. Choose another one.',
   INVITE_INVALID: 'This link has expired, was revoked or was already used. Ask an admin for a new one.',
   LAST_ADMIN: 'This is the last admin. Make somebody else an admin first.',
-  NOT_CONNECTED: 'No node could be reached. Try again in a moment.',
-  NO_QUORUM: 'The cluster has no quorum right now. Try again in a moment.',
+  NOT_CONNECTED: 'No server could be reached. Try again in a moment.',
+  NO_QUORUM: 'Too few servers are running (no quorum). Try again in a moment.',
 };
 
 /** @param {any} error */

@@ -11,7 +11,7 @@ const BASELINES_UNITS_MAX = 1000000; // UTF-16 units of JSON: over 20,000 ids as
 const OWN_MAX = 100; // messages of a channel
 const NODES_MAX = 16;
 const STORAGES = ['localStorage', 'sessionStorage'];
-const OF_CLUSTER = ['read', 'baselines', 'own', 'places', 'channel']; // keys that are meaningless in another one
+const OF_CLUSTER = ['read', 'baselines', 'own', 'places', 'unreadMarks', 'channel']; // keys that are meaningless in another one
 
 // Keys that say nothing about a user, and those of session.js.
 const IMPERSONAL = /^(theme|nodes|clusterId|clusterChanged|hasAccounts|session(\/.*)?|note\..*)$/;
@@ -292,6 +292,11 @@ export const memory = {
   // As readIn(), but only what was read here or on another device of the same name.
   markIn(channelId) { return mapOf('read')[keyOf(channelId)] ?? 0; },
 
+  // {sequence, count}: the user has marked that message, and `count` read ones from it on, as unread.
+  unreadMarkIn(channelId) { return mapOf('unreadMarks')[keyOf(channelId)]; },
+
+  setUnreadMarkIn(channelId, mark) { writeMap('unreadMarks', put(freshMap('unreadMarks'), channelId, mark)); },
+
   isMuted(channelId) { return mapOf('muted')[keyOf(channelId)] === true; },
 
   setMuted(channelId, isMuted) { writeMap('muted', put(freshMap('muted'), channelId, isMuted || undefined)); },
@@ -344,7 +349,7 @@ export const memory = {
     for (const storage of STORAGES) {
       for (const channelId of below(drafts, keysIn(storage)).filter(isLost)) writeKey(storage, drafts + channelId, undefined);
       if (isLost(read(storage, 'channel', ''))) write(storage, 'channel', undefined);
-      for (const name of ['read', 'baselines', 'own', 'places', 'muted']) {
+      for (const name of ['read', 'baselines', 'own', 'places', 'unreadMarks', 'muted']) {
         const entries = Object.entries(read(storage, name, {}));
         const kept = entries.filter(([key]) => !isLost(key.slice(1)));
         if (kept.length < entries.length) write(storage, name, Object.fromEntries(kept));

@@ -1,0 +1,63 @@
+// Describes errors in words for people. Status codes and reasons are for programs, and are never shown.
+
+const UNKNOWN_OUTCOME = 'no answer came, so it may or may not be stored';
+const NOT_ALLOWED = 'you do not have permission';
+const LOGIN_ENDED = 'your login has ended';
+
+/** @type {Record<string, string>} */
+const BY_REASON = {
+  NOT_CONNECTED: 'no server could be reached',
+  TIMEOUT: UNKNOWN_OUTCOME,
+  CONNECTION_LOST: UNKNOWN_OUTCOME,
+  COMMIT_UNKNOWN: UNKNOWN_OUTCOME,
+  NO_QUORUM: 'too few servers are running (no quorum)',
+  MEMBER_TOO_OLD: 'this works once all servers are upgraded',
+  CURSOR_TRIMMED: 'the oldest messages are not there any more',
+  CHANNEL_NOT_FOUND: 'there is no such channel',
+  CHANNEL_DELETED: 'the channel was deleted',
+  REMOVED_FROM_CHANNEL: 'you are no longer a member',
+  TARGET_NOT_FOUND: 'that message is not there any more',
+  NOT_AUTHOR: 'only its author may do that',
+  FORBIDDEN: NOT_ALLOWED,
+  PAYLOAD_TOO_LARGE: 'it is too long',
+  FRAME_TOO_LARGE: 'it is too long',
+  TOO_MANY_EDITS: 'that message cannot be edited again',
+  TOO_MANY_REACTIONS: 'that message cannot take more reactions',
+  OVERLOADED: 'the cluster is overloaded',
+  QUEUE_FULL: 'the cluster is overloaded',
+  DISK_FULL: 'the disk of the cluster is full',
+  CORRUPT: 'what the disk has of it is damaged',
+  CLUSTER_CHANGED: 'the cluster is another one now',
+  SEARCH_DISABLED: 'search is turned off on this server',
+  OTHER_NAME: 'it was written under another name, before the login',
+};
+
+/** @type {Record<number, string>} by gRPC status or JSON-RPC code */
+const BY_CODE = {
+  1: 'it was cancelled',
+  3: 'the server did not accept it',
+  4: UNKNOWN_OUTCOME,
+  5: 'it is not there any more',
+  6: 'it exists already',
+  7: NOT_ALLOWED,
+  8: 'a limit was reached',
+  10: UNKNOWN_OUTCOME,
+  12: 'this server is too old for that',
+  14: 'the server is unavailable right now',
+  16: LOGIN_ENDED,
+  [-32601]: 'this server is too old for that',
+};
+
+// With these, a node's message says which field or limit is meant.
+const DETAILED_CODES = [undefined, 3, 5, 6, 8, 9, 11];
+const CODE_IN_TEXT = /[A-Z]{2,}_[A-Z]{2,}|\b(?:UNAVAILABLE|UNAUTHENTICATED|UNIMPLEMENTED|INTERNAL|ABORTED|CANCELLED|UNKNOWN)\b|^[A-Z]+$/;
+
+/**
+ * Returns the end of a sentence, such as "Not sent: …".
+ * @param {{reason?: string, code?: number, message?: string}} error
+ */
+export function explain({ reason = '', code, message = '' }) {
+  if (Object.hasOwn(BY_REASON, reason)) return BY_REASON[reason];
+  if (message && DETAILED_CODES.includes(code) && !CODE_IN_TEXT.test(message)) return message;
+  return BY_CODE[code ?? 0] ?? 'something went wrong';
+}
