@@ -95,6 +95,7 @@ const BATCH_MESSAGES = 500;
 const BATCH_UNITS = 256 * 1024; // UTF-16 units of JSON
 const HEARTBEATS_MISSED = 2.5;
 const LATE_MS = 1000; // for frames that waited while the page was suspended
+const CERTIFICATE_CHOICE_MS = 60000; // the browser may ask the user
 const CLOSE_NORMAL = 1000;
 const CLOSE_GOING_AWAY = 1001;
 const CLOSE_OVERLOADED = 1013;
@@ -551,11 +552,23 @@ export class Client {
         this.#askForToken('TOKEN_EXPIRED');
         return;
       }
+      if (this.#openedAt === 0) this.#settleCertificate(this.#nodes[this.#position]);
       this.#lost({ avoid: [CLOSE_GOING_AWAY, CLOSE_OVERLOADED].includes(event.code) });
     };
     socket.onerror = () => {}; // a close follows
     this.#watchTimer = setTimeout(
       () => this.#lost({ avoid: true }), this.#options.connectTimeoutMs);
+  }
+
+  // A node with tls.client_ca_file asks for a client certificate. Chromium cancels a WebSocket rather than
+  // choose one, but reuses the choice (also "none") that it made for a request with credentials.
+  #settleCertificate(node) {
+    if (!globalThis.location || !node.url.startsWith('wss:') || node.isSettling) return;
+    node.isSettling = true;
+    const signal = AbortSignal.timeout(CERTIFICATE_CHOICE_MS);
+    fetch(new URL('health', node.url.replace('wss:', 'https:')), { mode: 'no-cors', credentials: 'include', cache: 'no-store', signal })
+      .catch(() => {}) // only the handshake matters
+      .finally(() => { node.isSettling = false; });
   }
 
   // The close event of a dead peer may take minutes, so the socket is abandoned.
