@@ -6,9 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import axe from 'axe-core';
-import { Cluster, until } from '../integration/lib/cluster.mjs';
+import { until } from '../integration/lib/cluster.mjs';
 import { Issuer } from '../integration/lib/tokens.mjs';
 import { assertNoComplaints, launch, shot } from './lib/browser.mjs';
+import { Shipped } from './lib/shipped.mjs';
 
 const TIMEOUT = { timeout: 300000 };
 const PATIENCE = { timeout: 30000 };
@@ -23,7 +24,7 @@ before(async () => {
   browser = await launch();
   const dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
   issuer = new Issuer(dir);
-  cluster = await Cluster.start({
+  cluster = await Shipped.start({
     dir,
     size: 1,
     extra: `auth:

@@ -3,9 +3,10 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { WebSocket } from 'ws';
-import { Cluster, until } from '../integration/lib/cluster.mjs';
+import { until } from '../integration/lib/cluster.mjs';
 import { connect } from '../../web/raftogram.js';
 import { assertNoComplaints, launch, say, shot, texts, visit } from './lib/browser.mjs';
+import { Shipped } from './lib/shipped.mjs';
 
 const TIMEOUT = { timeout: 300000 };
 const PATIENCE = { timeout: 30000 };
@@ -16,7 +17,7 @@ let open; // pages and clients to close
 before(async () => { browser = await launch(); });
 after(async () => { await browser?.close(); });
 beforeEach(async () => {
-  cluster = await Cluster.start();
+  cluster = await Shipped.start();
   open = { pages: [], clients: [] };
 });
 afterEach(async () => {

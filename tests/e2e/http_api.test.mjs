@@ -5,9 +5,10 @@ import { createServer } from 'node:http';
 import { extname, join, normalize } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { BUILD, Cluster, freePorts, until } from '../integration/lib/cluster.mjs';
+import { BUILD, freePorts, until } from '../integration/lib/cluster.mjs';
 import { call } from '../integration/lib/http.mjs';
 import { launch } from './lib/browser.mjs';
+import { Shipped } from './lib/shipped.mjs';
 
 const MODULES = fileURLToPath(new URL('node_modules', import.meta.url));
 const IMPORTS = Object.fromEntries(['@connectrpc/connect', '@connectrpc/connect-web', '@bufbuild/protobuf'].flatMap((name) =>
@@ -43,7 +44,7 @@ describe('a page of another site', () => {
     const [port, other] = await freePorts(2);
     const servers = [await site(port), await site(other)];
     server = { close: () => servers.forEach((one) => { one.closeAllConnections(); one.close(); }) };
-    cluster = await Cluster.start({ extra: `http: {allowed_origins: ["http://localhost:${port}"]}` });
+    cluster = await Shipped.start({ extra: `http: {allowed_origins: ["http://localhost:${port}"]}` });
     for (const channelId of ['a', 'b']) {
       await until('the channel', async () => (await call(await cluster.leader(), 'Messenger/CreateChannel', { channelId })).status === 200);
     }

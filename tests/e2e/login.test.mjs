@@ -5,13 +5,12 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { Authority } from '../integration/lib/certificates.mjs';
-import { Cluster, until } from '../integration/lib/cluster.mjs';
-import { grpc } from '../integration/lib/messenger.mjs';
+import { until } from '../integration/lib/cluster.mjs';
 import { inSeconds, Issuer } from '../integration/lib/tokens.mjs';
 import { findings } from './lib/axe.mjs';
 import { launch, say } from './lib/browser.mjs';
 import { waitForText } from './lib/people.mjs';
+import { Shipped } from './lib/shipped.mjs';
 
 const SKEW_S = 30;
 
@@ -28,17 +27,10 @@ describe('logging in', () => {
     const dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
     issuer = new Issuer(dir);
     scheme = isTls ? 'https' : 'http';
-    let credentials;
-    if (isTls) {
-      const authority = new Authority(dir);
-      const { cert, key } = authority.issue('server', 'DNS:localhost,IP:127.0.0.1', { usage: 'serverAuth' });
-      credentials = grpc.credentials.createSsl(authority.pem);
-      more += `tls: {cert_file: ${cert}, key_file: ${key}}\n`;
-    }
-    return Cluster.start({
+    return Shipped.start({
       dir,
       size,
-      credentials,
+      kind: isTls ? 'secure' : 'local',
       extra: `auth:
   mode: required
   jwt: {keys_dir: ${issuer.dir}}

@@ -4,13 +4,14 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Cluster, until } from '../integration/lib/cluster.mjs';
+import { until } from '../integration/lib/cluster.mjs';
 import { exchange } from '../integration/lib/http.mjs';
 import { RECIPES, startBehind } from '../integration/lib/recipes.mjs';
 import { OPS, writeUsers } from '../integration/lib/tokens.mjs';
 import { assertNoComplaints, launch, say, visit } from './lib/browser.mjs';
 import { CLIENT, OpenIdProvider } from './lib/openid_provider.mjs';
 import { waitForText } from './lib/people.mjs';
+import { Shipped } from './lib/shipped.mjs';
 
 const OPTIONS = { timeout: 120000 };
 const metadata = { authorization: OPS };
@@ -46,7 +47,7 @@ function authSection(dir) {
 
 before(async () => {
   provider = await OpenIdProvider.start(people);
-  cluster = await Cluster.create({ dir: scratch(), metadata });
+  cluster = await Shipped.create({ dir: scratch(), metadata });
   publicUrl = `http://${cluster.nodes[0].http}/`;
   provider.register(publicUrl);
   cluster.extra = `http: {public_url: "${publicUrl}"}\n${authSection(cluster.dir)}`;

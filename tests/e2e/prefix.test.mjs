@@ -1,13 +1,13 @@
 // The page behind a proxy that serves it under a path prefix.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Cluster } from '../integration/lib/cluster.mjs';
 import { assertNoComplaints, launch, say, visit } from './lib/browser.mjs';
 import { waitForText } from './lib/people.mjs';
 import { startProxy } from './lib/prefix_proxy.mjs';
+import { Shipped } from './lib/shipped.mjs';
 
 test('the page loads and chats under a path prefix', { timeout: 120000 }, async (t) => {
-  const cluster = await Cluster.start({ size: 1 });
+  const cluster = await Shipped.start({ size: 1 });
   const browser = await launch();
   t.after(async () => {
     await browser.close();

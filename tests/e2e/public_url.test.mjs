@@ -1,12 +1,12 @@
 // The page at an http.public_url without TLS or a path, where nothing else gives the proxy away.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Cluster } from '../integration/lib/cluster.mjs';
 import { assertNoComplaints, launch, visit } from './lib/browser.mjs';
 import { waitForLeader } from './lib/people.mjs';
+import { Shipped } from './lib/shipped.mjs';
 
 test('at the public URL the page dials no other node; at a node it does', { timeout: 120000 }, async (t) => {
-  const cluster = await Cluster.create();
+  const cluster = await Shipped.create();
   const [first] = cluster.nodes;
   const publicHost = first.http.replace('127.0.0.1', 'chat.example');
   cluster.extra = `http: {public_url: "http://${publicHost}"}`;

@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { WebSocket } from 'ws';
-import { Cluster } from '../integration/lib/cluster.mjs';
 import { connect } from '../../web/raftogram.js';
 import { findings } from './lib/axe.mjs';
 import { assertNoComplaints, launch, say, shot, visit } from './lib/browser.mjs';
 import { DIALOGS, fillScene } from './lib/scene.mjs';
+import { Shipped } from './lib/shipped.mjs';
 
 const TIMEOUT = { timeout: 400000 };
 const PATIENCE = { timeout: 60000 };
@@ -18,7 +18,7 @@ let pages;
 
 before(async () => {
   browser = await launch();
-  cluster = await Cluster.start();
+  cluster = await Shipped.start();
   client = connect(cluster.nodes.map((node) => `http://${node.http}`), { WebSocket });
 });
 after(async () => {

@@ -28,6 +28,7 @@ export function launch(...more) {
     executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
     args: ['--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking',
       '--disable-component-update', '--disable-sync', '--disable-dev-shm-usage', '--disable-software-rasterizer',
+      '--in-process-gpu', '--enable-features=CDPScreenshotNewSurface,NetworkServiceInProcess2',
       `--disable-features=${[...PLAYWRIGHT_DISABLED, ...UNUSED]}`, ...more],
   });
 }

@@ -1,32 +1,18 @@
-// A cluster with accounts and the roles that `./do run --team` and `raftogramctl init` configure.
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+// The cluster of `./do run --team`, and people with accounts on it.
 import WebSocket from 'ws';
 import { connect } from '../../../web/raftogram.js';
-import { Cluster, until } from '../../integration/lib/cluster.mjs';
+import { Shipped } from './shipped.mjs';
 
-export const SETUP_CODE = 'a setup+code&with=signs/in it';
+export { SETUP_CODE } from './shipped.mjs';
 export const PASSWORD = 'correct horse battery';
-
-const ROLES = readFileSync(new URL('../../../conf/roles.yaml', import.meta.url), 'utf8');
 
 export class Team {
   clients = [];
 
-  static async start(size) {
+  static async start(size, options = {}) {
     const team = new Team();
-    const dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
-    writeFileSync(join(dir, 'setup-code'), SETUP_CODE, { mode: 0o600 });
-    team.cluster = await Cluster.create({
-      dir,
-      size,
-      extra: `auth:\n  mode: required\n  accounts: {enabled: true, setup_code_file: ${dir}/setup-code}\n  roles:\n${ROLES.replace(/^/gm, '    ')}`,
-    });
-    team.cluster.startAll();
-    team.url = `http://${team.cluster.nodes[0].http}/`;
-    await Promise.all(team.cluster.nodes.map(({ http }) =>
-      until('a ready node', () => fetch(`http://${http}/readyz`).then(({ ok }) => ok, () => false))));
+    team.cluster = await Shipped.start({ kind: 'team', size, ...options });
+    team.url = team.cluster.urlOf(team.cluster.nodes[0]);
     return team;
   }
 
