@@ -45,8 +45,10 @@ void ws_append_hello(const struct client_host *host, struct buf *out)
     append_member(out, "clusterId", node.cluster_id);
     buf_append_byte(out, ',');
     append_member(out, "version", RAFTOGRAM_VERSION);
-    buf_printf(out, ",\"heartbeatMs\":%u,\"maxPayloadBytes\":%u,\"maxFrameBytes\":%u,\"peers\":[",
+    buf_printf(out, ",\"heartbeatMs\":%u,\"maxPayloadBytes\":%u,\"maxFrameBytes\":%u",
                options->heartbeat_ms, options->max_payload_bytes, options->max_frame_bytes);
+    buf_printf(out, ",\"maxFileBytes\":%llu,\"peers\":[",
+               (unsigned long long)options->max_file_bytes);
     for (size_t i = 0; i < node.member_count; i++) {
         buf_append_text(out, i == 0 ? "{" : ",{");
         append_member(out, "nodeId", node.members[i].node_id);

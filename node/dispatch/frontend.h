@@ -35,6 +35,7 @@ struct frontend_options {
     uint32_t http_threads; /* event loops of the HTTP port, at most 64; 0: chosen from the CPUs */
     uint32_t max_payload_bytes;
     uint32_t max_frame_bytes;
+    uint64_t max_file_bytes;   /* 0: files are off */
     uint32_t max_header_bytes; /* of an HTTP request */
     uint32_t idle_timeout_ms;  /* between two HTTP requests */
     uint32_t max_connections;
