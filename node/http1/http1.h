@@ -1,18 +1,22 @@
 /* HTTP/1.1 as a protocol of node/net: it reads one request at a time, frames the response, and
  * keeps the deadlines and the memory charges of both. Everything runs on the connection's loop.
  *
- * Reading order: server.c, response.c; http_filter.c, http_head.c and http_body.c parse. */
+ * Reading order: server.c, response.c; http_filter.c, http_head.c, http_body.c and http_range.c
+ * parse. */
 #ifndef RAFTOGRAM_HTTP1_HTTP1_H
 #define RAFTOGRAM_HTTP1_HTTP1_H
 
 #include "http1/http_filter.h"
 #include "net/net.h"
 
+#define HTTP1_STREAMED SIZE_MAX
+
 struct http1;
 
 struct http1_handler {
     /* The head of a request was read, and is not refused. Returns how many bytes of a body it
-     * accepts; 0: the request is served without its body. */
+     * accepts; 0: the request is served without its body; HTTP1_STREAMED: it is served at once, and
+     * its body waits for http1_read_body(). */
     size_t (*head)(struct http1 *http);
     /* filter.head is a whole request, or has the status of a refusal. The handler calls
      * http1_respond() or http1_defer(), or upgrades the connection with net_attach(). */
@@ -41,6 +45,11 @@ struct http1_responder {
     void (*gone)(struct http1_responder *responder);
     /* The port drains: a stream is to end. NULL for what ends by itself. */
     void (*drain)(struct http1_responder *responder);
+    /* Only for http1_read_body(). Returns how much of the data it has taken. The rest is offered
+     * again after http1_resume_body(). */
+    size_t (*body)(struct http1_responder *responder, struct bytes data);
+    /* Follows the last `body`. `error` is NULL if the body is whole. */
+    void (*body_end)(struct http1_responder *responder, const char *error);
 };
 
 /* One connection. Embedded in the handler's object. */
@@ -53,6 +62,9 @@ struct http1 {
     size_t body_bytes;
     bool is_busy;       /* from a whole request to the end of its response */
     bool is_arriving;   /* the deadline is that of a request that has begun */
+    bool is_reading;    /* the responder takes the body */
+    bool owes_continue; /* the client waits for 100 before it sends the body */
+    bool is_chunked;    /* the response is */
     bool is_written;    /* the whole response is queued */
     bool is_last;       /* the connection ends with it */
     bool is_input_lost; /* so it does if input behind a stream was dropped */
@@ -61,9 +73,10 @@ struct http1 {
 struct http1_response {
     int status;
     const char *content_type;
-    struct bytes fields; /* further headers, each a whole line with CR LF */
-    struct bytes body;   /* must stay valid until `done` */
-    bool is_stream;      /* the body follows by http1_send() */
+    struct bytes fields;   /* further headers, each a whole line with CR LF */
+    struct bytes body;     /* must stay valid until `done` */
+    bool is_stream;        /* the body follows by http1_send() */
+    uint64_t stream_bytes; /* its Content-Length; 0: unknown */
     bool is_last;
     bool has_upgrade; /* `fields` have an Upgrade header */
 };
@@ -74,6 +87,11 @@ void http1_open(struct http1 *http, const struct http1_server *server, struct ne
 void http1_drop_body(struct http1 *http);
 /* Leaves the request to `responder`, which has until `due_ns`. May be repeated with a new time. */
 void http1_defer(struct http1 *http, struct http1_responder *responder, uint64_t due_ns);
+/* As http1_defer() without a deadline, and passes a streamed body to the responder. `body_end` may
+ * run inside this call, without an error. The responder may respond before the body has ended. */
+void http1_read_body(struct http1 *http, struct http1_responder *responder);
+/* Asks for more of the body. The first call answers Expect: 100-continue. */
+void http1_resume_body(struct http1 *http);
 /* To be called after a deferred request was upgraded with net_attach(). Ends as if the connection
  * were gone, and lets the new protocol have the remaining input. */
 void http1_detach(struct http1 *http);

@@ -87,6 +87,7 @@ static void await_head(struct http_filter *filter)
     buf_finish(&filter->text);
     http_filter_drop_content(filter);
     filter->is_gathered = false;
+    filter->is_streamed = false;
     filter->end = (struct http_head_end){0};
     filter->state = HTTP_FILTER_HEAD;
 }
@@ -141,6 +142,36 @@ static size_t gather(struct http_filter *filter, struct bytes in)
     return taken;
 }
 
+void http_filter_stream(struct http_filter *filter)
+{
+    CHECK(filter->state == HTTP_FILTER_REQUEST);
+    CHECK(!filter->is_gathered);
+    filter->is_streamed = true;
+    http_body_begin(&filter->body, &filter->head);
+}
+
+size_t http_filter_pour(struct http_filter *filter, struct bytes in,
+                        size_t (*write)(void *context, struct bytes data), void *context)
+{
+    CHECK(filter->is_streamed);
+    struct http_body *body = &filter->body;
+    size_t taken = 0;
+    while (taken < in.size && body->state != HTTP_BODY_DONE && body->state != HTTP_BODY_FAULTY) {
+        const struct http_body before = *body;
+        struct bytes rest = {(const char *)in.data + taken, in.size - taken};
+        struct bytes data;
+        size_t count = http_body_follow(body, rest, &data);
+        size_t left = data.size > 0 ? data.size - write(context, data) : 0;
+        if (left > 0) {
+            /* The data ends what was followed. Goes back, and follows only what was taken. */
+            *body = before;
+            return taken + http_body_follow(body, (struct bytes){rest.data, count - left}, &data);
+        }
+        taken += count;
+    }
+    return taken;
+}
+
 /* ---- a body that is not ---- */
 
 static size_t skip(struct http_filter *filter, struct bytes in)
@@ -189,6 +220,9 @@ bool http_filter_is_last(const struct http_filter *filter)
     if (filter->is_gathered) {
         return false;
     }
+    if (filter->is_streamed) {
+        return filter->body.state != HTTP_BODY_DONE;
+    }
     /* Only the client knows whether it sends the body that waited for 100. */
     return head->expects_continue || head->body_size > HTTP_SKIPPED_BYTES_MAX;
 }
@@ -197,7 +231,7 @@ void http_filter_next(struct http_filter *filter)
 {
     CHECK(filter->state == HTTP_FILTER_REQUEST);
     struct http_body body = {.state = HTTP_BODY_DONE};
-    if (!filter->is_gathered) {
+    if (!filter->is_gathered && !filter->is_streamed) {
         http_body_begin(&body, &filter->head);
     }
     await_head(filter);

@@ -1,5 +1,5 @@
 /* Cuts the bytes of a connection into requests. Pure. A body is dropped, unless
- * http_filter_gather() asks for it before the request is answered. */
+ * http_filter_gather() or http_filter_stream() asks for it before the request is answered. */
 #ifndef RAFTOGRAM_HTTP_HTTP_FILTER_H
 #define RAFTOGRAM_HTTP_HTTP_FILTER_H
 
@@ -25,6 +25,7 @@ struct http_filter {
     struct http_body body;
     bool is_gathered;   /* the body of the present request was asked for, also if it was refused */
     struct buf content; /* received part of it */
+    bool is_streamed;   /* the body is left to http_filter_pour() */
 };
 
 void http_filter_init(struct http_filter *filter);
@@ -35,6 +36,13 @@ bool http_filter_has_begun(const struct http_filter *filter);
 /* Gathers the body of the present request, of at most `bytes_max` bytes, before the request is
  * answered. */
 void http_filter_gather(struct http_filter *filter, size_t bytes_max);
+/* Leaves the body of the present request to http_filter_pour(). Unless that reaches its end, the
+ * request is the connection's last. */
+void http_filter_stream(struct http_filter *filter);
+/* Passes the data of a streamed body to `write`, which returns how much it has taken. Stops if that
+ * is not all, and when body.state is done or faulty. Returns how many bytes of `in` were taken. */
+size_t http_filter_pour(struct http_filter *filter, struct bytes in,
+                        size_t (*write)(void *context, struct bytes data), void *context);
 /* Frees the gathered body. */
 void http_filter_drop_content(struct http_filter *filter);
 /* Takes bytes up to the end of the head of the next request. Returns how many were taken; 0 while a

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <time.h>
 
@@ -14,6 +15,7 @@ static const char *reason_of(int status)
     } reasons[] = {
         {200, "OK"},
         {204, "No Content"},
+        {206, "Partial Content"},
         {302, "Found"},
         {304, "Not Modified"},
         {400, "Bad Request"},
@@ -27,6 +29,7 @@ static const char *reason_of(int status)
         {413, "Content Too Large"},
         {414, "URI Too Long"},
         {415, "Unsupported Media Type"},
+        {416, "Range Not Satisfiable"},
         {417, "Expectation Failed"},
         {421, "Misdirected Request"},
         {426, "Upgrade Required"},
@@ -62,11 +65,6 @@ void http1_append_date(struct buf *out)
     }
 }
 
-static bool is_chunked(const struct http1 *http)
-{
-    return http->filter.head.minor > 0;
-}
-
 static void append_head(const struct http1 *http, const struct http1_response *response,
                         struct buf *out)
 {
@@ -76,7 +74,9 @@ static void append_head(const struct http1 *http, const struct http1_response *r
         buf_printf(out, "content-type: %s\r\n", response->content_type);
         if (!response->is_stream) {
             buf_printf(out, "content-length: %zu\r\n", response->body.size);
-        } else if (is_chunked(http)) {
+        } else if (response->stream_bytes > 0) {
+            buf_printf(out, "content-length: %" PRIu64 "\r\n", response->stream_bytes);
+        } else if (http->is_chunked) {
             buf_append_text(out, "transfer-encoding: chunked\r\n");
         }
     }
@@ -101,9 +101,11 @@ static void note_written(struct http1 *http)
 void http1_respond(struct http1 *http, const struct http1_response *response)
 {
     bool is_head = http->filter.head.method == HTTP_METHOD_HEAD;
+    bool is_unsized = response->is_stream && response->stream_bytes == 0;
+    http->is_reading = false;
+    http->is_chunked = is_unsized && http->filter.head.minor > 0;
     http->is_last = response->is_last || !net_admit(http->net) ||
-                    http_filter_is_last(&http->filter) ||
-                    (response->is_stream && !is_chunked(http));
+                    http_filter_is_last(&http->filter) || (is_unsized && !http->is_chunked);
     struct buf head = {0};
     append_head(http, response, &head);
     if (buf_failed(&head)) {
@@ -122,17 +124,17 @@ void http1_respond(struct http1 *http, const struct http1_response *response)
 void http1_send(struct http1 *http, struct bytes text, struct bytes lent)
 {
     char size[24] = "";
-    if (is_chunked(http)) {
+    if (http->is_chunked) {
         snprintf(size, sizeof(size), "%zx\r\n", text.size + lent.size);
     }
     net_write(http->net, bytes_of_text(size));
     net_write(http->net, text);
     net_lend(http->net, lent);
-    net_write(http->net, bytes_of_text(is_chunked(http) ? "\r\n" : ""));
+    net_write(http->net, bytes_of_text(http->is_chunked ? "\r\n" : ""));
 }
 
 void http1_end_stream(struct http1 *http)
 {
-    net_write(http->net, bytes_of_text(is_chunked(http) ? "0\r\n\r\n" : ""));
+    net_write(http->net, bytes_of_text(http->is_chunked ? "0\r\n\r\n" : ""));
     note_written(http);
 }

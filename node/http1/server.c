@@ -1,10 +1,13 @@
 /* From the bytes of a connection to its requests, and from the end of a response to the next. */
 #include "http1/http1.h"
 
+#include "base/check.h"
 #include "base/clock.h"
 
 #define REQUEST_NS (10 * NS_PER_S) /* from the first byte of a request, or of the connection */
 #define STALL_MS 60000             /* of a response without progress */
+#define UNREAD_BODY_MS 300000      /* how long the rest of a refused streamed body is discarded */
+#define CONTINUE "HTTP/1.1 100 Continue\r\n\r\n"
 #define READ_BYTES 16384
 /* These always fit, so that probes are served. */
 #define UNCHARGED_HEAD_BYTES 1024u
@@ -59,6 +62,52 @@ static void charge_request(struct http1 *http)
     }
 }
 
+/* ---- streamed bodies ---- */
+
+static void end_body(struct http1 *http, const char *error)
+{
+    http->is_reading = false;
+    http->owes_continue = false;
+    http->responder->body_end(http->responder, error);
+}
+
+static size_t write_body(void *context, struct bytes data)
+{
+    struct http1_responder *responder = context;
+    return responder->body(responder, data);
+}
+
+static size_t pour(struct http1 *http, struct bytes bytes)
+{
+    size_t taken = http_filter_pour(&http->filter, bytes, write_body, http->responder);
+    if (http->filter.body.state == HTTP_BODY_DONE) {
+        end_body(http, NULL);
+    } else if (http->filter.body.state == HTTP_BODY_FAULTY) {
+        end_body(http, "a chunk of the body is malformed");
+    }
+    return taken;
+}
+
+void http1_read_body(struct http1 *http, struct http1_responder *responder)
+{
+    CHECK(http->filter.is_streamed);
+    http1_defer(http, responder, NET_NEVER);
+    http->is_reading = true;
+    net_resume(http->net); /* input may have waited for a login */
+    if (http->filter.body.state == HTTP_BODY_DONE) {
+        end_body(http, NULL);
+    }
+}
+
+void http1_resume_body(struct http1 *http)
+{
+    if (http->owes_continue) {
+        http->owes_continue = false;
+        net_write(http->net, bytes_of_text(CONTINUE));
+    }
+    net_resume(http->net);
+}
+
 /* ---- requests ---- */
 
 static void ask_for_body(struct http1 *http)
@@ -68,8 +117,13 @@ static void ask_for_body(struct http1 *http)
     if (bytes_max == 0) {
         return;
     }
+    if (bytes_max == HTTP1_STREAMED) {
+        http->owes_continue = head->expects_continue;
+        http_filter_stream(&http->filter);
+        return;
+    }
     if (head->expects_continue && head->body_size <= bytes_max) {
-        net_write(http->net, bytes_of_text("HTTP/1.1 100 Continue\r\n\r\n"));
+        net_write(http->net, bytes_of_text(CONTINUE));
     }
     http_filter_gather(&http->filter, bytes_max);
 }
@@ -103,6 +157,9 @@ static size_t on_data(void *state, struct bytes bytes)
         if (filter->state == HTTP_FILTER_REQUEST) {
             serve(http);
         }
+    }
+    if (http->is_reading) {
+        taken += pour(http, (struct bytes){(const char *)bytes.data + taken, bytes.size - taken});
     }
     if (!http->is_busy) {
         /* It may be evicted, but after those that have been silent for longer. */
@@ -155,6 +212,9 @@ static void complete(struct http1 *http)
     http->server->handler->done(http);
     drop_charges(http);
     if (http->is_last || http->is_input_lost) {
+        if (http->filter.is_streamed) {
+            net_extend_linger(http->net, UNREAD_BODY_MS);
+        }
         net_finish(http->net);
         return;
     }
@@ -180,6 +240,8 @@ static void on_ended(void *state, bool has_input)
     struct http1 *http = state;
     if (is_streaming(http)) {
         net_close(http->net);
+    } else if (http->is_reading && !has_input) {
+        end_body(http, "the request ended before the end of its body");
     } else if (!http->is_busy && !has_input) {
         net_finish(http->net);
     }

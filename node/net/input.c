@@ -1,6 +1,8 @@
 /* Reads from a connection, once in an iteration, and keeps what its protocol leaves. */
 #include "net/net_internal.h"
 
+#include "base/clock.h"
+
 #include <errno.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -74,6 +76,11 @@ static ssize_t receive(struct net_connection *connection, uint8_t *data, size_t 
     return filled > 0 ? (ssize_t)filled : count;
 }
 
+void net_extend_linger(struct net_connection *connection, uint32_t ms)
+{
+    connection->linger_end_ns = connection->loop->now_ns + ms * NS_PER_MS;
+}
+
 static void read_socket(struct net_connection *connection)
 {
     struct net_loop *loop = connection->loop;
@@ -84,6 +91,9 @@ static void read_socket(struct net_connection *connection)
     }
     bool has_more = false;
     ssize_t count = receive(connection, loop->scratch, size, &has_more);
+    if (count > 0 && connection->protocol == NULL && loop->now_ns < connection->linger_end_ns) {
+        net_set_deadline(connection, loop->now_ns + NET_LINGER_NS);
+    }
     if (count > 0) {
         size_t taken =
             connection->input.size == 0 ? offer(connection, loop->scratch, (size_t)count) : 0;

@@ -136,6 +136,9 @@ void net_close(struct net_connection *connection);
 /* Closes the connection after its output. Input is discarded for a few more seconds, since the
  * kernel would answer it with a reset, and the client might lose the output. */
 void net_finish(struct net_connection *connection);
+/* Lets net_finish() discard input for up to `ms` from now, as long as it keeps coming: many clients
+ * read nothing before they have sent all of a large request. */
+void net_extend_linger(struct net_connection *connection, uint32_t ms);
 bool net_is_closed(const struct net_connection *connection);
 
 /* ---- admission: crowd.c ---- */
@@ -223,6 +226,7 @@ enum net_arriving {
     NET_HEADS,
     NET_BODIES,
     NET_MESSAGES,
+    NET_UPLOADS,
     NET_ARRIVING_KINDS,
 };
 

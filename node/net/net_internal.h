@@ -23,6 +23,9 @@ struct net_listener {
     void (*open)(void *context, struct net_connection *connection);
 };
 
+/* How long a finished connection waits for input or for its end. */
+#define NET_LINGER_NS (5 * NS_PER_S)
+
 struct net_connection {
     ev_io watcher;
     struct net_timer deadline;
@@ -46,8 +49,9 @@ struct net_connection {
     struct net_chunk *first;
     struct net_chunk *last;
     size_t unsent_bytes;
-    size_t queued_bytes;  /* since the queue was empty: what was lent is held until then */
-    uint64_t progress_ns; /* when the socket last took bytes, or began to refuse them */
+    size_t queued_bytes;    /* since the queue was empty: what was lent is held until then */
+    uint64_t progress_ns;   /* when the socket last took bytes, or began to refuse them */
+    uint64_t linger_end_ns; /* see net_extend_linger() */
     /* Set on arrival. */
     uint64_t born_ns;
     uint32_t address_hash;

@@ -16,7 +16,6 @@
 #define LENT_BYTES_MIN 2048 /* smaller parts are cheaper to copy */
 #define PARTS_MAX 8
 #define RECORD_BYTES 16384 /* of TLS */
-#define LINGER_NS (5 * NS_PER_S)
 /* While memory is short, a client that takes nothing of so many bytes for so long is closed. */
 #define STALLED_BYTES_MIN 16384
 #define STALLED_NS (10 * NS_PER_S)
@@ -244,7 +243,7 @@ static void linger(struct net_connection *connection)
     protocol->closed(connection->state);
     net_mute(connection);
     net_set_idle(connection, true);
-    net_set_deadline(connection, connection->loop->now_ns + LINGER_NS);
+    net_set_deadline(connection, connection->loop->now_ns + NET_LINGER_NS);
     net_resume(connection);
 }
 
