@@ -97,7 +97,7 @@ const outbox = new Outbox({
   onStored: (channelId) => channels.recount(channelId),
   onRefused: ({ kind }, error) => { if (kind) changeFailed(kind, error); },
 });
-const outboxView = new OutboxView({ outbox, clusterState });
+const outboxView = new OutboxView({ outbox, clusterState, onRewrite: (entry) => composer.rewrite(entry) });
 const channels = new Channels({
   client,
   memory,
@@ -128,7 +128,7 @@ const channelDialog = new ChannelDialog({
     goTo(channel.channelId);
   },
 });
-new Suggestions({ channels, conversations, person }); // eslint-disable-line no-new
+new Suggestions({ client, channels, conversations, person, channelId: () => timeline.channelId }); // eslint-disable-line no-new
 const channelSettings = new ChannelSettings({
   client,
   allows: (right, channelId) => conversations.allows(right, channelId),
@@ -149,6 +149,7 @@ const composer = new Composer({
   onType: () => people.type(),
   onDraft: () => keepingChanged(),
   lastOwn: () => timeline.lastOwn,
+  viewOf: (sequence) => timeline.viewOf(sequence),
 });
 new MessageActions({ timeline, composer, change }); // eslint-disable-line no-new
 const panel = new ClusterPanel({ client, getToken: login.getPeerToken });

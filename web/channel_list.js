@@ -144,7 +144,7 @@ export class ChannelList {
     setText(label, name || channelId);
     showCount(mark, unread, unread > UNREAD_MAX ? `${UNREAD_MAX}+` : String(unread), plural(unread, 'unread message'));
     showCount(mentionMark, isDirect ? 0 : mentions, '@', plural(mentions, 'mention'));
-    draft.hidden = isCurrent || this.#memory.draftIn(channelId) === '';
+    draft.hidden = isCurrent || (this.#memory.draftIn(channelId) === '' && !this.#memory.workIn(channelId));
     link.title = isPrivate ? name : name && channelId;
     link.classList.toggle('has-unread', unread > 0);
     link.classList.toggle('is-muted', this.#memory.isMuted(channelId));

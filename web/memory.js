@@ -25,7 +25,9 @@ let subject = readKey('sessionStorage', 'subject', '');
 const scoped = (name) => (subject ? `@${encodeURIComponent(subject)}/${name}` : name);
 const nameOf = (key) => key.replace(/^@[^/]*\//, '');
 const isDraft = (name) => name.startsWith('draft.');
-const isPersonal = (name) => isDraft(name) || name === 'muted' || OF_CLUSTER.includes(name);
+const isWork = (name) => name.startsWith('work.');
+const isUnfinished = (name) => isDraft(name) || isWork(name);
+const isPersonal = (name) => isUnfinished(name) || name === 'muted' || OF_CLUSTER.includes(name);
 
 const read = (storage, name, fallback) => readKey(storage, isPersonal(name) ? scoped(name) : name, fallback);
 const write = (storage, name, value) => writeKey(storage, isPersonal(name) ? scoped(name) : name, value);
@@ -141,7 +143,7 @@ globalThis.addEventListener('storage', ({ key }) => {
 // The draft of a tab that ends is left to the next one, unless another tab has left one there.
 globalThis.addEventListener('pagehide', () => {
   for (const key of keysIn('sessionStorage')) {
-    if (isDraft(nameOf(key)) && !readKey('localStorage', key)) writeKey('localStorage', key, readKey('sessionStorage', key));
+    if (isUnfinished(nameOf(key)) && !readKey('localStorage', key)) writeKey('localStorage', key, readKey('sessionStorage', key));
   }
 });
 
@@ -343,11 +345,25 @@ export const memory = {
     write('sessionStorage', key, text || undefined);
   },
 
+  // What the message box keeps beside the draft, such as the target of a reply. It is stored like a draft.
+  workIn(channelId) {
+    const key = `work.${channelId}`;
+    return read('sessionStorage', key, null) ?? read('localStorage', key, null);
+  },
+
+  setWorkIn(channelId, work) {
+    const key = `work.${channelId}`;
+    const isOfOther = !work && JSON.stringify(read('localStorage', key, null)) !== JSON.stringify(this.workIn(channelId));
+    if (!isOfOther) write('localStorage', key, work);
+    write('sessionStorage', key, work);
+  },
+
   // Erases the drafts, positions and settings of the channels for whose id `isLost` is true.
   forgetChannels(isLost) {
-    const drafts = scoped('draft.');
     for (const storage of STORAGES) {
-      for (const channelId of below(drafts, keysIn(storage)).filter(isLost)) writeKey(storage, drafts + channelId, undefined);
+      for (const prefix of ['draft.', 'work.'].map(scoped)) {
+        for (const channelId of below(prefix, keysIn(storage)).filter(isLost)) writeKey(storage, prefix + channelId, undefined);
+      }
       if (isLost(read(storage, 'channel', ''))) write(storage, 'channel', undefined);
       for (const name of ['read', 'baselines', 'own', 'places', 'unreadMarks', 'muted']) {
         const entries = Object.entries(read(storage, name, {}));
@@ -360,6 +376,6 @@ export const memory = {
 
   // Returns whether there are drafts that are lost with the page.
   get hasUnstoredDrafts() {
-    return below('localStorage/', unstored.keys()).some((key) => isDraft(nameOf(key)) && readKey('localStorage', key));
+    return below('localStorage/', unstored.keys()).some((key) => isUnfinished(nameOf(key)) && readKey('localStorage', key));
   },
 };
