@@ -5,3 +5,5 @@ cluster:
   grpc_bind_addr: 0.0.0.0:9000
   health_bind_addr: 0.0.0.0:8080
   data_dir: /var/lib/raftogram
+files:
+  quota: 5GiB    # of all uploads together; every node stores all of them

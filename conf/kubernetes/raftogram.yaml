@@ -44,6 +44,8 @@ data:
         - raftogram.raftogram.svc
         - raftogram.raftogram.svc.cluster.local
       probe_bind_addr: 0.0.0.0:8090
+    files:
+      quota: 5GiB # a quarter of the volume: backups and snapshots copy the store
 ---
 # The name of each pod. Nodes look for each other before they are ready.
 apiVersion: v1

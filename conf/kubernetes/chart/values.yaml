@@ -37,7 +37,8 @@ auth:
     setupCodeSecret: "" # the code that creates the first admin, under the key "setup-code"
 
 # Anything else of the configuration: docs/configuration.md. Wins over what the chart writes.
-config: {}
+config:
+  files: {quota: 5GiB} # a quarter of storage.size: backups and snapshots copy the store
 #  limits: {memory: 1GiB}
 #  http: {allowed_origins: ["https://chat.example.com"]}
 
