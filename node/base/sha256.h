@@ -8,15 +8,32 @@
 
 #include <openssl/sha.h>
 
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+
+static inline void sha256_begin(SHA256_CTX *context)
+{
+    SHA256_Init(context);
+}
+
+static inline void sha256_add(SHA256_CTX *context, struct bytes input)
+{
+    SHA256_Update(context, input.data, input.size);
+}
+
+static inline void sha256_end(SHA256_CTX *context, uint8_t out[SHA256_DIGEST_LENGTH])
+{
+    SHA256_Final(out, context);
+}
+
+#pragma GCC diagnostic pop
+
 static inline void sha256(struct bytes input, uint8_t out[SHA256_DIGEST_LENGTH])
 {
     SHA256_CTX context;
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-    SHA256_Init(&context);
-    SHA256_Update(&context, input.data, input.size);
-    SHA256_Final(out, &context);
-#pragma GCC diagnostic pop
+    sha256_begin(&context);
+    sha256_add(&context, input);
+    sha256_end(&context, out);
 }
 
 #endif

@@ -7,6 +7,7 @@
 #include "chat/apply_accounts.h"
 #include "chat/apply_base.h"
 #include "chat/apply_channels.h"
+#include "chat/apply_files.h"
 #include "chat/apply_kinds.h"
 #include "chat/apply_members.h"
 #include "chat/apply_message.h"
@@ -52,8 +53,9 @@ static void digest_client_id(const struct chat *chat, const struct command *comm
 /* Sets `out` to the sequence: that of an earlier message with the same client id, or a new one.
  * Nothing is stored unless `*outcome` is COMMAND_OK. */
 static int store_message(struct chat *chat, struct overlay_channel *channel,
-                         const struct command *command, const struct client_id_digest *client_id,
-                         struct command_item *out, enum command_outcome *outcome)
+                         const uint8_t sender[ACCOUNT_KEY_BYTES], const struct command *command,
+                         const struct client_id_digest *client_id, struct command_item *out,
+                         enum command_outcome *outcome)
 {
     int64_t now_ms = apply_time_in(channel, command);
     out->deduplicated = false;
@@ -77,10 +79,15 @@ static int store_message(struct chat *chat, struct overlay_channel *channel,
         *out = (struct command_item){.sequence = repeated, .deduplicated = true};
         return 0;
     }
-    rc = apply_append_message(chat, channel, command, client_id, now_ms);
-    if (rc == 0) {
+    struct buf files = {0};
+    if (command->file_ids.size > 0) {
+        rc = apply_attach_files(chat, channel, sender, command, &files, outcome);
+    }
+    if (rc == 0 && *outcome == COMMAND_OK) {
+        rc = apply_append_message(chat, channel, command, buf_bytes(&files), client_id, now_ms);
         out->sequence = channel->state.last_sequence;
     }
+    buf_finish(&files);
     return rc;
 }
 
@@ -121,7 +128,8 @@ static int apply_send_message(struct chat *chat, const struct command *command,
     struct client_id_digest client_id;
     digest_client_id(chat, command, &client_id);
     channel->pins++;
-    rc = store_message(chat, channel, command, &client_id, &item, &out->outcome);
+    rc = store_message(chat, channel, command->guard.subject, command, &client_id, &item,
+                       &out->outcome);
     channel->pins--;
     if (rc == 0 && out->outcome == COMMAND_OK) {
         out->sequence = item.sequence;
@@ -217,8 +225,8 @@ static int store_items(struct chat *chat, const struct command *command, size_t 
         if (item->is_private) {
             confine(&message, item->is_owner, item->floor);
         }
-        int rc =
-            store_message(chat, item->channel, &message, &item->client_id, &result, &out->outcome);
+        int rc = store_message(chat, item->channel, command->guard.subject, &message,
+                               &item->client_id, &result, &out->outcome);
         if (rc != 0 || out->outcome != COMMAND_OK) {
             take_items_back(chat, i);
             applier->working.message_count = message_count;
@@ -288,6 +296,8 @@ static int apply_command(struct chat *chat, uint64_t index, const struct command
     switch (command->kind) {
     case COMMAND_ACCOUNT:
         return apply_account(chat, index, command, out);
+    case COMMAND_FILE:
+        return apply_file(chat, command, out);
     case COMMAND_CREATE_CHANNEL:
         return apply_create_channel(chat, index, command, out);
     case COMMAND_SEND_MESSAGE:

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/errors.h"
+#include "chat/apply_files.h"
 #include "chat/apply_reach.h"
 #include "chat/records.h"
 
@@ -165,6 +166,9 @@ static int prepare_delete(struct chat *chat, struct overlay_channel *channel,
         return 0;
     }
     int rc = erase(chat, channel, target);
+    if (rc == 0 && target->files_size > 0) {
+        rc = apply_discard_files(chat, message_files(target));
+    }
     if (rc != 0) {
         return rc;
     }

@@ -171,7 +171,8 @@ static int append_notices(struct chat *chat, const struct step *step)
     int64_t now_ms = apply_time_in(channel, step->command);
     for (size_t i = 0; i < step->entry_count; i++) {
         notice.payload = step->entries[i].member.subject;
-        int rc = apply_append_message(chat, channel, &notice, &no_client_id, now_ms);
+        int rc =
+            apply_append_message(chat, channel, &notice, (struct bytes){0}, &no_client_id, now_ms);
         if (rc != 0) {
             for (; i > 0; i--) {
                 apply_take_back_message(chat, channel);

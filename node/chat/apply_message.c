@@ -11,20 +11,19 @@ static void hash_message(struct store_meta *working, uint64_t channel_number,
 {
     apply_hash_numbers(working, channel_number, message->sequence, (uint64_t)message->timestamp_ms,
                        (uint64_t)message->author_size << 32 | message->client_id_size);
-    apply_hash_bytes(working, message->data,
-                     (size_t)message->author_size + message->client_id_size +
-                         message->payload_size);
+    apply_hash_bytes(working, message->data, message_data_bytes(message));
     if (message->kind != 0 || message->target_sequence != 0 || message->is_id_of_author) {
         apply_hash_numbers(working, message->kind, message->target_sequence,
                            message->is_id_of_author, 0);
     }
 }
 
-static struct message *create_message(const struct command *command, uint64_t sequence,
-                                      int64_t timestamp_ms)
+static struct message *create_message(const struct command *command, struct bytes files,
+                                      uint64_t sequence, int64_t timestamp_ms)
 {
-    struct message *message = message_create(sequence, timestamp_ms, command->author_id,
-                                             command->client_message_id, command->payload);
+    struct message *message =
+        message_create_with_files(sequence, timestamp_ms, command->author_id,
+                                  command->client_message_id, command->payload, files);
     if (message != NULL) {
         message->kind = command->message_kind;
         message->target_sequence = command->target_sequence;
@@ -50,15 +49,15 @@ static int next_state(struct chat *chat, struct overlay_channel *channel,
 }
 
 int apply_append_message(struct chat *chat, struct overlay_channel *channel,
-                         const struct command *command, const struct client_id_digest *client_id,
-                         int64_t now_ms)
+                         const struct command *command, struct bytes files,
+                         const struct client_id_digest *client_id, int64_t now_ms)
 {
     struct store_channel_state state = channel->state;
     int rc = apply_reserve_touched(&chat->applier);
     if (rc != 0) {
         return rc;
     }
-    struct message *message = create_message(command, state.last_sequence + 1, now_ms);
+    struct message *message = create_message(command, files, state.last_sequence + 1, now_ms);
     if (message == NULL) {
         return ERR_NOMEM;
     }

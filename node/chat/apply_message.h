@@ -13,10 +13,11 @@ static inline int64_t apply_time_in(const struct overlay_channel *channel,
                : channel->state.last_timestamp_ms;
 }
 
-/* Also trims the channel to its limits. On error nothing has changed. */
+/* `files` is the message's list. Also trims the channel to its limits. On error nothing has
+ * changed. */
 int apply_append_message(struct chat *chat, struct overlay_channel *channel,
-                         const struct command *command, const struct client_id_digest *client_id,
-                         int64_t now_ms);
+                         const struct command *command, struct bytes files,
+                         const struct client_id_digest *client_id, int64_t now_ms);
 /* Takes the last one back. The caller restores the channel's state and the counts. */
 void apply_take_back_message(struct chat *chat, struct overlay_channel *channel);
 

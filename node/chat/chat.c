@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "chat/chat_internal.h"
+#include "chat/file.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -16,6 +17,7 @@ enum { SCRATCH_BYTES = COMMAND_MESSAGES_MAX * COMMAND_ITEM_BYTES + 4096 };
 struct markers {
     bool has_accounts;
     bool has_conversations;
+    bool has_files;
 };
 
 static int read_marker(struct store *store, struct store_read *read, struct account_key key,
@@ -32,6 +34,7 @@ static void take_markers(struct chat *chat, uint64_t index, const struct markers
     account_changes_reset(&chat->account_changes, index, markers->has_accounts);
     atomic_store(&chat->removal_index, index);
     atomic_store(&chat->has_conversations, markers->has_conversations);
+    atomic_store(&chat->has_files, markers->has_files);
 }
 
 static int read_stored_meta(struct store *store, struct store_meta *out, struct markers *markers)
@@ -47,6 +50,9 @@ static int read_stored_meta(struct store *store, struct store_meta *out, struct 
     }
     if (rc == 0) {
         rc = read_marker(store, read, conversation_key_of_marker(), &markers->has_conversations);
+    }
+    if (rc == 0) {
+        rc = read_marker(store, read, file_key_of_usage(), &markers->has_files);
     }
     store->ops->read_end(read);
     return rc == 0 && out->config_size > STORE_CONFIG_BYTES_MAX ? ERR_CORRUPT : rc;

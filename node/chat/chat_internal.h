@@ -108,6 +108,7 @@ struct chat {
 
     struct account_changes account_changes;
     atomic_bool has_conversations;
+    atomic_bool has_files;
     atomic_uint_fast64_t removal_index; /* no member was removed after it */
     atomic_bool is_damaged;
     atomic_uint_fast64_t applied;

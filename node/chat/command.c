@@ -6,6 +6,7 @@
 #include "base/errors.h"
 #include "base/table_hash.h"
 #include "base/text.h"
+#include "chat/file.h"
 #include "store/fields.h"
 
 #include <assert.h>
@@ -18,7 +19,7 @@ enum {
     OFFSET_TIMESTAMP = 2,
     COMMAND_HEADER_BYTES = 10,
     FIELDS_MAX = 4,
-    RESULT_FORMAT_VERSION = 6,
+    RESULT_FORMAT_VERSION = 7,
     GUARD_BYTES = 2 * ACCOUNT_KEY_BYTES + 8,
     OPTIONS_FORMAT_VERSION = 3,
     RESULT_HEADER_BYTES = 12,
@@ -109,6 +110,10 @@ static const struct kind kinds[] = {
     [COMMAND_ACCOUNT] = {"account",
                          COMMAND_ACCOUNT_FORMAT,
                          {FIELD(payload, ACCOUNT_CHANGE_BYTES_MAX)}},
+    [COMMAND_FILE] = {"file",
+                      COMMAND_FILE_FORMAT,
+                      {FIELD(value, FILE_CHANGE_BYTES_MAX), FIELD(channel_id, COMMAND_ID_BYTES_MAX),
+                       FIELD(payload, FILE_CHUNK_BYTES)}},
 };
 
 /* ---- options ---- */
@@ -129,6 +134,7 @@ enum {
     OPTION_IS_MODERATOR = 32,
     OPTION_REACH = 33,
     OPTION_FLAGS = 34,
+    OPTION_FILE_COUNT = 35,
     OPTIONS_MAX = 16, /* that a command can have */
     OPTIONS_BYTES_MAX = OPTIONS_MAX * FIELDS_FIELD_BYTES_MAX,
 };
@@ -161,7 +167,8 @@ static size_t put_options(uint8_t out[OPTIONS_BYTES_MAX], const struct command *
     size += fields_put(out + size, OPTION_RESETS_TIME, command->resets_time);
     size += fields_put(out + size, OPTION_IS_MODERATOR, command->is_moderator);
     size += fields_put(out + size, OPTION_REACH, command->reach);
-    return size + fields_put(out + size, OPTION_FLAGS, command->flags);
+    size += fields_put(out + size, OPTION_FLAGS, command->flags);
+    return size + fields_put(out + size, OPTION_FILE_COUNT, command->file_ids.size / FILE_ID_BYTES);
 }
 
 static bool set_option(struct command *command, uint64_t number, uint64_t value)
@@ -188,6 +195,9 @@ static bool set_option(struct command *command, uint64_t number, uint64_t value)
     case OPTION_FLAGS:
         command->flags = (uint8_t)value;
         return value < CONVERSATION_NEEDS_ACCOUNTS << 1;
+    case OPTION_FILE_COUNT:
+        command->file_ids.size = value * FILE_ID_BYTES;
+        return value <= MESSAGE_FILES_MAX;
     case OPTION_HAS_RETENTION:
         command->has_retention = true;
         return value == 1;
@@ -211,6 +221,9 @@ static bool set_option(struct command *command, uint64_t number, uint64_t value)
 /* Returns the format version that a command with options needs. */
 static uint8_t options_version(const struct command *command)
 {
+    if (command->file_ids.size > 0) {
+        return COMMAND_FILE_FORMAT;
+    }
     if (command->reach != 0 || command->flags != 0) {
         return COMMAND_PRIVATE_FORMAT;
     }
@@ -233,7 +246,10 @@ static int take_options(struct bytes_reader *reader, struct command *command)
             return ERR_CORRUPT;
         }
     }
-    return options.failed ? ERR_CORRUPT : 0;
+    if (command->file_ids.size > 0) {
+        command->file_ids.data = bytes_reader_take(reader, command->file_ids.size);
+    }
+    return options.failed || reader->failed ? ERR_CORRUPT : 0;
 }
 
 /* ---- kinds ---- */
@@ -280,6 +296,9 @@ static enum command_fault check_message(const struct command *command, uint32_t 
     }
     if (command->message_kind > MESSAGE_REACTION) {
         return COMMAND_FAULT_MESSAGE_KIND;
+    }
+    if (command->file_ids.size > 0 && command->message_kind != MESSAGE_PLAIN) {
+        return COMMAND_FAULT_FILES;
     }
     bool is_reaction = command->message_kind == MESSAGE_REACTION;
     return is_reaction && !is_required_text(command->payload, COMMAND_REACTION_BYTES_MAX)
@@ -418,6 +437,9 @@ enum command_fault command_check(const struct command *command, uint32_t payload
     case COMMAND_SET_OWNER:
     case COMMAND_SET_TOPIC:
         return check_conversation(command);
+    case COMMAND_FILE:
+        return is_text(command->channel_id, COMMAND_ID_BYTES_MAX) ? COMMAND_FINE
+                                                                  : COMMAND_FAULT_CHANNEL_ID;
     case COMMAND_ACCOUNT:
         return COMMAND_FINE; /* apply decodes the change */
     }
@@ -466,6 +488,7 @@ static bool append_record(struct buf *out, const struct kind *kind, const struct
     CHECK(out->size > begin);
     store_u32(out->data + begin, load_u32(out->data + begin) | HAS_OPTIONS);
     append_sized(out, (struct bytes){options, size});
+    buf_append(out, command->file_ids.data, command->file_ids.size);
     return true;
 }
 
@@ -558,8 +581,7 @@ void command_batch_add(struct command_batch *batch, const struct command *messag
     }
     batch->channel_id = message->channel_id;
     if (append_record(batch->out, &kinds[COMMAND_SEND_MESSAGE], &written)) {
-        note_options(batch->out, batch->begin,
-                     message->reach != 0 ? COMMAND_PRIVATE_FORMAT : OPTIONS_FORMAT_VERSION);
+        note_options(batch->out, batch->begin, options_version(message));
     }
 }
 
@@ -609,7 +631,9 @@ static int take_messages(struct bytes_reader *reader, bool may_have_options, str
         int rc = take_record(reader, &kinds[COMMAND_SEND_MESSAGE], may_have_options, &message);
         command.has_options |= message.has_options;
         command.reach |= message.reach;
+        command.file_ids = message.file_ids.size > 0 ? message.file_ids : command.file_ids;
         message.reach = 0;
+        message.file_ids.size = 0;
         if (rc != 0 || command.message_count == COMMAND_MESSAGES_MAX ||
             options_version(&message) != OPTIONS_FORMAT_VERSION) {
             return ERR_CORRUPT;
@@ -718,6 +742,15 @@ int command_stamp(uint8_t *data, size_t size, int64_t timestamp_ms)
     return 0;
 }
 
+void command_stamp_quota(uint8_t *data, size_t size, uint64_t quota_bytes)
+{
+    enum { OFFSET_QUOTA = COMMAND_HEADER_BYTES + sizeof(uint32_t) };
+    if (size >= OFFSET_QUOTA + sizeof(quota_bytes) &&
+        (load_u32(data + COMMAND_HEADER_BYTES) & ~HAS_OPTIONS) >= sizeof(quota_bytes)) {
+        store_u64(data + OFFSET_QUOTA, quota_bytes);
+    }
+}
+
 int64_t command_stamp_of(struct bytes data)
 {
     const uint8_t *start = data.data;
@@ -782,6 +815,7 @@ static void describe_options(const struct command *command, struct buf *out)
         [OPTION_RESETS_TIME] = "resets_time",
         [OPTION_REACH] = "reach",
         [OPTION_FLAGS] = "flags",
+        [OPTION_FILE_COUNT] = "files",
     };
     uint8_t options[OPTIONS_BYTES_MAX];
     struct bytes_reader reader =
@@ -800,6 +834,18 @@ static void describe_account(struct bytes payload, struct buf *out)
     if (account_change_decode(payload, &change) == 0) {
         buf_printf(out, " operation=%s user_id=", account_change_name(&change));
         describe_text(change.user_id, out);
+    }
+}
+
+/* Leaves out the name. */
+static void describe_file(const struct command *command, struct buf *out)
+{
+    struct file_change change;
+    if (file_change_decode(command->value, &change) == 0) {
+        char id[FILE_ID_HEX_BYTES + 1];
+        file_to_hex((struct bytes){change.ids.data, FILE_ID_BYTES}, id);
+        buf_printf(out, " operation=%s file_id=%s number=%" PRIu64 " payload_bytes=%zu",
+                   file_change_name(&change), id, change.number, command->payload.size);
     }
 }
 
@@ -822,6 +868,10 @@ void command_describe(struct bytes data, struct buf *out)
     }
     if (command.kind == COMMAND_ACCOUNT) {
         describe_account(command.payload, out);
+        return;
+    }
+    if (command.kind == COMMAND_FILE) {
+        describe_file(&command, out);
         return;
     }
     for (size_t i = 0; i < FIELDS_MAX && kind->fields[i].name != NULL; i++) {

@@ -21,7 +21,10 @@
  * command_guard, which is all zero if it has none.
  *
  * Version 6 adds the kinds 10 to 14, and the options `reach` and `flags`. Its guard always names
- * the sender, if it has one, also with an `as_of` of 0. */
+ * the sender, if it has one, also with an `as_of` of 0.
+ *
+ * Version 7 adds the kind FILE, and the option that counts a message's files. Their ids follow its
+ * options. */
 #ifndef RAFTOGRAM_CHAT_COMMAND_H
 #define RAFTOGRAM_CHAT_COMMAND_H
 
@@ -32,12 +35,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define COMMAND_FORMAT_VERSION 6   /* the newest that this program understands */
+#define COMMAND_FORMAT_VERSION 7   /* the newest that this program understands */
 #define COMMAND_FORMAT_OLDEST 1    /* every node understands it */
 #define COMMAND_RETENTION_FORMAT 3 /* of a command with a retention */
 #define COMMAND_TIME_FORMAT 4      /* of a command with expire_newest or resets_time */
 #define COMMAND_ACCOUNT_FORMAT 5   /* of an ACCOUNT, and of a command with a guard */
 #define COMMAND_PRIVATE_FORMAT 6   /* of topics, and of whatever may reach a private channel */
+#define COMMAND_FILE_FORMAT 7      /* of a FILE, and of a message with files */
 #define COMMAND_ID_BYTES_MAX STORE_ID_BYTES_MAX
 #define COMMAND_NAME_BYTES_MAX STORE_NAME_BYTES_MAX
 #define COMMAND_PAYLOAD_BYTES_MAX \
@@ -76,6 +80,7 @@ enum command_kind {
     COMMAND_MARK_READ = 16,     /* channel_id, author_id (the reader); option sequence */
     /* 15 belongs to channels too, 16 and more to what people do in them. */
     COMMAND_ACCOUNT = 32, /* payload: a struct account_change */
+    COMMAND_FILE = 33,    /* value (a struct file_change), channel_id, payload */
 };
 
 /* Who a command is from, and when its node last knew that their credential and roles were valid.
@@ -118,6 +123,7 @@ struct command {
     bool is_id_of_author;     /* SEND_MESSAGE: the client_message_id counts for this author only */
     bool is_moderator;        /* SEND_MESSAGE: may edit and delete the messages of others */
     uint64_t sequence;        /* PURGE_CHANNEL: the last one to go; MARK_READ: the last one read */
+    struct bytes file_ids;    /* FILE_ID_BYTES each; of a decoded SEND_MESSAGES: its last ones */
     /* CREATE_CHANNEL: a deleted channel starts at the command's time, not at its last message's */
     bool resets_time;
     uint8_t reach; /* enum command_reach; of a decoded SEND_MESSAGES: that of all its messages */
@@ -143,6 +149,7 @@ enum command_fault {
     COMMAND_FAULT_READER_ID,
     COMMAND_FAULT_TOPIC,
     COMMAND_FAULT_MEMBERS,
+    COMMAND_FAULT_FILES,
 };
 enum command_fault command_check(const struct command *command, uint32_t payload_bytes_max);
 
@@ -189,6 +196,8 @@ unsigned command_format(struct bytes data);
 bool command_is_of_kind(const uint8_t *data, size_t size, enum command_kind kind);
 /* Overwrites the timestamp of an encoded command. Errors: ERR_CORRUPT (too short). */
 int command_stamp(uint8_t *data, size_t size, int64_t timestamp_ms);
+/* Overwrites the quota of an encoded FILE. */
+void command_stamp_quota(uint8_t *data, size_t size, uint64_t quota_bytes);
 /* The timestamp of an encoded command; 0 when it is too short. */
 int64_t command_stamp_of(struct bytes data);
 /* Hashes an encoded command without its timestamp, for tables (base/table_hash.h). */
@@ -226,8 +235,14 @@ enum command_outcome {
     COMMAND_DIRECT_CHANNEL,
     COMMAND_NOT_MEMBER,
     COMMAND_TOO_MANY_MEMBERS,
+    /* About files. */
+    COMMAND_FILES_DISABLED,
+    COMMAND_FILE_QUOTA,
+    COMMAND_TOO_MANY_UPLOADS,
+    COMMAND_FILE_NOT_FOUND,
+    COMMAND_UPLOAD_LOST,
 };
-#define COMMAND_OUTCOME_LAST COMMAND_TOO_MANY_MEMBERS
+#define COMMAND_OUTCOME_LAST COMMAND_UPLOAD_LOST
 
 /* A channel after an UPDATE_CHANNEL or a PURGE_CHANNEL. */
 struct command_channel {

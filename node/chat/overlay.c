@@ -29,7 +29,7 @@ struct value_slot {
 size_t overlay_message_bytes(const struct message *message)
 {
     /* With the payload that it had, so that a run's bytes are the same after a deletion. */
-    return sizeof(*message) + message_stored_bytes(message) + MESSAGE_OVERHEAD;
+    return sizeof(*message) + message_first_bytes(message) + MESSAGE_OVERHEAD;
 }
 
 static void add_memory(struct overlay *overlay, size_t bytes)

@@ -3,6 +3,7 @@
  * be without it again: a node that does not know the format refuses the log. */
 #include "chat/account_queries.h"
 #include "chat/conversation_queries.h"
+#include "chat/file_queries.h"
 #include "driver/node_internal.h"
 
 static unsigned format_of(const struct node_request *request)
@@ -53,7 +54,8 @@ static bool members_understand(struct node *node, unsigned format, raft_member *
     raft_member found = RAFT_NO_MEMBER;
     if (format <= COMMAND_FORMAT_OLDEST || format <= node->formats.log ||
         (format <= COMMAND_ACCOUNT_FORMAT && chat_has_accounts(node->chat)) ||
-        (format <= COMMAND_PRIVATE_FORMAT && chat_has_conversations(node->chat))) {
+        (format <= COMMAND_PRIVATE_FORMAT && chat_has_conversations(node->chat)) ||
+        (format <= COMMAND_FILE_FORMAT && chat_has_files(node->chat))) {
         return true;
     }
     /* A learner that does not know the format refuses the log, and never votes. */

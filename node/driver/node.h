@@ -136,10 +136,11 @@ struct node_request {
     uint64_t forward_id;
     raft_member forward_peer;
     bool has_caller_deadline;
-    uint64_t proposed_cost; /* cost of everything proposed up to this request */
-    bool is_unsure;         /* sent to a leader that was lost; it may have been applied */
-    bool is_watched;        /* forwarded; this node looks for its entry (repeats.c) */
-    bool is_stored;         /* its entry was applied here: */
+    uint64_t proposed_cost;      /* cost of everything proposed up to this request */
+    uint64_t proposed_file_cost; /* the same of file commands */
+    bool is_unsure;              /* sent to a leader that was lost; it may have been applied */
+    bool is_watched;             /* forwarded; this node looks for its entry (repeats.c) */
+    bool is_stored;              /* its entry was applied here: */
     uint32_t watch_hash;
     struct node_request *watch_next;
     raft_term forward_term; /* term of the first forward */
@@ -189,6 +190,7 @@ struct node_options {
     uint64_t trailing_logs;
     /* Of new channels that are created without one, while this node leads. */
     struct store_retention default_retention;
+    uint64_t file_quota_bytes; /* while this node leads; 0: no uploads */
     /* Asks the store thread for a flush of the applied state; it calls node_wake() afterwards. May
      * be NULL. */
     void (*flush_store)(void *context);

@@ -1,5 +1,6 @@
 /* Proposes commands, and keeps the requests that wait for their entries. */
 #include "base/check.h"
+#include "driver/file_admission.h"
 #include "driver/node_internal.h"
 
 /* ---- proposing ---- */
@@ -7,6 +8,13 @@
 static uint64_t cost_of(const struct node_request *request)
 {
     return request->command_size + NODE_PENDING_ENTRY_BYTES;
+}
+
+static uint64_t file_cost_of(const struct node_request *request)
+{
+    return command_is_of_kind(request->command, request->command_size, COMMAND_FILE)
+               ? cost_of(request)
+               : 0;
 }
 
 /* Returns the cost of what this node has proposed in its term and not applied, whether a request
@@ -44,10 +52,20 @@ static uint32_t fill_batch(struct node *node, raft_index first, int64_t wall_ms,
     uint32_t count = 0;
     uint64_t bytes = 0;
     uint64_t cost = outstanding_cost(node);
+    uint64_t file_cost =
+        cost == 0 ? 0 : node->proposals.file_cost - node->proposals.applied_file_cost;
     while (!list_is_empty(&node->requests.waiting) && count < RAFT_APPEND_ENTRIES_MAX) {
         struct node_request *request =
             LIST_ENTRY(node->requests.waiting.next, struct node_request, link);
         if (node_stop_in_chain(node, request) || node_refuse_too_new(node, request)) {
+            continue;
+        }
+        uint64_t own_file_cost = file_cost_of(request);
+        enum node_outcome outcome = own_file_cost == 0
+                                        ? NODE_OK
+                                        : node_admit_file(node, request, file_cost + own_file_cost);
+        if (outcome != NODE_OK) {
+            node_finish_request(node, request, outcome);
             continue;
         }
         enum node_space_verdict verdict = node_judge_space(node, request, cost);
@@ -64,6 +82,7 @@ static uint32_t fill_batch(struct node *node, raft_index first, int64_t wall_ms,
         }
         bytes += request->command_size;
         cost += cost_of(request);
+        file_cost += own_file_cost;
         if (count > 0 && (bytes > NODE_PROPOSE_BYTES_MAX || cost > NODE_PENDING_BYTES_MAX)) {
             break;
         }
@@ -98,6 +117,7 @@ static void propose_batch(struct node *node, int64_t wall_ms)
     raft_term term = wal_term(node->wal, first);
     if (outstanding_cost(node) == 0) {
         node->proposals.applied_cost = node->proposals.cost;
+        node->proposals.applied_file_cost = node->proposals.file_cost;
     }
     node->proposals.term = term;
     struct list *link;
@@ -108,6 +128,8 @@ static void propose_batch(struct node *node, int64_t wall_ms)
         node->proposals.index = request->index;
         node->proposals.cost += cost_of(request);
         request->proposed_cost = node->proposals.cost;
+        node->proposals.file_cost += file_cost_of(request);
+        request->proposed_file_cost = node->proposals.file_cost;
         request->expires_ns = request->deadline_ns;
         node_note_expiry(node, request->expires_ns);
         add_pending(node, request);
@@ -193,6 +215,7 @@ void node_entry_applied(struct node *node, raft_index index, raft_term term,
         }
         if (request->proposed_cost > node->proposals.applied_cost) {
             node->proposals.applied_cost = request->proposed_cost;
+            node->proposals.applied_file_cost = request->proposed_file_cost;
         }
         keep_result(request, result);
         node_finish_request(node, request,

@@ -22,6 +22,8 @@ struct node_proposals {
     raft_index index;      /* index of the last proposal */
     uint64_t cost;         /* cost proposed since the term began, in bytes */
     uint64_t applied_cost; /* cost of those that were applied, in bytes */
+    uint64_t file_cost;    /* the same two of file commands */
+    uint64_t applied_file_cost;
 };
 
 /* Proposes or forwards waiting commands, and asks for read indexes. */

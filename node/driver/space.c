@@ -1,5 +1,6 @@
 /* Keeps a reserve in the store and on its volume. */
 #include "base/log.h"
+#include "chat/file.h"
 #include "driver/node_internal.h"
 
 #define STORE_RESERVE_BYTES_MAX (INT64_C(64) << 20)
@@ -77,6 +78,7 @@ static void measure(struct node *node)
     chat_release_store(node->chat, backing);
     int64_t limit = stats.bytes_max < UNLIMITED ? (int64_t)stats.bytes_max : UNLIMITED;
     space->live_bytes = (int64_t)stats.bytes_used - (int64_t)stats.bytes_free;
+    space->unused_bytes = (int64_t)stats.bytes_free;
     space->store = (struct space_limit){.available = limit - space->live_bytes,
                                         .reserve = least(limit / 8, STORE_RESERVE_BYTES_MAX)};
     uint64_t log_bytes = wal_bytes(node->wal);
@@ -256,6 +258,15 @@ bool node_must_flush_first(struct node *node, uint64_t bytes)
     return must_flush;
 }
 
+bool node_has_space_for_copy(const struct node *node, uint64_t bytes)
+{
+    const struct node_space *space = &node->space;
+    int64_t growth = (int64_t)bytes;
+    int64_t taken = growth > space->unused_bytes ? growth : space->unused_bytes;
+    return above_level(space->volume, LEVEL_LEADER) + space->cuttable_bytes - taken >=
+           space->live_bytes + growth;
+}
+
 void node_set_volume(struct node *node, node_measure_fn measure_fn, void *context)
 {
     node->space.measure_volume = measure_fn;
@@ -330,6 +341,14 @@ static struct footprint footprint_of(struct bytes encoded)
                          !account_change_can_wait(&change);
         footprint.effect = is_urgent ? DELETES_MESSAGES : GROWS;
         footprint.rows = footprint.scattered_rows = ACCOUNT_FOLDED_BYTES_MAX;
+        break;
+    }
+    case COMMAND_FILE: {
+        struct file_change change;
+        bool frees = file_change_decode(command.value, &change) == 0 &&
+                     (change.operation == FILE_ABORT || change.operation == FILE_SWEEP);
+        footprint.effect = frees ? FREES : GROWS;
+        footprint.rows = footprint.scattered_rows = 4;
         break;
     }
     default:

@@ -24,6 +24,7 @@ struct node_space {
     struct space_limit store;
     struct space_limit volume;
     int64_t live_bytes;     /* of the store's pages in use */
+    int64_t unused_bytes;   /* of its other pages */
     int64_t cuttable_bytes; /* of the volume, that compacting the log would free */
 
     uint64_t inherited_bytes; /* of unapplied entries that this leader has not proposed */
@@ -61,6 +62,8 @@ void node_begin_admitting(struct node *node, bool has_log_room);
 /* Decides about a command. `unapplied_cost` is that of the commands proposed before it. */
 enum node_space_verdict node_judge_space(struct node *node, const struct node_request *request,
                                          uint64_t unapplied_cost);
+/* True if the volume has space for a copy of the store, after that has grown by `bytes`. */
+bool node_has_space_for_copy(const struct node *node, uint64_t bytes);
 /* True if a follower should take `bytes` of entries only after its next flush. Otherwise a backlog
  * could fill the log with entries that the store then has no space for. */
 bool node_must_flush_first(struct node *node, uint64_t bytes);

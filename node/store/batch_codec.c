@@ -29,6 +29,7 @@ static void put_message(struct buf *out, const struct store_message *row)
     put_bytes(out, message_author_id(message));
     put_bytes(out, message_client_id(message));
     put_bytes(out, message_payload(message));
+    put_bytes(out, message_files(message));
 }
 
 void store_batch_encode(const struct store_batch *batch, struct buf *out)
@@ -104,11 +105,13 @@ static int take_message(struct bytes_reader *reader, struct store_message *out)
     struct bytes author_id = take_bytes(reader);
     struct bytes client_id = take_bytes(reader);
     struct bytes payload = take_bytes(reader);
-    if (reader->failed || author_id.size > STORE_ID_BYTES_MAX ||
+    struct bytes files = take_bytes(reader);
+    if (reader->failed || !message_files_are_valid(files) || author_id.size > STORE_ID_BYTES_MAX ||
         client_id.size > STORE_ID_BYTES_MAX) {
         return ERR_CORRUPT;
     }
-    struct message *message = message_create(sequence, timestamp_ms, author_id, client_id, payload);
+    struct message *message =
+        message_create_with_files(sequence, timestamp_ms, author_id, client_id, payload, files);
     if (message == NULL) {
         return ERR_NOMEM;
     }

@@ -1,10 +1,12 @@
-/* A message in memory: one allocation for its header and its three byte fields. */
+/* A message in memory: one allocation for its header and its byte fields. */
 #include "store/message.h"
 
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/references.h"
+#include "store/store.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,6 +15,14 @@
  * the wire.
  */
 enum { FRAMING_BYTES = 56 };
+/* On the wire a file has its id and hash in hex, and more framing: at most three times its stored
+ * size. */
+enum { FILE_GROWTH = 3 };
+enum { BLOCK_BYTES = 64 };
+static_assert((STORE_PAYLOAD_BYTES_MAX + 2 * STORE_ID_BYTES_MAX + MESSAGE_FILES_BYTES_MAX) /
+                      BLOCK_BYTES <
+                  UINT16_MAX,
+              "first_blocks holds every size");
 
 static uint8_t *put(uint8_t *at, struct bytes bytes)
 {
@@ -25,11 +35,20 @@ static uint8_t *put(uint8_t *at, struct bytes bytes)
 struct message *message_create(uint64_t sequence, int64_t timestamp_ms, struct bytes author_id,
                                struct bytes client_message_id, struct bytes payload)
 {
+    return message_create_with_files(sequence, timestamp_ms, author_id, client_message_id, payload,
+                                     (struct bytes){0});
+}
+
+struct message *message_create_with_files(uint64_t sequence, int64_t timestamp_ms,
+                                          struct bytes author_id, struct bytes client_message_id,
+                                          struct bytes payload, struct bytes files)
+{
+    CHECK(files.size <= MESSAGE_FILES_BYTES_MAX);
     CHECK(author_id.size <= UINT16_MAX);
     CHECK(client_message_id.size <= UINT16_MAX);
     CHECK(payload.size <= UINT32_MAX);
-    struct message *message =
-        malloc(sizeof(*message) + author_id.size + client_message_id.size + payload.size);
+    struct message *message = malloc(sizeof(*message) + author_id.size + client_message_id.size +
+                                     payload.size + files.size);
     if (message == NULL) {
         return NULL;
     }
@@ -39,9 +58,13 @@ struct message *message_create(uint64_t sequence, int64_t timestamp_ms, struct b
         .timestamp_ms = timestamp_ms,
         .author_size = (uint16_t)author_id.size,
         .client_id_size = (uint16_t)client_message_id.size,
+        .files_size = (uint16_t)files.size,
     };
+    if (files.size > 0) {
+        message->first_blocks = (uint16_t)(message_data_bytes(message) / BLOCK_BYTES + 1);
+    }
     atomic_init(&message->references, 1);
-    put(put(put(message->data, author_id), client_message_id), payload);
+    put(put(put(put(message->data, author_id), client_message_id), payload), files);
     return message;
 }
 
@@ -52,7 +75,9 @@ struct message *message_erased(const struct message *message)
                        message_client_id(message), (struct bytes){0});
     if (erased != NULL) {
         erased->target_sequence = message->target_sequence;
-        erased->erased_bytes = message->payload_size + message->erased_bytes;
+        erased->erased_bytes = message->payload_size + message->erased_bytes +
+                               message_files_content_bytes(message_files(message));
+        erased->first_blocks = message->first_blocks;
         erased->kind = message->kind;
         erased->is_deleted = true;
         erased->is_id_of_author = message->is_id_of_author;
@@ -89,10 +114,29 @@ struct bytes message_payload(const struct message *message)
                           message->payload_size};
 }
 
+size_t message_data_bytes(const struct message *message)
+{
+    return (size_t)message->author_size + message->client_id_size + message->payload_size +
+           message->files_size;
+}
+
+size_t message_first_bytes(const struct message *message)
+{
+    return message->first_blocks != 0 ? (size_t)message->first_blocks * BLOCK_BYTES
+                                      : message_data_bytes(message) + message->erased_bytes;
+}
+
+struct bytes message_files(const struct message *message)
+{
+    return (struct bytes){message->data + message_data_bytes(message) - message->files_size,
+                          message->files_size};
+}
+
 uint64_t message_stored_bytes(const struct message *message)
 {
     return (uint64_t)message->author_size + message->client_id_size + message->payload_size +
-           message->erased_bytes;
+           message->erased_bytes +
+           (message->files_size == 0 ? 0 : message_files_content_bytes(message_files(message)));
 }
 
 uint64_t message_hash(const struct message *message)
@@ -106,12 +150,11 @@ uint64_t message_hash(const struct message *message)
     store_u64(numbers + 40, (uint64_t)message->kind << 16 | (uint64_t)message->is_deleted << 8 |
                                 (uint64_t)message->is_id_of_author);
     return checksum64_seed(checksum64(numbers, sizeof(numbers)), message->data,
-                           (size_t)message->author_size + message->client_id_size +
-                               message->payload_size);
+                           message_data_bytes(message));
 }
 
 size_t message_page_bytes(const struct message *message)
 {
     return (size_t)message->author_size + message->client_id_size + message->payload_size +
-           FRAMING_BYTES;
+           (size_t)message->files_size * FILE_GROWTH + FRAMING_BYTES;
 }

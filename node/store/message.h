@@ -3,6 +3,7 @@
 #define RAFTOGRAM_STORE_MESSAGE_H
 
 #include "base/buf.h"
+#include "store/message_files.h"
 
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -23,28 +24,40 @@ struct message {
     uint64_t sequence;
     int64_t timestamp_ms;
     uint64_t target_sequence; /* the message that this one is about; 0: none */
-    uint32_t erased_bytes;    /* is_deleted: what the payload had */
+    uint32_t erased_bytes;    /* is_deleted: what the payload and the files had */
     uint16_t author_size;
     uint16_t client_id_size;
-    uint8_t kind;         /* enum message_kind */
-    bool is_deleted;      /* its payload was erased */
-    bool is_id_of_author; /* the client id counts for this author only */
-    uint8_t data[];       /* author id, client message id, payload */
+    uint16_t files_size;
+    uint16_t first_blocks; /* with files, also erased ones: for message_first_bytes(); not stored */
+    uint8_t kind;          /* enum message_kind */
+    bool is_deleted;       /* its payload was erased */
+    bool is_id_of_author;  /* the client id counts for this author only */
+    uint8_t data[];        /* author id, client message id, payload, list of files */
 };
 
 /* Creates a plain message with one reference; its creator may set the other fields before any other
  * thread has it. NULL: out of memory. */
 struct message *message_create(uint64_t sequence, int64_t timestamp_ms, struct bytes author_id,
                                struct bytes client_message_id, struct bytes payload);
-/* Creates a copy without the payload, as it is after its deletion. NULL: out of memory. */
+/* The same, with a valid list of files (message_files.h). */
+struct message *message_create_with_files(uint64_t sequence, int64_t timestamp_ms,
+                                          struct bytes author_id, struct bytes client_message_id,
+                                          struct bytes payload, struct bytes files);
+/* Creates a copy without payload and files, as it is after its deletion. NULL: out of memory. */
 struct message *message_erased(const struct message *message);
 struct message *message_ref(struct message *message);
 void message_unref(struct message *message); /* accepts NULL */
 struct bytes message_author_id(const struct message *message);
 struct bytes message_client_id(const struct message *message);
 struct bytes message_payload(const struct message *message);
-/* Returns what the message counts in its channel's total_bytes: payload, author and client id, and
- * a payload that was erased. */
+/* Returns the list for message_files_next(). */
+struct bytes message_files(const struct message *message);
+/* Returns the size of `data`. */
+size_t message_data_bytes(const struct message *message);
+/* Returns about what `data` had before a deletion in this process. */
+size_t message_first_bytes(const struct message *message);
+/* Returns what the message counts in its channel's total_bytes: payload, files, author and client
+ * id, also what was erased of them. */
 uint64_t message_stored_bytes(const struct message *message);
 /* Hashes all fields: for the channel's history_hash. */
 uint64_t message_hash(const struct message *message);

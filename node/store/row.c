@@ -238,13 +238,14 @@ enum {
     MESSAGE_IS_DELETED = 3,
     MESSAGE_ERASED_BYTES = 4,
     MESSAGE_IS_ID_OF_AUTHOR = 5,
-    MESSAGE_FIELDS = 5,
+    MESSAGE_FILES_SIZE = 6, /* of the list that ends the row */
+    MESSAGE_FIELDS = 6,
 };
 
 static bool has_fields(const struct message *message)
 {
     return message->kind != 0 || message->target_sequence != 0 || message->is_deleted ||
-           message->is_id_of_author;
+           message->is_id_of_author || message->files_size != 0;
 }
 
 static size_t put_message_fields(uint8_t *out, const struct message *message)
@@ -253,7 +254,8 @@ static size_t put_message_fields(uint8_t *out, const struct message *message)
     size += fields_put(out + size, MESSAGE_TARGET_SEQUENCE, message->target_sequence);
     size += fields_put(out + size, MESSAGE_IS_DELETED, message->is_deleted);
     size += fields_put(out + size, MESSAGE_ERASED_BYTES, message->erased_bytes);
-    return size + fields_put(out + size, MESSAGE_IS_ID_OF_AUTHOR, message->is_id_of_author);
+    size += fields_put(out + size, MESSAGE_IS_ID_OF_AUTHOR, message->is_id_of_author);
+    return size + fields_put(out + size, MESSAGE_FILES_SIZE, message->files_size);
 }
 
 size_t row_message_body_size(uint64_t channel_number, const struct message *message)
@@ -268,8 +270,7 @@ size_t row_message_body_size(uint64_t channel_number, const struct message *mess
     }
     return size + integer_size(channel_number) + integer_size(message->sequence) +
            integer_size(fields_zigzag(message->timestamp_ms)) + integer_size(author_size) +
-           integer_size(message->client_id_size) + message->author_size + message->client_id_size +
-           message->payload_size;
+           integer_size(message->client_id_size) + message_data_bytes(message);
 }
 
 void row_message_encode(uint64_t channel_number, const struct message *message, uint8_t *body)
@@ -287,9 +288,7 @@ void row_message_encode(uint64_t channel_number, const struct message *message, 
         body += fields_put_integer(body, size);
         body += put_bytes(body, (struct bytes){fields, size});
     }
-    put_bytes(body,
-              (struct bytes){message->data, (size_t)message->author_size + message->client_id_size +
-                                                message->payload_size});
+    put_bytes(body, (struct bytes){message->data, message_data_bytes(message)});
 }
 
 static int take_message_fields(struct bytes_reader *reader, struct row_message *out)
@@ -304,10 +303,13 @@ static int take_message_fields(struct bytes_reader *reader, struct row_message *
         } else if (number == MESSAGE_IS_DELETED && value == 1) {
             out->is_deleted = true;
         } else if (number == MESSAGE_ERASED_BYTES && out->is_deleted &&
-                   value <= STORE_PAYLOAD_BYTES_MAX) {
+                   value <=
+                       STORE_PAYLOAD_BYTES_MAX + (uint64_t)MESSAGE_FILES_MAX * FILE_BYTES_MAX) {
             out->erased_bytes = (uint32_t)value;
         } else if (number == MESSAGE_IS_ID_OF_AUTHOR && value == 1) {
             out->is_id_of_author = true;
+        } else if (number == MESSAGE_FILES_SIZE && value <= MESSAGE_FILES_BYTES_MAX) {
+            out->files.size = value;
         } else {
             return ERR_VERSION;
         }
@@ -333,8 +335,12 @@ int row_message_decode(struct bytes body, struct row_message *out)
     }
     message.author_id = take_bytes(&reader, author_size);
     message.client_id = take_bytes(&reader, client_id_size);
-    message.payload = take_bytes(&reader, bytes_reader_left(&reader));
-    if (reader.failed || author_size > STORE_ID_BYTES_MAX || client_id_size > STORE_ID_BYTES_MAX ||
+    size_t left = bytes_reader_left(&reader);
+    message.payload =
+        take_bytes(&reader, left < message.files.size ? 0 : left - message.files.size);
+    message.files = take_bytes(&reader, message.files.size);
+    if (reader.failed || !message_files_are_valid(message.files) ||
+        author_size > STORE_ID_BYTES_MAX || client_id_size > STORE_ID_BYTES_MAX ||
         message.payload.size > STORE_PAYLOAD_BYTES_MAX) {
         return ERR_CORRUPT;
     }
@@ -344,8 +350,8 @@ int row_message_decode(struct bytes body, struct row_message *out)
 
 struct message *row_message_create(const struct row_message *row)
 {
-    struct message *message = message_create(row->sequence, row->timestamp_ms, row->author_id,
-                                             row->client_id, row->payload);
+    struct message *message = message_create_with_files(
+        row->sequence, row->timestamp_ms, row->author_id, row->client_id, row->payload, row->files);
     if (message != NULL) {
         message->target_sequence = row->target_sequence;
         message->erased_bytes = row->erased_bytes;

@@ -114,6 +114,7 @@ struct row_message {
     struct bytes author_id;
     struct bytes client_id;
     struct bytes payload;
+    struct bytes files;
     uint64_t target_sequence;
     uint32_t erased_bytes;
     uint8_t kind;

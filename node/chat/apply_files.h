@@ -1,0 +1,16 @@
+/* Applies what happens to files (file.h). For the files of apply, with the chat's lock held. */
+#ifndef RAFTOGRAM_CHAT_APPLY_FILES_H
+#define RAFTOGRAM_CHAT_APPLY_FILES_H
+
+#include "chat/apply_base.h"
+
+int apply_file(struct chat *chat, const struct command *command, struct command_result *out);
+/* Attaches the files of `message`, which becomes the next one of the pinned channel, and appends
+ * them to `list` (store/message_files.h). */
+int apply_attach_files(struct chat *chat, const struct overlay_channel *channel,
+                       const uint8_t sender[ACCOUNT_KEY_BYTES], const struct command *message,
+                       struct buf *list, enum command_outcome *outcome);
+/* For the list of a message that is deleted. */
+int apply_discard_files(struct chat *chat, struct bytes list);
+
+#endif
