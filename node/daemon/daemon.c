@@ -74,6 +74,7 @@ static int create_node(struct daemon *daemon, char *error, size_t error_size)
         .snapshot_interval_ns = config->raft.snapshot_interval_ns,
         .snapshot_threshold = config->raft.snapshot_threshold,
         .trailing_logs = config->raft.trailing_logs,
+        .file_quota_bytes = config->files.quota_bytes,
         .default_retention = {.max_messages = config->default_retention.max_messages,
                               .max_bytes = config->default_retention.max_bytes,
                               .max_age_ms = config->default_retention.max_age_ns / NS_PER_MS,
@@ -253,6 +254,8 @@ static int create_dispatch(struct daemon *daemon)
                 .burst = (uint32_t)config->limits.per_client.burst,
             },
         .max_payload_bytes = (uint32_t)config->limits.max_payload_bytes,
+        .file_bytes_max = config->files.max_bytes,
+        .file_quota_bytes = config->files.quota_bytes,
         .reader_count = READER_THREADS,
         .election_timeout_ns = config->raft.election_timeout_ns,
         .backups = &daemon->backups,
@@ -474,6 +477,7 @@ static void close_modules(struct daemon *daemon)
     fetch_destroy(daemon->fetch);
     daemon_close_guard(daemon);
     ageing_finish(&daemon->ageing);
+    file_sweeper_finish(&daemon->file_sweeper);
     node_destroy(daemon->node);
     peer_destroy(daemon->peer);
     rpc_loop_destroy(daemon->rpc_loop);

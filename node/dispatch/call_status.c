@@ -356,6 +356,20 @@ void dispatch_status_of_refusal(enum command_outcome outcome, struct dispatch_st
                                 "only a member can be the owner: add this user first"},
         [COMMAND_TOO_MANY_MEMBERS] = {DISPATCH_FAILED_PRECONDITION, "TOO_MANY_CHANNEL_MEMBERS",
                                       "a private channel has at most 10000 members"},
+        [COMMAND_FILES_DISABLED] = {DISPATCH_FAILED_PRECONDITION, "FILES_DISABLED",
+                                    "files are off: an operator can set files.quota on all nodes"},
+        [COMMAND_FILE_QUOTA] = {DISPATCH_RESOURCE_EXHAUSTED, "FILE_QUOTA",
+                                "the file does not fit into files.quota: delete messages with "
+                                "files, or raise the quota"},
+        [COMMAND_TOO_MANY_UPLOADS] = {DISPATCH_RESOURCE_EXHAUSTED, "FILE_QUOTA",
+                                      "a caller has at most 20 uploads that no message has "
+                                      "attached: send them, or wait an hour until they expire"},
+        [COMMAND_FILE_NOT_FOUND] = {DISPATCH_NOT_FOUND, "FILE_NOT_FOUND",
+                                    "no such file; an upload can be attached once, within an hour, "
+                                    "by its uploader and in its channel"},
+        [COMMAND_UPLOAD_LOST] = {DISPATCH_ABORTED, "UPLOAD_LOST",
+                                 "the upload was interrupted, and nothing of it is kept: upload "
+                                 "the file again"},
     };
     if (refusals[outcome].reason == NULL) {
         dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",

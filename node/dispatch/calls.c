@@ -22,7 +22,7 @@ static void run_read(struct reader_job *job, struct reader *reader)
     dispatch_method_handlers[work->call->method->id]->read(work);
 }
 
-static void read_later(struct work *work)
+void work_read_later(struct work *work)
 {
     work->job.run = run_read;
     reader_post(reader_pick_idle(work->dispatch), &work->job);
@@ -111,7 +111,7 @@ static void request_done(struct node_request *request)
         if (work->read_memory != NULL && work->call->ready != NULL) {
             work->call->ready(work->call);
         } else {
-            read_later(work);
+            work_read_later(work);
         }
         return;
     }
@@ -136,7 +136,7 @@ void dispatch_complete(struct dispatch_call *call)
     } else if (handler->read == NULL || work->request.outcome != NODE_OK) {
         handler->applied(work);
     } else if (!work->read_memory(work)) {
-        read_later(work);
+        work_read_later(work);
     }
 }
 
@@ -160,7 +160,7 @@ static bool has_room(struct work *work)
 {
     struct dispatch_call *call = work->call;
     struct clients *clients = work->dispatch->clients;
-    if (call->method->id == DISPATCH_STATUS) {
+    if (call->method->id == DISPATCH_STATUS || call->is_continued) {
         return true;
     }
     if (call->method->id == DISPATCH_PUBLISH) {
@@ -246,6 +246,8 @@ void dispatch_submit_in_chain(struct dispatch *dispatch, struct dispatch_call *c
     call->work = work;
     work->request.chain = chain;
     work->chain_as_of = as_of;
-    slow_begin(work);
+    if (!call->is_continued) {
+        slow_begin(work);
+    }
     try_call(work);
 }

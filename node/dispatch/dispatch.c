@@ -50,6 +50,9 @@ int dispatch_create(const struct dispatch_options *options, struct dispatch **ou
     }
     rc = create_logins(dispatch);
     if (rc == 0) {
+        rc = uploads_create(dispatch, &dispatch->uploads);
+    }
+    if (rc == 0) {
         rc = dispatch_presences_start(dispatch);
     }
     if (rc != 0) {
@@ -63,6 +66,7 @@ int dispatch_create(const struct dispatch_options *options, struct dispatch **ou
     *out = dispatch;
     return 0;
 destroy_logins:
+    uploads_destroy(dispatch->uploads);
     destroy_logins(dispatch);
     unread_destroy(dispatch->unread);
 destroy_clients:
@@ -86,6 +90,7 @@ void dispatch_destroy(struct dispatch *dispatch)
     if (dispatch == NULL) {
         return;
     }
+    uploads_destroy(dispatch->uploads);
     dispatch_streams_finish(dispatch);
     readers_stop(dispatch);
     dispatch_presences_stop(dispatch);

@@ -19,6 +19,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct command;
 struct dispatch;
 
 /* ---- methods ---- */
@@ -74,6 +75,9 @@ enum dispatch_method_id {
     DISPATCH_SET_CHANNEL_OWNER,
     DISPATCH_SET_TOPIC,
     DISPATCH_WATCH_CHANNELS, /* streaming: dispatch_subscribe() */
+    DISPATCH_READ_REPLIES,
+    DISPATCH_UPLOAD_FILE,   /* streaming: files.h */
+    DISPATCH_DOWNLOAD_FILE, /* streaming: files.h */
     DISPATCH_METHOD_COUNT,
 };
 
@@ -206,9 +210,13 @@ struct dispatch_call {
     ProtobufCMessage *request; /* of method->input; dispatch frees it in every case */
     /* Its address is valid until done() has returned; dispatch keeps the principal. */
     struct dispatch_caller caller;
-    uint64_t deadline_ns;   /* monotonic; UINT64_MAX: DISPATCH_DEADLINE_MAX_MS from now */
-    bool may_forward;       /* a follower forwards mutations to the leader */
-    const void *connection; /* identifies the client's connection; NULL: none */
+    uint64_t deadline_ns; /* monotonic; UINT64_MAX: DISPATCH_DEADLINE_MAX_MS from now */
+    bool may_forward;     /* a follower forwards mutations to the leader */
+    /* A later part of a stream (files.h): it is not counted as a call, and a read does not wait for
+     * a barrier. */
+    bool is_continued;
+    const struct command *command; /* of an upload, set by dispatch; frontends leave it NULL */
+    const void *connection;        /* identifies the client's connection; NULL: none */
     char trace[DISPATCH_TRACE_BYTES + 1]; /* dispatch_call_set_trace(); "": none */
     /* Runs exactly once, possibly before dispatch_submit() returns. The call is then the caller's
      * again. */
@@ -539,6 +547,9 @@ struct dispatch_metrics {
     uint64_t channel_count;
     uint64_t message_count;
     uint64_t value_count;
+    uint64_t file_count;
+    uint64_t file_bytes;
+    uint64_t file_quota_bytes;
     uint64_t log_commits_total;
     uint64_t overlay_bytes;
     int64_t clock_offset_ms;

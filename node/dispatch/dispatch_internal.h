@@ -137,11 +137,13 @@ struct dispatch {
     atomic_bool is_ending; /* subscriptions and publishes end with DRAINING */
     struct dispatch_presences presences;
     struct unread *unread;
+    struct uploads *uploads;
     atomic_uint_fast64_t calls[DISPATCH_METHOD_COUNT][DISPATCH_CODES];
     struct dispatch_verify verify;
     pthread_mutex_t stream_lock;
     pthread_cond_t stream_ended;
-    size_t stream_count; /* under stream_lock: threads of streams.c */
+    size_t stream_count;       /* under stream_lock: threads of streams.c */
+    atomic_uint file_erasures; /* threads of Compact calls */
     atomic_bool is_backup_running;
     atomic_uint backup_copy_steps; /* odd while a backup has a file in the data_dir */
     struct dispatch_slow slow;
@@ -263,6 +265,9 @@ extern const struct method_handler dispatch_handle_remove_channel_member;
 extern const struct method_handler dispatch_handle_list_channel_members;
 extern const struct method_handler dispatch_handle_set_channel_owner;
 extern const struct method_handler dispatch_handle_set_topic;
+extern const struct method_handler dispatch_handle_read_replies;
+extern const struct method_handler dispatch_handle_upload_file;
+extern const struct method_handler dispatch_handle_download_file;
 
 /* The members as a response has them. */
 struct member_rows {
@@ -285,6 +290,10 @@ bool work_identify_caller(struct work *work);
 /* False: the call has its status, and has not been ended. Only a final denial is recorded. */
 bool work_is_permitted(struct work *work, bool is_final);
 void work_finish_denied(struct work *work);
+/* Names the caller in the command's guard, as the owner of files. */
+void work_name_sender(const struct work *work, struct command *command);
+/* Has a reader's thread run the method's read(). */
+void work_read_later(struct work *work);
 /* Hands the request of an admitted call to the node. */
 void work_submit(struct work *work);
 /* After a read barrier: decides about the caller again if its account has changed. May read the
@@ -306,6 +315,13 @@ int dispatch_list_values(struct dispatch *dispatch, const struct dispatch_caller
 
 /* Signals all open publishes; dispatch->is_ending is set. */
 void dispatch_end_publishes(struct dispatch *dispatch);
+
+/* ---- uploads.c ---- */
+
+/* Errors: ERR_NOMEM. */
+int uploads_create(struct dispatch *dispatch, struct uploads **out);
+/* All uploads must be closed. Waits for their last commands. Accepts NULL. */
+void uploads_destroy(struct uploads *uploads);
 
 /* ---- presence.c ---- */
 
@@ -375,6 +391,10 @@ void work_finish_with_outcome(struct work *work);
 void work_finish_with_error(struct work *work, int error);
 /* Ends the call as if apply had refused its command. Returns false. */
 bool work_refuse(struct work *work, enum command_outcome outcome);
+/* Ends the call with FILE_NOT_FOUND, or with FILES_DISABLED. Returns false. */
+bool work_refuse_missing_file(struct work *work);
+/* For a request about messages of a channel. False: the call has been ended. */
+bool work_check_targets(struct work *work, const char *channel_id, size_t target_count);
 /* Ends the call with INVALID_ARGUMENT. Returns false, for prepare() to return. */
 bool work_refuse_field(struct work *work, const char *reason, const char *text);
 /* Checks the command's fields. False: the call has been ended. */
@@ -389,6 +409,8 @@ bool work_prepare_encoded(struct work *work);
 bool work_refuse_result(struct work *work);
 /* Returns the limit of a page that the client asked for, within the bounds. 0 is the default. */
 size_t work_clamp_limit(uint32_t limit);
+/* False if files are off, and have always been. */
+bool dispatch_may_have_files(const struct dispatch *dispatch);
 /* Returns NULL, or one line that says why the id is refused. */
 const char *dispatch_channel_id_fault(const char *id);
 /* Returns the next reader in rotation, for a subscription, which stays with it. */

@@ -2,7 +2,9 @@
  * the erasure (driver/erasure.h). */
 #include "base/errors.h"
 #include "base/log.h"
+#include "chat/file_queries.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/file_erasure.h"
 #include "driver/backup_source.h"
 
 #include <string.h>
@@ -82,6 +84,43 @@ static void erased(void *context, int rc, const char *reason)
     conclude(work);
 }
 
+static void erase(struct work *work)
+{
+    const struct dispatch_options *options = &work->dispatch->options;
+    int rc = options->compact(options->context, true, erased, work);
+    if (rc != 0) {
+        erased(work, rc, error_text(rc));
+    }
+}
+
+static void erase_with_files(void *context)
+{
+    struct work *work = context;
+    bool is_swept = file_erasure_run(work->dispatch, &work->call->caller, &work->call->status);
+    atomic_fetch_sub(&work->dispatch->file_erasures, 1);
+    if (is_swept) {
+        erase(work);
+    } else {
+        conclude(work);
+    }
+}
+
+static void begin_erasure(struct work *work)
+{
+    struct dispatch *dispatch = work->dispatch;
+    if (!chat_has_files(dispatch->chat)) {
+        erase(work);
+        return;
+    }
+    int rc = atomic_fetch_add(&dispatch->file_erasures, 1) < FILE_ERASURES_MAX
+                 ? dispatch_run_apart(dispatch, erase_with_files, work)
+                 : ERR_FULL;
+    if (rc != 0) {
+        atomic_fetch_sub(&dispatch->file_erasures, 1);
+        erased(work, rc, error_text(rc));
+    }
+}
+
 struct damaged {
     const char *data_dir;
     struct buf *paths; /* each ends with a NUL */
@@ -156,10 +195,7 @@ static void compact_applied(struct work *work)
         work_finish_with_outcome(work);
     } else if (!work->is_local) {
         work->is_local = true;
-        int rc = options->compact(options->context, true, erased, work);
-        if (rc != 0) {
-            erased(work, rc, error_text(rc));
-        }
+        begin_erasure(work);
     } else if (work->call->status.code != DISPATCH_OK) {
         dispatch_finish_work(work, NULL);
     } else {

@@ -1,6 +1,7 @@
 /* raftogram.v1.Messenger: sending and reading messages. */
 #include "base/check.h"
 #include "base/errors.h"
+#include "chat/file.h"
 #include "chat/history.h"
 #include "dispatch/access.h"
 #include "dispatch/dispatch_internal.h"
@@ -36,12 +37,44 @@ static struct command command_of_message(const struct work *work,
     };
 }
 
+struct file_ids {
+    uint8_t list[MESSAGE_FILES_MAX][FILE_ID_BYTES];
+};
+
+/* Checks the message, and adds its files as a view of `ids`. False: the call has been ended. */
+static bool complete_message(struct work *work, const Raftogram__V1__SendMessageRequest *request,
+                             struct file_ids *ids, struct command *command)
+{
+    if (request->n_file_ids > MESSAGE_FILES_MAX) {
+        return work_refuse_field(work, "INVALID_FIELD", "a message has at most 10 file_ids");
+    }
+    command->file_ids = (struct bytes){ids->list, request->n_file_ids * FILE_ID_BYTES};
+    if (!work_refuse_command(work, command)) {
+        return false;
+    }
+    if (request->n_file_ids == 0) {
+        return true;
+    }
+    if (!dispatch_may_have_files(work->dispatch)) {
+        return work_refuse_missing_file(work);
+    }
+    /* Apply refuses an id that no file has, after it has looked for the client_message_id. */
+    for (size_t i = 0; i < request->n_file_ids; i++) {
+        if (!file_id_from_hex(request->file_ids[i], ids->list[i])) {
+            memset(ids->list[i], 0, FILE_ID_BYTES);
+        }
+    }
+    work_name_sender(work, command);
+    return true;
+}
+
 static bool send_message_prepare(struct work *work)
 {
     const Raftogram__V1__SendMessageRequest *request = (const void *)work->call->request;
-    const struct command command = command_of_message(work, request);
+    struct command command = command_of_message(work, request);
+    struct file_ids ids;
     work->request.may_repeat = request->client_message_id[0] != '\0';
-    return work_refuse_command(work, &command) && work_prepare_command(work, &command);
+    return complete_message(work, request, &ids, &command) && work_prepare_command(work, &command);
 }
 
 static void send_message_applied(struct work *work)
@@ -89,11 +122,12 @@ static bool send_messages_prepare(struct work *work)
     for (size_t i = 0; i < request->n_messages; i++) {
         struct command message = command_of_message(work, request->messages[i]);
         work->item = (uint32_t)i;
-        if (!work_refuse_command(work, &message)) {
+        struct file_ids ids;
+        if (!complete_message(work, request->messages[i], &ids, &message)) {
             return false;
         }
         reach_prepare(work, &message);
-        guard = message.reach != 0 ? message.guard : guard;
+        guard = message.reach != 0 || message.file_ids.size > 0 ? message.guard : guard;
         command_batch_add(&batch, &message);
         work->request.may_repeat &= message.client_message_id.size > 0;
     }

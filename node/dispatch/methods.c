@@ -90,6 +90,9 @@ static void make_methods(void)
         {DISPATCH_SET_CHANNEL_OWNER, messenger, "SetChannelOwner", UNARY, true, AUTH_READ | OTHERS},
         {DISPATCH_SET_TOPIC, messenger, "SetTopic", UNARY, true, AUTH_SEND},
         {DISPATCH_WATCH_CHANNELS, messenger, "WatchChannels", ANSWERS, false, AUTH_READ | LISTING},
+        {DISPATCH_READ_REPLIES, messenger, "ReadReplies", UNARY, false, AUTH_READ},
+        {DISPATCH_UPLOAD_FILE, messenger, "UploadFile", BOTH, true, AUTH_SEND},
+        {DISPATCH_DOWNLOAD_FILE, messenger, "DownloadFile", ANSWERS, false, AUTH_READ | LISTING},
     };
     static_assert(sizeof(rows) / sizeof(rows[0]) == DISPATCH_METHOD_COUNT, "a row for each method");
     for (size_t i = 0; i < DISPATCH_METHOD_COUNT; i++) {
@@ -118,7 +121,7 @@ static void make_methods(void)
             .is_open = row->right == OPEN,
             .is_of_accounts = row->service == accounts,
             .names_others = row->service == accounts || (row->right & OTHERS) != 0,
-            .is_subscription = row->streams == ANSWERS && row->service == messenger,
+            .is_subscription = row->id == DISPATCH_SUBSCRIBE || row->id == DISPATCH_WATCH_CHANNELS,
         };
     }
 }

@@ -1,6 +1,7 @@
 /* Figures for /metrics and /status: the table that describes them, and their values. */
 #include "auth/audit.h"
 #include "base/check.h"
+#include "chat/file_queries.h"
 #include "dispatch/dispatch_internal.h"
 
 #define ROW(type, field, name, help) METRIC_ROW(METRIC_##type, dispatch_metrics, field, name, help)
@@ -84,6 +85,10 @@ const struct metric dispatch_metric_rows[] = {
     ROW_AS(GAUGE, channel_count, "channels", NULL, "Channels."),
     ROW_AS(GAUGE, message_count, "messages", NULL, "Messages stored."),
     ROW_AS(GAUGE, value_count, "keys", NULL, "Keys in the key-value map."),
+    ROW_AS(GAUGE, file_count, "files", NULL, "Stored files, with uploads that are under way."),
+    ROW_AS(GAUGE, file_bytes, "files_bytes", NULL, "What files take of their quota."),
+    ROW_AS(GAUGE, file_quota_bytes, "files_quota_bytes", NULL,
+           "files.quota; 0 if uploads are off."),
     ROW(COUNTER, dedupe_hits_total, "dedupe_hits_total",
         "Messages recognised by their client message id."),
     ROW(GAUGE, subscriptions, "subscriptions", "Subscriptions of all protocols."),
@@ -126,6 +131,8 @@ void dispatch_get_metrics(struct dispatch *dispatch, struct dispatch_metrics *ou
     options->get_peer_counts(options->context, &peers);
     options->get_store_sizes(options->context, &store);
     dispatch_presences_get_stats(dispatch, &presence);
+    struct file_usage files = {0};
+    (void)chat_get_file_usage(dispatch->chat, &files);
     *out = (struct dispatch_metrics){
         .messages_sent_total = peers.messages_sent,
         .peer_messages_dropped_total = peers.messages_dropped,
@@ -148,6 +155,9 @@ void dispatch_get_metrics(struct dispatch *dispatch, struct dispatch_metrics *ou
         .channel_count = meta.channel_count,
         .message_count = meta.message_count,
         .value_count = meta.value_count,
+        .file_count = files.count,
+        .file_bytes = files.bytes,
+        .file_quota_bytes = options->file_quota_bytes,
         .log_commits_total = node.wal.commits,
         .overlay_bytes = chat.overlay_bytes,
         .clock_offset_ms = node.clock_offset_ms,

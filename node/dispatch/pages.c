@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/unconst.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/file_rows.h"
 #include "json/json.h"
 
 #include <assert.h>
@@ -12,16 +13,47 @@
  * MiB. */
 #define JSON_PAGE_BYTES_MAX (PAGE_BYTES_MAX - 2048)
 
+/* The memory of the files of all messages. */
+struct file_space {
+    struct file_row *rows;
+    Raftogram__V1__File **links;
+};
+
+static size_t count_files(const struct message *message)
+{
+    struct message_file file;
+    size_t count = 0;
+    for (struct bytes list = message_files(message);
+         list.size > 0 && message_files_next(&list, &file);) {
+        count++;
+    }
+    return count;
+}
+
+static void add_files(Raftogram__V1__StoredMessage *row, const struct message *message,
+                      struct file_space *space)
+{
+    struct message_file file;
+    row->files = space->links;
+    for (struct bytes list = message_files(message); message_files_next(&list, &file);) {
+        *space->links++ = file_row_fill(space->rows++, &file);
+        row->n_files++;
+    }
+}
+
 struct stored_messages *stored_messages_create(const struct message_page *page)
 {
     size_t text = 0;
+    size_t file_count = 0;
     for (size_t i = 0; i < page->count; i++) {
         text += page->messages[i]->author_size + page->messages[i]->client_id_size + 2;
+        file_count += count_files(page->messages[i]);
     }
     size_t head = sizeof(struct stored_messages);
     size_t rows = page->count * sizeof(Raftogram__V1__StoredMessage);
     size_t links = page->count * sizeof(Raftogram__V1__StoredMessage *);
-    char *block = malloc(head + rows + links + text);
+    size_t files = file_count * (sizeof(struct file_row) + sizeof(Raftogram__V1__File *));
+    char *block = malloc(head + rows + links + files + text);
     if (block == NULL) {
         return NULL;
     }
@@ -29,7 +61,9 @@ struct stored_messages *stored_messages_create(const struct message_page *page)
     Raftogram__V1__StoredMessage *row = (Raftogram__V1__StoredMessage *)(void *)(block + head);
     messages->count = page->count;
     messages->list = (Raftogram__V1__StoredMessage **)(void *)(block + head + rows);
-    char *at = block + head + rows + links;
+    struct file_space space = {.rows = (struct file_row *)(void *)(block + head + rows + links)};
+    space.links = (Raftogram__V1__File **)(void *)(space.rows + file_count);
+    char *at = block + head + rows + links + files;
     for (size_t i = 0; i < page->count; i++, row++) {
         const struct message *message = page->messages[i];
         struct bytes author = message_author_id(message);
@@ -49,6 +83,9 @@ struct stored_messages *stored_messages_create(const struct message_page *page)
         row->client_message_id = at;
         at = mempcpy(at, client_id.data, client_id.size);
         *at++ = '\0';
+        if (message->files_size > 0) {
+            add_files(row, message, &space);
+        }
         messages->list[i] = row;
     }
     return messages;
@@ -79,7 +116,12 @@ static void append_text_message(const Raftogram__V1__StoredMessage *message, str
     buf_printf(out, ",\"timestampUnixMs\":\"%lld\",\"kind\":\"%s\",\"targetSequence\":\"%llu\"",
                (long long)message->timestamp_unix_ms, kind_name(message->kind),
                (unsigned long long)message->target_sequence);
-    buf_printf(out, ",\"isDeleted\":%s}", message->is_deleted ? "true" : "false");
+    buf_printf(out, ",\"isDeleted\":%s,\"files\":[", message->is_deleted ? "true" : "false");
+    for (size_t i = 0; i < message->n_files; i++) {
+        buf_append_text(out, i > 0 ? "," : "");
+        json_encode(&message->files[i]->base, JSON_NAMES_CAMEL, out);
+    }
+    buf_append_text(out, "]}");
 }
 
 /* Appends the array, at most `bytes_max` bytes but at least one message. Returns the number of

@@ -220,7 +220,7 @@ static bool may_apply_refuse(struct dispatch_publish *publish, const struct fram
     for (size_t i = 0; i < batch->n_messages; i++) {
         const Raftogram__V1__SendMessageRequest *message = batch->messages[i];
         if (may_lack_access(publish, message, &is_asked) || message->target_sequence != 0 ||
-            !is_known(publish, message->channel_id)) {
+            message->n_file_ids > 0 || !is_known(publish, message->channel_id)) {
             return true;
         }
     }

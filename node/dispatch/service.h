@@ -46,6 +46,8 @@ struct dispatch_options {
     const char *public_url; /* NULL or "": the node's own http_addr */
     bool has_tls;
     uint32_t max_payload_bytes;
+    uint64_t file_bytes_max;
+    uint64_t file_quota_bytes; /* 0: no uploads */
     uint32_t reader_count;
     uint64_t election_timeout_ns;
     const struct backup_place *backups; /* must outlive dispatch; NULL: no backups */

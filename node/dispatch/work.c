@@ -1,6 +1,7 @@
 /* Functions that handlers share: refusals, the end of a call, and the queues of the readers. */
 #include "base/check.h"
 #include "base/errors.h"
+#include "chat/file_queries.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/fields.h"
 
@@ -36,7 +37,9 @@ void dispatch_finish_work(struct work *work, const ProtobufCMessage *response)
     struct dispatch_call *call = work->call;
     call->status.has_item = work->has_item && call->status.code != DISPATCH_OK;
     call->status.item = work->item;
-    dispatch_count_call(work->dispatch, call->method->id, call->status.code);
+    if (!call->is_continued) {
+        dispatch_count_call(work->dispatch, call->method->id, call->status.code);
+    }
     slow_end(work);
     ProtobufCMessage *request = call->request;
     CHECK((response == NULL) == (call->status.code != DISPATCH_OK));
@@ -89,6 +92,17 @@ bool work_refuse(struct work *work, enum command_outcome outcome)
     return false;
 }
 
+bool dispatch_may_have_files(const struct dispatch *dispatch)
+{
+    return dispatch->options.file_quota_bytes != 0 || chat_has_files(dispatch->chat);
+}
+
+bool work_refuse_missing_file(struct work *work)
+{
+    return work_refuse(work, dispatch_may_have_files(work->dispatch) ? COMMAND_FILE_NOT_FOUND
+                                                                     : COMMAND_FILES_DISABLED);
+}
+
 bool reach_work(struct work *work, const char *channel_id, struct channel_info *out)
 {
     struct dispatch_call *call = work->call;
@@ -109,6 +123,15 @@ const char *dispatch_channel_id_fault(const char *id)
     return strlen(id) > COMMAND_ID_BYTES_MAX
                ? "channel_id is too long: at most 256 bytes are allowed"
                : NULL;
+}
+
+bool work_check_targets(struct work *work, const char *channel_id, size_t target_count)
+{
+    const char *fault = dispatch_channel_id_fault(channel_id);
+    if (fault == NULL && (target_count == 0 || target_count > PAGE_LIMIT_MAX)) {
+        fault = "target_sequences: 1 to 1000";
+    }
+    return fault == NULL || work_refuse_field(work, "INVALID_FIELD", fault);
 }
 
 /* Ends the call with the rule that the text breaks: required, size, or encoding. */
@@ -164,6 +187,8 @@ bool work_refuse_command(struct work *work, const struct command *command)
         return work_refuse_field(work, "INVALID_FIELD", "topic must be at most 1024 bytes");
     case COMMAND_FAULT_MEMBERS:
         return work_refuse_field(work, "INVALID_FIELD", "user_id must be 1 to 256 bytes");
+    case COMMAND_FAULT_FILES:
+        return work_refuse_field(work, "INVALID_FIELD", "only a MESSAGE can have file_ids");
     case COMMAND_FAULT_READER_ID:
         return refuse_text(work, "reader_id", command->author_id, COMMAND_ID_BYTES_MAX);
     }

@@ -3,6 +3,8 @@
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/standing.h"
 
+#include <string.h>
+
 /* The key that a command changes; the request itself may hold it in a form of its own. */
 static struct bytes key_of_command(const struct work *work)
 {
@@ -49,6 +51,14 @@ bool work_confirm_caller(struct work *work)
         return false;
     }
     return true;
+}
+
+void work_name_sender(const struct work *work, struct command *command)
+{
+    const struct principal *caller = work->call->caller.principal;
+    if (caller != NULL) {
+        memcpy(command->guard.subject, caller->standing.key, sizeof(command->guard.subject));
+    }
 }
 
 /* Names the caller for the leader, to which the command may be forwarded. False: the call has been

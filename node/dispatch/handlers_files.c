@@ -1,0 +1,127 @@
+/* UploadFile and DownloadFile, as the unary calls that each of them is made of (files.h). */
+#include "base/errors.h"
+#include "chat/file_queries.h"
+#include "chat/records.h"
+#include "dispatch/dispatch_internal.h"
+#include "dispatch/file_rows.h"
+#include "dispatch/files.h"
+
+#define PIECE_CHUNKS (DISPATCH_DOWNLOAD_BYTES_MAX / FILE_CHUNK_BYTES)
+
+/* ---- one command of an upload ---- */
+
+static bool upload_prepare(struct work *work)
+{
+    if (work->call->command == NULL) {
+        return work_refuse_field(work, "INVALID_FIELD", "this method is a stream");
+    }
+    struct command command = *work->call->command;
+    work_name_sender(work, &command);
+    return work_refuse_command(work, &command) && work_prepare_command(work, &command);
+}
+
+static void upload_applied(struct work *work)
+{
+    Raftogram__V1__File none = RAFTOGRAM__V1__FILE__INIT;
+    if (!work_refuse_result(work)) {
+        dispatch_finish_work(work, &none.base);
+    }
+}
+
+/* ---- one piece of a download ---- */
+
+static bool download_prepare(struct work *work)
+{
+    work->request.kind = NODE_REQUEST_READ;
+    work->start = work->call->is_continued ? work_read_later : NULL;
+    return true;
+}
+
+/* Errors: ERR_NOT_FOUND (also: the caller may not know of it), those of the store. */
+static int check_reader(struct work *work, const struct file *file)
+{
+    struct dispatch *dispatch = work->dispatch;
+    const struct dispatch_caller *caller = &work->call->caller;
+    struct channel_info channel;
+    struct command sender = {0};
+    int rc = ERR_NOT_FOUND;
+    work_name_sender(work, &sender);
+    if (file->state == FILE_ATTACHED) {
+        struct reach_lister lister;
+        reach_open_lister(dispatch, caller, caller->principal ? caller->principal->subject : NULL,
+                          &lister);
+        rc = reach_find_listed(dispatch->chat, &lister, file->channel_id, &channel);
+        reach_close_lister(&lister);
+        work->is_privileged = rc == 0 && channel_is_private(&channel) && !channel.is_member;
+    } else if (file->state == FILE_UNATTACHED &&
+               bytes_equal(file->owner, (struct bytes){sender.guard.subject, ACCOUNT_KEY_BYTES})) {
+        rc = chat_find_channel(dispatch->chat, file->channel_id, &channel);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    /* For a member, the channel starts at the floor. The leader's sweep keeps the time limits. */
+    const struct file_home home = {channel_info_life(&channel), channel.first_sequence};
+    return file_is_obsolete(file, home, 0) ? ERR_NOT_FOUND : 0;
+}
+
+/* `*out` is a view into work->command. */
+static int read_piece(struct work *work, const uint8_t *id, const struct file *file,
+                      ProtobufCBinaryData *out)
+{
+    const Raftogram__V1__DownloadFileRequest *request = (const void *)work->call->request;
+    if (request->offset >= file->size_bytes) {
+        return 0;
+    }
+    uint64_t first = request->offset / FILE_CHUNK_BYTES;
+    uint64_t end = (first + PIECE_CHUNKS) * FILE_CHUNK_BYTES;
+    end = end < file->size_bytes ? end : file->size_bytes;
+    if (request->length != 0 && request->length < end - request->offset) {
+        end = request->offset + request->length;
+    }
+    /* One allocation for all chunks. */
+    (void)buf_extend(&work->command, (size_t)PIECE_CHUNKS * FILE_CHUNK_BYTES);
+    buf_reset(&work->command);
+    for (uint64_t number = first; number * FILE_CHUNK_BYTES < end; number++) {
+        int rc = chat_read_file_chunk(work->dispatch->chat, id, file, number, &work->command);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    out->data = work->command.data + request->offset % FILE_CHUNK_BYTES;
+    out->len = end - request->offset;
+    return 0;
+}
+
+static void download_read(struct work *work)
+{
+    const Raftogram__V1__DownloadFileRequest *request = (const void *)work->call->request;
+    Raftogram__V1__DownloadFileResponse response = RAFTOGRAM__V1__DOWNLOAD_FILE_RESPONSE__INIT;
+    uint8_t id[FILE_ID_BYTES];
+    struct buf memory = {0};
+    struct file file;
+    int rc = file_id_from_hex(request->file_id, id)
+                 ? chat_find_file(work->dispatch->chat, id, &memory, &file)
+                 : ERR_NOT_FOUND;
+    if (rc == 0) {
+        rc = check_reader(work, &file);
+    }
+    if (rc == 0) {
+        rc = read_piece(work, id, &file, &response.data);
+    }
+    if (rc == 0) {
+        struct file_row row;
+        const struct message_file described = file_describe(id, &file);
+        response.file = file_row_fill(&row, &described);
+        dispatch_finish_work(work, &response.base);
+    } else if (rc == ERR_NOT_FOUND) {
+        (void)work_refuse_missing_file(work);
+    } else {
+        work_finish_with_error(work, rc);
+    }
+    buf_finish(&memory);
+}
+
+const struct method_handler dispatch_handle_upload_file = {upload_prepare, upload_applied, NULL};
+const struct method_handler dispatch_handle_download_file = {
+    download_prepare, work_finish_with_outcome, download_read};
