@@ -27,6 +27,11 @@ if(RAFTOGRAM_FRONTEND_HTTP)
     message(WARNING "${LWS_LICENSE} is missing; before you distribute this build, set "
                     "-DLWS_LICENSE to the license file of libwebsockets")
   endif()
+  # The same holds for the libraries of the web UI.
+  install(FILES web/vendor/emoji/LICENSE.txt
+          DESTINATION ${CMAKE_INSTALL_DOCDIR}/emojibase RENAME copyright)
+  install(FILES web/vendor/highlight/LICENSE.txt
+          DESTINATION ${CMAKE_INSTALL_DOCDIR}/highlight.js RENAME copyright)
 endif()
 
 # The manual links to conf/ and proto/ as they lie in the source tree. These symlinks make the same

@@ -14,8 +14,8 @@ EXTENSIONS = {
 INTERPRETERS = {"sh": "shell", "bash": "shell", "dash": "shell", "python": "python", "node": "javascript"}
 SHEBANG = re.compile(r"#!\s*(?:\S*/env\s+(?:-S\s+)?)?(?:\S*/)?([a-z]+)")
 SHEBANG_BYTES_MAX = 256
-# Directories without sources of ours: what .gitignore names, and the inputs of the fuzzers.
-SKIPPED = re.compile(r"build[^/]*|data|\.git|tests/fuzz/corpus|(.*/)?(node_modules|\.cache)")
+# Directories without sources of ours: what .gitignore names, the inputs of the fuzzers, and vendored libraries.
+SKIPPED = re.compile(r"build[^/]*|data|\.git|tests/fuzz/corpus|web/vendor|(.*/)?(node_modules|\.cache)")
 
 
 def language(path: Path) -> str | None:

@@ -1,0 +1,83 @@
+#!/usr/bin/env python3
+"""Regenerates web/vendor/ from the npm packages that web/vendor/packages.json pins. Needs npm.
+
+To upgrade one, put its new version there, with the result of `npm view NAME@VERSION dist.integrity`.
+"""
+import base64
+import hashlib
+import json
+import re
+import shutil
+import subprocess
+import sys
+import tarfile
+import tempfile
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+Reader = Callable[[str], str]
+
+VENDOR = Path(__file__).resolve().parent.parent / "web/vendor"
+MORE_LANGUAGES = ["dockerfile", "nginx", "protobuf"]  # beside the common ones; web/highlight_worker.js imports them
+SHORTCODES = ["iamcal", "github"]  # those of Slack and of GitHub
+COMPONENTS = 2  # the group of skin tones and hair styles
+EMOJI_STYLE = 1  # drawn as an emoji without a variation selector
+
+
+def fetch(package: dict[str, str], folder: str) -> Path:
+    name = f"{package['name']}@{package['version']}"
+    path = Path(folder, subprocess.check_output(["npm", "pack", "--silent", name], cwd=folder, text=True).strip())
+    if "sha512-" + base64.b64encode(hashlib.sha512(path.read_bytes()).digest()).decode() != package["integrity"]:
+        sys.exit(f"{name} does not have the checksum in web/vendor/packages.json")
+    return path
+
+
+def reader(archive: tarfile.TarFile) -> Reader:
+    return lambda name: (archive.extractfile(f"package/{name}") or sys.exit(f"{name} is not a file")).read().decode()
+
+
+def emoji_row(emoji: dict[str, Any], presets: list[dict[str, Any]], fallback: dict[str, Any]) -> list[Any]:
+    """The fields of a row are described in web/emoji.js."""
+    hexcode = emoji["hexcode"]
+    found = [preset[hexcode] for preset in presets if hexcode in preset] or [fallback[hexcode]]
+    codes = dict.fromkeys(code for entry in found for code in ([entry] if isinstance(entry, str) else entry))
+    named = re.findall(r"\w+", " ".join([emoji["label"], *codes]).lower().replace("_", " "))
+    tags = [tag for tag in emoji.get("tags", []) if tag not in named]
+    # Reactions are compared as text, so each emoji has the form that keyboards produce.
+    text = emoji["emoji"][0] if emoji["type"] == EMOJI_STYLE and "-" not in hexcode else emoji["emoji"]
+    tones = [skin["emoji"] for skin in emoji.get("skins", []) if isinstance(skin["tone"], int)]
+    return [text, emoji["label"], " ".join(codes), " ".join(tags), emoji["version"], *([tones] if tones else [])]
+
+
+def emoji_files(read: Reader) -> dict[str, str]:
+    *presets, fallback = (json.loads(read(f"en/shortcodes/{name}.json")) for name in [*SHORTCODES, "emojibase"])
+    emojis = sorted((emoji for emoji in json.loads(read("en/data.json")) if "group" in emoji), key=lambda e: e["order"])
+    groups = []
+    for group in json.loads(read("en/messages.json"))["groups"]:
+        if group["order"] != COMPONENTS:
+            rows = (emoji_row(emoji, presets, fallback) for emoji in emojis if emoji["group"] == group["order"])
+            lines = ",\n".join(json.dumps(row, ensure_ascii=False, separators=(",", ":")) for row in rows)
+            groups.append(f"{json.dumps(group['message'].capitalize())}:[\n{lines}]")
+    return {"emoji.json": "{" + ",\n".join(groups) + "}\n"}
+
+
+def highlight_files(read: Reader) -> dict[str, str]:
+    paths = {"highlight": "es/highlight.min.js", **{name: f"es/languages/{name}.min.js" for name in MORE_LANGUAGES}}
+    return {f"{name}.js": "// @ts-nocheck\n" + read(path) for name, path in paths.items()}
+
+
+def main() -> None:
+    makers = {"emoji": emoji_files, "highlight": highlight_files}
+    for name, package in json.loads((VENDOR / "packages.json").read_text()).items():
+        with tempfile.TemporaryDirectory() as folder, tarfile.open(fetch(package, folder)) as archive:
+            read = reader(archive)
+            files = {**makers[name](read), "LICENSE.txt": read("LICENSE")}
+        shutil.rmtree(VENDOR / name, ignore_errors=True)
+        (VENDOR / name).mkdir()
+        for file, text in files.items():
+            (VENDOR / name / file).write_text(text, encoding="utf-8")
+
+
+if __name__ == "__main__":
+    main()
