@@ -1,19 +1,23 @@
-// Shows the usual marks of a text: **bold**, *italics*, ~~struck~~, `code`, code blocks, quotes and lists,
-// and makes links of addresses, @names and #channels. A strict subset of Markdown.
+// Shows the usual marks of a text: **bold**, *italics*, ~~struck~~, `code`, code blocks, quotes, lists, tables
+// and :emoji:, and makes links of addresses, [labels](addresses), @names and #channels. A strict subset of Markdown.
 //
 // Nodes are created one by one, and nothing is parsed as markup of the document, so no text can do more
 // than look different. Only marks are taken away. The text is read once, from its beginning to its end,
 // so the time grows with its length only: tests/e2e/markdown.test.mjs.
 import { make } from './dom.js';
-import { addressAt } from './links.js';
+import { catalog, shortCodeAt, withEmoji } from './emoji.js';
+import { highlight } from './highlight.js';
+import { addressAt, labelledAt } from './links.js';
 import { referenceAt } from './references.js';
+import { tableAt } from './tables.js';
 
 const NODES_MAX = 5000; // of one message; what would give more stays text
 const LINKS_MAX = 200;
+const CELLS_MAX = 1000;
 const DEPTH_MAX = 3; // quotes in quotes
 
-const SPECIAL = /[`*_~@#\n]|https?:\/\//giu;
-const HAS_MARKS = /[`*_~@#]|https?:\/\/|^ {0,3}(?:>|[-+] |\d{1,9}[.)] )/imu;
+const SPECIAL = /[`*_~@#[\n]|:(?=[\w+-]{1,60}:)|https?:\/\//giu;
+const HAS_MARKS = /[`*_~@#|]|:[\w+-]{1,60}:|https?:\/\/|^ {0,3}(?:>|[-+] |\d{1,9}[.)] )/imu;
 const RUN = /`+|\*+|_+|~+/y;
 const TAGS = { '*': 'em', '_': 'em', '**': 'strong', '~~': 's' };
 const OPENING = { '*': ['*'], '_': ['_'], '**': ['**'], '~~': ['~~'], '***': ['**', '*'] };
@@ -22,6 +26,12 @@ const FENCE = /^ {0,3}``` {0,9}([\w+#.-]{0,30})\s{0,9}$/;
 const FENCE_END = /^ {0,3}```\s{0,9}$/;
 const LIST_ITEM = /^ {0,3}(?:([-*+])|(\d{1,9})[.)]) +(?=\S)(.*)$/;
 const QUOTE = /^ {0,3}> ?(.*)$/;
+
+// These would show the text after them backwards. Code keeps them, for copying; its direction is isolated.
+const withoutOverrides = (text) => text.replace(/[\u202d\u202e]/g, '');
+
+// Such a link sends no referrer, and gives the other site no access to the page.
+const linkTo = (href, ...children) => make('a', { href, target: '_blank', rel: 'noopener noreferrer' }, ...children);
 
 const isWord = (character) => /[\p{L}\p{N}]/u.test(character);
 const isSpace = (character) => character === '' || /\s/u.test(character);
@@ -55,7 +65,7 @@ class Inline {
   }
 
   #add(node) {
-    this.#nodes.push(node);
+    this.#nodes.push(typeof node === 'string' ? withoutOverrides(node) : node);
     this.#context.nodesLeft -= 1;
   }
 
@@ -67,6 +77,8 @@ class Inline {
       return 1;
     }
     if (sign === '@' || sign === '#') return this.#refer(at, sign);
+    if (sign === '[') return this.#labelled(at);
+    if (sign === ':') return this.#emoji(at);
     if (sign.length > 1) return this.#link(at, sign);
     RUN.lastIndex = at;
     const [run] = RUN.exec(this.#text);
@@ -92,13 +104,41 @@ class Inline {
 
   #link(at, sign) {
     const isInWord = /\w/.test(this.#text[at - 1] ?? '');
-    const { text, href } = isInWord ? { text: sign } : addressAt(this.#text, at, this.#context);
-    if (href && this.#context.linksLeft > 0) {
-      // Such a link sends no referrer, and gives the other site no access to the page.
-      return this.#addLink(make('a', { href, target: '_blank', rel: 'noopener noreferrer' }, text), text.length);
-    }
+    const { text, href, shown } = isInWord ? { text: sign } : addressAt(this.#text, at, this.#context);
+    if (href && this.#context.linksLeft > 0) return this.#addLink(linkTo(href, shown), text.length);
     this.#add(text || sign);
     return (text || sign).length;
+  }
+
+  #labelled(at) {
+    const context = this.#context;
+    const { linksLeft } = context;
+    const found = linksLeft > 0 ? labelledAt(this.#text, at) : null;
+    if (!found) {
+      this.#add('[');
+      return 1;
+    }
+    const { length, label, href, host, isMisleading } = found;
+    if (isMisleading) return this.#addLink(make('span', {}, make('bdi', {}, label), ' (', linkTo(href, href), ')'), length);
+    context.linksLeft = 0; // no link within a link
+    const nodes = inline(label, context);
+    context.linksLeft = linksLeft;
+    return this.#addLink(linkTo(href, make('bdi', {}, ...nodes), ' ', make('span', { class: 'link-host' }, host)), length);
+  }
+
+  // Programs send short codes too. One stays text until the emoji have loaded.
+  #emoji(at) {
+    const code = shortCodeAt(this.#text, at);
+    const isLoaded = catalog.groups.size > 0;
+    if (!code || (isLoaded && !catalog.get(code))) {
+      this.#add(':');
+      return 1;
+    }
+    const written = `:${code}:`;
+    const element = make('span', { title: written }, catalog.get(code)?.text ?? written);
+    if (!isLoaded) catalog.load().then(() => { element.textContent = catalog.get(code)?.text ?? written; });
+    this.#add(element);
+    return written.length;
   }
 
   #code(at, run) {
@@ -152,9 +192,11 @@ const inline = (text, context) => new Inline(text, context).read();
 // ---- blocks ---------------------------------------------------------------------------------------
 
 function codeBlock(lines, language) {
+  const code = make('code', {}, lines.join('\n'));
+  if (language) highlight(code, language);
   return make('div', { class: 'code-block' },
     language ? make('span', { class: 'code-language' }, language) : null,
-    make('pre', { tabindex: '0', dir: 'ltr' }, make('code', {}, lines.join('\n'))),
+    make('pre', { tabindex: '0', dir: 'ltr' }, code),
     make('button', { type: 'button', class: 'text-button copy', 'data-copies': 'code' }, 'Copy'));
 }
 
@@ -199,7 +241,22 @@ class Blocks {
     if (fence) return this.#codeAt(at, fence[1]);
     if (QUOTE.test(line)) return this.#quoteAt(at);
     const item = LIST_ITEM.exec(line);
-    return item ? this.#listAt(at, item[2] !== undefined) : null;
+    return item ? this.#listAt(at, item[2] !== undefined) : this.#tableAt(at);
+  }
+
+  #tableAt(at) {
+    const context = this.#context;
+    const table = tableAt(this.#lines, at, context.cellsLeft);
+    if (!table) return null;
+    const { rows: [head, ...body], alignments, next } = table;
+    context.cellsLeft -= table.rows.length * head.length;
+    const row = (cells) => make('tr', {}, ...cells.map((text, i) =>
+      make(cells === head && text !== '' ? 'th' : 'td', { class: alignments[i] }, ...inline(text, context))));
+    return {
+      make: () => make('div', { class: 'table-block', tabindex: '0' },
+        make('table', {}, make('thead', {}, row(head)), make('tbody', {}, ...body.map(row)))),
+      next,
+    };
   }
 
   #codeAt(at, language) {
@@ -244,7 +301,16 @@ class Blocks {
 // Returns the nodes of a text. `isCut`: the text continues. `refer`: makes the element of a reference, as
 // references.js finds it.
 export function markedNodes(text, { isCut = false, refer = ({ text: found }) => found } = {}) {
-  if (!HAS_MARKS.test(text)) return [text];
-  const context = { isCut, refer, nodesLeft: NODES_MAX, linksLeft: LINKS_MAX };
+  if (!HAS_MARKS.test(text)) return [withoutOverrides(text)];
+  const context = { isCut, refer, nodesLeft: NODES_MAX, linksLeft: LINKS_MAX, cellsLeft: CELLS_MAX };
   return new Blocks(text.split('\n'), context, 0).read();
+}
+
+// Returns a short text without its marks, for excerpts and notifications. A link keeps its host.
+export function plainText(text) {
+  const unlinked = text.replace(/\[[^[\]\n]+\]\(\S+\)/g, (found) => {
+    const link = labelledAt(found, 0);
+    return link ? `${link.label} (${link.host})${found.slice(link.length)}` : found;
+  });
+  return withEmoji(unlinked).replace(/```[\w+#.-]*|[`*]+|~~|\p{Bidi_Control}/gu, '');
 }

@@ -1,9 +1,13 @@
 // Marks in texts: what they look like, and that no text does more than look different.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { elements, textOf } from './lib/fake_dom.mjs';
-import { markedNodes } from '../../web/markdown.js';
+import { catalog } from '../../web/emoji.js';
+import { markedNodes, plainText } from '../../web/markdown.js';
 import { isMentioned, referenceAt, references } from '../../web/references.js';
+
+catalog.fill(JSON.parse(readFileSync(new URL('../../web/vendor/emoji/emoji.json', import.meta.url), 'utf8')));
 
 const refer = ({ text, channelId }) => ({ name: 'a', attributes: { href: channelId ? '#channel' : '#/@person' }, children: [text] });
 const nodesOf = (text, options) => markedNodes(text, { refer, ...options });
@@ -31,6 +35,11 @@ test('the usual marks are shown', () => {
     'list:\n- a\n- *b*\nend': 'list:<ul><li>a</li><li><em>b</em></li></ul>end',
     '3. c\n7. g': '<ol><li 3>c</li><li 7>g</li></ol>',
     '```js\nlet a = `*b*`;\n```': '<div><span>js</span><pre><code>let a = `*b*`;</code></pre></div>',
+    'see [the `docs`](https://a.example/b_(c)).': 'see <a><bdi>the <code>docs</code></bdi> <span>a.example</span></a>.',
+    '[@ann](http://a.example:81/)': '<a><bdi>@ann</bdi> <span>a.example:81</span></a>',
+    ':tada::+1: `:tada:` :nothing_at_all: 10:100:3 a::b::c': '<span>🎉</span><span>👍</span> <code>:tada:</code> :nothing_at_all: 10:100:3 a::b::c',
+    '| a | b |\n|---|--:|\n| *1* | x \\| y |\n2 | 3 | 4\nend':
+      '<div><table><thead><tr><th>a</th><th>b</th></tr></thead><tbody><tr><td><em>1</em></td><td>x | y</td></tr><tr><td>2</td><td>3 | 4</td></tr></tbody></table></div>end',
   };
   for (const [text, markup] of Object.entries(expected)) assert.equal(shown(nodesOf(text)), markup, text);
 });
@@ -39,7 +48,32 @@ test('what only looks like a mark stays as it was written', () => {
   for (const text of [
     '2 * 3 * 4', '2*3*4', 'snake_case_name', 'a ** b', '**', '****', '*', '`', '``', '~a~', '__init__', '*a\nb*', '`a\nb`', '- ', '-a', '1.a', 'x * * * ',
     '```\nnot closed', '```two words\nx\n```', 'C# and C++', '\\', '<b>x</b>', '&amp;', '[a](javascript:alert(1))', '![a](http-x)',
+    'a | b', 'a | b\n---', 'a | b\n-|-|-', 'a[0](x)',
   ]) assert.equal(shown(nodesOf(text)), text);
+});
+
+test('no link reads as another host than it leads to', () => {
+  const links = (text) => [...elements(nodesOf(text))].filter(({ name }) => name === 'a').map((link) => textOf([link]));
+  const expected = {
+    'https://\u0430pple.com/x': ['https://xn--pple-43d.com/x'],
+    'https://bank.example\u30cex.evil.example/': ['https://bank.xn--examplex-b44g.evil.example/'],
+    'https://evil.example\\.bank.example': ['https://evil.example/.bank.example'],
+    'https://%65vil.example/': ['https://evil.example/'],
+    'https://@evil.example/ http://0x7f.1/': ['https://evil.example/', 'http://127.0.0.1/'],
+    'https://bank.example;.evil.example/': [],
+    'https://evil.example\u200b.bank.example': [],
+    'https://evil.example\u200a.bank.example': [],
+    'https://bank.example/\u200bhttps://evil.example/': ['https://bank.example/'],
+    'مرحبا \u200fhttps://a.example\u200f مرحبا': ['https://a.example'],
+    '[https://bank.example/login](https://evil.example/)': ['https://evil.example/'],
+    '[www.bank.example](https://evil.example/)': ['https://evil.example/'],
+    '[bank.example/login](https://evil.example/)': ['https://evil.example/'],
+    '[bank\u2800\u2800  \u202e\u2069x](https://\u0430pple.com/)': ['bank x xn--pple-43d.com'],
+    '[bank](https://bank.example@evil.example/)': [],
+  };
+  for (const [text, found] of Object.entries(expected)) assert.deepEqual(links(text), found, text);
+  assert.equal(textOf(nodesOf('\u202e https://evil.example/#elpmaxe.knab')), ' https://evil.example/#elpmaxe.knab');
+  assert.equal(plainText('**see** [bank](https://evil.example/x)\u202e :tada:'), 'see bank (evil.example) 🎉');
 });
 
 test('names and channels after their signs are references', () => {
@@ -69,10 +103,14 @@ test('a name is mentioned by the rule of the cluster', () => {
 // ---- any text -------------------------------------------------------------------------------------
 
 const ATTRIBUTES = {
-  a: ['href', 'target', 'rel'], code: [], div: ['class'], span: ['class'], pre: ['tabindex', 'dir'], button: ['type', 'class', 'data-copies'],
-  strong: [], em: [], s: [], blockquote: [], ul: [], ol: [], li: ['value'],
+  a: ['href', 'target', 'rel'], code: [], div: ['class', 'tabindex'], span: ['class', 'title'], pre: ['tabindex', 'dir'], button: ['type', 'class', 'data-copies'],
+  strong: [], em: [], s: [], blockquote: [], ul: [], ol: [], li: ['value'], bdi: [], table: [], thead: [], tbody: [], tr: [], th: ['class'], td: ['class'],
 };
-const MARKS = /^[`*_~>+\-.)\d\s]$/;
+const MARKS = /^[`*_~>+\-.)\d\s\u202d\u202e]$/;
+
+// These are shown in other words than they were written in: labels, tables, emoji and disguised hosts.
+const isReworded = (text, nodes) => [...elements(nodes)].some((element) => ['bdi', 'table'].includes(element.name) ||
+  element.attributes.title || (element.name === 'a' && !text.includes(textOf([element]))));
 
 // All that is not a mark is there, in order.
 function checkText(text, nodes) {
@@ -86,19 +124,22 @@ function checkText(text, nodes) {
 }
 
 function checkNodes(text, nodes) {
-  for (const { name, attributes } of elements(nodes)) {
+  for (const { name, attributes, children } of elements(nodes)) {
     assert.ok(ATTRIBUTES[name], `<${name}> of ${JSON.stringify(text)}`);
     for (const key of Object.keys(attributes)) assert.ok(ATTRIBUTES[name].includes(key), `${key} of <${name}>`);
     if (name !== 'a') continue;
     assert.match(attributes.href, /^(https?:\/\/[^/]|#)/, JSON.stringify(text));
-    if (attributes.href[0] !== '#') assert.equal(attributes.rel, 'noopener noreferrer');
+    if (attributes.href[0] === '#') continue;
+    assert.equal(attributes.rel, 'noopener noreferrer');
+    const said = textOf(children.slice(-1)); // the address, or the host after a label
+    assert.equal(new URL(children.length > 1 ? `http://${said}` : said).hostname, new URL(attributes.href).hostname, JSON.stringify(text));
   }
 }
 
 function check(text) {
   const nodes = nodesOf(text);
   checkNodes(text, nodes);
-  checkText(text, nodes);
+  if (!isReworded(text, nodes)) checkText(text, nodes);
   checkNodes(text, nodesOf(text, { isCut: true }));
 }
 
@@ -117,7 +158,7 @@ const PIECES = [
   '*', '**', '***', '****', '_', '__', '~~', '~', '`', '``', '```', '\n', '\n\n', ' ', '  ', '\t', '> ', '>', '- ', '* ', '+ ', '1. ', '23) ', '@', '#', '```js\n', '\n```\n',
   'http://', 'https://a.example/b_(c)', 'http://a.example/*x*', 'HTTP://', 'javascript:alert(1)', 'data:text/html,x', 'mailto:', 'http://u:p@x.example', '<script>', '<img src=x onerror=y>',
   '</a>', '&lt;', '"', "'", '\\', '(', ')', '[x](', ']', '!', '.', ',', 'a', 'word', 'Zoë', '漢字', 'مرحبا', '👩‍👩‍👧', '\u202e', '\u200b', '\u0000', '\r', '\ud800', '\udc00', '0', '_a_', '@ann', '#general',
-  '@Dana Okonkwo-Lindström',
+  '@Dana Okonkwo-Lindström', '[', '[x](http://a.example)', '|', 'a|b\n-|-\n', ':', ':tada:',
 ];
 
 test('no text breaks it, loses a word or makes a link that is none', () => {
@@ -144,7 +185,7 @@ test('the time grows with the length only', () => {
   const texts = [
     ...PIECES.filter((piece) => piece !== '').map(whole),
     ...['*a', '*a ', '**a *b ', 'a* ', '`a\n', '``a`', '```x\n', '> > ', '> > > > > a\n', '- a\n', '1. *a\n', 'a*b_c~~', '_a *b ~~c ', 'http://a', 'http://%', 'http://a.example/)', '@a-', '@a ', '@@', '#a/',
-      '```' + ' '.repeat(1000) + 'x\n', '- ' + ' '.repeat(1000) + '\n', '('].map(whole),
+      '```' + ' '.repeat(1000) + 'x\n', '- ' + ' '.repeat(1000) + '\n', '(', '[a](http://', '[a](http://b(', 'a|b\n', '-|-\n', '|\n', ':a', 'http://a\u200b', '\u200b'.repeat(1000) + 'http://a'].map(whole),
     `${'*a '.repeat(50000)}${'b* '.repeat(50000)}`,
     `\`${'a'.repeat(200000)}`,
     `http://${'a'.repeat(200000)}`,
