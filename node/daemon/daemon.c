@@ -313,6 +313,7 @@ static int start_frontends(struct daemon *daemon, char *error, size_t error_size
         .http_threads = (uint32_t)config->http_threads,
         .max_payload_bytes = (uint32_t)config->limits.max_payload_bytes,
         .max_frame_bytes = (uint32_t)config->limits.max_frame_bytes,
+        .max_file_bytes = config->files.quota_bytes > 0 ? config->files.max_bytes : 0,
         .max_connections = (uint32_t)config->limits.max_connections,
         .max_subscriptions = (uint32_t)config->limits.max_subscriptions_per_connection,
         .max_calls = (uint32_t)config->limits.max_calls,
