@@ -5,7 +5,7 @@ import { confirmed } from './confirm.js';
 import { plural } from './format.js';
 
 /** @type {[string, 'People' | 'Invite'][]} */
-const ADMIN_BUTTONS = [['admin-button', 'People'], ['invite-button', 'Invite'], ['welcome-invite-button', 'Invite']];
+const ADMIN_BUTTONS = [['admin-button', 'People'], ['invite-button', 'Invite'], ['welcome-invite-button', 'Invite'], ['invite-hint-button', 'Invite']];
 
 export class AccountControls {
   #client;
@@ -50,7 +50,7 @@ export class AccountControls {
 
   async #logOut() {
     const count = this.#unsentCount();
-    const text = `${plural(count, 'message has', 'messages have')} not been sent, and will be discarded.`;
+    const text = `${plural(count, 'message or change has', 'messages or changes have')} not been sent, and will be discarded.`;
     if (count === 0 || await confirmed({ title: 'Log out?', text, action: 'Discard and log out' })) this.#login.logOut();
   }
 }

@@ -15,10 +15,17 @@ import { DAY_MS, TokenList, apiTokenSections, timeText } from './token_list.js';
  * @param {Admin} admin
  * @param {User} user
  */
-function rolesSection({ client, allRoles }, { userId, roles, isExternal }) {
+function rolesSection({ client, allRoles, ownUserId }, { userId, roles, isExternal }) {
   if (isExternal) return section('Roles', `${roles.join(', ') || 'None'}. The identity provider sets them at each login.`);
   const choice = roleChoice(allRoles, roles);
   const action = async () => {
+    const lost = (directory.account(userId)?.roles ?? roles).filter((role) => !choice.read().includes(role));
+    if (lost.length > 0 && (userId === ownUserId || choice.read().length === 0)) {
+      const question = userId === ownUserId
+        ? { title: `Give up ${lost.join(', ')}?`, text: 'You lose these permissions at once, and may need another admin to get them back.' }
+        : { title: `Take every role from ${nameText(userId)}?`, text: 'The account loses access to all public channels at once.' };
+      if (!await confirmed({ ...question, action: 'Remove roles' })) return '';
+    }
     const { user } = await client.call('SetRoles', { userId, roles: choice.read() }, CALL_OPTIONS);
     directory.learn([user]);
     return 'Saved.';

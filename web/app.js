@@ -5,7 +5,7 @@
 // is there, read_marks.js and notices.js what is new. cluster_state.js and cluster_panel.js show the cluster and its nodes.
 // memory.js keeps what the browser remembers. login.js knows who the user is, directory.js who the others are, and
 // account_controls.js opens the dialogs of accounts. conversations.js has private channels, direct messages and topics.
-import { connect } from './raftogram.js';
+import { Status, connect } from './raftogram.js';
 import { AccountControls } from './account_controls.js';
 import { ChannelDialog } from './channel_dialog.js';
 import { ChannelList } from './channel_list.js';
@@ -28,6 +28,7 @@ import { linkChannels } from './message_view.js';
 import { mountCompose } from './mount_compose.js';
 import { mountFiles } from './mount_files.js';
 import { mountTimeline } from './mount_timeline.js';
+import { NoticeSettings } from './notice_settings.js';
 import { Notices } from './notices.js';
 import { Outbox } from './outbox.js';
 import { OutboxView } from './outbox_view.js';
@@ -38,7 +39,11 @@ import { ReadMarks } from './read_marks.js';
 import { references } from './references.js';
 import { isMemberChange } from './story.js';
 import { Suggestions } from './suggestions.js';
+import { refreshSwitcher, toggleSwitcher } from './switcher.js';
 import { Timeline } from './timeline.js';
+import { UnreadSection } from './unread_section.js';
+import { followViewport } from './viewport.js';
+import { Welcome } from './welcome.js';
 
 const login = new Login({ onChange: () => loginChanged(), onLock: () => lock() });
 // Under a path prefix the page is behind a proxy, which is then its only way to the cluster. The client
@@ -58,7 +63,8 @@ const people = new People({
   client, person, onMention: (name) => composer.mention(name), onDirect: (name) => conversations.startDirect([name]),
 });
 const marks = new ReadMarks({ client, person });
-const notices = new Notices({ client, memory, person, onMuted: () => channelsChanged() });
+const notices = new Notices({ client, memory, person });
+const noticeSettings = new NoticeSettings({ notices, onChange: () => channelsChanged() });
 
 const timeline = new Timeline({
   client,
@@ -86,6 +92,7 @@ const timeline = new Timeline({
     const { channelId, isMissing } = timeline;
     if (isMissing && !channels.get(channelId) && channels.isPrivate(channelId)) forget((other) => other === channelId);
     if (isMissing) channels.remove(channelId);
+    client.refreshIdentity(); // the permissions may have changed
     channelsChanged();
   },
 });
@@ -95,7 +102,10 @@ const outbox = new Outbox({
   isShown: (channelId, sequence) => timeline.channelId === channelId && sequence <= timeline.latest,
   onChange: () => outboxChanged(),
   onStored: (channelId) => channels.recount(channelId),
-  onRefused: ({ kind }, error) => { if (kind) changeFailed(kind, error); },
+  onRefused: ({ kind }, error) => {
+    if (error.code === Status.PERMISSION_DENIED) client.refreshIdentity(); // a reloaded configuration is not announced
+    if (kind) changeFailed(kind, error);
+  },
 });
 const outboxView = new OutboxView({ outbox, clusterState, onRewrite: (entry) => composer.rewrite(entry) });
 const channels = new Channels({
@@ -121,6 +131,8 @@ const conversations = new Conversations({
 });
 references.hasChannel = (channelId) => channels.get(channelId) !== undefined;
 const channelList = new ChannelList({ channels, memory });
+const unreadSection = new UnreadSection({ goTo, onMore: toggleSwitcher });
+const welcome = new Welcome({ client, login, channels });
 const channelDialog = new ChannelDialog({
   client,
   onCreated: (channel) => {
@@ -189,8 +201,16 @@ function lock() {
   timeline.close();
   outboxView.show(null);
   composer.show(null);
-  for (const id of ['announcer', 'versions-list']) byId(id).replaceChildren();
-  notices.closeAll();
+  for (const id of ['announcer', 'versions-list', 'news-text']) byId(id).replaceChildren();
+  for (const id of ['banner', 'news', 'change-error']) byId(id).hidden = true;
+  composer.allow({ isAllowed: true, label: '' });
+  channelList.clear();
+  unreadSection.show([], null);
+  conversations.show(null, false);
+  channelSettings.offer(null);
+  channelSettings.clear();
+  people.clear();
+  notices.forget(() => true);
   emitPage('lock');
   document.title = 'raftogram';
 }
@@ -203,11 +223,19 @@ function forget(isLost) {
   outbox.discardIn(isLost);
   notices.forget(isLost);
   emitPage('forget', isLost);
+  refreshSwitcher();
   if (timeline.channelId === null || !isLost(timeline.channelId)) return;
   composer.show(timeline.channelId);
   channelSettings.clear();
   byId('confirm-dialog')?.close();
 }
+
+function rightsInOpenChannel() {
+  const { channelId } = timeline;
+  return { channelId, granted: ['read', 'send', 'moderate'].filter((right) => channelId !== null && conversations.allows(right, channelId)) };
+}
+
+let rights = rightsInOpenChannel(); // as last shown
 
 // What no role allows is not offered.
 function loginChanged() {
@@ -215,6 +243,12 @@ function loginChanged() {
   accounts.loginChanged();
   byId('new-channel-button').hidden = !login.mayAllow('create');
   for (const id of ['cluster-button', 'cluster-chip']) byId(id).disabled = !login.allowsOnCluster('status');
+  const before = rights;
+  rights = rightsInOpenChannel();
+  if (before.channelId === rights.channelId && before.granted.join() !== rights.granted.join()) {
+    if (rights.granted.includes('read') && !before.granted.includes('read')) timeline.retry();
+    timeline.redraw();
+  }
   channelsChanged();
 }
 
@@ -260,7 +294,6 @@ function showChannel() {
   outbox.show(channelId || null);
   channelsChanged();
   composer.show(channelId || null);
-  notices.show(channelId || null);
   emitPage('channel', channelId || null);
 }
 
@@ -293,13 +326,17 @@ function channelsChanged() {
   const isThere = isOpen && !timeline.isMissing;
   conversations.show(channelId, isThere);
   channelSettings.offer(isThere ? channelId : null);
-  composer.allow({ isAllowed: !timeline.isMissing && (!isOpen || conversations.allows('send', channelId)), label });
+  rights = rightsInOpenChannel();
+  const reason = timeline.isMissing ? '' : 'You do not have permission to write in this channel.';
+  composer.allow({ isAllowed: !timeline.isMissing && (!isOpen || rights.granted.includes('send')), label, reason });
   byId('composer').hidden = !isOpen;
   byId('timeline').hidden = !isOpen;
   byId('conversation-head').hidden = !isOpen;
   setText(byId('skip-link'), isOpen ? 'Skip to the message box' : 'Skip to the channels');
-  showWelcome(isOpen);
-  notices.look(channels.sorted);
+  welcome.show(isOpen);
+  unreadSection.show(channels.sorted, channelId);
+  noticeSettings.show(isThere ? channels.get(channelId) : undefined);
+  notices.look(channels.sorted, channelId);
   linkChannels();
   byId('read-all-button').hidden = !channels.hasUnread;
   showTitle(isOpen ? `${label} · ` : '');
@@ -313,24 +350,10 @@ function showTitle(place) {
   document.title = `${counts}${place}raftogram`;
 }
 
-function showWelcome(isOpen) {
-  const isEmpty = channels.size === 0;
-  byId('welcome').hidden = isOpen;
-  const mayCreate = login.mayAllow('create');
-  byId('welcome-button').hidden = !channels.isLoaded || !mayCreate;
-  setText(byId('welcome-title'),
-    !channels.isLoaded ? 'Looking for the cluster…' : isEmpty ? 'No channel yet' : 'Choose a channel');
-  let text = isEmpty ? 'Your roles do not let you read any channel yet, or create one. Ask an admin.' : '';
-  if (!channels.isLoaded) text = 'The channels appear as soon as a node with a quorum answers.';
-  else if (mayCreate) text = isEmpty ? 'Create the first one; everybody on the cluster sees it.' : 'Or create a new one.';
-  else if (isEmpty && login.roles.length === 0) text = 'You have no role yet. An admin has to give you one.';
-  setText(byId('welcome-text'), text);
-}
-
 // ---- the state of the cluster -------------------------------------------------------------------
 
 const BANNERS = {
-  quorum: 'The cluster has no quorum: messages wait until a majority of the nodes is back.',
+  quorum: 'Too few servers are running. The cluster has no quorum: messages wait, and are sent when it is back.',
   lost: 'The connection is lost. What you write is kept and sent when it is back.',
 };
 
@@ -339,6 +362,7 @@ function clusterChanged() {
   for (const id of ['cluster-dot', 'cluster-chip-dot']) byId(id).dataset.level = level;
   for (const id of ['cluster-line', 'cluster-chip-line']) setText(byId(id), line);
   setText(byId('cluster-detail'), detail);
+  for (const id of ['cluster-button', 'cluster-chip']) byId(id).title = detail ? `${line} (${detail})` : line;
   bannerChanged();
   outboxView.render();
 }
@@ -347,8 +371,8 @@ function bannerChanged() {
   const text = BANNERS[clusterState.shown];
   const count = outbox.waitingCount;
   const waiting = count === 0 ? '' : ` ${plural(count, 'message waits', 'messages wait')}.`;
-  byId('banner').hidden = !clusterState.isOutage;
-  if (text) setText(byId('banner-text'), text + waiting);
+  byId('banner').hidden = !clusterState.isOutage || byId('app').hidden;
+  setText(byId('banner-text'), byId('banner').hidden ? '' : text + waiting);
   byId('banner-button').hidden = clusterState.shown !== 'lost';
 }
 
@@ -480,24 +504,32 @@ for (const button of document.querySelectorAll('[data-closes]')) {
   button.addEventListener('click', () => byId(button.dataset.closes).close());
 }
 for (const dialog of document.querySelectorAll('dialog')) {
-  dialog.addEventListener('click', (event) => { if (event.target === dialog) dialog.close(); });
+  dialog.addEventListener('click', ({ target, clientX: x, clientY: y }) => {
+    const { left, right, top, bottom } = dialog.getBoundingClientRect();
+    const isOutside = target === dialog && (x < left || x > right || y < top || y > bottom);
+    if (isOutside && !dialog.querySelector('input')) dialog.close(); // a stray click must not discard what was typed
+  });
 }
 
+// On a layout without Latin letters, the key's position counts.
+const isKeyK = ({ key, code }) => (/^[a-z]$/i.test(key) ? key.toLowerCase() === 'k' : code === 'KeyK');
+
 document.addEventListener('keydown', (event) => {
-  if (isOfInputMethod(event)) return;
+  if (isOfInputMethod(event) || byId('app').hidden) return;
   const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
   if (event.altKey && step && !document.querySelector('dialog[open]')) {
     const channelId = channels.neighbour(step);
     if (channelId !== null) goTo(channelId);
     event.preventDefault();
-  } else if ((event.ctrlKey || event.metaKey) && event.key === 'k' && !byId('filter').hidden) {
-    byId('filter-text').focus();
+  } else if ((event.ctrlKey || event.metaKey) && !event.shiftKey && !event.altKey && isKeyK(event)) {
+    toggleSwitcher();
     event.preventDefault();
   } else if ((event.ctrlKey || event.metaKey) && event.key === '/' && !document.querySelector('dialog[open]')) {
     byId('keys-dialog').showModal();
     event.preventDefault();
   }
 });
+byId('switcher-button').addEventListener('click', toggleSwitcher);
 byId('keys-button').addEventListener('click', () => byId('keys-dialog').showModal());
 
 // The address names the channel, so that a plain link to a part of the page would open another one.
@@ -515,6 +547,7 @@ window.addEventListener('popstate', showChannel);
 window.addEventListener('hashchange', showChannel);
 isNarrow.addEventListener('change', channelsChanged);
 
+const COMPLETE_AFTER_MS = 5000; // files that are loaded on demand must not compete with the first messages
 const firstHello = new Promise((done) => { client.on('hello', done); });
 
 // Has the browser keep the page's files, for when its node is down.
@@ -528,12 +561,14 @@ async function keepFiles() {
     const files = performance.getEntriesByType('resource').map(({ name }) => name)
       .filter((name) => name.startsWith(window.location.origin));
     active.postMessage(['./', ...files]);
+    setTimeout(() => active.postMessage({ namedBy: files }), COMPLETE_AFTER_MS);
   } catch {
     // forbidden, as in a private window: the page works without
   }
 }
 
 window.addEventListener('load', keepFiles);
+followViewport();
 login.start(client);
 themeChanged();
 clusterChanged();

@@ -90,6 +90,14 @@ export class ChannelList {
     this.#note(sought);
   }
 
+  // Takes every name out of the document.
+  clear() {
+    this.#field.value = '';
+    this.#shown = [];
+    this.#rows.show([]);
+    this.#directRows.show([]);
+  }
+
   // While the list is growing, the open channel moves down.
   #reveal() {
     const index = this.#shown.findIndex(({ channelId }) => channelId === this.#current);

@@ -49,7 +49,7 @@ export class ChannelSearch {
       }
     } catch (error) {
       if (this.#text !== text) return;
-      note = `The cluster was not asked: ${explain(error)}.`;
+      note = `The search failed: ${explain(error)}.`;
       setTimeout(() => this.#again(text), 2000);
     }
     this.found = [...found.values()].sort(compareChannels);

@@ -3,7 +3,8 @@
 import { confirmed } from './confirm.js';
 import { byId, icon, make, setText } from './dom.js';
 import { acquit, isFilled } from './fields.js';
-import { byteCount, explain, plural } from './format.js';
+import { byteCount, explain } from './format.js';
+import { countText, scanHistory } from './history_scan.js';
 
 const CALL_MS = 20000;
 
@@ -48,8 +49,8 @@ export class ChannelSettings {
   #channel = null; // as the cluster had it when the dialog was opened
   #isBusy = false;
   #limits = {
-    maxMessages: new Limit({ id: 'settings-messages', label: 'Messages', note: 'the newest ones are kept', scale: 1 }),
-    maxBytes: new Limit({ id: 'settings-size', label: 'Size', note: 'in MiB, of all messages', scale: 1024 * 1024 }),
+    maxMessages: new Limit({ id: 'settings-messages', label: 'Entries', note: 'each message, reaction, edit and join is one', scale: 1 }),
+    maxBytes: new Limit({ id: 'settings-size', label: 'Size', note: 'in MiB, with files', scale: 1024 * 1024 }),
     maxAgeMs: new Limit({ id: 'settings-age', label: 'Age', note: 'in days', scale: 24 * 3600 * 1000 }),
   };
 
@@ -98,6 +99,7 @@ export class ChannelSettings {
   offer(channelId) {
     this.#button.hidden = channelId === null || !['manage', 'moderate', 'delete'].some((right) => this.#allows(right, channelId));
     this.#button.dataset.channelId = channelId ?? '';
+    if (this.#button.hidden && this.#dialog.open) this.clear();
   }
 
   // Closes the dialog, and takes the channel's name out of it.
@@ -105,6 +107,8 @@ export class ChannelSettings {
     this.#dialog.close();
     this.#name.value = '';
     setText(this.#title, '');
+    setText(this.#facts, '');
+    this.#channel = null;
   }
 
   #on(form, action) {
@@ -140,13 +144,14 @@ export class ChannelSettings {
     try {
       const { channels } = await this.#call('ListChannels', { prefix: channelId, limit: 1 });
       if (channels[0]?.channelId !== channelId) return; // deleted meanwhile: the page says so
+      if (this.#button.dataset.channelId !== channelId) return;
       this.#show(channels[0]);
     } catch (error) {
       this.#show({ channelId, name: '', lastSequence: '0', firstSequence: '1', storedBytes: '0' });
       this.#managing.hidden = true;
       this.#fail(error);
     }
-    this.#dialog.showModal();
+    if (this.#button.dataset.channelId === channelId) this.#dialog.showModal(); // not after a logout or a removal
   }
 
   #show(channel) {
@@ -154,10 +159,19 @@ export class ChannelSettings {
     this.#name.value = this.#channel.name;
     for (const [key, limit] of Object.entries(this.#limits)) limit.show(channel.retention?.[key]);
     setText(this.#title, `Settings of ${this.#channel.name}`);
-    setText(this.#facts, `${plural(this.#count, 'message')}, ${byteCount(Number(channel.storedBytes))}`);
+    const shown = this.#channel;
+    const size = byteCount(Number(channel.storedBytes));
+    setText(this.#facts, size);
+    this.#countUpTo(Number(channel.lastSequence)).then((count) => {
+      if (this.#channel === shown && count) setText(this.#facts, `${count}, ${size}`);
+    });
   }
 
-  get #count() { return Number(this.#channel.lastSequence) - Number(this.#channel.firstSequence) + 1; }
+  // Resolves to words such as "12 messages"; '' if the user may not read them.
+  #countUpTo(sequence) {
+    const { channelId, firstSequence } = this.#channel;
+    return scanHistory(this.#client, channelId, Number(firstSequence) - 1, sequence).then(countText, () => '');
+  }
 
   async #save() {
     if (!isFilled(this.#name)) return;
@@ -168,7 +182,7 @@ export class ChannelSettings {
     if (limits.some(([, limit]) => limit.isChanged)) {
       params.retention = { ...retention, ...Object.fromEntries(limits.map(([key, limit]) => [key, limit.value])) };
       const isAgreed = await confirmed({
-        title: 'Change what is kept?', text: 'Messages beyond the new limits are removed at once, for everybody. They do not come back.', action: 'Change',
+        title: 'Change what is kept?', text: 'The oldest messages beyond the new limits are removed at once, for everybody. They do not come back.', action: 'Change',
       });
       if (!isAgreed) return;
     }
@@ -190,14 +204,15 @@ export class ChannelSettings {
   async #purge() {
     const { channelId, name, firstSequence } = this.#channel;
     const upToSequence = await this.#lastBefore();
-    const count = upToSequence - Number(firstSequence) + 1;
-    if (count <= 0) {
+    if (upToSequence < Number(firstSequence)) {
       setText(this.#problem, 'No message is as old as that.');
       this.#problem.hidden = false;
       return;
     }
     const isAgreed = await confirmed({
-      title: `Remove ${plural(count, 'message')}?`, text: `They are removed from ${name || channelId} for everybody, and do not come back.`, action: 'Remove',
+      title: `Remove ${await this.#countUpTo(upToSequence) || 'the messages'}?`,
+      text: `They are removed from ${name || channelId} for everybody, with their reactions and files, and do not come back.`,
+      action: 'Remove',
     });
     if (!isAgreed) return;
     await this.#call('PurgeChannel', { channelId, upToSequence: String(upToSequence) });
@@ -208,7 +223,7 @@ export class ChannelSettings {
   async #delete() {
     const { channelId, name } = this.#channel;
     const isAgreed = await confirmed({
-      title: `Delete ${name || channelId}?`, text: `The channel goes with ${plural(this.#count, 'message')}, for everybody. Nothing of it comes back.`, action: 'Delete',
+      title: `Delete ${name || channelId}?`, text: 'The channel goes with all its messages and files, for everybody. Nothing of it comes back.', action: 'Delete',
     });
     if (!isAgreed) return;
     try {

@@ -4,6 +4,7 @@
 import { isPrivateId, titleOf } from './channel_names.js';
 import { directory } from './directory.js';
 import { perFrame } from './dom.js';
+import { MessageCounts } from './message_counts.js';
 
 const POLL_MS = 2000;
 const POLL_HIDDEN_MS = 15000; // also while nobody touches the page
@@ -42,6 +43,7 @@ export class Channels {
   #marks; // what the cluster knows of reading
 
   #person;
+  #counts; // where the cluster has none
   #watch = null; // null: this node has refused it, and the list is polled
   #readerId = ''; // of the watch
   #isListed = false; // the watch has listed every channel since it last connected
@@ -55,6 +57,7 @@ export class Channels {
     this.#marks = marks;
     this.#client = client;
     this.#memory = memory;
+    this.#counts = new MessageCounts({ client, isOwn: (message) => memory.isOwn(message), onChange: (channelId) => this.recount(channelId) });
     this.isSendingIn = isSendingIn;
     this.onChange = onChange;
     document.addEventListener('visibilitychange', () => this.refresh());
@@ -347,7 +350,11 @@ export class Channels {
   // The cluster's count leaves out what is deleted, edits and reactions. It is the newest one unless
   // more was read here meanwhile.
   #unreadIn({ channelId, lastSequence, marks }) {
-    if (!marks) return this.#memory.unreadIn(channelId, lastSequence);
+    if (!marks) {
+      const entries = this.#memory.unreadIn(channelId, lastSequence);
+      if (entries === 0 || !this.isWatched) return entries;
+      return Math.min(entries, this.#counts.count(channelId, this.#memory.readIn(channelId), lastSequence));
+    }
     const mark = this.#memory.markIn(channelId);
     if (mark >= Math.max(lastSequence, marks.last)) return 0;
     return mark <= marks.read ? marks.unread : Math.min(marks.unread, this.#memory.unreadIn(channelId, lastSequence));
@@ -355,7 +362,7 @@ export class Channels {
 
   // Messages in the outbox may be among the new ones.
   #count(channel) {
-    const isSending = !channel.marks && this.isSendingIn(channel.channelId);
+    const isSending = !channel.marks && !this.isWatched && this.isSendingIn(channel.channelId);
     channel.unread = Math.max(0, this.#unreadIn(channel) - (isSending ? 1 : 0));
     const isNewest = channel.marks && this.#memory.markIn(channel.channelId) <= channel.marks.read;
     channel.mentions = isNewest ? Math.min(channel.marks.mentions, channel.unread) : 0;

@@ -14,6 +14,7 @@ export class ClusterState {
   #awaited = ''; // the state that the timer is for
   #failures = Infinity; // connections that ended or failed since a node reported no quorum
   #isRejected = false; // why the client waits for a token
+  #isLoggingIn = false;
   #good = null; // last text of a good state
 
   constructor({ client, onChange }) {
@@ -22,6 +23,7 @@ export class ClusterState {
     client.on('state', ({ state, reason }) => {
       // A node without a quorum cannot check a session, so the client never gets as far as `leader`.
       if (state === 'waiting') this.#failures = reason && !client.hello.hasQuorum ? 1 : this.#failures + 1;
+      if (state !== 'connecting') this.#isLoggingIn = state === 'login';
       if (state === 'login') this.#isRejected = reason !== 'TOKEN_MISSING';
     });
     for (const event of ['state', 'leader']) client.on(event, () => this.#update());
@@ -31,7 +33,7 @@ export class ClusterState {
 
   get isOutage() { return this.#shown === 'quorum' || this.#shown === 'lost'; }
 
-  // Returns {level, line, detail} to show.
+  // Returns {level, line, detail}. The line is for everybody, and the detail for operators.
   get description() {
     const { hello, leader } = this.#client;
     if (this.#shown === 'starting') return { level: 'wait', line: 'Connecting…', detail: '' };
@@ -39,10 +41,10 @@ export class ClusterState {
     if (this.#shown === 'lost') {
       return { level: 'bad', line: hello ? 'Reconnecting…' : 'Connecting…', detail: 'no node answers' };
     }
-    if (this.#shown === 'quorum') return { level: 'wait', line: 'No quorum', detail: 'asking one node after the other' };
+    if (this.#shown === 'quorum') return { level: 'wait', line: 'Sending paused', detail: 'no quorum' };
     if (this.#now() === 'good' || !this.#good) {
       const who = leader.leaderId === hello.nodeId ? 'this node' : `through ${hello.nodeId}`;
-      this.#good = { level: 'good', line: `${leader.leaderId} leads`, detail: `quorum · ${who}` };
+      this.#good = { level: 'good', line: 'Connected', detail: who };
     }
     return this.#good;
   }
@@ -50,7 +52,8 @@ export class ClusterState {
   // The first failure is the end of the open connection; then the client tries each node.
   #now() {
     const { state, leader, nodes } = this.#client;
-    if (state === 'login') return 'login';
+    // The connection that tries a token is part of the login, however long it takes.
+    if (state === 'login' || (state === 'connecting' && this.#isLoggingIn)) return 'login';
     if (state === 'open' && leader) this.#failures = leader.hasQuorum ? Infinity : 0;
     if (state === 'open' && leader?.hasQuorum) return 'good';
     return this.#failures <= nodes.length ? 'quorum' : 'lost';

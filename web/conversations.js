@@ -1,7 +1,7 @@
 // Private channels, direct messages and topics: what the user may do in a channel, the header of the open
 // one, and the buttons that open their dialogs.
 import { openNewDirect, openNewPrivate, openTopic } from './conversation_dialogs.js';
-import { byId, icon, setText } from './dom.js';
+import { icon, part, setText } from './dom.js';
 import { plural } from './format.js';
 import { CALL_OPTIONS } from './forms.js';
 import { MembersDialog } from './members_dialog.js';
@@ -12,9 +12,6 @@ import { references } from './references.js';
 
 const CHECK_PAUSE_MS = 1000; // between two look-ups of the owner, however busy the channel is
 const SMALL_CHANNEL_MAX = 100; // members; up to here that look-up returns all of them
-
-/** @param {string} id */
-const part = (id) => /** @type {HTMLElement} */ (byId(id));
 
 export class Conversations {
   #client;
@@ -56,13 +53,13 @@ export class Conversations {
 
   /**
    * Roles decide about a public channel, and membership about a private one. Ownership is known for the open one.
-   * @param {'send' | 'moderate' | 'manage' | 'delete' | 'members'} right
+   * @param {'read' | 'send' | 'moderate' | 'manage' | 'delete' | 'members'} right
    * @param {string} channelId
    * @returns {boolean}
    */
   allows(right, channelId) {
     if (!this.#channels.isPrivate(channelId)) return this.#login.allows(right === 'delete' ? 'manage' : right, channelId);
-    if (right === 'send' || this.#login.allowsOnConversations('access')) return true;
+    if (right === 'read' || right === 'send' || this.#login.allowsOnConversations('access')) return true;
     if (channelId === this.#channelId && this.#membership?.isOwner) return true;
     return ['delete', 'members'].includes(right) && this.#login.allowsOnConversations('manage');
   }
@@ -94,7 +91,7 @@ export class Conversations {
     else if (!sign.firstElementChild) sign.replaceChildren(icon('lock', 'Private'));
     setText(part('channel-title-name'), name);
     const topic = channel?.topic ?? '';
-    setText(part('channel-subtitle'), topic || (channel && !isPrivate && name !== channelId ? channel.channelId : ''));
+    setText(part('channel-subtitle'), topic);
     part('channel-subtitle').title = topic;
     part('members-button').hidden = !channel?.isPrivate;
     setText(part('members-button'), plural(channel?.memberCount ?? 0, 'member'));
@@ -138,7 +135,7 @@ export class Conversations {
     this.#membership = undefined;
     this.#memberIds = [];
     for (const dialog of document.querySelectorAll('dialog')) {
-      if (['add-members-dialog', 'members-dialog', 'topic-dialog'].includes(dialog.id)) dialog.close();
+      if (['add-members-dialog', 'members-dialog', 'notices-dialog', 'topic-dialog'].includes(dialog.id)) dialog.close();
     }
     channel?.memberIds.forEach(references.learnName);
     this.#check();

@@ -3,6 +3,9 @@
 
 export const byId = (id) => document.getElementById(id);
 
+// An element that index.html is known to have.
+export const part = (id) => /** @type {HTMLElement} */ (byId(id));
+
 // make('p', {class: 'note', title: 'why'}, 'text', child…)
 export function make(name, attributes = {}, ...children) {
   const element = document.createElement(name);

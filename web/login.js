@@ -11,6 +11,7 @@ import { loadSession, saveSession, tabNotes, watchSession } from './session.js';
 
 const KEY = 'raftogram.token';
 const FETCH_MS = 10000;
+const REFUSALS_MAX = 2; // of fetched tokens in a row, before the user is told
 const CLOCK_SKEW_MS = 60000;
 
 function kept() {
@@ -54,6 +55,8 @@ export class Login {
   #session = null; // the one that this page uses
   #isEnding = false; // the page is about to reload
   #asked = null; // the promise of a token that the user is asked for
+  #token = ''; // the pasted or fetched one that was last given to the client
+  #refusals = 0;
   #screen = new LoginScreen();
 
   // onLock(): the chat must not be readable until the next learn().
@@ -70,7 +73,7 @@ export class Login {
   // Where a login is expected, nothing can be written before it: it would pass to whoever logs in next.
   start(client) {
     this.#client = client;
-    client.on('state', ({ state }) => { if (state === 'waiting') this.#screen.explainWait('Waiting for the cluster…'); });
+    client.on('state', ({ state }) => { if (state === 'waiting') this.#screen.explainWait('Waiting for the server…'); });
     if (!pendingInvite() && (this.#session || kept() || !memory.hasAccounts)) return;
     this.#onLock();
     this.#screen.wait();
@@ -80,7 +83,13 @@ export class Login {
   get sessionUserId() { return this.#session?.userId === memory.subject ? memory.subject : ''; }
 
   // The option of connect().
-  getToken = async ({ reason, tokenUrl }, rejectedToken) => {
+  getToken = async (wanted, rejectedToken) => {
+    const token = await this.#findToken(wanted, rejectedToken);
+    this.#token = token || this.#token;
+    return token;
+  };
+
+  async #findToken({ reason, tokenUrl }, rejectedToken) {
     const hasAccounts = this.#client.hello?.hasAccounts === true;
     memory.hasAccounts = hasAccounts;
     if (!hasAccounts) forgetInvite();
@@ -89,7 +98,10 @@ export class Login {
     const token = kept();
     if (reason === 'TOKEN_MISSING' && token) return token;
     let problem = '';
-    if (tokenUrl) {
+    if (rejectedToken) this.#refusals += 1;
+    if (tokenUrl && this.#refusals > REFUSALS_MAX) {
+      problem = 'The tokens that this page fetches are refused. Reload to try again, or ask an admin.';
+    } else if (tokenUrl) {
       try {
         const fresh = await fetchToken(tokenUrl);
         keep(fresh);
@@ -100,10 +112,10 @@ export class Login {
     }
     if (reason === 'TOKEN_EXPIRING') return ''; // nobody is interrupted before it is over
     return this.#ask({ reason, tokenUrl }, problem);
-  };
+  }
 
-  // For further connections, which must not end the session.
-  getPeerToken = (wanted) => (this.sessionUserId ? this.#session.token : this.getToken(wanted));
+  // For further connections, which must neither end the session nor ask for a login.
+  getPeerToken = () => (this.sessionUserId ? this.#session.token : this.#token);
 
   // Only a node that rejects the token ends the session. A closed connection does not.
   #sessionToken(reason, rejectedToken) {
@@ -170,6 +182,7 @@ export class Login {
   // What a node says of the user; for the event `identity` of the client.
   learn(identity) {
     this.#identity = identity;
+    this.#refusals = 0;
     if (!identity.subject) {
       memory.hasAccounts = false;
       forgetInvite();

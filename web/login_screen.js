@@ -37,6 +37,7 @@ const SESSION_ENDS = {
 /** @param {string} text */
 const alert = (text) => (text ? make('p', { class: 'form-error', role: 'alert' }, text) : null);
 
+const TOKEN_BYTES_MAX = 16384;
 const NEEDS_HTTPS = 'Others could read your password on its way. Open this page with https://, or ask its operator to set up TLS.';
 
 /** @param {string} text */
@@ -130,9 +131,14 @@ export class LoginScreen {
     const token = make('input', {
       id: 'login-token', type: 'password', required: '', autocomplete: 'off', spellcheck: 'false', 'aria-describedby': 'login-why',
     });
-    const action = async () => this.close({ token: token.value.trim() });
+    const action = async () => {
+      // A node closes the connection at a frame this long, which would look like an outage.
+      if (new Blob([token.value]).size > TOKEN_BYTES_MAX) throw new Error('this is too long to be a token');
+      if (token.value.trim() === '') throw new Error('paste a token first');
+      this.close({ token: token.value.trim() });
+    };
     this.#show('Log in',
-      lead(`${TOKEN_REASONS[reason] ?? 'This cluster wants to know who you are.'} Paste the token that you were given.`),
+      lead(`${TOKEN_REASONS[reason] ?? 'This chat needs a login.'} Paste the token that you were given.`),
       alert(tokenProblem),
       form({ id: 'login-token-form', submit: 'Log in', action }, field('Token', token)),
       client.hello?.hasAccounts

@@ -27,7 +27,7 @@ const nameOf = (key) => key.replace(/^@[^/]*\//, '');
 const isDraft = (name) => name.startsWith('draft.');
 const isWork = (name) => name.startsWith('work.');
 const isUnfinished = (name) => isDraft(name) || isWork(name);
-const isPersonal = (name) => isUnfinished(name) || name === 'muted' || OF_CLUSTER.includes(name);
+const isPersonal = (name) => isUnfinished(name) || name === 'muted' || name === 'noticeLevel' || OF_CLUSTER.includes(name);
 
 const read = (storage, name, fallback) => readKey(storage, isPersonal(name) ? scoped(name) : name, fallback);
 const write = (storage, name, value) => writeKey(storage, isPersonal(name) ? scoped(name) : name, value);
@@ -301,7 +301,15 @@ export const memory = {
 
   isMuted(channelId) { return mapOf('muted')[keyOf(channelId)] === true; },
 
-  setMuted(channelId, isMuted) { writeMap('muted', put(freshMap('muted'), channelId, isMuted || undefined)); },
+  // What notifies: 'all', 'mentions' or 'none'. The last one mutes the channel, and is stored as true.
+  noticeLevelIn(channelId) { return this.isMuted(channelId) ? 'none' : mapOf('muted')[keyOf(channelId)] ?? this.noticeLevel; },
+
+  setNoticeLevelIn(channelId, level) { writeMap('muted', put(freshMap('muted'), channelId, level === 'none' || level)); },
+
+  // For channels without a level of their own.
+  get noticeLevel() { return read('localStorage', 'noticeLevel', 'all'); },
+
+  set noticeLevel(level) { write('localStorage', 'noticeLevel', level); },
 
   get wantsNotices() { return read('localStorage', 'notices', false); },
 

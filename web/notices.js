@@ -1,109 +1,106 @@
-// Notifications of the browser, when the user asks for them, and channels that are muted.
+// Notifications of the browser. Nothing between a message's arrival and its notification waits for a timer or
+// a frame, because a hidden tab gets those late or never.
 import { labelOf } from './channel_names.js';
 import { directory } from './directory.js';
-import { byId } from './dom.js';
-import { plural } from './format.js';
+import { scanHistory } from './history_scan.js';
 import { excerptOf } from './message_view.js';
 import { nameText } from './names.js';
+import { NoticeClaims } from './notice_claims.js';
 import { isAddressed } from './references.js';
-import { isPlain } from './story.js';
 
-const READ_MAX = 50; // newest messages among which the one to show is looked for
 const TEXT_MAX = 200; // characters
+const RECENT_MS = 5 * 60000; // in a channel that has just appeared, older messages are history
 
 export class Notices {
   #client;
   #memory;
   #person;
-  #onMuted;
-  #unread = new Map(); // channelId -> number when last looked
-  #channelId = null;
+  #claims = new NoticeClaims();
+  #progress = new Map(); // channelId -> {seen, last, notBeforeMs, isBusy}: messages up to `seen` are dealt with
   #shown = new Map(); // channelId -> Notification
 
-  constructor({ client, memory, person, onMuted }) {
+  constructor({ client, memory, person }) {
     this.#client = client;
     this.#memory = memory;
     this.#person = person;
-    this.#onMuted = onMuted;
-    byId('notify-button').hidden = !('Notification' in window);
-    byId('notify-button').addEventListener('click', () => this.#toggle());
-    byId('mute-button').addEventListener('click', () => {
-      this.#memory.setMuted(this.#channelId, !this.#memory.isMuted(this.#channelId));
-      this.show(this.#channelId);
-      this.#onMuted();
-    });
-    this.#render();
   }
 
   get isOn() { return this.#memory.wantsNotices && window.Notification?.permission === 'granted'; }
 
-  show(channelId) {
-    this.#channelId = channelId;
-    const isMuted = channelId !== null && this.#memory.isMuted(channelId);
-    byId('mute-button').hidden = channelId === null;
-    byId('mute-button').setAttribute('aria-pressed', String(isMuted));
-    byId('mute-button').querySelector('use').setAttribute('href', isMuted ? '#icon-mute' : '#icon-bell');
-  }
-
-  closeAll() {
-    for (const notice of this.#shown.values()) notice.close();
-    this.#shown.clear();
-  }
-
   // Withdraws the notifications of the channels for whose id `isLost` is true.
-  async forget(isLost) {
-    for (const channelId of [...this.#unread.keys()].filter(isLost)) {
-      this.#unread.delete(channelId);
-      this.#shown.get(channelId)?.close();
-      this.#shown.delete(channelId);
-    }
-    const registration = await navigator.serviceWorker?.getRegistration().catch(() => {});
-    for (const notice of await registration?.getNotifications?.() ?? []) if (isLost(notice.tag)) notice.close();
+  forget(isLost) {
+    for (const channelId of [...this.#progress.keys()].filter(isLost)) this.#progress.delete(channelId);
+    this.#claims.forget(isLost);
+    this.#close(isLost);
   }
 
-  async #toggle() {
-    const wants = !this.isOn;
-    const isAllowed = wants ? await Notification.requestPermission() === 'granted' : true;
-    this.#memory.wantsNotices = wants && isAllowed;
-    this.#render();
-    byId('notify-button').title = isAllowed ? '' : 'This browser does not allow this page to notify';
-  }
-
-  #render() { byId('notify-button').setAttribute('aria-pressed', String(this.isOn)); }
-
-  // Looks for channels with more unread messages than before.
-  look(channels) {
-    const isAway = document.hidden || !document.hasFocus();
+  // Looks for channels with new messages.
+  look(channels, openChannelId) {
+    const isOn = this.isOn;
+    const isHere = !document.hidden && document.hasFocus();
     for (const channel of channels) {
-      const { channelId } = channel;
-      const unread = channel.isUncounted ? undefined : channel.unread; // the first count is no news
-      const before = this.#unread.get(channelId) ?? (channel.isNew && channel.isPrivate ? 0 : undefined);
-      this.#unread.set(channelId, unread);
-      if (before !== undefined && unread > before && isAway && this.isOn && !this.#memory.isMuted(channelId)) this.#tell(channel);
+      const { channelId, marks, unread } = channel;
+      const last = marks?.last ?? channel.lastSequence; // as far as the counts go
+      if (!this.#progress.has(channelId)) {
+        this.#progress.set(channelId, channel.isNew ? { seen: 0, last: 0, notBeforeMs: Date.now() - RECENT_MS } : { seen: last, last });
+      }
+      if (unread === 0 && this.#shown.has(channelId)) this.#close((other) => other === channelId);
+      const progress = this.#progress.get(channelId);
+      if (last <= progress.last) continue;
+      progress.last = last;
+      const isInView = isHere && channelId === openChannelId;
+      if (isOn && isHere) this.#claims.claim(this.#person.name, channelId, isInView ? 'all' : 'ordinary', last);
+      const wantsAll = !isHere && this.#memory.noticeLevelIn(channelId) === 'all';
+      const mayAddress = channel.isDirect || !marks || marks.mentions > 0;
+      if (isOn && !isInView && unread > 0 && !this.#memory.isMuted(channelId) && (wantsAll || mayAddress)) this.#catchUp(channel, progress);
+      else if (!progress.isBusy) progress.seen = last;
     }
   }
 
-  // Shows the newest message, or the newest one that mentions the user.
-  async #tell(channel) {
-    const { channelId, unread, lastSequence, isDirect, memberIds } = channel;
-    const me = this.#person.name;
-    let news = [];
+  async #catchUp(channel, progress) {
+    if (progress.isBusy) return;
+    progress.isBusy = true;
     try {
-      const { messages } = await this.#client.call('ReadHistory',
-        { channelId, encoding: 'text', beforeSequence: String(lastSequence + 1), limit: READ_MAX });
-      news = messages.filter((message) => isPlain(message) && !message.isDeleted && message.authorId !== me).reverse();
+      while (progress.seen < progress.last) {
+        const { seen, last } = progress;
+        const after = Math.max(seen, this.#readUpTo(channel));
+        const { messages } = await scanHistory(this.#client, channel.channelId, after, last);
+        progress.seen = last;
+        await this.#tell(channel, progress, messages);
+      }
     } catch {
-      // the number says enough
+      // The channel's next change tries again.
     }
-    const mention = news.slice(0, unread).find(({ text = '' }) => isDirect || isAddressed(text, me));
-    const { authorId = '', text = '' } = mention ?? news[0] ?? {};
-    await directory.load(authorId);
-    if (byId('app').hidden || !this.#unread.has(channelId)) return; // logged out or removed meanwhile
+    progress.isBusy = false;
+  }
+
+  #readUpTo({ channelId, marks }) { return Math.max(marks?.read ?? 0, this.#memory.markIn(channelId)); }
+
+  // Of the new messages, newest first, shows the newest one that addresses the user, or else the newest one.
+  async #tell(channel, progress, messages) {
+    const { channelId, isDirect } = channel;
+    const me = this.#person.name;
+    const news = messages.filter((message) =>
+      message.authorId !== me && !this.#memory.isOwn(message) && Number(message.timestampUnixMs) >= (progress.notBeforeMs ?? 0));
+    const mention = news.find(({ text = '' }) => isDirect || isAddressed(text, me));
+    if (news.length === 0) return;
+    const chosen = await this.#claims.inTurn(me, channelId, async ({ all, ordinary }) => {
+      const done = Math.max(all, this.#readUpTo(channel));
+      const wantsAll = this.#memory.noticeLevelIn(channelId) === 'all' && (document.hidden || !document.hasFocus());
+      const message = Number(mention?.sequence) > done ? mention
+        : wantsAll && Number(news[0].sequence) > Math.max(done, ordinary) ? news[0] : null;
+      if (message) await this.#claims.claim(me, channelId, 'all', Number(news[0].sequence));
+      return message;
+    });
+    if (!chosen) return;
+    if (!directory.account(chosen.authorId)) await directory.load(chosen.authorId);
+    if (this.#progress.get(channelId) !== progress) return; // logged out or removed meanwhile
+    const author = nameText(chosen.authorId);
     let title = labelOf({ ...channel, name: channel.name || channelId });
-    if (mention && !isDirect) title = `${nameText(authorId)} mentions you in ${title}`;
-    else if (mention) title = `${nameText(authorId)} writes to you${memberIds.length > 2 ? ' and others' : ''}`;
-    const words = excerptOf(text, TEXT_MAX);
-    this.#notify(title, { body: words ? `${nameText(authorId)}: ${words}` : plural(unread, 'new message'), tag: channelId });
+    if (isDirect) title = `${author} writes to you${channel.memberIds.length > 2 ? ' and others' : ''}`;
+    else if (chosen === mention) title = `${author} mentions you in ${title}`;
+    const words = excerptOf(chosen.text || (chosen.files ?? []).map(({ name }) => name).join(', '), TEXT_MAX);
+    this.#notify(title, { body: `${author}: ${words || 'a new message'}`, tag: channelId, renotify: true });
   }
 
   #notify(title, options) {
@@ -116,7 +113,17 @@ export class Notices {
       };
     } catch {
       // Phones want it from the service worker.
+      this.#shown.set(options.tag, null);
       navigator.serviceWorker?.ready.then((registration) => registration.showNotification(title, options)).catch(() => {});
     }
+  }
+
+  async #close(isMeant) {
+    for (const channelId of [...this.#shown.keys()].filter(isMeant)) {
+      this.#shown.get(channelId)?.close?.();
+      this.#shown.delete(channelId);
+    }
+    const registration = await navigator.serviceWorker?.getRegistration().catch(() => {});
+    for (const notice of await registration?.getNotifications?.() ?? []) if (isMeant(notice.tag)) notice.close();
   }
 }

@@ -12,6 +12,7 @@
  * @property {import('./read_marks.js').ReadMarks} marks
  * @property {import('./person.js').Person} person
  * @property {import('./people.js').People} people
+ * @property {{open: (words?: string) => unknown}} [search]
  * @property {(channelId: string) => void} goTo opens a channel
  * @property {(message: any) => boolean} send queues a message; returns whether it was accepted
  * @property {(change: any) => void} change queues an edit, a deletion or a reaction in the open channel

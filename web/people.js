@@ -57,6 +57,12 @@ export class People {
     this.#render();
   }
 
+  // Takes every name out of the document.
+  clear() {
+    this.show(null);
+    for (const id of ['people-list', 'person-title', 'person-avatar']) byId(id).replaceChildren();
+  }
+
   changed({ joined, left, count, isFirst }) {
     if (isFirst) this.#present.clear();
     for (const name of left) this.#present.delete(name);

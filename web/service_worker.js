@@ -3,20 +3,27 @@
 // first, so the page is never older than the node. Browsers run this over https and on localhost only.
 const CACHE = 'raftogram';
 const PATIENCE_MS = 3000; // for the node, if the file is kept
-const FILE = /\/([\w-]+\.(js|css|svg|webmanifest))?$/;
+const ROOT = new URL('./', self.location.href).href;
+const FILE = /^((vendor\/[\w./-]+\.(js|css|json))|[\w-]+\.(js|css|svg|webmanifest))?$/; // below ROOT
+const NAMED_FILE = /['"](\.\.?\/[\w./-]+\.(?:js|css|json))['"]/g; // in a script
+const FILES_MAX = 500;
+
+// Nothing else is kept: responses of the API, such as tokens and attachments, are private.
+const isOwnFile = (url) => url.startsWith(ROOT) && FILE.test(url.slice(ROOT.length).replace(/[?#].*/, ''));
+const keyOf = ({ url }) => url.replace(/[?#].*/, '');
 
 self.addEventListener('install', () => self.skipWaiting());
 self.addEventListener('activate', (event) => event.waitUntil(self.clients.claim()));
 
 async function fetched(request) {
   const response = await fetch(request);
-  if (response.ok) (await caches.open(CACHE)).put(request.mode === 'navigate' ? './' : request, response.clone());
+  if (response.ok) (await caches.open(CACHE)).put(keyOf(request), response.clone());
   return response;
 }
 
 async function answer(request) {
   // Modules are asked for with an Origin, which the answer varies with, but not in what counts here.
-  const kept = await caches.match(request.mode === 'navigate' ? './' : request, { ignoreVary: true });
+  const kept = await caches.match(keyOf(request), { ignoreVary: true });
   if (!kept) return fetched(request);
   const late = new Promise((done) => { setTimeout(() => done(kept), PATIENCE_MS); });
   return Promise.race([fetched(request).catch(() => kept), late]);
@@ -24,14 +31,29 @@ async function answer(request) {
 
 self.addEventListener('fetch', (event) => {
   const { method, url } = event.request;
-  const { origin, pathname } = new URL(url);
-  if (method === 'GET' && origin === self.location.origin && FILE.test(pathname)) event.respondWith(answer(event.request));
+  if (method === 'GET' && isOwnFile(url)) event.respondWith(answer(event.request));
 });
 
-// The page names what it has loaded before this worker served it.
-self.addEventListener('message', ({ data }) => {
-  const files = new Set(data.map((name) => new URL(name, self.location.href).href));
-  caches.open(CACHE).then((cache) => cache.addAll([...files])).catch(() => {}); // the next visit tries again
+// Also keeps what the scripts load on demand, which is needed as well after the page's node has failed.
+async function keepNamedFiles(loaded) {
+  const cache = await caches.open(CACHE);
+  const urls = new Set(loaded);
+  for (const url of urls) { // which grows meanwhile
+    if (!loaded.has(url)) await cache.add(url).catch(() => {}); // also if it is kept: the node may have been upgraded
+    const script = url.endsWith('.js') && await cache.match(url, { ignoreVary: true });
+    for (const [, name] of script ? (await script.text()).matchAll(NAMED_FILE) : []) {
+      const named = new URL(name, url).href;
+      if (isOwnFile(named) && urls.size < FILES_MAX) urls.add(named);
+    }
+  }
+}
+
+// The page names what it has loaded before this worker served it, and later asks for the rest.
+self.addEventListener('message', (event) => {
+  const { data } = event;
+  const files = new Set((data.namedBy ?? data).map((name) => new URL(name, ROOT).href).filter(isOwnFile));
+  const kept = data.namedBy ? keepNamedFiles(files) : caches.open(CACHE).then((cache) => cache.addAll([...files]));
+  event.waitUntil(kept.catch(() => {})); // the next visit tries again
 });
 
 self.addEventListener('notificationclick', (event) => {

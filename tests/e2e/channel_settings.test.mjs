@@ -95,7 +95,7 @@ test('a new name and new limits are stored, and a limit that nobody touched stay
   const dialog = page.locator('#settings-dialog');
   await dialog.getByText('30 messages').waitFor();
   await dialog.getByLabel('Name').fill('Limits, new');
-  await dialog.getByLabel('Messages', { exact: true }).fill('10');
+  await dialog.getByLabel('Entries').fill('10');
   await dialog.getByRole('button', { name: 'Save' }).click();
   await confirm(page, 'Cancel');
   assert.equal((await info('limits')).firstSequence, '1');

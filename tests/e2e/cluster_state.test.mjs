@@ -29,3 +29,17 @@ test('waiting for a login is no outage, nor is a rejected token', () => {
   assert.equal(clusterState.isOutage, false);
   assert.match(clusterState.description.detail, /rejected/);
 });
+
+test('a slow connection that tries a token is no outage, but a failed one is', (t) => {
+  const timers = [];
+  t.mock.method(globalThis, 'setTimeout', (action) => timers.push(action));
+  const client = Object.assign(new EventEmitter(), { nodes: ['a'], leader: null });
+  const clusterState = new ClusterState({ client, onChange: () => {} });
+  const shownAfter = (state) => {
+    client.state = state;
+    client.emit('state', { state });
+    for (const action of timers.splice(0)) action();
+    return clusterState.shown;
+  };
+  assert.deepEqual(['login', 'connecting', 'waiting'].map(shownAfter), ['login', 'login', 'lost']);
+});

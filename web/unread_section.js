@@ -1,0 +1,69 @@
+// The sidebar's summary of what is unread: direct messages and mentions first. The lists below it keep their order.
+import { signOf } from './channel_names.js';
+import { make, part, setText } from './dom.js';
+import { plural } from './format.js';
+import { memory } from './memory.js';
+
+/** @typedef {import('./channel_names.js').Named & {channelId: string, unread: number, mentions: number}} Listed */
+
+const ROWS_MAX = 5;
+
+export class UnreadSection {
+  #goTo;
+  #drawn = '';
+
+  /** @param {{goTo: (channelId: string) => void, onMore: () => void}} options */
+  constructor({ goTo, onMore }) {
+    this.#goTo = goTo;
+    part('unread-more').addEventListener('click', onMore);
+  }
+
+  /**
+   * @param {Listed[]} channels
+   * @param {string | null} openChannelId left out: its messages are read as they arrive, which would shake the sidebar
+   */
+  show(channels, openChannelId) {
+    const unread = channels.filter(({ channelId, unread: count, mentions }) =>
+      count > 0 && channelId !== openChannelId && (mentions > 0 || !memory.isMuted(channelId)));
+    const shown = [...unread.filter(({ mentions }) => mentions > 0), ...unread.filter(({ mentions }) => mentions === 0)].slice(0, ROWS_MAX);
+    part('unread-part').hidden = shown.length === 0;
+    part('unread-more').hidden = shown.length === unread.length;
+    setText(part('unread-more'), `${(unread.length - shown.length).toLocaleString()} more…`);
+    const drawn = JSON.stringify(shown.map(({ channelId, name, unread: count, mentions }) => [channelId, name, count, mentions]));
+    if (drawn === this.#drawn) return;
+    this.#drawn = drawn;
+    // Buttons are reused, so that a count that changes takes neither the focus nor a click away.
+    const list = part('unread-list');
+    const rows = shown.map((channel) => {
+      const row = [...list.children].find((other) => other.getAttribute('data-unread-id') === channel.channelId) ?? this.#makeRow(channel);
+      fill(row, channel);
+      return row;
+    });
+    for (const row of [...list.children]) if (!rows.includes(row)) row.remove();
+    rows.forEach((row, i) => { if (list.children[i] !== row) list.insertBefore(row, list.children[i] ?? null); });
+  }
+
+  /**
+   * @param {Listed} channel
+   * @returns {HTMLElement}
+   */
+  #makeRow(channel) {
+    const choice = make('button', { type: 'button', class: 'unread-row' }, signOf(channel, memory.subject),
+      make('span', { class: 'row-name', dir: 'auto' }), make('span', { 'aria-hidden': 'true' }), make('span', { class: 'visually-hidden' }));
+    choice.addEventListener('click', () => this.#goTo(channel.channelId));
+    return make('li', { 'data-unread-id': channel.channelId }, choice);
+  }
+}
+
+/**
+ * @param {Element} row
+ * @param {Listed} channel
+ */
+function fill(row, { channelId, name, unread, mentions, isDirect }) {
+  const [, label, count, words] = row.children[0].children;
+  const isMentioned = mentions > 0 && !isDirect;
+  setText(label, name || channelId);
+  setText(count, `${isMentioned ? '@ ' : ''}${unread > 99 ? '99+' : unread}`);
+  count.className = mentions > 0 ? 'count is-urgent' : 'count';
+  setText(words, `${unread} new${isMentioned ? `, ${plural(mentions, 'mention')}` : ''}`);
+}
