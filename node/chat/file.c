@@ -2,10 +2,12 @@
 #include "chat/file.h"
 
 #include "base/errors.h"
+#include "base/sha256.h"
 #include "base/text.h"
 #include "chat/record_codec.h"
 #include "store/store.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 static const char hex_digits[] = "0123456789abcdef";
@@ -142,6 +144,31 @@ const char *file_change_name(const struct file_change *change)
                                         [FILE_ABORT] = "abort",
                                         [FILE_SWEEP] = "sweep"};
     return names[change->operation];
+}
+
+/* ---- hashes ---- */
+
+struct file_hash {
+    SHA256_CTX context;
+};
+
+struct file_hash *file_hash_create(void)
+{
+    struct file_hash *hash = malloc(sizeof(*hash));
+    if (hash != NULL) {
+        sha256_begin(&hash->context);
+    }
+    return hash;
+}
+
+void file_hash_add(struct file_hash *hash, struct bytes data)
+{
+    sha256_add(&hash->context, data);
+}
+
+void file_hash_end(struct file_hash *hash, uint8_t out[FILE_HASH_BYTES])
+{
+    sha256_end(&hash->context, out);
 }
 
 /* ---- text ---- */

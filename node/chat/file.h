@@ -105,6 +105,13 @@ bool file_is_name(struct bytes name);
 /* 1 to FILE_TEXT_BYTES_MAX bytes of printable ASCII. */
 bool file_is_content_type(struct bytes type);
 
+/* The SHA-256 of a file's contents, piece by piece. */
+struct file_hash;
+/* Returns NULL without memory. The caller calls free(). */
+struct file_hash *file_hash_create(void);
+void file_hash_add(struct file_hash *hash, struct bytes data);
+void file_hash_end(struct file_hash *hash, uint8_t out[FILE_HASH_BYTES]);
+
 /* Writes lower-case digits and a NUL. */
 void file_to_hex(struct bytes data, char *out);
 bool file_id_from_hex(const char *text, uint8_t out[FILE_ID_BYTES]);

@@ -22,7 +22,7 @@ static void run_read(struct reader_job *job, struct reader *reader)
     dispatch_method_handlers[work->call->method->id]->read(work);
 }
 
-void work_read_later(struct work *work)
+static void read_later(struct work *work)
 {
     work->job.run = run_read;
     reader_post(reader_pick_idle(work->dispatch), &work->job);
@@ -111,7 +111,7 @@ static void request_done(struct node_request *request)
         if (work->read_memory != NULL && work->call->ready != NULL) {
             work->call->ready(work->call);
         } else {
-            work_read_later(work);
+            read_later(work);
         }
         return;
     }
@@ -136,7 +136,7 @@ void dispatch_complete(struct dispatch_call *call)
     } else if (handler->read == NULL || work->request.outcome != NODE_OK) {
         handler->applied(work);
     } else if (!work->read_memory(work)) {
-        work_read_later(work);
+        read_later(work);
     }
 }
 
@@ -203,6 +203,8 @@ static void try_call(struct work *work)
         handler->applied(work);
     } else if (work->start != NULL) {
         work->start(work);
+    } else if (call->is_continued && work->request.kind == NODE_REQUEST_READ) {
+        read_later(work);
     } else {
         work_submit(work);
     }

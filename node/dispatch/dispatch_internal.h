@@ -292,8 +292,6 @@ bool work_is_permitted(struct work *work, bool is_final);
 void work_finish_denied(struct work *work);
 /* Names the caller in the command's guard, as the owner of files. */
 void work_name_sender(const struct work *work, struct command *command);
-/* Has a reader's thread run the method's read(). */
-void work_read_later(struct work *work);
 /* Hands the request of an admitted call to the node. */
 void work_submit(struct work *work);
 /* After a read barrier: decides about the caller again if its account has changed. May read the

@@ -33,7 +33,6 @@ static void upload_applied(struct work *work)
 static bool download_prepare(struct work *work)
 {
     work->request.kind = NODE_REQUEST_READ;
-    work->start = work->call->is_continued ? work_read_later : NULL;
     return true;
 }
 

@@ -57,7 +57,10 @@ static struct dispatch_upload *create(struct dispatch *dispatch,
                                       const struct dispatch_upload_head *head)
 {
     struct dispatch_upload *upload = calloc(1, sizeof(*upload));
-    if (upload == NULL) {
+    struct file_hash *hashing = file_hash_create();
+    if (upload == NULL || hashing == NULL) {
+        free(upload);
+        free(hashing);
         return NULL;
     }
     upload->uploads = dispatch->uploads;
@@ -65,7 +68,7 @@ static struct dispatch_upload *create(struct dispatch *dispatch,
     list_init(&upload->chunks);
     memcpy(upload->channel_id, head->channel_id.data, head->channel_id.size);
     random_bytes(upload->id, sizeof(upload->id));
-    sha256_begin(&upload->hashing);
+    upload->hashing = hashing;
     const struct message_file file = {upload->id, upload->sha256, 0, head->name,
                                       head->content_type.size > 0
                                           ? head->content_type
@@ -96,8 +99,7 @@ int dispatch_upload_open(struct dispatch *dispatch, const struct dispatch_caller
         *out = upload;
         return 0;
     }
-    access_drop_caller(&upload->caller);
-    free(upload);
+    upload_destroy(upload);
 leave:
     clients_leave(dispatch->clients, client, CLIENT_CALL);
 refuse:

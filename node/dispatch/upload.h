@@ -4,7 +4,6 @@
 #ifndef RAFTOGRAM_DISPATCH_UPLOAD_H
 #define RAFTOGRAM_DISPATCH_UPLOAD_H
 
-#include "base/sha256.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/file_rows.h"
 #include "dispatch/files.h"
@@ -61,7 +60,7 @@ struct dispatch_upload {
     /* The owner's. */
     struct upload_step *filling;
     /* The thread's, until the upload is stored. Name and type are constant. */
-    SHA256_CTX hashing;
+    struct file_hash *hashing;
     uint8_t sha256[FILE_HASH_BYTES];
     struct file_row row;
     /* Under the lock. */
@@ -82,6 +81,8 @@ struct dispatch_upload {
 struct upload_step *upload_step_create(struct dispatch_upload *upload,
                                        enum file_operation operation, uint64_t number,
                                        size_t capacity);
+/* Frees an upload that has no steps. */
+void upload_destroy(struct dispatch_upload *upload);
 /* Takes ownership. False: `status` says why not. */
 bool uploads_add(struct uploads *uploads, struct dispatch_upload *upload,
                  struct dispatch_status *status);

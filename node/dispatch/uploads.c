@@ -42,6 +42,13 @@ struct upload_step *upload_step_create(struct dispatch_upload *upload,
     return step;
 }
 
+void upload_destroy(struct dispatch_upload *upload)
+{
+    access_drop_caller(&upload->caller);
+    free(upload->hashing);
+    free(upload);
+}
+
 static void end_step(struct upload_step *step)
 {
     step->upload->running--;
@@ -152,12 +159,12 @@ static void make_command(struct upload_step *step)
         change.name = bytes_of_text(upload->row.name);
         change.content_type = bytes_of_text(upload->row.content_type);
     } else if (step->operation == FILE_FINISH) {
-        sha256_end(&upload->hashing, upload->sha256);
+        file_hash_end(upload->hashing, upload->sha256);
         change.sha256 = (struct bytes){upload->sha256, sizeof(upload->sha256)};
         file_to_hex(change.sha256, upload->row.sha256);
         upload->row.message.size = step->number;
     } else if (step->size > 0) {
-        sha256_add(&upload->hashing, (struct bytes){step->data, step->size});
+        file_hash_add(upload->hashing, (struct bytes){step->data, step->size});
     }
     file_change_encode(&change, &step->change);
     step->command = (struct command){.kind = COMMAND_FILE,
@@ -287,8 +294,7 @@ static struct upload_step *next_step(struct uploads *uploads, uint64_t now_ns)
         if (upload->is_closed && upload->running == 0) {
             list_remove(&upload->link);
             uploads->count--;
-            access_drop_caller(&upload->caller);
-            free(upload);
+            upload_destroy(upload);
         }
     }
     return NULL;

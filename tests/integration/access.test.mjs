@@ -33,6 +33,7 @@ const TABLE = {
     MarkRead: { right: 'read', request: { channelId: 'a', sequence: 1 }, on: unary },
     ListUnread: { right: null, request: {}, on: unary },
     ReadRelated: { right: 'read', request: { channelId: 'a', targetSequences: [1] }, on: unary },
+    ReadReplies: { right: 'read', request: { channelId: 'a', targetSequences: [1] }, on: unary },
     UpdateChannel: { right: 'manage', request: { channelId: 'a' }, on: unary },
     PurgeChannel: { right: 'moderate', request: { channelId: 'a', upToSequence: 1 }, on: unary },
     // Only refusals: the other rows need the channel.

@@ -187,6 +187,42 @@ describe('kinds of messages', () => {
     assert.ok(hasMore && rows.length < 40, `${rows.length} rows`);
   });
 
+  const sendAll = (messages) => call('SendMessages', { messages: messages.map((rest) => ({ channelId, payload: Buffer.from('x'), ...rest })) }, FORWARD);
+  const range = (from, to) => Array.from({ length: to - from + 1 }, (_, i) => from + i);
+  const sequences = ({ messages }) => messages.map(({ sequence }) => Number(sequence));
+
+  test('ReadRelated pages through the reactions to one message, also while they change', async () => {
+    await open();
+    await sendAll([{ authorId: 'ann' }, { authorId: 'ann' }]);
+    const react = (from, to) => sendAll(range(from, to).map((i) => ({ authorId: `u${i}`, kind: 'REACTION', targetSequence: 1 })));
+    await react(3, 1002);
+    await react(1003, 1502);
+    await sendAll([1, 2].map((targetSequence) => ({ authorId: 'ann', kind: 'EDIT', targetSequence })));
+    const request = { channelId, targetSequences: [1, 2] };
+    const first = await call('ReadRelated', request);
+    assert.deepEqual([sequences(first), first.hasMore], [[1503, ...range(3, 1001)], true]);
+    await say('u3', '', { kind: 'DELETE', targetSequence: 3 });
+    const second = await call('ReadRelated', { ...request, pageToken: first.nextPageToken });
+    assert.deepEqual([sequences(second), second.hasMore, second.nextPageToken], [[...range(1002, 1502), 1504], false, '']);
+    assert.deepEqual(await refusal(call('ReadRelated', { ...request, pageToken: 'next' })), INVALID);
+  });
+
+  test('ReadReplies finds the replies that are not deleted, in steps of bounded work', async () => {
+    await open();
+    await sendAll([{}, {}, {}, ...[2, 1, 3, 2].map((targetSequence) => ({ targetSequence })), { kind: 'REACTION', targetSequence: 1 }]);
+    await sendAll([{ kind: 'DELETE', targetSequence: 7 }]);
+    const request = { channelId, targetSequences: [2, 1] };
+    const one = await call('ReadReplies', { ...request, limit: 1 });
+    assert.deepEqual([sequences(one), one.hasMore, one.scannedSequence], [[4], true, '4']);
+    for (let i = 0; i < 18; i += 1) await sendAll(Array(15).fill({ payload: Buffer.alloc(64000) }));
+    const last = Number(await say('bo', 'late', { targetSequence: 1 }));
+    const two = await call('ReadReplies', { ...request, afterSequence: one.scannedSequence });
+    assert.deepEqual([sequences(two), two.hasMore], [[5], true]);
+    const three = await call('ReadReplies', { ...request, afterSequence: two.scannedSequence });
+    assert.deepEqual([sequences(three), three.hasMore], [[last], false]);
+    assert.deepEqual(await refusal(call('ReadReplies', { channelId })), INVALID);
+  });
+
   test('the WebSocket has it all, with text', async () => {
     await open();
     const ws = await WsClient.open(cluster.nodes[0].http);
@@ -194,7 +230,7 @@ describe('kinds of messages', () => {
     await ws.call('SendMessage', { channelId, authorId: 'ann', text: '👍', kind: 'REACTION', targetSequence: '1' });
     const { messages } = await ws.call('ReadHistory', { channelId, beforeSequence: '3', limit: 1, encoding: 'text' });
     const [{ timestampUnixMs, ...message }] = messages;
-    assert.deepEqual(message, { sequence: '2', authorId: 'ann', text: '👍', clientMessageId: '', kind: 'REACTION', targetSequence: '1', isDeleted: false });
+    assert.deepEqual(message, { sequence: '2', authorId: 'ann', text: '👍', clientMessageId: '', kind: 'REACTION', targetSequence: '1', isDeleted: false, files: [] });
     assert.equal((await ws.refused('SendMessage', { channelId, authorId: 'bo', kind: 'DELETE', targetSequence: 1 })).data.reason, 'NOT_AUTHOR');
     assert.deepEqual(await ws.call('MarkRead', { channelId, readerId: 'ann', sequence: 2 }), { sequence: '2' });
     ws.socket.terminate();

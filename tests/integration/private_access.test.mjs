@@ -51,6 +51,7 @@ const ON_CHANNEL = {
     [on({ presence: true }), OK, FORBIDDEN, OK],
   ],
   ReadRelated: [[on({ targetSequences: [1] }), OK, FORBIDDEN, OK]],
+  ReadReplies: [[on({ targetSequences: [1] }), OK, FORBIDDEN, OK]],
   MarkRead: [[on({ sequence: 5 }), OK, FORBIDDEN, OK], [on({ sequence: 5, readerId: 'ann' }), MISMATCH, FORBIDDEN, OK]],
   GetPresence: [[on(), OK, FORBIDDEN, OK]],
   SendSignal: [[on({ kind: 'typing' }), OK, FORBIDDEN, OK], [on({ kind: 'typing', userId: 'ann' }), MISMATCH, FORBIDDEN, OK]],
