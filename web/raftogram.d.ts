@@ -32,6 +32,77 @@ export interface StoredMessage {
   /** The message that this one is about; "0": none. */
   targetSequence: string;
   isDeleted: boolean;
+  /** Absent on a node of a release without files. */
+  files?: StoredFile[];
+}
+
+export interface StoredFile {
+  fileId: string;
+  /** The uploader's text, like `contentType`. */
+  name: string;
+  contentType: string;
+  size: string;
+  /** In hex. */
+  sha256: string;
+}
+
+export interface NewFile {
+  channelId: string;
+  data: Blob | ArrayBuffer | ArrayBufferView | string;
+  /** Default: the name of a File. */
+  name?: string;
+  /** Default: the type of a Blob, or application/octet-stream. */
+  contentType?: string;
+}
+
+export interface TransferOptions {
+  /** No further attempt starts after this long without getting further. Default: `sendTimeoutMs`. */
+  timeoutMs?: number;
+  signal?: AbortSignal;
+  /** In bytes. An upload that starts again on another node counts from 0. */
+  onProgress?(progress: { loaded: number; total: number }): void;
+}
+
+export interface SearchParams {
+  /** Whole words, "a phrase" and prefix*, all of which must occur. */
+  query: string;
+  channelId?: string;
+  authorId?: string;
+  /** Both are exclusive. */
+  beforeUnixMs?: string | number;
+  afterUnixMs?: string | number;
+  limit?: number;
+  pageToken?: string;
+}
+
+export interface SearchHit {
+  channelId: string;
+  /** The original, without its payload once it was edited. */
+  message: StoredMessage;
+  /** The current text. */
+  text: string;
+}
+
+export interface SearchPage {
+  /** Newest first. */
+  hits: SearchHit[];
+  /** Empty on the last page. */
+  nextPageToken: string;
+  /** Hits may be missing: the index is behind, or the search ran out of time. */
+  isPartial: boolean;
+}
+
+/** The reads that return a page at a time, as [params, result]. */
+export interface PagedMethods {
+  SearchMessages: [SearchParams, SearchPage];
+  ReadRelated: [
+    { channelId: string; targetSequences: Array<string | number>; pageToken?: string; encoding?: string },
+    { messages: StoredMessage[]; hasMore: boolean; nextPageToken: string },
+  ];
+  ReadReplies: [
+    { channelId: string; targetSequences: Array<string | number>; afterSequence?: string | number; limit?: number; encoding?: string },
+    { messages: StoredMessage[]; hasMore: boolean; scannedSequence: string },
+  ];
 }
 
 export interface NewMessage {
@@ -42,6 +113,8 @@ export interface NewMessage {
   clientMessageId?: string;
   kind?: MessageKind;
   targetSequence?: string | number;
+  /** Up to 10 results of upload() to the same channel. */
+  fileIds?: string[];
 }
 
 export interface Sent {
@@ -223,6 +296,8 @@ export interface AccountMethods {
 
 export interface Options {
   WebSocket?: unknown;
+  /** For files, in place of the global one. */
+  fetch?: typeof fetch;
   clusterId?: string;
   followPeers?: boolean;
   /** For nodes that want to know who calls. `rejectedToken` is the one that Authenticate has just rejected. */
@@ -230,6 +305,8 @@ export interface Options {
   connectTimeoutMs?: number;
   callTimeoutMs?: number;
   sendTimeoutMs?: number;
+  /** An upload or download that makes no progress for this long is tried again. */
+  stallMs?: number;
   [name: string]: unknown;
 }
 
@@ -265,6 +342,8 @@ export class Client {
     method: Method, params?: AccountMethods[Method][0], options?: CallOptions): Promise<AccountMethods[Method][1]>;
   call<Method extends keyof ConversationMethods>(
     method: Method, params?: ConversationMethods[Method][0], options?: CallOptions): Promise<ConversationMethods[Method][1]>;
+  call<Method extends keyof PagedMethods>(
+    method: Method, params: PagedMethods[Method][0], options?: CallOptions): Promise<PagedMethods[Method][1]>;
   call<Result = Record<string, any>>(method: string, params?: object, options?: CallOptions): Promise<Result>;
   /** Calls Login, and uses the session from now on. */
   login(params: AccountMethods['Login'][0], options?: CallOptions): Promise<LoginResult>;
@@ -273,6 +352,12 @@ export class Client {
   /** Asks the node again who this client is; the `identity` event has the result. */
   refreshIdentity(): void;
   send(message: NewMessage, options?: Omit<CallOptions, 'retry'>): Promise<Sent>;
+  /** Resolves when a majority has the file on disk. Attach it with `fileIds`. */
+  upload(file: NewFile, options?: TransferOptions): Promise<StoredFile>;
+  /** The Blob has the type application/octet-stream, whatever the uploader has claimed. */
+  download(fileId: string, options?: TransferOptions): Promise<Blob>;
+  /** Reads each page when it is asked for. */
+  search(params: SearchParams, options?: CallOptions): AsyncGenerator<SearchPage, void>;
   subscribe(channelId: string, options?: SubscribeOptions, handlers?: SubscriptionHandlers): Subscription;
   /** Follows the channels that `readerId` (default: the caller) may read, across reconnects. */
   watchChannels(options?: { readerId?: string; prefix?: string }, handlers?: ChannelWatchHandlers): ChannelWatch;

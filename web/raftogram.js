@@ -65,6 +65,7 @@ export class ConnectionError extends RaftogramError {
 
 const DEFAULTS = Object.freeze({
   WebSocket: undefined, // the constructor; globalThis.WebSocket when absent
+  fetch: undefined, // for files; globalThis.fetch when absent, or XMLHttpRequest for a browser's uploads
   clusterId: '', // refuse any other cluster; if empty, taken from the first hello
   followPeers: true, // also use the nodes that hello names
   // ({reason, tokenUrl}) => a token, or a promise of one, for nodes that want to know who calls.
@@ -74,6 +75,7 @@ const DEFAULTS = Object.freeze({
   connectTimeoutMs: 5000, // from the attempt to hello
   callTimeoutMs: 15000, // how long a call may wait for a connection and its answer
   sendTimeoutMs: 30000, // how long send() keeps trying
+  stallMs: 20000, // an upload or download that makes no progress for this long is tried again
   attemptTimeoutMs: 12000, // one attempt of a repeated call; a node answers within 10 s
   answerPatienceMs: 11000, // a node that leaves a call unanswered for this long is replaced by another
   backoffMinMs: 100,
@@ -93,6 +95,9 @@ const URLS_MAX = 64;
 const SENDS_ALONE = 16;
 const BATCH_MESSAGES = 500;
 const BATCH_UNITS = 256 * 1024; // UTF-16 units of JSON
+const UPLOAD_PIECE_BYTES = 64 * 1024;
+const BLOB_PIECE_BYTES = 4 * 1024 * 1024; // a download becomes Blobs as it arrives, which a browser can move to disk
+const OCTETS = 'application/octet-stream';
 const HEARTBEATS_MISSED = 2.5;
 const LATE_MS = 1000; // for frames that waited while the page was suspended
 const CERTIFICATE_CHOICE_MS = 60000; // the browser may ask the user
@@ -109,7 +114,7 @@ const now = () => performance.now();
 
 const READS = new Set([
   'ReadHistory', 'ReadRelated', 'ListChannels', 'ListUnread', 'GetPresence', 'Status', 'Read',
-  'WhoAmI', 'GetUsers', 'ListUsers', 'ListTokens', 'ListChannelMembers',
+  'WhoAmI', 'GetUsers', 'ListUsers', 'ListTokens', 'ListChannelMembers', 'ReadReplies', 'SearchMessages',
 ]);
 const IDEMPOTENT = new Set([
   'MarkRead', 'UpdateChannel', 'PurgeChannel', 'Login', 'Logout', 'SetProfile', 'SetRoles', 'SetDisabled',
@@ -211,6 +216,80 @@ export function base64FromBytes(bytes) {
 export function payloadBytes(message) {
   if (typeof message.text === 'string') return new TextEncoder().encode(message.text);
   return Uint8Array.from(atob(message.payload ?? ''), (char) => char.charCodeAt(0));
+}
+
+// Returns the error of an HTTP response. A body that is not a node's comes from a proxy.
+function httpError(httpStatus, body) {
+  try {
+    const { code, message, details = [] } = JSON.parse(body);
+    const status = code === 'canceled' ? 'CANCELLED' : code.toUpperCase();
+    const { reason = '', metadata } = details.find(({ type }) => type === 'google.rpc.ErrorInfo')?.debug ?? {};
+    return new RpcError(message ?? status, { code: Status[status] ?? Status.UNKNOWN, data: { ...metadata, status, reason } });
+  } catch {
+    const message = `the response has the HTTP status ${httpStatus}`;
+    if (httpStatus === 413) return new RpcError(message, { code: Status.INVALID_ARGUMENT, data: { reason: 'FILE_TOO_LARGE' } });
+    return new RpcError(message, { code: [502, 503, 504].includes(httpStatus) ? Status.UNAVAILABLE : Status.UNKNOWN });
+  }
+}
+
+// Both resolve to {status, body}. In a browser only XMLHttpRequest reports the progress of an upload over HTTP/1.1.
+function postWithXhr({ url, headers, signal, progress }, blob) {
+  return new Promise((resolve, reject) => {
+    const request = new XMLHttpRequest();
+    request.open('POST', url);
+    for (const [name, value] of Object.entries(headers)) request.setRequestHeader(name, value);
+    request.upload.onprogress = ({ loaded }) => progress(loaded, blob.size);
+    request.onload = () => resolve({ status: request.status, body: request.responseText });
+    request.onloadend = () => reject(new Error('no response'));
+    signal.addEventListener('abort', () => request.abort());
+    request.send(blob);
+  });
+}
+
+async function postWithFetch({ url, headers, signal, progress, fetch }, blob) {
+  let loaded = 0;
+  const body = new ReadableStream({
+    async pull(stream) {
+      const piece = await blob.slice(loaded, loaded + UPLOAD_PIECE_BYTES).arrayBuffer();
+      loaded += piece.byteLength;
+      if (piece.byteLength > 0) stream.enqueue(new Uint8Array(piece));
+      if (loaded === blob.size) stream.close();
+      progress(loaded, blob.size);
+    },
+  });
+  // Unless redirects are errors, fetch keeps a copy of the whole body.
+  const response = await fetch(url, {
+    method: 'POST', headers: { ...headers, 'content-length': String(blob.size) }, body, duplex: 'half', redirect: 'error', window: null, signal,
+  });
+  return { status: response.status, body: await response.text() };
+}
+
+// Appends the rest of a file to `received`, {blobs, size}, which keeps what has arrived if the attempt fails.
+async function receiveFile({ url, headers, signal, progress, fetch }, received) {
+  const range = received.size > 0 ? { range: `bytes=${received.size}-` } : {};
+  // The browser's cache would outlive the login.
+  const response = await fetch(url, { headers: { ...headers, ...range }, cache: 'no-store', signal });
+  if (!response.ok) throw httpError(response.status, await response.text());
+  if (response.status !== 206) Object.assign(received, { blobs: [], size: 0 });
+  const total = received.size + Number(response.headers.get('content-length'));
+  const reader = response.body.getReader();
+  let pieces = [];
+  let loaded = received.size;
+  const keep = () => {
+    received.blobs.push(new Blob(pieces));
+    received.size = loaded;
+    pieces = [];
+  };
+  try {
+    for (let next = await reader.read(); !next.done; next = await reader.read()) {
+      pieces.push(next.value);
+      loaded += next.value.length;
+      if (loaded - received.size >= BLOB_PIECE_BYTES) keep();
+      progress(loaded, Math.max(total, loaded));
+    }
+  } finally {
+    keep();
+  }
 }
 
 // A subscription to one channel, created by Client.subscribe(). Read its fields; call its close().
@@ -427,7 +506,7 @@ export class Client {
     }
   }
 
-  // Sends {channelId, authorId, text or payload (bytes or base64), clientMessageId?} and resolves
+  // Sends {channelId, authorId, text or payload (bytes or base64), fileIds?, clientMessageId?} and resolves
   // to {sequence, deduplicated, clientMessageId} once a majority has it on disk. It keeps trying
   // for timeoutMs, or until `signal`. To try again after that, pass the same clientMessageId. When
   // many are made at once, the later ones wait for the first and go to the node in batches.
@@ -441,6 +520,49 @@ export class Client {
       ? await this.#sendAlone(params, { timeoutMs, signal })
       : await this.#sendLater(params, { timeoutMs, signal });
     return { ...result, clientMessageId: params.clientMessageId };
+  }
+
+  // Stores {channelId, data (a Blob, bytes or a string), name, contentType} and resolves to {fileId, name,
+  // contentType, size, sha256} once a majority has it on disk. A File brings its own name and type. Attach it
+  // with `fileIds` in a send. If the node fails, it starts again on another. The options are those of download().
+  async upload({ channelId, data, name = data?.name, contentType = data?.type }, options = {}) {
+    if (!channelId || !name || data === undefined) throw new TypeError('upload() needs channelId, name and data');
+    const blob = data instanceof Blob ? data : new Blob([data]);
+    const type = new Headers({ type: contentType || OCTETS }).get('type'); // throws if no header can hold it
+    const query = String(new URLSearchParams({ channel: channelId, name })).replaceAll('+', '%20');
+    const post = globalThis.XMLHttpRequest && !this.#options.fetch ? postWithXhr : postWithFetch;
+    return this.#transfer(`v1/files?${query}`, options, async (request) => {
+      this.#checkFileSize(blob.size);
+      const { status, body } = await post({ ...request, headers: { ...request.headers, 'content-type': type } }, blob)
+        .catch(async (error) => {
+          // A folder, or a file that has changed since it was chosen, fails like a lost connection.
+          await blob.slice(0, 1).arrayBuffer().catch(() => {
+            throw new ConnectionError('the file cannot be read', Status.INVALID_ARGUMENT, 'FILE_UNREADABLE');
+          });
+          throw error;
+        });
+      if (status >= 300) throw httpError(status, body);
+      return JSON.parse(body);
+    });
+  }
+
+  // Resolves to the bytes of a file, as a Blob of type application/octet-stream: with the uploader's type, its URL
+  // could run HTML in the page's origin. If the node fails, it continues on another. It gives up after `timeoutMs`
+  // without getting further, or at `signal`. `onProgress` gets {loaded, total}, in bytes.
+  async download(fileId, options = {}) {
+    const received = { blobs: [], size: 0 };
+    await this.#transfer(`v1/files/${encodeURIComponent(fileId)}`, options, (request) => receiveFile(request, received));
+    return new Blob(received.blobs, { type: OCTETS });
+  }
+
+  // Yields the responses of SearchMessages, {hits, isPartial, nextPageToken}, each when the caller asks for it.
+  async* search(params, options) {
+    let { pageToken } = params;
+    do {
+      const page = await this.call('SearchMessages', { ...params, pageToken }, { retry: true, ...options });
+      pageToken = page.nextPageToken;
+      yield page;
+    } while (pageToken);
   }
 
   // Follows a channel: the messages after `afterSequence` (0: all), or with liveOnly those from
@@ -522,6 +644,10 @@ export class Client {
 
   #cancelledError() {
     return new ConnectionError('the call was given up', Status.CANCELLED, 'CANCELLED');
+  }
+
+  #noTokenError(reason) {
+    return new ConnectionError('the node wants a token: pass getToken to connect()', Status.UNAUTHENTICATED, reason);
   }
 
   #clusterChangedError(previous, current) {
@@ -755,10 +881,7 @@ export class Client {
     this.#detach(CLOSE_NORMAL);
     this.#requeue();
     for (const subscription of this.#subscriptions) this.#pause(subscription);
-    if (!getToken) {
-      this.#rejectCalls(() => true, new ConnectionError(
-        'the node wants a token: pass getToken to connect()', Status.UNAUTHENTICATED, reason));
-    }
+    if (!getToken) this.#rejectCalls(() => true, this.#noTokenError(reason));
     this.#setState('login', { reason });
     const round = this.#tokenRound;
     let token = '';
@@ -941,6 +1064,112 @@ export class Client {
     await Promise.all(batch.map((send) => this.call('SendMessage', send.message, {
       timeoutMs: send.deadline - now(), retry: true, signal: send.signal,
     }).then(send.resolve, send.reject)));
+  }
+
+  // ---- files ------------------------------------------------------------------------------------
+
+  // Saves sending a file that the node would reject.
+  #checkFileSize(size) {
+    const { maxFileBytes } = this.#hello;
+    if (Number(maxFileBytes) > 0 && size > Number(maxFileBytes)) {
+      throw new RpcError(`a file may have at most ${maxFileBytes} bytes`,
+        { code: Status.INVALID_ARGUMENT, data: { reason: 'FILE_TOO_LARGE', maxBytes: String(maxFileBytes) } });
+    }
+  }
+
+  // Repeats `run`, an HTTP request to the node of the WebSocket, which finds out which nodes work.
+  async #transfer(path, { timeoutMs = this.#options.sendTimeoutMs, signal, onProgress }, run) {
+    const { backoffMinMs, repeatMaxMs, random } = this.#options;
+    let deadline = now() + timeoutMs;
+    let furthest = 0;
+    const progress = (loaded, total) => {
+      if (loaded > furthest) deadline = now() + timeoutMs;
+      furthest = Math.max(furthest, loaded);
+      guarded(onProgress, { loaded, total });
+    };
+    let clusterId = this.#clusterId;
+    for (let attempt = 0, losses = 0; ; attempt += 1) {
+      await this.#untilOpen(deadline, signal);
+      clusterId ||= this.#clusterId;
+      if (this.#clusterId !== clusterId) throw this.#clusterChangedError(clusterId, this.#clusterId);
+      const token = this.#token;
+      const node = this.#nodes[(this.#position + losses) % this.#nodes.length];
+      try {
+        return await this.#request(new URL(path, node.url.replace(/^ws/, 'http')).href, { signal, progress }, run);
+      } catch (error) {
+        const isDamaged = error.code === Status.DATA_LOSS && losses < this.#nodes.length - 1;
+        const isRenewed = error.code === Status.UNAUTHENTICATED && this.#token !== token;
+        const pauseMs = jitteredBackoff(attempt, backoffMinMs, repeatMaxMs, random);
+        if (now() + pauseMs >= deadline || !(isDamaged || isRenewed || isWorthRepeating(error, true))) throw error;
+        losses = isDamaged ? losses + 1 : 0;
+        await new Promise((done) => { setTimeout(done, pauseMs); });
+      }
+    }
+  }
+
+  #untilOpen(deadline, signal) {
+    return new Promise((resolve, reject) => {
+      const end = (error) => {
+        clearTimeout(timer);
+        stopListening();
+        signal?.removeEventListener('abort', check);
+        if (error) reject(error);
+        else resolve();
+      };
+      const check = () => {
+        if (signal?.aborted) end(this.#cancelledError());
+        else if (this.#state === 'closed') end(this.#closedError());
+        else if (this.#state === 'open') end();
+        else if (this.#state === 'login' && !this.#options.getToken) end(this.#noTokenError('TOKEN_MISSING'));
+      };
+      const timer = setTimeout(
+        () => end(new ConnectionError('no node can be reached', Status.UNAVAILABLE, 'NOT_CONNECTED')), deadline - now());
+      const stopListening = this.on('state', check);
+      signal?.addEventListener('abort', check);
+      check();
+    });
+  }
+
+  // One attempt. It ends when it stalls, and when the WebSocket has moved to another node.
+  async #request(url, { signal, progress }, run) {
+    const controller = new AbortController();
+    const lost = new ConnectionError('the connection was lost', Status.ABORTED, 'CONNECTION_LOST');
+    const stalled = new ConnectionError('the transfer has stalled', Status.DEADLINE_EXCEEDED, 'TIMEOUT');
+    let timer;
+    const expectProgress = () => {
+      clearTimeout(timer);
+      timer = setTimeout(() => controller.abort(stalled), this.#options.stallMs);
+    };
+    const cancel = () => controller.abort(this.#cancelledError());
+    const socketUrlAtStart = this.url;
+    const stopListening = this.on('state', ({ state }) => {
+      if (state === 'closed') controller.abort(this.#closedError());
+      else if (state === 'open' && this.url !== socketUrlAtStart) controller.abort(lost);
+    });
+    signal?.addEventListener('abort', cancel);
+    expectProgress();
+    try {
+      if (signal?.aborted) throw this.#cancelledError();
+      return await run({
+        url,
+        headers: this.#token ? { authorization: `Bearer ${this.#token}` } : {},
+        signal: controller.signal,
+        fetch: this.#options.fetch ?? globalThis.fetch,
+        progress: (loaded, total) => {
+          if (controller.signal.aborted) return;
+          expectProgress();
+          progress(loaded, total);
+        },
+      });
+    } catch (error) {
+      if (controller.signal.aborted) throw controller.signal.reason;
+      throw error instanceof RaftogramError ? error : Object.assign(lost, { cause: error });
+    } finally {
+      clearTimeout(timer);
+      stopListening();
+      signal?.removeEventListener('abort', cancel);
+      controller.abort(); // a rejected upload may still be sending
+    }
   }
 
   // ---- calls ------------------------------------------------------------------------------------
