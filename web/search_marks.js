@@ -1,0 +1,88 @@
+// Finds the words of a query in a text, by the rules of the nodes' index (docs/search.md).
+
+/** @typedef {{text: string, start: number, end: number}} Word folded, with its place in the original */
+/** @typedef {{words: string[], isPrefix: boolean}} Phrase */
+/** @typedef {[number, number]} Range */
+
+// eslint-disable-next-line no-misleading-character-class -- these are the marks themselves
+const DROPPED = /[\u0300-\u036f\u1ab0-\u1aff\u1dc0-\u1dff\u20d0-\u20ff\ufe20-\ufe2f\u0640\u064b-\u065f\u0670\u00ad\u200c\u200d\p{Variation_Selector}]|(?=\p{M})[\u0591-\u05c7]/gu;
+/** @type {Record<string, string>} */
+const PLAIN = { ø: 'o', ł: 'l', đ: 'd', ħ: 'h', ς: 'σ' };
+const LETTER = /[\p{L}\p{N}\p{M}]/u;
+// Scripts without spaces match by any run of characters, so each character counts as a word.
+const UNSPACED = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Bopomofo}\p{sc=Hangul}\p{sc=Thai}\u3099\u309a\u30fc]/u;
+const SYMBOL = /\p{So}/u;
+
+/** @param {string} character */
+function fold(character) {
+  if (character < '\x80') return character.toLowerCase();
+  return character.normalize('NFKD').toLowerCase().toUpperCase().toLowerCase().replace(DROPPED, '').replace(/[øłđħς]/gu, (letter) => PLAIN[letter]);
+}
+
+/** @param {string} text */
+function wordsOf(text) {
+  /** @type {Word[]} */
+  const words = [];
+  let isInWord = false;
+  let end = 0;
+  for (const character of text) {
+    const start = end;
+    end += character.length;
+    const folded = fold(character);
+    const last = words.at(-1);
+    if (folded === '' && last?.end === start) last.end = end;
+    for (const part of folded) {
+      const isLetter = LETTER.test(part);
+      const isSingle = isLetter ? UNSPACED.test(part) : SYMBOL.test(part);
+      if (isSingle || (isLetter && !isInWord)) words.push({ text: '', start, end });
+      if (isSingle || isLetter) Object.assign(words[words.length - 1], { text: words[words.length - 1].text + part, end });
+      isInWord = isLetter && !isSingle;
+    }
+  }
+  return words;
+}
+
+/**
+ * The parts of a query that must all occur.
+ * @param {string} query
+ * @returns {Phrase[]}
+ */
+export function phrasesOf(query) {
+  const parts = query.split('"');
+  return parts.flatMap((part, index) => {
+    const isQuoted = index % 2 === 1 && index < parts.length - 1;
+    /** @type {Phrase[]} */
+    const phrases = [];
+    wordsOf(part).forEach(({ text, start, end }, i, words) => {
+      const previous = words[i - 1];
+      const isJoined = previous && (isQuoted || (start <= previous.end && UNSPACED.test(text) && UNSPACED.test(previous.text)));
+      if (!isJoined) phrases.push({ words: [], isPrefix: false });
+      phrases[phrases.length - 1].words.push(text);
+      phrases[phrases.length - 1].isPrefix = part[end] === '*';
+    });
+    return phrases;
+  });
+}
+
+/**
+ * Where the phrases occur: ascending, and not overlapping.
+ * @param {string} text
+ * @param {Phrase[]} phrases
+ */
+export function matchesIn(text, phrases) {
+  const words = wordsOf(text);
+  /** @type {Range[]} */
+  const ranges = [];
+  words.forEach(({ start }, at) => {
+    for (const { words: wanted, isPrefix } of phrases) {
+      const isHere = wanted.every((word, i) =>
+        (isPrefix && i === wanted.length - 1 ? words[at + i]?.text.startsWith(word) : words[at + i]?.text === word));
+      if (!isHere) continue;
+      const { end } = words[at + wanted.length - 1];
+      const last = ranges.at(-1);
+      if (last && start <= last[1]) last[1] = Math.max(last[1], end);
+      else ranges.push([start, end]);
+    }
+  });
+  return ranges;
+}

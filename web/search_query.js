@@ -1,0 +1,54 @@
+// Splits what the user has typed into words and filters: from:, in:, before:, after: and on:.
+
+/** @typedef {{query: string, from?: string, in?: string, before?: string, after?: string, on?: string}} Typed */
+
+const FILTER_OR_PHRASE = /(?<=^|\s)(from|in|before|after|on):(?:"([^"]*)"|(\S+))|"[^"]*"/giu;
+
+/** What the user has to change. Its message is for them. */
+export class QueryError extends Error {}
+
+/**
+ * @param {string} typed
+ * @returns {Typed}
+ */
+export function parseQuery(typed) {
+  /** @type {Record<string, string>} */
+  const filters = {};
+  const query = typed.replace(/[“”„]/gu, '"') // what phones type
+    .replace(FILTER_OR_PHRASE, (whole, key, quoted, bare) => {
+      if (!key) return whole;
+      if (key.toLowerCase() in filters) throw new QueryError(`Use ${key.toLowerCase()}: only once.`);
+      filters[key.toLowerCase()] = quoted ?? bare;
+      return '';
+    });
+  return { ...filters, query: query.trim() };
+}
+
+/**
+ * The first millisecond of a local day, and of the next one.
+ * @param {string} text
+ * @param {Date} now
+ */
+function dayOf(text, now) {
+  const daysAgo = ['today', 'yesterday'].indexOf(text.toLowerCase());
+  const [year, month, day] = daysAgo >= 0 ? [now.getFullYear(), now.getMonth() + 1, now.getDate() - daysAgo]
+    : /^(\d{4})-(\d\d?)-(\d\d?)$/.exec(text)?.slice(1).map(Number) ?? [];
+  const first = new Date(year, month - 1, day);
+  if (daysAgo < 0 && (first.getMonth() !== month - 1 || first.getFullYear() !== year)) {
+    throw new QueryError(`“${text}” is not a date. Write it as 2025-12-31, today or yesterday.`);
+  }
+  return { start: first.getTime(), end: new Date(year, month - 1, day + 1).getTime() };
+}
+
+/**
+ * The exclusive bounds of SearchMessages; 0 is none. `before` and `after` exclude their day, the others include it.
+ * @param {{before?: string, after?: string, on?: string, since?: string, until?: string}} days
+ */
+export function timeBounds({ before, after, on, since, until }, now = new Date()) {
+  /** @type {(text: string | undefined, edge: 'start' | 'end') => number[]} */
+  const at = (text, edge) => (text ? [dayOf(text, now)[edge]] : []);
+  const start = Math.max(...at(after, 'end'), ...at(on, 'start'), ...at(since, 'start'));
+  const end = Math.min(...at(before, 'start'), ...at(on, 'end'), ...at(until, 'end'));
+  if (start >= end) throw new QueryError('No day lies between these dates.');
+  return { afterUnixMs: Math.max(0, start - 1), beforeUnixMs: end === Infinity ? 0 : Math.max(1, end) };
+}
