@@ -3,7 +3,8 @@
 // is sent. Each channel sends one message at a time, in the order of writing. A message that cannot
 // be sent blocks the later ones until its author decides. Where users log in, each subject sees and
 // sends only its own messages; those of others stay in the store.
-// Edits, deletions and reactions are messages too: their entries have a `kind`.
+// Edits, deletions and reactions are messages too: their entries have a `kind`. One that fails blocks nothing,
+// and none waits for a failed message: their targets are stored already.
 import { isPassing, newClientMessageId } from './raftogram.js';
 import { explain } from './format.js';
 import { OutboxStore } from './outbox_store.js';
@@ -22,7 +23,11 @@ const LASTING = new Set(['DISK_FULL', 'PAYLOAD_TOO_LARGE', 'FRAME_TOO_LARGE']);
 const needsWriter = (error) => (!isPassing(error) && error.reason !== 'CLOSED') || LASTING.has(error.reason);
 
 // Returns whether there is nothing left to do and no text to lose.
-const isMoot = ({ kind }, { reason }) => reason === 'TARGET_NOT_FOUND' && ['DELETE', 'REACTION'].includes(kind);
+const isMoot = ({ kind }, error) => (kind === 'REACTION' ? needsWriter(error) : kind === 'DELETE' && error.reason === 'TARGET_NOT_FOUND');
+
+const isFailedMessage = ({ kind, state }) => !kind && state === 'failed';
+
+const describe = (error) => (error.reason === 'FILE_NOT_FOUND' ? 'its files have expired, since an upload is kept for an hour' : explain(error));
 
 export class Outbox {
   #client;
@@ -68,7 +73,7 @@ export class Outbox {
   get isFull() { return this.#own.filter(({ state }) => state !== 'sent').length >= ENTRIES_MAX; }
 
   // Messages that are sent without an action of the user.
-  get waitingCount() { return this.#own.filter(({ state }) => state === 'sending').length; }
+  get waitingCount() { return this.#own.filter(({ kind, state }) => !kind && state === 'sending').length; }
 
   // Messages that would be lost with a logout.
   get unsentCount() { return this.#own.filter(({ state }) => state !== 'sent').length; }
@@ -92,8 +97,8 @@ export class Outbox {
     return this.#own.filter((entry) => entry.channelId === channelId).map((entry) => {
       // In another cluster the target's sequence is that of another message.
       const canRetry = !entry.kind || entry.clusterId === this.#client.clusterId;
-      const shown = { ...entry, canRetry, isHeld: isHeld && entry.state === 'sending' };
-      isHeld ||= entry.state === 'failed';
+      const shown = { ...entry, canRetry, isHeld: isHeld && !entry.kind && entry.state === 'sending' };
+      isHeld ||= isFailedMessage(entry);
       return shown;
     });
   }
@@ -101,7 +106,7 @@ export class Outbox {
   isSendingIn(channelId) { return this.#entries.some((entry) => entry.channelId === channelId && entry.controller); }
 
   // Adds a message and returns its entry; false if the outbox is full.
-  add({ channelId, authorId, kind, text, targetSequence = 0 }) {
+  add({ channelId, authorId, kind, text, targetSequence = 0, files = [] }) {
     if (this.isFull) return false;
     const entry = this.#adopt({
       clientMessageId: `${this.#memory.browserId}-${newClientMessageId()}`,
@@ -113,6 +118,7 @@ export class Outbox {
       authorId,
       kind,
       text,
+      files: files.length > 0 ? files : undefined, // [{fileId, name, contentType, size}]
       targetSequence, // of the message that it is about; 0: none
       state: 'sending',
       note: '',
@@ -138,7 +144,8 @@ export class Outbox {
     // Sends it to this cluster and under this login, as its author confirmed.
     const { subject } = this.#memory;
     if (subject) Object.assign(entry, { subject, authorId: subject });
-    Object.assign(entry, { state: 'sending', note: '', problem: '', clusterId: this.#client.clusterId });
+    if (entry.reason === 'CLUSTER_CHANGED' && !entry.kind) entry.targetSequence = 0; // it would quote another message
+    Object.assign(entry, { state: 'sending', note: '', reason: '', problem: '', clusterId: this.#client.clusterId });
     this.#keep(entry);
     this.#wake(entry.channelId);
     this.#flush(entry.channelId);
@@ -287,7 +294,7 @@ export class Outbox {
   }
 
   #fail(entry, error) {
-    Object.assign(entry, { state: 'failed', note: `Not sent: ${explain(error)}`, problem: '' });
+    Object.assign(entry, { state: 'failed', note: `Not sent: ${describe(error)}`, reason: error.reason, problem: '' });
     return this.#keep(entry, { isUpdate: entry.isKept }); // another tab may have discarded it
   }
 
@@ -302,8 +309,11 @@ export class Outbox {
 
   #next(channelId) {
     if (!this.#isLoaded || !this.#isIdentified) return undefined;
-    const entry = this.#own.find((other) => other.channelId === channelId && other.state !== 'sent');
-    return entry?.state === 'sending' ? entry : undefined;
+    let isHeld = false;
+    return this.#own.filter((entry) => entry.channelId === channelId).find((entry) => {
+      isHeld ||= isFailedMessage(entry);
+      return entry.state === 'sending' && (entry.kind || !isHeld);
+    });
   }
 
   async #flush(channelId) {
@@ -354,8 +364,9 @@ export class Outbox {
       this.#onChange();
       return true;
     }
-    const { channelId, authorId, kind, text, clientMessageId, targetSequence } = entry;
+    const { channelId, authorId, kind, text, clientMessageId, targetSequence, files } = entry;
     const about = targetSequence ? { kind, targetSequence } : {};
+    if (files) about.fileIds = files.map(({ fileId }) => fileId);
     entry.controller = new AbortController();
     const { signal } = entry.controller;
     try {

@@ -1,9 +1,25 @@
 // Shows the messages of the open channel that are being sent, below the stored ones. An edit, a deletion or a
 // reaction is shown only while it waits or has failed.
+import { attachmentsElement } from './attachments.js';
 import { byId } from './dom.js';
 import { outboxElement, showStatus } from './message_view.js';
+import { page } from './page.js';
 
 const OUTAGES = { lost: 'Waiting for a connection…', quorum: 'Waiting for a quorum…' };
+
+// Sending the same again cannot succeed after these, so the text goes back into the message box.
+const FINAL = ['FILE_NOT_FOUND', 'TARGET_NOT_FOUND'];
+const TOO_LONG = ['PAYLOAD_TOO_LARGE', 'FRAME_TOO_LARGE'];
+
+const hasText = ({ kind, text }) => text !== '' && kind !== 'REACTION';
+
+function elementOf(entry) {
+  const element = outboxElement(entry);
+  if (!entry.files) return element;
+  if (entry.text === '') element.querySelector('.text')?.remove();
+  element.querySelector('.message-status').before(attachmentsElement(entry.files));
+  return element;
+}
 
 export class OutboxView {
   #outbox;
@@ -40,20 +56,24 @@ export class OutboxView {
 
   #rowOf(entry) {
     const id = entry.clientMessageId;
-    if (!this.#rows.has(id)) this.#rows.set(id, { element: outboxElement(entry), status: '' });
+    if (!this.#rows.has(id)) this.#rows.set(id, { element: elementOf(entry), status: '' });
     const row = this.#rows.get(id);
     const { note, verbs } = this.#statusOf(entry);
     const status = [entry.state, note, ...verbs].join('\n');
     if (row.status !== status) {
       row.status = status;
-      showStatus(row.element, { state: entry.state, note, actions: verbs.map((verb) => [verb, () => this.#act(verb, id)]) });
+      showStatus(row.element, { state: entry.state, note, actions: verbs.map((verb) => [verb, () => this.#act(verb, entry)]) });
     }
     return row;
   }
 
-  #statusOf({ state, note, isHeld, canRetry, problem }) {
+  #statusOf(entry) {
+    const { state, note, reason, isHeld, canRetry, problem } = entry;
     if (state === 'sent') return { note: 'Sent', verbs: [] };
-    if (state === 'failed') return { note: `${note}.`, verbs: canRetry ? ['Retry', 'Discard'] : ['Discard'] };
+    if (state === 'failed') {
+      const canEdit = hasText(entry) && [...FINAL, ...TOO_LONG].includes(reason);
+      return { note: `${note}.`, verbs: [canRetry && !FINAL.includes(reason) && 'Retry', canEdit && 'Edit', 'Discard'].filter(Boolean) };
+    }
     const outage = OUTAGES[this.#clusterState.shown];
     let waiting = '';
     if (isHeld) waiting = 'Waiting for the message before it';
@@ -62,9 +82,14 @@ export class OutboxView {
     return waiting ? { note: waiting, verbs: ['Discard'] } : { note: 'Sending…', verbs: [] };
   }
 
-  #act(verb, id) {
-    byId('composer-text').focus(); // the button disappears
-    if (verb === 'Retry') this.#outbox.retry(id);
-    else this.#outbox.discard(id);
+  #act(verb, entry) {
+    page.composer.focus(); // the button disappears
+    if (verb === 'Retry') {
+      this.#outbox.retry(entry.clientMessageId);
+      return;
+    }
+    if (verb === 'Edit') page.composer.rewrite(entry);
+    else if (hasText(entry)) page.composer.offerRewrite(entry);
+    this.#outbox.discard(entry.clientMessageId);
   }
 }
