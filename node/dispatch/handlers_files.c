@@ -42,7 +42,7 @@ static int check_reader(struct work *work, const struct file *file)
     struct dispatch *dispatch = work->dispatch;
     const struct dispatch_caller *caller = &work->call->caller;
     struct channel_info channel;
-    struct command sender = {0};
+    struct command sender = {.kind = COMMAND_FILE};
     int rc = ERR_NOT_FOUND;
     work_name_sender(work, &sender);
     if (file->state == FILE_ATTACHED) {

@@ -214,7 +214,7 @@ describe('kinds of messages', () => {
     const request = { channelId, targetSequences: [2, 1] };
     const one = await call('ReadReplies', { ...request, limit: 1 });
     assert.deepEqual([sequences(one), one.hasMore, one.scannedSequence], [[4], true, '4']);
-    for (let i = 0; i < 18; i += 1) await sendAll(Array(15).fill({ payload: Buffer.alloc(64000) }));
+    for (let i = 0; i < 20; i += 1) await sendAll(Array(15).fill({ payload: Buffer.alloc(64000) }));
     const last = Number(await say('bo', 'late', { targetSequence: 1 }));
     const two = await call('ReadReplies', { ...request, afterSequence: one.scannedSequence });
     assert.deepEqual([sequences(two), two.hasMore], [[5], true]);

@@ -17,6 +17,7 @@
 #include "unit/chat/chat_fixture.h"
 
 #define MAX_PAYLOAD_BYTES 1000
+#define TESTING_FILE_BYTES_MAX (1u << 20)     /* and the quota */
 #define ELECTION_TIMEOUT_NS (1000 * NS_PER_S) /* no status grows old by itself */
 
 /* ---- the node below ---- */
@@ -121,6 +122,8 @@ static inline void testing_open_with(struct testing *testing, uint64_t election_
         .per_client = testing->per_client,
         .self = 0,
         .max_payload_bytes = MAX_PAYLOAD_BYTES,
+        .file_bytes_max = TESTING_FILE_BYTES_MAX,
+        .file_quota_bytes = TESTING_FILE_BYTES_MAX,
         .reader_count = 2,
         .election_timeout_ns = election_timeout_ns,
         .get_peer_counts = no_peer_counts,
