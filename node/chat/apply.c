@@ -456,6 +456,7 @@ int chat_apply_config(struct chat *chat, uint64_t index, uint64_t term, struct b
 static void publish(struct chat *chat)
 {
     struct channel_news *news = &chat->news;
+    struct channel_news *changes = &chat->changes;
     struct applier *applier = &chat->applier;
     for (size_t i = 0; i < applier->touched_count; i++) {
         struct touched_channel *touched = &applier->touched[i];
@@ -473,8 +474,13 @@ static void publish(struct chat *chat)
             channel_news_add(news, (struct channel_news_item){.stored_id = channel_id(channel),
                                                               .may_be_gone = touched->is_deleted});
         }
+        if (channel_news_is_wanted(changes) && channel->changes_round != changes->round + 1) {
+            channel->changes_round = changes->round + 1;
+            channel_news_add(changes, (struct channel_news_item){.stored_id = channel_id(channel)});
+        }
     }
     news->published_bytes = news->items.size;
+    changes->published_bytes = changes->items.size;
     overlay_publish_values(&chat->overlay);
     chat->published = applier->working;
     atomic_store_explicit(&chat->applied, applier->working.applied_index, memory_order_release);

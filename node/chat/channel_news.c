@@ -15,6 +15,11 @@ void chat_count_watcher(struct chat *chat, bool is_new)
     }
 }
 
+void chat_record_changes(struct chat *chat, bool is_wanted)
+{
+    atomic_store(&chat->changes.watchers, is_wanted);
+}
+
 void channel_news_add(struct channel_news *news, struct channel_news_item item)
 {
     if (!channel_news_is_wanted(news)) {
@@ -28,9 +33,8 @@ void channel_news_add(struct channel_news *news, struct channel_news_item item)
     buf_append(&news->items, item.stored_id.data, item.stored_id.size);
 }
 
-bool chat_take_news(struct chat *chat, struct buf *out)
+static bool take(struct chat *chat, struct channel_news *news, struct buf *out)
 {
-    struct channel_news *news = &chat->news;
     pthread_mutex_lock(&chat->lock);
     *out = news->items;
     news->items = (struct buf){0};
@@ -50,6 +54,16 @@ bool chat_take_news(struct chat *chat, struct buf *out)
     news->round++;
     pthread_mutex_unlock(&chat->lock);
     return is_whole;
+}
+
+bool chat_take_news(struct chat *chat, struct buf *out)
+{
+    return take(chat, &chat->news, out);
+}
+
+bool chat_take_changes(struct chat *chat, struct buf *out)
+{
+    return take(chat, &chat->changes, out);
 }
 
 bool channel_news_next(struct bytes *news, struct channel_news_item *out)

@@ -1,5 +1,5 @@
-/* Which channels have changed, for the one thread that serves WatchChannels. Nothing is recorded
- * while nobody watches. */
+/* Which channels have changed, in two lists: the *news* for the thread that serves WatchChannels,
+ * and the *changes* for the search index. Nothing is recorded while nobody wants it. */
 #ifndef RAFTOGRAM_CHAT_CHANNEL_NEWS_H
 #define RAFTOGRAM_CHAT_CHANNEL_NEWS_H
 
@@ -22,6 +22,9 @@ void chat_count_watcher(struct chat *chat, bool is_new);
 /* Moves the published news to `out`, which must be empty. False: some were lost, because there were
  * too many or a snapshot has replaced the store. */
 bool chat_take_news(struct chat *chat, struct buf *out);
+/* The same for the changes, which have no items about single subjects. */
+void chat_record_changes(struct chat *chat, bool is_wanted);
+bool chat_take_changes(struct chat *chat, struct buf *out);
 /* Takes the next item from the front. Returns false at the end. */
 bool channel_news_next(struct bytes *news, struct channel_news_item *out);
 

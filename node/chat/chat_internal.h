@@ -97,6 +97,7 @@ struct chat {
     struct pages pages;
     struct erased_log erased_log;
     struct channel_news news;
+    struct channel_news changes;
     struct store_meta published;
     struct store_meta durable;
     bool has_retry; /* the last commit of the frozen generation failed, with: */

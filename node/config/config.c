@@ -133,6 +133,25 @@ static const struct config_key files_keys[] = {
 };
 static const struct config_section files_section = SECTION_OF(files_keys);
 
+static const struct config_key pattern_item = {
+    .kind = CONFIG_STRING,
+    .text_size = AUTH_PATTERN_BYTES_MAX + 1,
+    .min = 1,
+};
+static const struct config_key search_keys[] = {
+    {.name = "enabled", .kind = CONFIG_BOOL, .offset = offsetof(struct config_search, is_enabled)},
+    {
+        .name = "channels",
+        .kind = CONFIG_LIST,
+        .offset = offsetof(struct config_search, channels),
+        .item = &pattern_item,
+        .item_size = AUTH_PATTERN_BYTES_MAX + 1,
+        .count_offset = offsetof(struct config_search, channel_count),
+        .count_max = AUTH_PATTERNS_MAX,
+    },
+};
+static const struct config_section search_section = SECTION_OF(search_keys);
+
 static const struct config_key grpc_keys[] = {
     {.name = "reflection", .kind = CONFIG_BOOL, .offset = offsetof(struct config, grpc_reflection)},
 };
@@ -240,6 +259,7 @@ static const struct config_key root_keys[] = {
     SECTION_AT("limits", offsetof(struct config, limits), limits_section, false),
     SECTION_AT("defaults", 0, defaults_section, false),
     SECTION_AT("files", offsetof(struct config, files), files_section, false),
+    SECTION_AT("search", offsetof(struct config, search), search_section, false),
     SECTION_AT("grpc", 0, grpc_section, false),
     SECTION_AT("http", 0, http_section, false),
     SECTION_AT("websocket", offsetof(struct config, websocket), websocket_section, false),
@@ -277,6 +297,8 @@ static void set_defaults(struct config *config)
     };
     config_set_security_defaults(config);
     config->files.max_bytes = 25 * MIB;
+    config->search.channels[0][0] = '*';
+    config->search.channel_count = 1;
     config->grpc_reflection = true;
     config->http_max_header_bytes = 32 * KIB;
     config->http_idle_timeout_ns = 120 * NS_PER_S;
@@ -577,6 +599,22 @@ static int check_hosts(struct config_reader *reader, const struct config *config
     return 0;
 }
 
+static int check_search(struct config_reader *reader, const struct config_search *search)
+{
+    for (size_t i = 0; i < search->channel_count; i++) {
+        const char *pattern = search->channels[i];
+        const char *star = strchr(pattern, '*');
+        if (star != NULL && star[1] != '\0') {
+            char key[64];
+            snprintf(key, sizeof(key), "search.channels[%zu]", i);
+            return config_reader_fail(reader, config_reader_line(reader, pattern), key,
+                                      "\"%s\" must be a channel id, or its beginning followed by *",
+                                      pattern);
+        }
+    }
+    return 0;
+}
+
 static int parse_proxies(struct config_reader *reader, struct config *config)
 {
     for (size_t i = 0; i < config->trusted_proxies.count; i++) {
@@ -609,6 +647,9 @@ static int check_config(struct config_reader *reader, struct config *config)
     }
     if (rc == 0) {
         rc = check_hosts(reader, config);
+    }
+    if (rc == 0) {
+        rc = check_search(reader, &config->search);
     }
     if (rc == 0) {
         rc = config_check_public_url(reader, config);

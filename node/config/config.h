@@ -98,6 +98,12 @@ struct config_files {
     uint64_t quota_bytes; /* of all; 0: files are off */
 };
 
+struct config_search {
+    bool is_enabled;
+    char channels[AUTH_PATTERNS_MAX][AUTH_PATTERN_BYTES_MAX + 1]; /* patterns of public ones */
+    size_t channel_count;
+};
+
 struct config_websocket {
     char allowed_origins[CONFIG_ORIGINS_MAX][CONFIG_ORIGIN_BYTES_MAX + 1];
     size_t allowed_origin_count;
@@ -134,6 +140,7 @@ struct config {
     struct config_limits limits;
     struct config_retention default_retention;
     struct config_files files;
+    struct config_search search;
     bool grpc_reflection;
     char http_web_root[CONFIG_PATH_BYTES_MAX + 1]; /* "" for the embedded page */
     char http_allowed_hosts[CONFIG_HOSTS_MAX][CONFIG_HOST_BYTES_MAX + 1];

@@ -8,6 +8,7 @@
 #include "daemon/daemon_internal.h"
 #include "fetch/fetch.h"
 #include "provider/provider.h"
+#include "search/search.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -241,6 +242,7 @@ static int create_dispatch(struct daemon *daemon)
         .auth = daemon->auth,
         .audit = daemon->audit,
         .provider = daemon->provider,
+        .search = daemon->search,
         .self = (int)config->cluster.self,
         .trusted_proxies = &config->trusted_proxies,
         .public_url = config->http_public_url,
@@ -269,6 +271,9 @@ static int create_dispatch(struct daemon *daemon)
     int rc = dispatch_create(&options, &daemon->dispatch);
     if (rc == 0) {
         dispatch_add_metrics(daemon->dispatch, provider_metrics(daemon->provider));
+    }
+    if (rc == 0 && daemon->search != NULL) {
+        dispatch_add_metrics(daemon->dispatch, search_metrics(daemon->search));
     }
     return rc;
 }
@@ -409,6 +414,9 @@ static int open_modules(struct daemon *daemon, char *error, size_t error_size)
         rc = create_provider(daemon, error, error_size);
     }
     if (rc == 0) {
+        rc = daemon_open_search(daemon, error, error_size);
+    }
+    if (rc == 0) {
         rc = create_dispatch(daemon);
     }
     if (rc == 0) {
@@ -452,6 +460,7 @@ static void close_modules(struct daemon *daemon)
     bool is_provider_over = provider_stop(daemon->provider);
     bool is_job_over = daemon_stop_jobs(daemon);
     bool is_store_over = daemon_stop_store(daemon);
+    is_store_over &= search_stop(daemon->search);
     if (daemon->peer != NULL) {
         dispatch_set_notes(daemon->dispatch, NULL, NULL);
         peer_stop(daemon->peer);
@@ -473,7 +482,11 @@ static void close_modules(struct daemon *daemon)
     if (daemon->dispatch != NULL) {
         dispatch_remove_metrics(daemon->dispatch, provider_metrics(daemon->provider));
     }
+    if (daemon->dispatch != NULL && daemon->search != NULL) {
+        dispatch_remove_metrics(daemon->dispatch, search_metrics(daemon->search));
+    }
     dispatch_destroy(daemon->dispatch);
+    search_destroy(daemon->search);
     provider_destroy(daemon->provider);
     fetch_destroy(daemon->fetch);
     daemon_close_guard(daemon);

@@ -117,7 +117,8 @@ struct daemon {
     struct auth *auth;
     struct fetch *fetch;
     struct provider *provider;
-    struct audit *audit; /* NULL: no audit file */
+    struct audit *audit;   /* NULL: no audit file */
+    struct search *search; /* NULL: search is off */
     struct dispatch *dispatch;
     struct budget memory;       /* limits.memory */
     struct tls *tls;            /* clients'; NULL: plain */
@@ -220,6 +221,11 @@ uint64_t daemon_consider_compaction(struct daemon *daemon, uint64_t now_ns);
 
 /* `out` must not move. */
 void daemon_list_allowed(const struct config *config, struct daemon_allowed *out);
+
+/* search_index.c */
+
+/* Main thread, while opening, before anything is applied. Errors: ERR_NOMEM, ERR_IO. */
+int daemon_open_search(struct daemon *daemon, char *error, size_t error_size);
 
 /* exposure.c */
 

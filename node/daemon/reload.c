@@ -221,6 +221,7 @@ static void report_ignored(const struct config *running, const struct config *re
         {"cluster", offsetof(struct config, cluster), offsetof(struct config_cluster, members)},
         SECTION("raft", raft),
         SECTION("limits", limits),
+        SECTION("search", search),
         SECTION("grpc", grpc_reflection),
         SECTION("http.web_root", http_web_root),
         SECTION("http.probe_bind_addr", http_probe_bind_addr),

@@ -144,6 +144,7 @@ struct dispatch {
     pthread_cond_t stream_ended;
     size_t stream_count;       /* under stream_lock: threads of streams.c */
     atomic_uint file_erasures; /* threads of Compact calls */
+    atomic_uint search_count;  /* searches that have a thread */
     atomic_bool is_backup_running;
     atomic_uint backup_copy_steps; /* odd while a backup has a file in the data_dir */
     struct dispatch_slow slow;
@@ -266,6 +267,7 @@ extern const struct method_handler dispatch_handle_list_channel_members;
 extern const struct method_handler dispatch_handle_set_channel_owner;
 extern const struct method_handler dispatch_handle_set_topic;
 extern const struct method_handler dispatch_handle_read_replies;
+extern const struct method_handler dispatch_handle_search_messages;
 extern const struct method_handler dispatch_handle_upload_file;
 extern const struct method_handler dispatch_handle_download_file;
 

@@ -6,6 +6,7 @@
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/file_erasure.h"
 #include "driver/backup_source.h"
+#include "search/search.h"
 
 #include <string.h>
 #include <time.h>
@@ -59,10 +60,16 @@ static void conclude(struct work *work)
     work->request.done(&work->request);
 }
 
-/* A backup that began before the store was replaced has a copy of the old one in the data_dir. */
-static void await_backup_copy(void *context)
+/* Erases what the driver does not know of: the search index, and the copy of the old store that a
+ * backup has in the data_dir if it began before the store was replaced. */
+static void erase_others(void *context)
 {
     struct work *work = context;
+    struct search *search = work->dispatch->options.search;
+    if (search != NULL && search_erase(search) != 0) {
+        dispatch_status_set(&work->call->status, DISPATCH_INTERNAL, NULL,
+                            "the search index cannot be removed, and may hold deleted text");
+    }
     unsigned steps = atomic_load(&work->dispatch->backup_copy_steps);
     while (steps % 2 == 1 && atomic_load(&work->dispatch->backup_copy_steps) == steps) {
         (void)nanosleep(&(struct timespec){.tv_nsec = BACKUP_POLL_NS}, NULL);
@@ -73,8 +80,9 @@ static void await_backup_copy(void *context)
 static void erased(void *context, int rc, const char *reason)
 {
     struct work *work = context;
-    if (rc == 0 && atomic_load(&work->dispatch->backup_copy_steps) % 2 == 1) {
-        rc = dispatch_run_apart(work->dispatch, await_backup_copy, work);
+    if (rc == 0 && (work->dispatch->options.search != NULL ||
+                    atomic_load(&work->dispatch->backup_copy_steps) % 2 == 1)) {
+        rc = dispatch_run_apart(work->dispatch, erase_others, work);
         if (rc == 0) {
             return;
         }

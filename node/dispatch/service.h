@@ -10,6 +10,7 @@ struct audit;
 struct auth;
 struct chat;
 struct provider;
+struct search;
 struct store;
 struct backup_place;
 
@@ -39,6 +40,7 @@ struct dispatch_options {
     struct auth *auth;         /* NULL: everybody may do everything */
     struct audit *audit;       /* NULL: no audit file */
     struct provider *provider; /* NULL: no keys are fetched, and no single sign-on */
+    struct search *search;     /* NULL: search is off */
     int self;                  /* the number that the node has for itself: raft_member */
     struct dispatch_client_limits per_client;
     const struct proxies *trusted_proxies; /* NULL: none */

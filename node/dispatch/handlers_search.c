@@ -1,0 +1,273 @@
+/* SearchMessages. After the read barrier each search gets a thread, because it may wait for the
+ * index, and must not hold up the readers. */
+#include "base/base64.h"
+#include "base/errors.h"
+#include "dispatch/dispatch_internal.h"
+#include "search/search.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#define SEARCHES_MAX 128 /* at a time */
+#define SEARCH_PRIORITY 5
+#define SEARCH_WAIT_NS (2 * NS_PER_S) /* for the index */
+#define SEARCH_NS_MAX (10 * NS_PER_S)
+#define TOKEN_VERSION 1
+#define TOKEN_BYTES 25
+
+/* ---- page tokens ---- */
+
+static void encode_token(const struct search_place *place, struct buf *out)
+{
+    uint8_t token[TOKEN_BYTES] = {TOKEN_VERSION};
+    store_u64(token + 1, (uint64_t)place->timestamp_ms);
+    store_u64(token + 9, place->channel_number);
+    store_u64(token + 17, place->sequence);
+    base64_append(out, (struct bytes){token, sizeof(token)}, BASE64_URL);
+}
+
+static bool decode_token(const char *text, struct search_place *out)
+{
+    uint8_t token[TOKEN_BYTES];
+    const struct bytes encoded = bytes_of_text(text);
+    if (base64_decoded_size(encoded) != sizeof(token) ||
+        !base64_decode(encoded, BASE64_URL, token) || token[0] != TOKEN_VERSION) {
+        return false;
+    }
+    *out = (struct search_place){(int64_t)load_u64(token + 1), load_u64(token + 9),
+                                 load_u64(token + 17)};
+    return true;
+}
+
+/* ---- the request ---- */
+
+static const char *find_invalid_field(const Raftogram__V1__SearchMessagesRequest *request)
+{
+    struct search_place place;
+    if (request->query[0] == '\0') {
+        return "query is required";
+    }
+    if (strlen(request->query) > SEARCH_QUERY_BYTES_MAX) {
+        return "query is too long: at most 1024 bytes are allowed";
+    }
+    if (strlen(request->author_id) > COMMAND_ID_BYTES_MAX) {
+        return "author_id is too long: at most 256 bytes are allowed";
+    }
+    if (request->page_token[0] != '\0' && !decode_token(request->page_token, &place)) {
+        return "page_token is not the next_page_token of a search";
+    }
+    return request->channel_id[0] != '\0' ? dispatch_channel_id_fault(request->channel_id) : NULL;
+}
+
+static bool search_prepare(struct work *work)
+{
+    const char *problem = find_invalid_field((const void *)work->call->request);
+    if (problem != NULL) {
+        return work_refuse_field(work, "INVALID_FIELD", problem);
+    }
+    work->request.kind = NODE_REQUEST_READ;
+    work->is_local = work->dispatch->options.search == NULL;
+    return true;
+}
+
+static void search_applied(struct work *work)
+{
+    if (!work->is_local) {
+        work_finish_with_outcome(work);
+        return;
+    }
+    dispatch_status_set(&work->call->status, DISPATCH_FAILED_PRECONDITION, "SEARCH_DISABLED",
+                        "search is off on this node: set search.enabled");
+    dispatch_finish_work(work, NULL);
+}
+
+/* ---- the response ---- */
+
+struct hit_rows {
+    struct message_page *originals;
+    struct stored_messages *messages;
+    Raftogram__V1__SearchHit rows[PAGE_LIMIT_MAX];
+    Raftogram__V1__SearchHit *list[PAGE_LIMIT_MAX];
+    struct buf texts; /* each ends with a NUL */
+    struct buf token;
+};
+
+/* A string of protobuf-c ends at a NUL, so those in a text become spaces. */
+static void add_text(struct buf *texts, struct bytes text)
+{
+    size_t start = texts->size;
+    buf_append(texts, text.data, text.size);
+    for (size_t i = start; i < texts->size; i++) {
+        texts->data[i] = texts->data[i] != '\0' ? texts->data[i] : ' ';
+    }
+    buf_append_byte(texts, '\0');
+}
+
+static int fill_rows(const struct search_result *result, struct hit_rows *out)
+{
+    out->originals = page_create(result->count);
+    for (size_t i = 0; i < result->count && out->originals != NULL; i++) {
+        const struct search_hit *hit = &result->hits[i];
+        out->originals->messages[out->originals->count++] = message_ref(hit->content.original);
+        add_text(&out->texts, conversation_plain_id(bytes_of_text(hit->channel_id)));
+        add_text(&out->texts, content_text(&hit->content));
+    }
+    if (result->has_more) {
+        encode_token(&result->end, &out->token);
+    }
+    buf_append_byte(&out->token, '\0');
+    out->messages = out->originals != NULL ? stored_messages_create(out->originals) : NULL;
+    if (out->messages == NULL || buf_failed(&out->texts) || buf_failed(&out->token)) {
+        return ERR_NOMEM;
+    }
+    char *text = (char *)out->texts.data;
+    for (size_t i = 0; i < result->count; i++) {
+        Raftogram__V1__SearchHit *row = out->list[i] = &out->rows[i];
+        raftogram__v1__search_hit__init(row);
+        row->message = out->messages->list[i];
+        if (result->hits[i].content.edit != NULL) {
+            row->message->payload.len = 0;
+        }
+        row->channel_id = text;
+        row->text = text + strlen(text) + 1;
+        text = row->text + strlen(row->text) + 1;
+    }
+    return 0;
+}
+
+static void respond(struct work *work, const struct search_result *result)
+{
+    struct hit_rows *rows = calloc(1, sizeof(*rows));
+    if (rows == NULL) {
+        work_finish_with_error(work, ERR_NOMEM);
+        return;
+    }
+    int rc = fill_rows(result, rows);
+    if (rc != 0) {
+        work_finish_with_error(work, rc);
+    } else {
+        Raftogram__V1__SearchMessagesResponse response =
+            RAFTOGRAM__V1__SEARCH_MESSAGES_RESPONSE__INIT;
+        response.n_hits = result->count;
+        response.hits = rows->list;
+        response.next_page_token = (char *)rows->token.data;
+        response.is_partial = result->is_partial;
+        dispatch_finish_work(work, &response.base);
+    }
+    stored_messages_destroy(rows->messages);
+    page_unref(rows->originals);
+    buf_finish(&rows->texts);
+    buf_finish(&rows->token);
+    free(rows);
+}
+
+/* ---- the search ---- */
+
+struct searcher {
+    struct chat *chat;
+    struct reach_lister lister;
+};
+
+static int find_channel(void *context, struct bytes stored_id, struct channel_info *out)
+{
+    const struct searcher *searcher = context;
+    return reach_find_listed(searcher->chat, &searcher->lister, stored_id, out);
+}
+
+/* A channel that the request names is decided as for ReadHistory. False: the call has been ended.
+ */
+static bool reach_named(struct work *work, const char *channel_id, struct channel_info *out)
+{
+    struct dispatch_call *call = work->call;
+    struct dispatch_method method = *call->method;
+    method.is_listing = false;
+    if (access_allow(work->dispatch, &call->caller, &method, call->request, (struct bytes){0},
+                     &call->status) &&
+        reach_channel(work->dispatch, &call->caller, &method, channel_id, NULL, out,
+                      &work->is_privileged, &call->status)) {
+        return true;
+    }
+    work->is_denied = true;
+    dispatch_finish_work(work, NULL);
+    return false;
+}
+
+static int find(struct work *work, struct bytes stored_id, struct search_result *out)
+{
+    const Raftogram__V1__SearchMessagesRequest *request = (const void *)work->call->request;
+    const struct dispatch_caller *caller = &work->call->caller;
+    struct searcher searcher = {.chat = work->dispatch->chat};
+    struct search_place after;
+    uint64_t now_ns = clock_monotonic_ns(clock_system());
+    uint64_t call_ns = work->call->deadline_ns > now_ns ? work->call->deadline_ns - now_ns : 0;
+    const struct search_request search = {
+        .query = bytes_of_text(request->query),
+        .channel_id = stored_id,
+        .author_id = bytes_of_text(request->author_id),
+        .before_ms = request->before_unix_ms,
+        .after_ms = request->after_unix_ms,
+        .after = decode_token(request->page_token, &after) ? &after : NULL,
+        .limit = work_clamp_limit(request->limit),
+        /* A short deadline leaves time for a partial response. */
+        .wait_until_ns = now_ns + (call_ns / 2 < SEARCH_WAIT_NS ? call_ns / 2 : SEARCH_WAIT_NS),
+        .deadline_ns = now_ns + (call_ns < SEARCH_NS_MAX ? call_ns : SEARCH_NS_MAX),
+        .find_channel = find_channel,
+        .context = &searcher,
+    };
+    /* As a reader: `manage` lists private channels, but does not read them. */
+    reach_open_lister(work->dispatch, caller,
+                      caller->principal != NULL ? caller->principal->subject : NULL,
+                      &searcher.lister);
+    work->is_privileged |= searcher.lister.is_privileged && stored_id.size == 0;
+    int rc = search_find(work->dispatch->options.search, &search, out);
+    reach_close_lister(&searcher.lister);
+    return rc;
+}
+
+static void serve(struct work *work)
+{
+    const Raftogram__V1__SearchMessagesRequest *request = (const void *)work->call->request;
+    struct channel_info channel = {0};
+    if (request->channel_id[0] != '\0' && !reach_named(work, request->channel_id, &channel)) {
+        return;
+    }
+    struct search_result result;
+    int rc = find(work, bytes_of_text(channel.id), &result);
+    if (rc == 0) {
+        respond(work, &result);
+    } else if (rc == ERR_TIMEOUT) {
+        dispatch_status_set(&work->call->status, DISPATCH_DEADLINE_EXCEEDED, NULL,
+                            "the search took too long: add a word, a channel or a time range");
+        dispatch_finish_work(work, NULL);
+    } else {
+        work_finish_with_error(work, rc);
+    }
+    search_result_finish(&result);
+}
+
+static void run_search(void *context)
+{
+    struct work *work = context;
+    struct dispatch *dispatch = work->dispatch;
+    (void)pthread_setname_np(pthread_self(), "search");
+    (void)setpriority(PRIO_PROCESS, (id_t)gettid(), SEARCH_PRIORITY);
+    serve(work);
+    atomic_fetch_sub(&dispatch->search_count, 1);
+}
+
+static void search_read(struct work *work)
+{
+    struct dispatch *dispatch = work->dispatch;
+    if (atomic_fetch_add(&dispatch->search_count, 1) >= SEARCHES_MAX ||
+        dispatch_run_apart(dispatch, run_search, work) != 0) {
+        atomic_fetch_sub(&dispatch->search_count, 1);
+        dispatch_status_set(&work->call->status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
+                            "too many searches are running: try again later");
+        dispatch_finish_work(work, NULL);
+    }
+}
+
+const struct method_handler dispatch_handle_search_messages = {search_prepare, search_applied,
+                                                               search_read};

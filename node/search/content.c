@@ -1,0 +1,91 @@
+/* Reads a message and its latest edit. */
+#include "search/content.h"
+
+#include "base/errors.h"
+#include "chat/records.h"
+#include "search/words.h"
+
+static int read_message(struct chat *chat, const struct channel_key *channel, uint64_t sequence,
+                        enum message_kind kind, struct message **out)
+{
+    struct message_page *page = NULL;
+    int rc = chat_read_page(chat, channel, sequence - 1, 1, &page);
+    if (rc != 0) {
+        return rc == ERR_TRIMMED ? ERR_NOT_FOUND : rc;
+    }
+    if (page->count > 0 && page->messages[0]->kind == kind && !page->messages[0]->is_deleted) {
+        *out = message_ref(page->messages[0]);
+    } else {
+        rc = ERR_NOT_FOUND;
+    }
+    page_unref(page);
+    return rc;
+}
+
+int content_read_original(struct chat *chat, const struct channel_key *channel, uint64_t sequence,
+                          struct message **out)
+{
+    return read_message(chat, channel, sequence, MESSAGE_PLAIN, out);
+}
+
+/* Finds the last edit that the reader of `channel` may see; 0: none. */
+static int find_edit(struct chat *chat, const struct channel_key *channel, uint64_t sequence,
+                     uint64_t *out)
+{
+    const struct record_key key =
+        record_of_edits(channel_life(channel->number, channel->created_index), sequence);
+    struct buf edits = {0};
+    int rc = chat_get_value(chat, record_key_bytes(&key), &edits);
+    *out = 0;
+    for (size_t at = 0; rc == 0 && at + sizeof(uint64_t) <= edits.size; at += sizeof(uint64_t)) {
+        uint64_t edit = load_u64(edits.data + at);
+        *out = channel->end == 0 || edit < channel->end ? edit : *out;
+    }
+    buf_finish(&edits);
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
+/* The original is read last. A deletion or a trim in between also removes the list of edits, and
+ * the original would then pass for the current text. */
+int content_read(struct chat *chat, const struct channel_key *channel, uint64_t sequence,
+                 struct content *out)
+{
+    uint64_t edit = 0;
+    *out = (struct content){0};
+    int rc = find_edit(chat, channel, sequence, &edit);
+    if (rc == 0 && edit != 0) {
+        rc = read_message(chat, channel, edit, MESSAGE_EDIT, &out->edit);
+    }
+    if (rc == 0) {
+        rc = content_read_original(chat, channel, sequence, &out->original);
+    }
+    if (rc != 0) {
+        content_finish(out);
+    }
+    return rc;
+}
+
+void content_finish(struct content *content)
+{
+    message_unref(content->original);
+    message_unref(content->edit);
+    *content = (struct content){0};
+}
+
+struct bytes content_text(const struct content *content)
+{
+    struct bytes payload =
+        message_payload(content->edit != NULL ? content->edit : content->original);
+    return bytes_is_utf8(payload) ? payload : (struct bytes){0};
+}
+
+void content_fold(const struct content *content, struct buf *out)
+{
+    buf_reset(out);
+    (void)words_fold(content_text(content), out);
+    struct bytes files = message_files(content->original);
+    struct message_file file;
+    while (message_files_next(&files, &file)) {
+        (void)words_fold(file.name, out); /* two spaces in a row match no phrase */
+    }
+}

@@ -1,0 +1,26 @@
+/* What a message says now, read from the chat: the truth that the index only points to. */
+#ifndef RAFTOGRAM_SEARCH_CONTENT_H
+#define RAFTOGRAM_SEARCH_CONTENT_H
+
+#include "chat/chat.h"
+
+struct content {
+    struct message *original; /* a MESSAGE_PLAIN that is not deleted */
+    struct message *edit;     /* its latest one; may be NULL */
+};
+
+/* Reads a message without its edits. `*out` is a new reference. Errors: ERR_NOT_FOUND (it is gone,
+ * deleted or of another kind), those of the store. */
+int content_read_original(struct chat *chat, const struct channel_key *channel, uint64_t sequence,
+                          struct message **out);
+/* Reads a message with its latest edit. Errors: as above. A failed read owes no finish. */
+int content_read(struct chat *chat, const struct channel_key *channel, uint64_t sequence,
+                 struct content *out);
+void content_finish(struct content *content);
+
+/* Returns the current text; empty if the payload is not UTF-8. */
+struct bytes content_text(const struct content *content);
+/* Replaces `out` with the folded text and file names. No phrase spans two of them. */
+void content_fold(const struct content *content, struct buf *out);
+
+#endif

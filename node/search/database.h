@@ -1,0 +1,29 @@
+/* A connection to the index's SQLite file, with a checksum on every page. SQLite itself detects
+ * only damage to its structures, and a changed posting list would silently lose hits.
+ *
+ * A connection is used by one thread at a time. Errors: ERR_CORRUPT, ERR_NO_SPACE, ERR_NOMEM,
+ * ERR_IO. */
+#ifndef RAFTOGRAM_SEARCH_DATABASE_H
+#define RAFTOGRAM_SEARCH_DATABASE_H
+
+#include <sqlite3.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+/* A writer creates the directory and the file if they are missing. Close with sqlite3_close(). */
+int database_open(const char *dir, bool is_writer, sqlite3 **out);
+/* Removes the files and the directory, durably. No connection may be open. */
+int database_remove(const char *dir);
+uint64_t database_bytes(const char *dir);
+
+/* The format is that of sqlite3_mprintf(). */
+int database_run(sqlite3 *database, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Does nothing if `*statement` is set. */
+int database_prepare(sqlite3 *database, sqlite3_stmt **statement, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Returns 0 with a row, or ERR_NOT_FOUND after the last. */
+int database_step(sqlite3_stmt *statement);
+/* Runs a statement that returns no rows, and resets it. */
+int database_execute(sqlite3_stmt *statement);
+
+#endif

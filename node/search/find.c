@@ -1,0 +1,402 @@
+/* One search. Each round takes the next candidates from the index, in the order of hits, and checks
+ * them against the chat. Documents that the caller may not read never become candidates, so they
+ * use none of the budget. */
+#include "base/clock.h"
+#include "base/errors.h"
+#include "base/thread.h"
+#include "search/coverage.h"
+#include "search/database.h"
+#include "search/query.h"
+
+#include <stdlib.h>
+
+#define ROUND_GROWTH 4
+
+/* A channel as the caller sees it. */
+struct view {
+    bool is_known;
+    uint64_t first_sequence; /* UINT64_MAX: it may read nothing */
+    struct channel_key key;
+};
+
+struct candidate {
+    struct search_place place;
+    const struct view *view;
+};
+
+struct finding {
+    struct scan scan;
+    struct search *search;
+    const struct search_request *request;
+    struct query query;
+    struct search_result *result;
+    struct view *views; /* by ordinal */
+    size_t view_count;
+    int read_error; /* of the chat, during a scan */
+
+    /* The round. */
+    struct candidate *candidates; /* has space for twice as many as are wanted */
+    size_t count;
+    size_t sorted_count;
+    size_t wanted;
+
+    struct search_place position; /* candidates are after it */
+    size_t reads;
+    size_t read_bytes;
+    size_t hit_bytes;
+    struct buf folded;
+};
+
+/* ---- candidates ---- */
+
+/* Negative if `a` comes first. */
+static int compare_places(const struct search_place *a, const struct search_place *b)
+{
+    if (a->timestamp_ms != b->timestamp_ms) {
+        return a->timestamp_ms > b->timestamp_ms ? -1 : 1;
+    }
+    if (a->channel_number != b->channel_number) {
+        return a->channel_number > b->channel_number ? -1 : 1;
+    }
+    return (a->sequence < b->sequence) - (a->sequence > b->sequence);
+}
+
+static int compare_candidates(const void *a, const void *b)
+{
+    return compare_places(&((const struct candidate *)a)->place,
+                          &((const struct candidate *)b)->place);
+}
+
+/* Keeps the first of the candidates, each once. With enough of them, older ones are not needed. */
+static void select_candidates(struct finding *finding)
+{
+    struct candidate *list = finding->candidates;
+    size_t kept = 0;
+    qsort(list, finding->count, sizeof(*list), compare_candidates);
+    for (size_t i = 0; i < finding->count && kept < finding->wanted; i++) {
+        if (kept == 0 || compare_candidates(&list[kept - 1], &list[i]) != 0) {
+            list[kept++] = list[i];
+        }
+    }
+    finding->count = finding->sorted_count = kept;
+    if (kept == finding->wanted) {
+        finding->scan.span.oldest_ms = list[kept - 1].place.timestamp_ms;
+    }
+}
+
+static int load_view(struct finding *finding, uint64_t ordinal, struct view *view)
+{
+    struct channels *channels = &finding->search->channels;
+    pthread_mutex_lock(&channels->lock);
+    const struct indexed_channel *channel = channels_at(channels, ordinal);
+    pthread_mutex_unlock(&channels->lock);
+    struct channel_info info;
+    int rc = channel == NULL ? ERR_NOT_FOUND
+                             : finding->request->find_channel(finding->request->context,
+                                                              bytes_of_text(channel->id), &info);
+    *view = (struct view){.is_known = true, .first_sequence = UINT64_MAX};
+    if (rc == 0) {
+        view->first_sequence = info.first_sequence;
+        view->key = channel_key_of(&info);
+        view->key.id = bytes_of_text(channel->id);
+    }
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
+static int add_candidate(struct scan *scan, const struct document *document)
+{
+    struct finding *finding = CONTAINER_OF(scan, struct finding, scan);
+    if (document->channel >= finding->view_count) {
+        return 0; /* created since the search began */
+    }
+    struct view *view = &finding->views[document->channel];
+    if (!view->is_known) {
+        finding->read_error = load_view(finding, document->channel, view);
+    }
+    const struct search_place place = {document->timestamp_ms, view->key.number,
+                                       document->sequence};
+    if (place.sequence >= view->first_sequence &&
+        (view->key.end == 0 || place.sequence < view->key.end) &&
+        compare_places(&place, &finding->position) > 0) {
+        finding->candidates[finding->count++] = (struct candidate){place, view};
+    }
+    if (finding->count == 2 * finding->wanted) {
+        select_candidates(finding);
+    }
+    return finding->read_error;
+}
+
+static int enter_zone(struct scan *scan)
+{
+    struct finding *finding = CONTAINER_OF(scan, struct finding, scan);
+    if (finding->count >= finding->wanted && finding->sorted_count < finding->wanted &&
+        finding->count > finding->sorted_count) {
+        select_candidates(finding);
+    }
+    return clock_monotonic_ns(clock_system()) < finding->request->deadline_ns ? 0 : ERR_TIMEOUT;
+}
+
+static int scan_round(struct finding *finding, struct scanner *scanner)
+{
+    const struct search_request *request = finding->request;
+    free(finding->candidates);
+    finding->candidates = malloc(2 * finding->wanted * sizeof(struct candidate));
+    if (finding->candidates == NULL) {
+        return ERR_NOMEM;
+    }
+    finding->count = finding->sorted_count = 0;
+    struct time_span *span = &finding->scan.span;
+    *span = (struct time_span){request->after_ms != 0 ? request->after_ms + 1 : INT64_MIN,
+                               finding->position.timestamp_ms};
+    if (request->before_ms != 0 && request->before_ms <= span->newest_ms) {
+        span->newest_ms = request->before_ms - 1;
+    }
+    int rc = scanner_run(scanner, &finding->scan);
+    select_candidates(finding);
+    return rc;
+}
+
+/* ---- hits ---- */
+
+/* Errors: ERR_NOT_FOUND (it is no hit), ERR_NOMEM, those of the store. */
+static int check(struct finding *finding, const struct candidate *candidate, struct content *out)
+{
+    const struct bytes author_id = finding->request->author_id;
+    finding->reads++;
+    int rc = content_read(finding->search->options.chat, &candidate->view->key,
+                          candidate->place.sequence, out);
+    if (rc != 0) {
+        return rc;
+    }
+    content_fold(out, &finding->folded);
+    finding->read_bytes +=
+        message_page_bytes(out->original) + (out->edit != NULL ? out->edit->payload_size : 0);
+    if (buf_failed(&finding->folded)) {
+        rc = ERR_NOMEM;
+    } else if (out->original->timestamp_ms != candidate->place.timestamp_ms ||
+               (author_id.size > 0 && !bytes_equal(author_id, message_author_id(out->original))) ||
+               !query_matches(&finding->query, buf_bytes(&finding->folded))) {
+        rc = ERR_NOT_FOUND;
+    }
+    if (rc != 0) {
+        content_finish(out);
+    }
+    return rc;
+}
+
+/* Takes the content. Sets has_more if the page has no space for it. */
+static void add_hit(struct finding *finding, const struct view *view, struct content *content)
+{
+    struct search_result *result = finding->result;
+    finding->hit_bytes +=
+        message_page_bytes(content->original) + content_text(content).size + view->key.id.size;
+    result->has_more = result->count == finding->request->limit ||
+                       (result->count > 0 && finding->hit_bytes > PAGE_BYTES_MAX);
+    if (result->has_more) {
+        content_finish(content);
+    } else {
+        result->hits[result->count++] = (struct search_hit){view->key.id.data, *content};
+    }
+}
+
+static int check_round(struct finding *finding)
+{
+    struct search_result *result = finding->result;
+    for (size_t i = 0; i < finding->count; i++) {
+        const struct candidate *candidate = &finding->candidates[i];
+        if (finding->reads == SEARCH_READS_MAX || finding->read_bytes >= SEARCH_READ_BYTES_MAX) {
+            result->has_more = true;
+            result->is_partial = result->count < finding->request->limit;
+            break;
+        }
+        struct content content;
+        int rc = check(finding, candidate, &content);
+        if (rc == 0) {
+            add_hit(finding, candidate->view, &content);
+        } else if (rc != ERR_NOT_FOUND) {
+            return rc;
+        }
+        if (result->has_more) {
+            break;
+        }
+        finding->position = candidate->place;
+    }
+    result->end = finding->position;
+    return 0;
+}
+
+/* Returns the scanner's error, and leaves that of the chat in read_error. */
+static int run_rounds(struct finding *finding, struct scanner *scanner)
+{
+    size_t wanted = finding->request->limit + finding->request->limit / 4 + 1;
+    for (;; wanted *= ROUND_GROWTH) {
+        size_t reads_left = SEARCH_READS_MAX - finding->reads;
+        finding->wanted = wanted <= reads_left ? wanted : reads_left + 1;
+        int rc = scan_round(finding, scanner);
+        if (finding->read_error != 0) {
+            return 0;
+        }
+        if (rc != 0) {
+            return rc;
+        }
+        finding->read_error = check_round(finding);
+        if (finding->read_error != 0 || finding->result->has_more ||
+            finding->count < finding->wanted) {
+            return 0;
+        }
+    }
+}
+
+/* ---- scanners ---- */
+
+/* `*out` is NULL if none is open yet. Errors: ERR_CLOSED (there is no index of this generation),
+ * ERR_TIMEOUT. */
+static int take_scanner(struct search *search, uint64_t generation, uint64_t deadline_ns,
+                        struct scanner **out)
+{
+    int rc = 0;
+    pthread_mutex_lock(&search->channels.lock);
+    while (rc == 0 && search->is_readable && search->scanning_count == SCANNERS_MAX) {
+        rc = thread_wait_until(&search->changed, &search->channels.lock, deadline_ns) ? 0
+                                                                                      : ERR_TIMEOUT;
+    }
+    if (rc == 0 && (!search->is_readable || search->generation != generation)) {
+        rc = ERR_CLOSED;
+    }
+    if (rc == 0) {
+        search->scanning_count++;
+        *out = search->idle_count > 0 ? search->idle_scanners[--search->idle_count] : NULL;
+    }
+    pthread_mutex_unlock(&search->channels.lock);
+    return rc;
+}
+
+static void return_scanner(struct search *search, struct scanner *scanner, bool is_damaged)
+{
+    pthread_mutex_lock(&search->channels.lock);
+    search->scanning_count--;
+    if (scanner != NULL) {
+        search->idle_scanners[search->idle_count++] = scanner;
+    }
+    if (is_damaged) {
+        search->is_damaged = true;
+        search_wake(search);
+    }
+    pthread_cond_broadcast(&search->changed);
+    pthread_mutex_unlock(&search->channels.lock);
+}
+
+/* Errors: also ERR_CLOSED (the index is being replaced). */
+static int scan_index(struct finding *finding, uint64_t generation)
+{
+    struct search *search = finding->search;
+    struct scanner *scanner = NULL;
+    int rc = take_scanner(search, generation, finding->request->deadline_ns, &scanner);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = scanner == NULL ? scanner_open(search->dir, &scanner) : 0;
+    rc = rc == 0 ? run_rounds(finding, scanner) : rc;
+    /* Also an I/O error: the disk cannot read it, or its files were removed. */
+    bool is_damaged = rc == ERR_CORRUPT ||
+                      (rc == ERR_IO && (scanner != NULL || database_bytes(search->dir) == 0));
+    return_scanner(search, scanner, is_damaged);
+    return is_damaged ? ERR_CLOSED : rc != 0 ? rc : finding->read_error;
+}
+
+/* ---- the search ---- */
+
+/* Errors: ERR_NOT_FOUND (nothing can match), ERR_NOMEM. */
+static int prepare(struct finding *finding)
+{
+    const struct search_request *request = finding->request;
+    struct channels *channels = &finding->search->channels;
+    struct buf *expression = &finding->query.expression;
+    int rc = query_parse(&finding->query, request->query);
+    pthread_mutex_lock(&channels->lock);
+    const struct indexed_channel *only =
+        request->channel_id.size > 0 ? channels_find(channels, request->channel_id) : NULL;
+    finding->view_count = channels->count;
+    pthread_mutex_unlock(&channels->lock);
+    if (rc != 0) {
+        return rc;
+    }
+    if (finding->query.patterns.size == 0 || (request->channel_id.size > 0 && only == NULL) ||
+        request->after_ms == INT64_MAX || request->before_ms == INT64_MIN) {
+        return ERR_NOT_FOUND;
+    }
+    if (only != NULL) {
+        document_add_channel_term(expression, only->ordinal);
+    }
+    if (request->author_id.size > 0) {
+        document_add_author_term(expression, request->author_id);
+    }
+    finding->scan.expression = buf_text(expression);
+    finding->views = calloc(finding->view_count + 1, sizeof(struct view));
+    finding->result->hits = malloc(request->limit * sizeof(struct search_hit));
+    return buf_failed(expression) || finding->views == NULL || finding->result->hits == NULL
+               ? ERR_NOMEM
+               : 0;
+}
+
+/* Errors: also ERR_CLOSED (the index is being replaced). */
+static int find_once(struct search *search, const struct search_request *request,
+                     uint64_t generation, struct search_result *out)
+{
+    struct finding finding = {
+        .scan = {.found = add_candidate, .enters_zone = enter_zone},
+        .search = search,
+        .request = request,
+        .result = out,
+        .position = request->after != NULL ? *request->after
+                                           : (struct search_place){INT64_MAX, UINT64_MAX, 0},
+    };
+    int rc = prepare(&finding);
+    rc = rc == 0 ? scan_index(&finding, generation) : rc;
+    query_finish(&finding.query);
+    buf_finish(&finding.folded);
+    free(finding.candidates);
+    free(finding.views);
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
+/* True if the index that coverage_await() spoke of is still the current one. */
+static bool is_current(struct search *search, uint64_t generation)
+{
+    pthread_mutex_lock(&search->channels.lock);
+    bool is_same = search->generation == generation && !search->is_damaged;
+    pthread_mutex_unlock(&search->channels.lock);
+    return is_same;
+}
+
+int search_find(struct search *search, const struct search_request *request,
+                struct search_result *out)
+{
+    *out = (struct search_result){0};
+    for (;;) {
+        bool is_covered = false;
+        uint64_t generation = 0;
+        int rc = coverage_await(search, request, &is_covered, &generation);
+        rc = rc == 0 ? find_once(search, request, generation, out) : rc;
+        if (rc != ERR_CLOSED) {
+            out->is_partial |= !is_covered;
+            return rc;
+        }
+        search_result_finish(out);
+        /* Without an index, a caller with nothing to read is still covered. */
+        bool is_missing = is_current(search, generation);
+        if (is_missing || clock_monotonic_ns(clock_system()) >= request->wait_until_ns) {
+            out->is_partial = !is_missing || !is_covered;
+            return 0;
+        }
+    }
+}
+
+void search_result_finish(struct search_result *result)
+{
+    for (size_t i = 0; i < result->count; i++) {
+        content_finish(&result->hits[i].content);
+    }
+    free(result->hits);
+    *result = (struct search_result){0};
+}

@@ -1,0 +1,177 @@
+/* Walks the shards and their posting lists backwards, and skips the zones of other times. */
+#include "search/scanner.h"
+
+#include "base/errors.h"
+#include "search/database.h"
+
+#include <stdlib.h>
+
+#define MATCHES_KEPT 128 /* prepared statements, one for each shard */
+
+struct scanner {
+    sqlite3 *database;
+    sqlite3_stmt *shards;
+    sqlite3_stmt *block;
+    struct {
+        int64_t shard;
+        sqlite3_stmt *statement;
+    } matches[MATCHES_KEPT];
+    /* The row at which `block` stands. */
+    int64_t block_id;
+    struct bytes block_data;
+    size_t block_count;
+};
+
+struct shard {
+    int64_t id;
+    const uint8_t *zones;
+    /* The zones that are left to scan: from `first` to before `end`. */
+    size_t first;
+    size_t end;
+};
+
+static bool is_wanted(const struct shard *shard, size_t zone, const struct scan *scan)
+{
+    const struct time_span span = zone_get(shard->zones, zone);
+    return span.newest_ms >= scan->span.oldest_ms && span.oldest_ms <= scan->span.newest_ms;
+}
+
+/* Returns false if no zone is left. */
+static bool narrow(struct shard *shard, const struct scan *scan)
+{
+    while (shard->first < shard->end && !is_wanted(shard, shard->first, scan)) {
+        shard->first++;
+    }
+    while (shard->first < shard->end && !is_wanted(shard, shard->end - 1, scan)) {
+        shard->end--;
+    }
+    return shard->first < shard->end;
+}
+
+static int load_block(struct scanner *scanner, int64_t id)
+{
+    (void)sqlite3_reset(scanner->block);
+    (void)sqlite3_bind_int64(scanner->block, 1, id);
+    scanner->block_id = id;
+    scanner->block_count = 0;
+    int rc = database_step(scanner->block);
+    if (rc != 0) {
+        return rc == ERR_NOT_FOUND ? 0 : rc; /* its shard is being reclaimed */
+    }
+    scanner->block_data.data = sqlite3_column_blob(scanner->block, 0);
+    scanner->block_data.size = (size_t)sqlite3_column_bytes(scanner->block, 0);
+    scanner->block_count = block_count(scanner->block_data);
+    return scanner->block_count > 0 ? 0 : ERR_CORRUPT;
+}
+
+static int report(struct scanner *scanner, int64_t shard, uint64_t number, struct scan *scan)
+{
+    int64_t id = block_id(shard, number);
+    int rc = id != scanner->block_id ? load_block(scanner, id) : 0;
+    if (rc != 0 || number % BLOCK_DOCUMENTS >= scanner->block_count) {
+        return rc;
+    }
+    const struct document document = block_get(scanner->block_data, number % BLOCK_DOCUMENTS);
+    return document.timestamp_ms >= scan->span.oldest_ms &&
+                   document.timestamp_ms <= scan->span.newest_ms
+               ? scan->found(scan, &document)
+               : 0;
+}
+
+static int prepare_match(struct scanner *scanner, int64_t shard, sqlite3_stmt **out)
+{
+    size_t slot = (uint64_t)shard % MATCHES_KEPT;
+    if (scanner->matches[slot].shard != shard) {
+        (void)sqlite3_finalize(scanner->matches[slot].statement);
+        scanner->matches[slot].statement = NULL;
+        scanner->matches[slot].shard = shard;
+    }
+    int rc = database_prepare(scanner->database, &scanner->matches[slot].statement,
+                              "SELECT rowid FROM words_%lld(?) WHERE rowid >= ? AND rowid < ?"
+                              " ORDER BY rowid DESC",
+                              (long long)shard);
+    *out = scanner->matches[slot].statement;
+    return rc;
+}
+
+static int scan_shard(struct scanner *scanner, struct shard *shard, struct scan *scan)
+{
+    sqlite3_stmt *match = NULL;
+    int rc = prepare_match(scanner, shard->id, &match);
+    if (rc != 0) {
+        return rc;
+    }
+    (void)sqlite3_bind_text(match, 1, scan->expression, -1, SQLITE_STATIC);
+    (void)sqlite3_bind_int64(match, 2, (int64_t)shard->first * ZONE_DOCUMENTS);
+    (void)sqlite3_bind_int64(match, 3, (int64_t)shard->end * ZONE_DOCUMENTS);
+    size_t zone = SIZE_MAX;
+    while (rc == 0 && (rc = database_step(match)) == 0) {
+        uint64_t number = (uint64_t)sqlite3_column_int64(match, 0);
+        if (number / ZONE_DOCUMENTS != zone) {
+            zone = number / ZONE_DOCUMENTS;
+            shard->end = zone < shard->end ? zone + 1 : shard->end;
+            rc = scan->enters_zone(scan);
+            if (!narrow(shard, scan)) {
+                break;
+            }
+        }
+        if (rc == 0 && zone < shard->end) {
+            rc = report(scanner, shard->id, number, scan);
+        }
+    }
+    (void)sqlite3_reset(match);
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
+/* The statement over the shards keeps one read transaction open for the whole scan. */
+int scanner_run(struct scanner *scanner, struct scan *scan)
+{
+    int rc = 0;
+    scanner->block_id = 0;
+    while (rc == 0 && (rc = database_step(scanner->shards)) == 0) {
+        struct shard shard = {.id = sqlite3_column_int64(scanner->shards, 0),
+                              .zones = sqlite3_column_blob(scanner->shards, 1)};
+        shard.end = (size_t)sqlite3_column_bytes(scanner->shards, 1) / ZONE_BYTES;
+        rc = scan->enters_zone(scan);
+        if (rc == 0 && narrow(&shard, scan)) {
+            rc = scan_shard(scanner, &shard, scan);
+        }
+    }
+    (void)sqlite3_reset(scanner->block);
+    (void)sqlite3_reset(scanner->shards);
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
+int scanner_open(const char *dir, struct scanner **out)
+{
+    struct scanner *scanner = calloc(1, sizeof(*scanner));
+    int rc = scanner == NULL ? ERR_NOMEM : database_open(dir, false, &scanner->database);
+    if (rc == 0) {
+        rc = database_prepare(scanner->database, &scanner->shards,
+                              "SELECT id, zones FROM shards ORDER BY id DESC");
+    }
+    if (rc == 0) {
+        rc = database_prepare(scanner->database, &scanner->block,
+                              "SELECT documents FROM blocks WHERE id = ?");
+    }
+    if (rc != 0) {
+        scanner_close(scanner);
+        return rc;
+    }
+    *out = scanner;
+    return 0;
+}
+
+void scanner_close(struct scanner *scanner)
+{
+    if (scanner == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < MATCHES_KEPT; i++) {
+        (void)sqlite3_finalize(scanner->matches[i].statement);
+    }
+    (void)sqlite3_finalize(scanner->shards);
+    (void)sqlite3_finalize(scanner->block);
+    (void)sqlite3_close(scanner->database);
+    free(scanner);
+}

@@ -1,0 +1,130 @@
+/* The life of a search, erasure and metrics. */
+#include "base/clock.h"
+#include "base/errors.h"
+#include "base/thread.h"
+#include "search/database.h"
+#include "search/search_internal.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define STOP_NS (3 * NS_PER_S)
+
+struct search_stats {
+    uint64_t lag_messages;
+    uint64_t index_bytes;
+    uint64_t indexed;
+    uint64_t rebuilds;
+    bool is_paused;
+};
+
+static const struct metric metric_rows[] = {
+    METRIC_ROW_AS(METRIC_GAUGE, search_stats, lag_messages, "search_lag_messages", NULL,
+                  "Messages that the search index does not cover yet."),
+    METRIC_ROW_AS(METRIC_GAUGE, search_stats, index_bytes, "search_index_bytes", NULL,
+                  "Size of the search index's files."),
+    METRIC_ROW_AS(METRIC_FLAG, search_stats, is_paused, "search_paused", NULL,
+                  "1 while indexing has stopped, for lack of disk space or after an error."),
+    METRIC_ROW_AS(METRIC_COUNTER, search_stats, indexed, "search_indexed_total", NULL,
+                  "Messages that the indexer has processed."),
+    METRIC_ROW_AS(METRIC_COUNTER, search_stats, rebuilds, "search_rebuilds_total", NULL,
+                  "Times that the search index was discarded."),
+};
+
+static void read_stats(void *context, void *figures)
+{
+    struct search *search = context;
+    *(struct search_stats *)figures = (struct search_stats){
+        .lag_messages = atomic_load(&search->channels.lag),
+        .index_bytes = atomic_load(&search->index_bytes),
+        .indexed = atomic_load(&search->indexed_count),
+        .rebuilds = atomic_load(&search->rebuild_count),
+        .is_paused = atomic_load(&search->is_paused),
+    };
+}
+
+struct metric_source *search_metrics(struct search *search)
+{
+    return &search->metrics;
+}
+
+int search_open(const struct search_options *options, struct search **out)
+{
+    struct search *search = calloc(1, sizeof(*search));
+    if (search == NULL) {
+        return ERR_NOMEM;
+    }
+    search->options = *options;
+    snprintf(search->dir, sizeof(search->dir), "%s", options->dir);
+    search->metrics = (struct metric_source){
+        .rows = metric_rows,
+        .row_count = sizeof(metric_rows) / sizeof(metric_rows[0]),
+        .size = sizeof(struct search_stats),
+        .read = read_stats,
+        .context = search,
+    };
+    pthread_cond_init(&search->wake, NULL);
+    pthread_cond_init(&search->changed, NULL);
+    int rc = channels_init(&search->channels, options->chat, options->patterns);
+    if (rc == 0) {
+        indexer_load(search);
+        search->has_thread = true;
+        rc = thread_start_masked(&search->thread, indexer_run, search);
+    }
+    if (rc != 0) {
+        indexer_close(search);
+        search_destroy(search);
+        return rc;
+    }
+    *out = search;
+    return 0;
+}
+
+bool search_stop(struct search *search)
+{
+    if (search == NULL) {
+        return true;
+    }
+    uint64_t until_ns = clock_monotonic_ns(clock_system()) + STOP_NS;
+    pthread_mutex_lock(&search->channels.lock);
+    search->is_stopping = true;
+    search_wake(search);
+    while (search->has_thread &&
+           thread_wait_until(&search->changed, &search->channels.lock, until_ns)) {
+    }
+    bool has_ended = !search->has_thread;
+    pthread_mutex_unlock(&search->channels.lock);
+    if (has_ended) {
+        pthread_join(search->thread, NULL);
+    }
+    return has_ended;
+}
+
+void search_destroy(struct search *search)
+{
+    if (search == NULL) {
+        return;
+    }
+    channels_finish(&search->channels);
+    pthread_cond_destroy(&search->changed);
+    pthread_cond_destroy(&search->wake);
+    free(search);
+}
+
+int search_remove(const char *dir)
+{
+    return database_remove(dir);
+}
+
+int search_erase(struct search *search)
+{
+    pthread_mutex_lock(&search->channels.lock);
+    uint64_t erasure = ++search->erasures_asked;
+    search_wake(search);
+    while (search->erasures_done < erasure && search->has_thread) {
+        pthread_cond_wait(&search->changed, &search->channels.lock);
+    }
+    int rc = search->erasures_done < erasure ? ERR_CLOSED : search->erasure_error;
+    pthread_mutex_unlock(&search->channels.lock);
+    return rc;
+}

@@ -1,0 +1,92 @@
+/* Full-text search over the chat's messages.
+ *
+ * The index is this node's own, and only points to messages: every hit is read from the chat. A
+ * thread of low priority follows the chat and takes no part in apply. An index that is damaged, or
+ * that the volume has no space for, is discarded and rebuilt. */
+#ifndef RAFTOGRAM_SEARCH_SEARCH_H
+#define RAFTOGRAM_SEARCH_SEARCH_H
+
+#include "base/metric.h"
+#include "search/content.h"
+
+#define SEARCH_QUERY_BYTES_MAX 1024
+/* The budget of one search: messages, and their bytes, that are read from the chat. */
+#define SEARCH_READS_MAX 20000
+#define SEARCH_READ_BYTES_MAX (32u << 20)
+/* Indexing pauses with less spare space than the first, and the index is discarded with less than
+ * the second. */
+#define SEARCH_PAUSE_BYTES (32u << 20)
+#define SEARCH_DISCARD_BYTES (8u << 20)
+
+struct search;
+
+struct search_options {
+    struct chat *chat;
+    const char *dir;
+    /* The public channels to index: an id, or its beginning and `*`. Each ends with a NUL. */
+    struct bytes patterns;
+    /* Returns the bytes of the volume that nothing else needs. Called on any thread. */
+    uint64_t (*spare_bytes)(void *context);
+    void *context;
+    uint32_t shard_documents; /* for tests; 0: the default */
+};
+
+/* Loads the index and starts its thread. Nothing may be applied to the chat meanwhile. The options
+ * are copied. A problem with the index is no error. Errors: ERR_NOMEM. */
+int search_open(const struct search_options *options, struct search **out);
+/* Ends the thread. Returns false if the disk hangs: the thread then
+ * still uses the chat, and the search must not be destroyed. Accepts NULL. */
+bool search_stop(struct search *search);
+/* Accepts NULL. */
+void search_destroy(struct search *search);
+/* Removes the index of a node that no longer has search. Errors: ERR_IO. */
+int search_remove(const char *dir);
+
+/* Discards the index, so that no file has text that was deleted before the call. Waits for that,
+ * but not for the rebuild. Errors: ERR_IO, ERR_CLOSED. */
+int search_erase(struct search *search);
+struct metric_source *search_metrics(struct search *search);
+
+/* The order of hits, which is the same on all nodes: by these fields, descending. */
+struct search_place {
+    int64_t timestamp_ms;
+    uint64_t channel_number;
+    uint64_t sequence;
+};
+
+struct search_request {
+    struct bytes query;
+    struct bytes channel_id; /* as it is stored; empty: all channels */
+    struct bytes author_id;  /* empty: anybody */
+    int64_t before_ms;       /* both are exclusive; 0: no limit */
+    int64_t after_ms;
+    const struct search_place *after; /* where the last page ended; may be NULL */
+    size_t limit;
+    uint64_t wait_until_ns; /* for the index to cover what the chat has applied; monotonic */
+    uint64_t deadline_ns;
+    /* Finds a channel as the caller sees it. Errors: ERR_NOT_FOUND (it may not read it), those of
+     * the store. */
+    int (*find_channel)(void *context, struct bytes stored_id, struct channel_info *out);
+    void *context;
+};
+
+struct search_hit {
+    const char *channel_id; /* as it is stored; valid as long as the search */
+    struct content content;
+};
+
+struct search_result {
+    struct search_hit *hits; /* at most `limit` and about PAGE_BYTES_MAX */
+    size_t count;
+    bool has_more;
+    struct search_place end; /* with has_more: the next request's `after` */
+    bool is_partial;         /* the index is behind, or the budget has ended */
+};
+
+/* Searches on the calling thread, which may wait. Finish the result in every case.
+ * Errors: ERR_TIMEOUT (the deadline has passed), ERR_NOMEM, those of the store, ERR_IO. */
+int search_find(struct search *search, const struct search_request *request,
+                struct search_result *out);
+void search_result_finish(struct search_result *result);
+
+#endif

@@ -1,0 +1,25 @@
+/* Folds text into the form in which it is indexed and compared.
+ *
+ * Folded text has no case, accents or punctuation, and a space on both sides of each word:
+ * "Café, 2 CUPS!" becomes " cafe 2 cups ". A symbol, such as an emoji, is a word of its own. In
+ * scripts that are written without spaces, a *run* of characters takes the place of a word. */
+#ifndef RAFTOGRAM_SEARCH_WORDS_H
+#define RAFTOGRAM_SEARCH_WORDS_H
+
+#include "base/buf.h"
+
+#define WORDS_TERM_BYTES_MAX 64 /* longer words are indexed by their beginning */
+
+/* Appends the folded form of `text`. Malformed bytes separate words. Returns true if the text's
+ * last character is part of a word. */
+bool words_fold(struct bytes text, struct buf *out);
+/* Takes the next word or run from the front of folded text. Returns false at the end. */
+bool words_next(struct bytes *folded, struct bytes *word);
+bool words_is_run(struct bytes word);
+/* Takes the next index term from the front of a word. A word is one term. A run has one for each
+ * character: that character and the next, if there is one. Returns false at the end. */
+bool words_next_term(struct bytes *word, struct bytes *term);
+/* Changes with the rules of folding, and with the Unicode version of the library. */
+uint64_t words_version(void);
+
+#endif

@@ -1,0 +1,51 @@
+/* Writes the index (documents.h). Changes are made between writer_begin() and writer_commit().
+ * One thread at a time. Errors: those of database.h; after one, the writer can only be closed. */
+#ifndef RAFTOGRAM_SEARCH_WRITER_H
+#define RAFTOGRAM_SEARCH_WRITER_H
+
+#include "base/cluster.h"
+#include "search/content.h"
+#include "search/documents.h"
+
+struct writer;
+
+struct writer_options {
+    const char *dir;
+    uint64_t settings; /* a hash of whatever decides what the index holds */
+    uint8_t cluster_id[CLUSTER_ID_BYTES];
+    uint32_t shard_documents; /* at most SHARD_DOCUMENTS_MAX */
+};
+
+/* Creates the index if there is none. Errors: also ERR_FOREIGN (it has other settings, or is of
+ * another cluster). */
+int writer_open(const struct writer_options *options, struct writer **out);
+/* Drops what is not committed. Accepts NULL. */
+void writer_close(struct writer *writer);
+
+/* Calls `each` for every channel, in the order of their ordinals, until it returns an error. */
+typedef int (*writer_cursor_fn)(void *context, uint64_t ordinal, struct bytes id,
+                                uint64_t sequence);
+int writer_walk_cursors(struct writer *writer, writer_cursor_fn each, void *context);
+
+int writer_begin(struct writer *writer);
+/* Adds a document, unless the content has no words. */
+int writer_add(struct writer *writer, uint64_t ordinal, const struct content *content);
+int writer_set_cursor(struct writer *writer, uint64_t ordinal, struct bytes id, uint64_t sequence);
+int writer_commit(struct writer *writer, const uint8_t cluster_id[CLUSTER_ID_BYTES]);
+
+/* ---- reclaiming space ---- */
+
+/* Returns how many documents all shards were given. */
+uint64_t writer_document_count(const struct writer *writer);
+/* Finds the first full shard after `after`. Errors: also ERR_NOT_FOUND. */
+int writer_next_shard(struct writer *writer, int64_t after, int64_t *shard, uint64_t *documents);
+/* Reads the shard's first block with an id above `*id`, and sets `*id`. Start with 0.
+ * Errors: also ERR_NOT_FOUND. */
+int writer_next_block(struct writer *writer, int64_t shard, int64_t *id,
+                      struct document out[BLOCK_DOCUMENTS], size_t *count);
+/* Searches no longer find the documents of a removed block. */
+int writer_remove_block(struct writer *writer, int64_t id);
+/* Removes a shard that has no blocks left, and returns its space to the file system. */
+int writer_remove_shard(struct writer *writer, int64_t shard, uint64_t documents);
+
+#endif
