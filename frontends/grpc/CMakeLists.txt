@@ -1,4 +1,4 @@
-raftogram_module(frontend_grpc DEPS dispatch h2 json proto base)
+raftogram_module(frontend_grpc DEPS frontend_common dispatch h2 json proto base)
 
 # Server reflection answers from the descriptors of proto/, which are built into the program.
 set(DESCRIPTORS ${CMAKE_BINARY_DIR}/proto/gen/descriptors.bin)

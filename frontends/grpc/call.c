@@ -20,7 +20,7 @@
 
 /* ---- encoding ---- */
 
-static void encode(const struct call *call, const ProtobufCMessage *message, struct buf *out)
+void call_encode(const struct call *call, const ProtobufCMessage *message, struct buf *out)
 {
     if (call->is_json) {
         json_encode(message, call->method->is_snake_case ? JSON_NAMES_SNAKE : JSON_NAMES_CAMEL,
@@ -85,7 +85,7 @@ void call_answer(struct call *call, const ProtobufCMessage *response)
 {
     const struct h2_status ok = {.code = DISPATCH_OK};
     struct buf body = {0};
-    encode(call, response, &body);
+    call_encode(call, response, &body);
     if (buf_failed(&body)) {
         call_fail_for_memory(call);
     } else {
@@ -98,7 +98,7 @@ void call_answer(struct call *call, const ProtobufCMessage *response)
 int call_send(struct call *call, const ProtobufCMessage *message)
 {
     struct buf body = {0};
-    encode(call, message, &body);
+    call_encode(call, message, &body);
     int rc = buf_failed(&body) ? ERR_NOMEM : h2_call_send(call->stream, buf_bytes(&body));
     buf_finish(&body);
     return rc;
@@ -112,17 +112,27 @@ static bool is_batch(const struct dispatch_method *method)
            (method->id == DISPATCH_SEND_MESSAGES || method->id == DISPATCH_PUBLISH);
 }
 
+static bool is_upload(const struct dispatch_method *method)
+{
+    return method != NULL && method->id == DISPATCH_UPLOAD_FILE;
+}
+
 bool grpc_frontend_is_too_large(const struct grpc_frontend *frontend,
                                 const struct dispatch_method *method, size_t size)
 {
-    return size > frontend->request_bytes_max && !is_batch(method);
+    return size > frontend->request_bytes_max && !is_batch(method) && !is_upload(method);
 }
 
 void grpc_frontend_refuse_large(void *context, struct h2_call *stream, uint64_t size)
 {
     const struct grpc_frontend *frontend = context;
     struct dispatch_status status;
-    if (is_batch(dispatch_method_by_path(h2_call_path(stream)))) {
+    const struct dispatch_method *method = dispatch_method_by_path(h2_call_path(stream));
+    if (is_upload(method)) {
+        dispatch_status_set(&status, DISPATCH_INVALID_ARGUMENT, "PAYLOAD_TOO_LARGE",
+                            "the request is too large: send the file in pieces of at most %u bytes",
+                            DISPATCH_BATCH_BYTES_MAX);
+    } else if (is_batch(method)) {
         dispatch_status_set(&status, DISPATCH_INVALID_ARGUMENT, DISPATCH_BATCH_TOO_LARGE,
                             "the batch has %llu bytes; at most %u are allowed in protobuf, "
                             "and %u in one payload (limits.max_payload_bytes)",
@@ -395,7 +405,7 @@ void call_start(struct grpc_frontend *frontend, struct h2_call *stream,
         .context = call,
         .ends_with_half_close = kind->is_unary,
         .is_patient = kind->begin != NULL,
-        .settles_first = kind->half_closed != NULL,
+        .settles_first = kind->settles_first,
         .unsent = is_write(method) ? &frontend->unknown : NULL,
     };
     h2_call_accept(stream, &events);

@@ -25,10 +25,12 @@
 /* Takes the call if its path is one of dispatch's methods. */
 static const struct call_kind *kind_of(const struct dispatch_method *method)
 {
-    return method->is_client_streaming ? &publish_kind
-           : method->is_subscription   ? &subscribe_kind
-           : method->is_streaming      ? &stream_kind
-                                       : &unary_kind;
+    return method->id == DISPATCH_UPLOAD_FILE     ? &upload_kind
+           : method->id == DISPATCH_DOWNLOAD_FILE ? &download_kind
+           : method->is_client_streaming          ? &publish_kind
+           : method->is_subscription              ? &subscribe_kind
+           : method->is_streaming                 ? &stream_kind
+                                                  : &unary_kind;
 }
 
 static bool take_method(struct grpc_frontend *frontend, struct h2_call *stream)

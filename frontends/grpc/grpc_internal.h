@@ -1,7 +1,7 @@
 /* What the files of this frontend share: the frontend and the life of one call.
  *
- * Reading order: grpc_frontend.c, call.c, caller.c, unary.c, subscribe.c, stream.c, health.c,
- * reflection.c, descriptors.c. */
+ * Reading order: grpc_frontend.c, call.c, caller.c, unary.c, subscribe.c, stream.c, upload_file.c,
+ * download_file.c, health.c, reflection.c, descriptors.c. */
 #ifndef RAFTOGRAM_FRONTENDS_GRPC_INTERNAL_H
 #define RAFTOGRAM_FRONTENDS_GRPC_INTERNAL_H
 
@@ -79,6 +79,7 @@ struct call_kind {
     void (*closed)(struct call *call);
     bool is_unary;          /* runs at the half-close, so that no second request follows */
     bool has_many_requests; /* after the first, `sent` reads the next with h2_call_receive() */
+    bool settles_first;     /* see h2_call_events */
     bool is_open;           /* needs no credential */
     bool is_probe;          /* has its own limit: is served even if calls_max is reached */
 };
@@ -135,6 +136,8 @@ void call_unref(struct call *call);
 void call_on_ended(void *call, const struct dispatch_status *status);
 void call_on_released(void *call);
 
+/* Appends a message in the encoding of the request. Any thread. */
+void call_encode(const struct call *call, const ProtobufCMessage *message, struct buf *out);
 /* Ends the call with an answer or with a status alone. Any thread. Does nothing if the call is
  * over. */
 void call_answer(struct call *call, const ProtobufCMessage *response);
@@ -150,7 +153,7 @@ int call_send(struct call *call, const ProtobufCMessage *message);
  * outlive the result. */
 struct h2_status grpc_frontend_make_status(int code, const char *message,
                                            const struct buf *details);
-/* True for a message of a size that only a batch may have. */
+/* True for a message of a size that only a batch or a piece of a file may have. */
 bool grpc_frontend_is_too_large(const struct grpc_frontend *frontend,
                                 const struct dispatch_method *method, size_t size);
 /* Ends the call, whose request has `size` bytes. `context` is the frontend. */
@@ -168,6 +171,8 @@ extern const struct call_kind unary_kind;
 extern const struct call_kind subscribe_kind;
 extern const struct call_kind publish_kind;
 extern const struct call_kind stream_kind;
+extern const struct call_kind upload_kind;
+extern const struct call_kind download_kind;
 
 /* Called before the server starts. */
 void health_init(struct grpc_frontend *frontend);

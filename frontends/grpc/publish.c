@@ -186,4 +186,5 @@ const struct call_kind publish_kind = {
     .sent = sent,
     .closed = closed,
     .has_many_requests = true,
+    .settles_first = true,
 };

@@ -63,6 +63,11 @@ struct bytes answer_content(const struct answer *answer)
 
 static void append_page_fields(struct answer *answer, struct buf *out)
 {
+    if (answer->is_file) {
+        buf_append_text(out, "cache-control: private\r\n"
+                             "content-security-policy: default-src 'none'; sandbox\r\n");
+        return;
+    }
     if (!answer->has_etag) {
         buf_append_text(out, "cache-control: no-store\r\n");
         return;
@@ -80,13 +85,16 @@ static void append_page_fields(struct answer *answer, struct buf *out)
 static void append_origin_fields(const struct session *session, struct buf *out)
 {
     const struct answer *answer = &session->answer;
-    bool may_be_packed = !answer->is_stream && answer->status != 204;
+    bool may_be_packed = !answer->is_stream && !answer->is_file && answer->status != 204;
     buf_printf(out, "vary: Origin%s\r\n", may_be_packed ? ", Accept-Encoding" : "");
     if (session->is_of_allowed_origin) {
         struct bytes origin = session->http.filter.head.origin;
         buf_append_text(out, "access-control-allow-origin: ");
         buf_append(out, origin.data, origin.size);
         buf_append_text(out, "\r\naccess-control-expose-headers: *\r\n");
+    }
+    if (session->is_of_own_page) { /* or the browser would not present its certificate */
+        buf_append_text(out, "access-control-allow-credentials: true\r\n");
     }
 }
 
@@ -134,6 +142,7 @@ void session_answer(struct session *session, struct answer *answer)
         .fields = buf_bytes(&fields),
         .body = answer_content(&session->answer),
         .is_stream = session->answer.is_stream,
+        .stream_bytes = session->answer.stream_bytes,
         .is_last = session->answer.is_last || session->frontend->phase == HTTP_STOPPING,
         .has_upgrade = session->answer.is_upgrade_required,
     };

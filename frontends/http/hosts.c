@@ -71,6 +71,20 @@ bool frontend_allows_reading(struct http_frontend *frontend, const struct http_h
     return origin_is_listed(&rules, head->origin);
 }
 
+bool session_is_of_own_page(const struct session *session)
+{
+    const struct http_head *head = &session->http.filter.head;
+    const char *peers[CLUSTER_MEMBERS_MAX];
+    struct origin_rules rules;
+    if (head->origin.data == NULL) {
+        return false;
+    }
+    get_rules(session->frontend, peers, &rules);
+    rules.is_forwarded_https = session->is_forwarded_https;
+    rules.origin_count = 0;
+    return origin_is_allowed(&rules, head->origin, head->host);
+}
+
 /* Load balancers probe under names of their own. These paths give a rebinding page no data. */
 static bool is_for_any_host(const struct http_head *head)
 {

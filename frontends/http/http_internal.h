@@ -4,7 +4,8 @@
  * Reading order: http.c (start, stop), session.c (begin and end of a connection), identity.c (who
  * sent a request), requests.c (from a request to its answer), routes.c (what serves which path),
  * answer.c (sends an answer), upgrade.c (to a WebSocket), status.c, metrics.c, page.c and
- * static_files.c, then calls (connect/connect.h) and event streams (events/events.h). */
+ * static_files.c, then calls (connect/connect.h), event streams (events/events.h) and files
+ * (files.h). */
 #ifndef RAFTOGRAM_HTTP_INTERNAL_H
 #define RAFTOGRAM_HTTP_INTERNAL_H
 
@@ -49,10 +50,12 @@ struct http_frontend {
 struct answer {
     int status;
     const char *content_type;
-    const char *allow; /* NULL or the value of an Allow header */
-    struct buf fields; /* further headers, each a whole line with CR LF */
-    bool is_stream;    /* the body follows piece by piece: http1_send() */
-    bool is_packed;    /* the body is gzip */
+    const char *allow;     /* NULL or the value of an Allow header */
+    struct buf fields;     /* further headers, each a whole line with CR LF */
+    bool is_stream;        /* the body follows piece by piece: http1_send() */
+    uint64_t stream_bytes; /* its size; 0: unknown */
+    bool is_file;          /* a user has uploaded it */
+    bool is_packed;        /* the body is gzip */
     bool is_upgrade_required;
     bool is_last; /* the connection ends with it */
     struct buf body;
@@ -71,6 +74,7 @@ struct session {
     enum http_port port;
     struct answer answer;         /* that is being sent */
     bool is_of_allowed_origin;    /* the request is that of a page that may read the answer */
+    bool is_of_own_page;          /* it is for a file, and the page is that of any node */
     bool has_awaited_login;       /* for this request: the principal is its result */
     bool is_peer_proxy;           /* the other end of the connection is a trusted proxy */
     bool is_forwarded_https;      /* it has received the present request over TLS */
@@ -93,6 +97,8 @@ void session_create(struct http_frontend *frontend, struct net_connection *net,
 bool session_allows_origin(struct session *session);
 /* True if a page of the head's Origin may read the answer: it is listed, and of another site. */
 bool frontend_allows_reading(struct http_frontend *frontend, const struct http_head *head);
+/* True if the page of the head's Origin is the web UI of this cluster, from any node. */
+bool session_is_of_own_page(const struct session *session);
 /* Decides whether the Host of a new request is served here, and logs it if not. */
 void session_check_host(struct session *session);
 /* True if the head's Host is served here, else `answer` says why not. */

@@ -1,6 +1,7 @@
 /* Handles a complete request: its answer, or the upgrade to a WebSocket. */
 #include "connect/connect.h"
 #include "events/events.h"
+#include "files.h"
 #include "http_internal.h"
 
 #define PACKED_HERE_BYTES_MAX (256u << 10)
@@ -115,6 +116,9 @@ static bool serve_request(struct session *session, const struct request *request
     if (connect_has_path(request->path)) {
         return serve_call(request, answer);
     }
+    if (files_has_path(request->path)) {
+        return files_serve(request, answer);
+    }
     if (route == NULL && strcmp(request->path, EVENTS_PATH) != 0 &&
         connect_looks_like_call(request)) {
         connect_refuse(404, DISPATCH_UNIMPLEMENTED,
@@ -167,7 +171,8 @@ static bool needs_caller(const struct request *request)
     const struct route *route = route_find(request->path);
     return request->session->port != HTTP_PORT_PROBES && !is_preflight && !is_open_call(request) &&
            (connect_has_path(request->path) || strcmp(request->path, EVENTS_PATH) == 0 ||
-            needs_right(route) || (route != NULL && route->is_for_callers));
+            files_has_path(request->path) || needs_right(route) ||
+            (route != NULL && route->is_for_callers));
 }
 
 static void refuse_caller(const struct request *request, const struct dispatch_status *status,
@@ -177,6 +182,8 @@ static void refuse_caller(const struct request *request, const struct dispatch_s
         connect_answer_status(status, answer);
         connect_envelop_error(request->head, answer);
         http1_drop_body(&request->session->http);
+    } else if (files_has_path(request->path)) {
+        connect_answer_status(status, answer);
     } else if (events_is_request(request)) {
         events_refuse_caller(status, answer);
     } else {
@@ -212,7 +219,11 @@ static void serve(struct session *session, const struct dispatch_status *login)
     struct buf path = {0};
     bool is_deferred = false;
     const struct http_head *head = &session->http.filter.head;
-    session->is_of_allowed_origin = frontend_allows_reading(session->frontend, head);
+    /* A page whose node is down transfers files with another node, like its WebSocket does. */
+    session->is_of_own_page =
+        bytes_has_prefix(head->path, bytes_of_text(FILES_PATH)) && session_is_of_own_page(session);
+    session->is_of_allowed_origin =
+        session->is_of_own_page || frontend_allows_reading(session->frontend, head);
     if (head->status != 0) {
         answer_refusal(session, &answer);
     } else if (*(const char *)head->path.data != '/') {
@@ -247,7 +258,8 @@ void requests_serve_known(struct session *session, const struct dispatch_status 
     serve(session, status);
 }
 
-/* Only calls have bodies that are read. What is refused is refused before its body comes. */
+/* Only calls and uploads have bodies that are read. What is refused is refused before its body
+ * comes. */
 static size_t on_head(struct http1 *http)
 {
     struct session *session = CONTAINER_OF(http, struct session, http);
@@ -264,9 +276,11 @@ static size_t on_head(struct http1 *http)
         struct connect_request call;
         bool is_health = connect_is_health_path(request.path);
         bool is_open = is_open_call(&request);
-        if (connect_has_path(request.path) && has_room_for_call(&request) &&
-            (is_open || !identity_is_missing(session)) &&
-            connect_accept(session->frontend, &request, &call, &answer)) {
+        if (strcmp(request.path, FILES_PATH) == 0) {
+            bytes_max = HTTP1_STREAMED;
+        } else if (connect_has_path(request.path) && has_room_for_call(&request) &&
+                   (is_open || !identity_is_missing(session)) &&
+                   connect_accept(session->frontend, &request, &call, &answer)) {
             bytes_max = is_health ? CONNECT_HEALTH_BYTES_MAX
                         : is_open ? DISPATCH_OPEN_BYTES_MAX
                                   : session->frontend->options.max_frame_bytes;

@@ -95,6 +95,8 @@ int h2_server_create(const struct h2_server_options *options,
                      const struct h2_server_handler *handler, struct listen_fault *fault,
                      struct h2_server **out);
 int h2_server_port(const struct h2_server *server);
+/* For tasks, timers and memory charges. It has one loop. */
+struct net_port *h2_server_net(const struct h2_server *server);
 /* Accepts no new connections and sends GOAWAY. Serves calls that arrive before the client has read
  * it. Running calls continue. Returns at once. */
 void h2_server_close(struct h2_server *server);

@@ -12,6 +12,11 @@
 #define TIMED_STEP_NS (20 * NS_PER_MS)
 #define CONNECTION_BYTES (32u << 10) /* mostly nghttp2's */
 
+struct net_port *h2_server_net(const struct h2_server *server)
+{
+    return server->net;
+}
+
 void h2_server_post(struct h2_server *server, struct net_task *post)
 {
     net_post(server->loop, post);

@@ -62,7 +62,9 @@ static bool accept_method(const struct request *request, struct connect_request 
         return false;
     }
     if (out->method->is_streaming && !out->method->is_subscription) {
-        connect_refuse(404, DISPATCH_UNIMPLEMENTED, "only gRPC serves this method", answer);
+        const char *hint = client_file_hint(out->method);
+        connect_refuse(404, DISPATCH_UNIMPLEMENTED,
+                       hint != NULL ? hint : "only gRPC serves this method", answer);
         return false;
     }
     enum http_method method = request->head->method;
@@ -202,11 +204,9 @@ static bool accept_version(const struct request *request, const struct connect_r
     return false;
 }
 
-bool connect_accept(struct http_frontend *frontend, const struct request *request,
-                    struct connect_request *out, struct answer *answer)
+bool connect_accept_origin(const struct request *request, struct answer *answer)
 {
     const struct http_head *head = request->head;
-    *out = (struct connect_request){0};
     /* Browsers let any page send some POSTs without asking first. */
     if (head->method == HTTP_METHOD_POST && head->origin.data != NULL &&
         (bytes_equal(head->origin, bytes_of_text("null")) ||
@@ -215,7 +215,16 @@ bool connect_accept(struct http_frontend *frontend, const struct request *reques
                        "this origin may not call: list it in http.allowed_origins", answer);
         return false;
     }
-    return accept_method(request, out, answer) && accept_type(request, out, answer) &&
-           accept_version(request, out, answer) && accept_encoding(request, out, answer) &&
+    return true;
+}
+
+bool connect_accept(struct http_frontend *frontend, const struct request *request,
+                    struct connect_request *out, struct answer *answer)
+{
+    const struct http_head *head = request->head;
+    *out = (struct connect_request){0};
+    return connect_accept_origin(request, answer) && accept_method(request, out, answer) &&
+           accept_type(request, out, answer) && accept_version(request, out, answer) &&
+           accept_encoding(request, out, answer) &&
            accept_timeout(head->connect_timeout_ms, out, answer);
 }

@@ -31,6 +31,8 @@ bool connect_has_path(const char *path);
 bool connect_looks_like_call(const struct request *request);
 /* Returns the content type of the response if the request is for a stream, else NULL. */
 const char *connect_stream_type(const struct http_head *head);
+/* False: `answer` refuses a POST from a page of an unknown origin. */
+bool connect_accept_origin(const struct request *request, struct answer *answer);
 /* Checks the head of a request for such a path. False: `answer` refuses it. */
 bool connect_accept(struct http_frontend *frontend, const struct request *request,
                     struct connect_request *out, struct answer *answer);

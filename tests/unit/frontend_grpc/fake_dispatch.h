@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/errors.h"
 #include "dispatch/dispatch.h"
+#include "dispatch/files.h"
 #include "dispatch/login.h"
 #include "lib/await.h"
 #include "phalanx/kv.pb-c.h"
@@ -326,6 +327,41 @@ void dispatch_stream_next(struct dispatch_stream *stream)
 void dispatch_stream_close(struct dispatch_stream *stream)
 {
     CHECK(!"a refused stream is not used");
+}
+
+/* ---- uploads ---- */
+
+int dispatch_upload_open(struct dispatch *dispatch, const struct dispatch_caller *caller,
+                         const struct dispatch_upload_head *head,
+                         const struct dispatch_upload_events *events, struct dispatch_upload **out,
+                         struct dispatch_status *status)
+{
+    dispatch_status_set(status, DISPATCH_FAILED_PRECONDITION, "FILES_DISABLED", "refused");
+    return ERR_CLOSED;
+}
+
+enum dispatch_upload_state dispatch_upload_poll(struct dispatch_upload *upload,
+                                                const struct Raftogram__V1__File **file,
+                                                struct dispatch_status *status)
+{
+    CHECK(!"a refused upload is not used");
+    return DISPATCH_UPLOAD_FAILED;
+}
+
+size_t dispatch_upload_write(struct dispatch_upload *upload, struct bytes data)
+{
+    CHECK(!"a refused upload is not used");
+    return 0;
+}
+
+void dispatch_upload_end(struct dispatch_upload *upload)
+{
+    CHECK(!"a refused upload is not used");
+}
+
+void dispatch_upload_close(struct dispatch_upload *upload)
+{
+    CHECK(!"a refused upload is not used");
 }
 
 /* ---- state ---- */

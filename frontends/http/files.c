@@ -1,0 +1,32 @@
+/* Routes the requests for files. */
+#include "files.h"
+
+#include "connect/connect.h"
+
+bool files_has_path(const char *path)
+{
+    size_t size = strlen(FILES_PATH);
+    return strncmp(path, FILES_PATH, size) == 0 && (path[size] == '\0' || path[size] == '/');
+}
+
+bool files_serve(const struct request *request, struct answer *answer)
+{
+    const char *rest = request->path + strlen(FILES_PATH);
+    enum http_method method = request->head->method;
+    bool has_id = rest[0] != '\0';
+    if (request->is_over) {
+        connect_refuse(503, DISPATCH_UNAVAILABLE, "too many connections: try again later", answer);
+        return false;
+    }
+    if (!has_id && method == HTTP_METHOD_POST) {
+        return file_upload_serve(request, answer);
+    }
+    if (has_id && (method == HTTP_METHOD_GET || method == HTTP_METHOD_HEAD)) {
+        return file_download_serve(request, rest + 1, answer);
+    }
+    connect_refuse(405, DISPATCH_UNIMPLEMENTED,
+                   "upload with POST " FILES_PATH ", and download with GET " FILES_PATH "/ID",
+                   answer);
+    answer->allow = has_id ? "GET, HEAD" : "POST";
+    return false;
+}

@@ -1,0 +1,18 @@
+/* POST /v1/files, and GET and HEAD /v1/files/ID. Errors have Connect's form.
+ *
+ * Reading order: files.c, file_upload.c, file_download.c, file_headers.c. */
+#ifndef RAFTOGRAM_HTTP_FILES_H
+#define RAFTOGRAM_HTTP_FILES_H
+
+#include "http_internal.h"
+
+#define FILES_PATH "/v1/files"
+
+/* True for FILES_PATH and the paths below it. */
+bool files_has_path(const char *path);
+/* Each returns true if the response comes later. Otherwise it is `answer`. */
+bool files_serve(const struct request *request, struct answer *answer);
+bool file_upload_serve(const struct request *request, struct answer *answer);
+bool file_download_serve(const struct request *request, const char *file_id, struct answer *answer);
+
+#endif
