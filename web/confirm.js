@@ -2,13 +2,15 @@
 import { make } from './dom.js';
 
 /**
- * @param {{title: string, text: string, action: string}} question `action` labels the button that confirms
+ * @param {{title: string, text: string, quote?: string, action: string}} question `quote` shows what it is about, and
+ *   `action` labels the button that confirms
  * @returns {Promise<boolean>}
  */
-export function confirmed({ title, text, action }) {
+export function confirmed({ title, text, quote, action }) {
   const dialog = make('dialog', { id: 'confirm-dialog', 'aria-labelledby': 'confirm-title', 'aria-describedby': 'confirm-text' },
     make('form', { method: 'dialog' },
       make('h2', { id: 'confirm-title', dir: 'auto' }, title),
+      quote ? make('blockquote', { class: 'confirm-quote', dir: 'auto' }, quote) : null,
       make('p', { id: 'confirm-text' }, text),
       make('menu', {},
         make('li', {}, make('button', { type: 'submit', class: 'button', value: '', autofocus: '' }, 'Cancel')),

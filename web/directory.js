@@ -1,5 +1,6 @@
 // The people that the web UI knows: their accounts by user id, loaded in batches on first use and kept fresh.
 // Without accounts, or for an id that has none, a person's name is the id. names.js renders what is here.
+import { withoutControls } from './bidi.js';
 import { idsLike, isMisleading, skeletons } from './lookalike.js';
 
 /** @typedef {import('./raftogram.js').Client} Client */
@@ -23,7 +24,7 @@ const BATCH_PAUSE_MS = 100; // between two calls, however busy a channel is
 
 // Controls and direction overrides could reorder the text around a name, and stacked marks could cover it.
 /** @param {string} name */
-const printable = (name) => name.replace(/[\p{Cc}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]/gu, '').replace(/(\p{M}{4})\p{M}+/gu, '$1').trim();
+const printable = (name) => withoutControls(name).replace(/(\p{M}{4})\p{M}+/gu, '$1').trim();
 
 class Directory {
   /** @type {Client | null} */
@@ -60,7 +61,8 @@ class Directory {
     const entry = this.#use(userId);
     const { user, name } = entry;
     const isAmbiguous = entry.skeletons.some((skeleton) => (this.#owners.get(skeleton)?.size ?? 0) > 1);
-    const showsId = user !== null && (isAmbiguous || isMisleading(name));
+    // Without its controls, an id could pass for another one.
+    const showsId = user === null ? withoutControls(userId) !== userId : isAmbiguous || isMisleading(name);
     return { name, showsId, isBot: user?.isBot ?? false, isDisabled: user?.isDisabled ?? false };
   }
 
@@ -103,7 +105,7 @@ class Directory {
       if (JSON.stringify(entry.user) === JSON.stringify(user)) continue;
       isChanged = true;
       entry.user = user;
-      entry.name = printable(user.displayName) || user.userId;
+      entry.name = printable(user.displayName) || printable(user.userId);
       this.#index(user.userId, entry, [...skeletons(entry.name), ...skeletons(user.userId)]);
       if (entry.isShown) this.#lookUpNamesakes(entry);
     }
@@ -133,7 +135,7 @@ class Directory {
       this.#due.delete(oldestId);
     }
     /** @type {Entry} */
-    const entry = { user: null, name: userId, skeletons: [], isShown: false, askedAtMs: -Infinity };
+    const entry = { user: null, name: printable(userId), skeletons: [], isShown: false, askedAtMs: -Infinity };
     this.#entries.set(userId, entry);
     return entry;
   }

@@ -1,13 +1,18 @@
-// What can be done with a message: the buttons in it, the picker for reactions, and keys while the
-// message has the focus.
+// What can be done with a message, in the timeline and in a thread: the buttons in it, a long press, and keys
+// while the message has the focus.
+import { chooseAction, onLongPress, toast } from './action_sheet.js';
 import { isOfInputMethod } from './composition.js';
-import { byId, make, setText } from './dom.js';
-import { fullTime } from './format.js';
-import { textNodes } from './message_view.js';
+import { confirmed } from './confirm.js';
+import { byId, make } from './dom.js';
+import { pickEmoji } from './emoji_picker.js';
+import { askWhereToJump } from './jump_dialog.js';
+import { messageHash, threadHash } from './message_rows.js';
+import { wordsOf } from './message_view.js';
+import { nameText } from './names.js';
+import { VersionsDialog } from './versions_dialog.js';
 
-export const EMOJI = ['👍', '❤️', '😂', '🎉', '😮', '😢', '👀', '✅'];
 const COPIED_MS = 1500;
-const KEYS = { e: 'edit', r: 'reply', '+': 'react', c: 'copy', Delete: 'delete' };
+const KEYS = { e: 'edit', r: 'reply', t: 'thread', u: 'unread', '+': 'react', c: 'copy', Delete: 'delete' };
 
 async function copyText(text) {
   try {
@@ -46,61 +51,70 @@ function placeHere(link) {
   return origin === window.location.origin && pathname === window.location.pathname ? hash : '';
 }
 
+const isPlainKey = (event) => !(isOfInputMethod(event) || event.ctrlKey || event.metaKey || event.altKey);
+const viewOf = ({ transcript, message }) => transcript.viewOf(message);
+
+function linkTo({ transcript, sequence }) {
+  const { origin, pathname } = window.location;
+  return `${origin}${pathname}${messageHash(transcript.channelId, sequence)}`;
+}
+
 export class MessageActions {
-  #list = byId('messages');
   #timeline;
+  #rows;
   #composer;
   #change; // ({kind, targetSequence, text}) sends it
-  #picker = null;
+  #versions;
 
   constructor({ timeline, composer, change }) {
     this.#timeline = timeline;
+    this.#rows = timeline.rows;
     this.#composer = composer;
     this.#change = change;
-    this.#list.addEventListener('click', (event) => this.#clicked(event));
-    this.#list.addEventListener('keydown', (event) => this.#pressed(event));
+    this.#versions = new VersionsDialog(timeline);
+    const app = byId('app');
+    app.addEventListener('click', (event) => this.#clicked(event));
+    app.addEventListener('keydown', (event) => this.#pressed(event));
+    onLongPress(app, (target) => this.#rows.rowOf(target), (row) => this.#offer(row));
     // Only the message with the focus has its buttons in the order of the Tab key.
     for (const [type, tabIndex] of [['focusin', 0], ['focusout', -1]]) {
-      this.#list.addEventListener(type, ({ target }) => {
-        const buttons = target.closest('#messages > li')?.querySelectorAll(':scope > .actions > button') ?? [];
+      app.addEventListener(type, ({ target }) => {
+        const buttons = target.closest('.message')?.querySelectorAll(':scope > .actions > button') ?? [];
         for (const button of buttons) button.tabIndex = tabIndex;
       });
     }
     byId('timeline').addEventListener('keydown', (event) => {
-      if (event.target !== event.currentTarget || event.key !== 'ArrowUp' || event.altKey) return;
+      if (!isPlainKey(event)) return;
+      if (event.key === 'j') askWhereToJump(timeline);
+      else if (event.key === 'ArrowUp' && event.target === event.currentTarget) timeline.focusMessage();
+      else return;
       event.preventDefault();
-      this.#timeline.focusMessage();
-    });
-    document.addEventListener('click', (event) => {
-      if (this.#picker && !this.#picker.contains(event.target) && !event.target.closest?.('[data-action="react"]')) this.#closePicker();
     });
   }
 
   #clicked(event) {
-    const link = event.target.closest('a[target]');
-    if (link && placeHere(link) && !event.ctrlKey && !event.metaKey) {
+    if (!event.target.closest('.message')) return;
+    const link = event.target.closest('a[href]');
+    if (link && placeHere(link) && !event.ctrlKey && !event.metaKey && !event.shiftKey) {
       event.preventDefault();
-      window.location.hash = placeHere(link);
+      // The address may still name the message after the user has scrolled away from it.
+      if (window.location.hash === placeHere(link)) window.dispatchEvent(new HashChangeEvent('hashchange'));
+      else window.location.hash = placeHere(link);
       return;
     }
     const button = event.target.closest('button');
-    const element = event.target.closest('#messages > li');
-    if (!button || !element) return;
-    if (button.dataset.copies) copyBy(button, button.parentElement.querySelector('code').textContent);
-    else if (button.dataset.reaction) this.#react(element, button.dataset.reaction);
-    else if (button.dataset.action) this.run(button.dataset.action, element, button);
+    const row = this.#rows.rowOf(button);
+    if (button?.dataset.copies) copyBy(button, button.parentElement.querySelector('code').textContent);
+    else if (row && button.dataset.reaction) this.#react(row, button.dataset.reaction);
+    else if (row && button.dataset.action) this.#run(button.dataset.action, row, button);
   }
 
   #pressed(event) {
-    const element = event.target.closest('#messages > li');
-    if (!element || isOfInputMethod(event) || event.ctrlKey || event.metaKey || event.altKey) return;
-    if (event.key === 'Escape' && this.#picker) {
-      this.#closePicker();
-      element.focus();
-      return;
-    }
+    const row = this.#rows.rowOf(event.target);
+    if (!row || !isPlainKey(event)) return;
+    const { element } = row;
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    if (step && !this.#picker) {
+    if (step) {
       event.preventDefault();
       const next = step > 0 ? element.nextElementSibling : element.previousElementSibling;
       if (next) next.focus();
@@ -108,72 +122,81 @@ export class MessageActions {
     } else if (event.target === element && KEYS[event.key]) {
       event.preventDefault();
       const button = element.querySelector(`.actions [data-action="${KEYS[event.key]}"]`);
-      if (button) this.run(KEYS[event.key], element, button);
+      if (button) this.#run(KEYS[event.key], row, button);
     }
   }
 
-  run(action, element, button) {
-    const sequence = Number(element.dataset.sequence);
-    const view = this.#timeline.viewOf(sequence);
-    if (!view) return;
-    if (action === 'edit') this.#composer.edit({ sequence, text: view.message.text ?? '' });
-    else if (action === 'reply') this.#composer.reply({ sequence, authorId: view.message.authorId, text: view.message.text ?? '' });
-    else if (action === 'react') this.#openPicker(element, button);
-    else if (action === 'delete') this.#delete(element, sequence, view);
-    else if (action === 'copy') copyBy(button, this.#timeline.linkTo(sequence));
-    else if (action === 'versions') this.#showVersions(view);
-    else if (action === 'restore') this.#composer.insert(this.#timeline.erasedText(sequence));
+  // `button`: the one that was used; none if the action was chosen after a long press.
+  #run(action, row, button) {
+    const { sequence, transcript } = row;
+    const { message } = viewOf(row);
+    const { authorId, text = '' } = message;
+    const copy = async (copied) => (button ? copyBy(button, copied) : toast(await copyText(copied) ? 'Copied' : 'Not copied'));
+    if (action === 'edit') this.#composer.edit({ sequence, text, hasFiles: message.files?.length > 0 });
+    else if (action === 'reply') this.#composer.reply({ sequence, authorId, text });
+    else if (action === 'thread') window.location.hash = threadHash(transcript.channelId, this.#threadOf(row));
+    else if (action === 'react') this.#pick(row, button ?? row.element);
+    else if (action === 'delete') this.#delete(row);
+    else if (action === 'copy') copy(linkTo(row));
+    else if (action === 'copy-text') copy(text);
+    else if (action === 'unread') this.#timeline.markUnread(row);
+    else if (action === 'jump') askWhereToJump(this.#timeline);
+    else if (action === 'versions') this.#versions.show(sequence);
+    else if (action === 'restore') this.#composer.insert(this.#rows.erasedText(row));
   }
 
-  #delete(element, sequence, view) {
-    this.#timeline.keepErased(sequence, view.message.text ?? '');
-    element.focus();
-    this.#change({ kind: 'DELETE', targetSequence: sequence, text: '' });
+  // A reply belongs to the thread of its target, unless it has replies of its own.
+  #threadOf(row) { return (viewOf(row).replies.count === 0 && Number(row.message.targetSequence)) || row.sequence; }
+
+  // While a dialog is open, the channel may change and the message may go.
+  #isCurrent({ transcript, message, sequence }) {
+    return transcript.channelId === this.#timeline.channelId && sequence >= transcript.firstKept && !transcript.isDeleted(message);
+  }
+
+  // Resolves to the result of a dialog about a message. The dialog is closed if the message goes meanwhile.
+  async #asking(row, dialogId, answer) {
+    const check = () => { if (!this.#isCurrent(row)) byId(dialogId)?.close(); };
+    this.#timeline.addEventListener('change', check);
+    const result = await answer;
+    this.#timeline.removeEventListener('change', check);
+    return this.#isCurrent(row) ? result : null;
+  }
+
+  async #offer(row) {
+    if (!row.element.querySelector('.actions')) return;
+    const { message } = viewOf(row);
+    const choice = await this.#asking(row, 'action-sheet', chooseAction(row, message));
+    if (choice?.reaction) this.#react(row, choice.reaction);
+    else if (choice?.action) this.#run(choice.action, row);
+  }
+
+  async #delete(row) {
+    const { message } = viewOf(row);
+    const isOwn = this.#rows.isByUser(row);
+    const files = message.files?.length > 0 ? ', with its files' : '';
+    row.element.focus({ preventScroll: true }); // the dialog returns the focus here
+    const isConfirmed = await this.#asking(row, 'confirm-dialog', confirmed({
+      title: isOwn ? 'Delete your message?' : `Delete the message of ${nameText(message.authorId)}?`,
+      text: `It is deleted for everybody${files}. This cannot be undone.`,
+      quote: wordsOf(message),
+      action: 'Delete',
+    }));
+    if (!isConfirmed) return;
+    if (isOwn) this.#rows.keepErased(row, viewOf(row).message.text ?? '');
+    this.#change({ kind: 'DELETE', targetSequence: row.sequence, text: '' });
+  }
+
+  async #pick(row, anchor) {
+    const emoji = await this.#asking(row, 'emoji-dialog', pickEmoji(anchor));
+    if (!emoji) return;
+    row.element.focus({ preventScroll: true });
+    this.#react(row, emoji);
   }
 
   // Takes the own reaction back, or adds it.
-  #react(element, text) {
-    const sequence = Number(element.dataset.sequence);
-    const mine = this.#timeline.ownReaction(sequence, text);
-    this.#closePicker();
-    if (mine) this.#change({ kind: 'DELETE', targetSequence: mine, text: '' });
-    else this.#change({ kind: 'REACTION', targetSequence: sequence, text });
-  }
-
-  #openPicker(element, button) {
-    const wasHere = this.#picker?.parentElement === element;
-    this.#closePicker();
-    if (wasHere) return;
-    this.#picker = make('div', { class: 'picker', role: 'group', 'aria-label': 'Choose a sign' },
-      ...EMOJI.map((sign) => make('button', { type: 'button', 'data-reaction': sign }, sign)));
-    this.#picker.addEventListener('keydown', (event) => {
-      const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
-      if (!step) return;
-      event.preventDefault();
-      const signs = [...this.#picker.children];
-      signs[(signs.indexOf(document.activeElement) + step + signs.length) % signs.length].focus();
-    });
-    element.append(this.#picker);
-    button.setAttribute('aria-expanded', 'true');
-    this.#picker.firstChild.focus();
-    this.#picker.scrollIntoView({ block: 'nearest' });
-  }
-
-  #closePicker() {
-    if (!this.#picker) return;
-    const element = this.#picker.parentElement;
-    const hadFocus = this.#picker.contains(document.activeElement);
-    this.#picker.remove();
-    this.#picker = null;
-    const button = element?.querySelector('[data-action="react"]');
-    button?.setAttribute('aria-expanded', 'false');
-    if (hadFocus) element?.focus();
-  }
-
-  #showVersions({ versions }) {
-    byId('versions-list').replaceChildren(...versions.map(({ timestampUnixMs, text }) => make('li', {},
-      make('time', {}, fullTime(new Date(Number(timestampUnixMs)))),
-      make('div', { class: 'text', dir: 'auto' }, ...textNodes(text ?? '', '')))));
-    byId('versions-dialog').showModal();
+  #react(row, text) {
+    const mine = viewOf(row).reactions.find((other) => other.text === text)?.people.find((one) => this.#rows.isByUser({ message: one }));
+    if (mine) this.#change({ kind: 'DELETE', targetSequence: mine.sequence, text: '' });
+    else this.#change({ kind: 'REACTION', targetSequence: row.sequence, text });
   }
 }

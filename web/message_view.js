@@ -1,10 +1,13 @@
 // One message as an element of the list: author, time, text, and the state of own messages.
 import { payloadBytes } from './raftogram.js';
-import { directory } from './directory.js';
-import { icon, make, perFrame } from './dom.js';
-import { byteCount, clockTime, dayName, dayNumber, fullTime } from './format.js';
-import { markedNodes } from './markdown.js';
+import { attachmentsElement } from './attachments.js';
+import { hasDirectionControls, withoutControls } from './bidi.js';
+import { icon, make } from './dom.js';
+import { filesExcerpt } from './file_words.js';
+import { byteCount, clockTime, dayName, dayNumber, fullTime, plural } from './format.js';
+import { markedNodes, plainText } from './markdown.js';
 import { avatar, nameElement, nameText } from './names.js';
+import { showReactions } from './reactions_view.js';
 import { EVERYONE, isAddressed, isMentioned, references } from './references.js';
 import { isMemberChange } from './story.js';
 import { cut } from './text.js';
@@ -12,7 +15,6 @@ import { cut } from './text.js';
 const GROUP_MS = 5 * 60 * 1000; // consecutive messages of one author within this time are grouped
 const QUOTED_MAX = 120; // characters of a quoted message
 const EXCERPT_MAX = 1000; // UTF-16 units that an excerpt is made of: one character may have any number
-const NAMED_MAX = 5; // people named beside a reaction
 const TEXT_MAX = 4000; // UTF-16 units shown of a long message until it is expanded
 const SIGN_PART = String.raw`[\p{Emoji_Modifier}\u200d\ufe0f\p{Extended_Pictographic}]`;
 // The lookahead keeps a run of signs whole. Without it, a text that does not match is tried in every division.
@@ -76,69 +78,78 @@ function contentOf(message, me) {
 }
 
 // Where a deleted message was. Its author, in this page, can have the text back.
-function tombstone(erased) {
+function tombstone(isErased) {
   const content = make('div', { class: 'text is-note' }, 'This message was deleted.');
-  if (erased) content.append(' ', make('button', { type: 'button', class: 'text-button', 'data-action': 'restore' }, 'Write it again'));
+  if (isErased) content.append(' ', make('button', { type: 'button', class: 'text-button', 'data-action': 'restore' }, 'Write it again'));
   return content;
 }
 
 // Returns the beginning of a text in one line, without the marks of markdown.js.
 export function excerptOf(text, charactersMax = QUOTED_MAX) {
   const begin = text.length > EXCERPT_MAX ? cut(text, { unitsMax: EXCERPT_MAX }) : text;
-  const line = withFewMarks(begin.replace(/```[\w+#.-]*|[`*]+|~~/gu, '')).replace(/\s+/gu, ' ').trim();
+  const line = withoutControls(plainText(withFewMarks(begin)).replace(/\s+/gu, ' ')).trim();
   const excerpt = cut(line, { charactersMax });
   return begin === text && excerpt === line ? excerpt : `${excerpt}…`;
 }
 
+// Returns the beginning of a message in one line: of its text, or else of the names of its files.
+export function wordsOf(message, charactersMax = QUOTED_MAX) {
+  const text = textOf(message) ?? 'data';
+  return text === '' && message.files?.length > 0 ? withoutControls(filesExcerpt(message.files)) : excerptOf(text, charactersMax);
+}
+
+// The same of a Quote of transcript.js.
+export function quoteWords({ view, isGone }) {
+  if (!view) return isGone ? 'a message that is no longer available' : 'an earlier message';
+  if (view.isDeleted) return 'a deleted message';
+  return `${view.editorId ? `(edited by ${nameText(view.editorId)}) ` : ''}${wordsOf(view.message)}`;
+}
+
 // What a reply is about: a link to it, with its beginning.
-function quoteOf({ link, view }) {
-  const excerpt = !view ? 'an earlier message' : view.isDeleted ? 'a deleted message' : excerptOf(textOf(view.message) ?? 'data');
+function quoteOf({ link, view }, words) {
   return make('a', { class: 'quote', href: link },
-    view ? nameElement(view.message.authorId, { className: 'quote-author' }) : null, ' ',
-    make('bdi', {}, excerpt));
+    view ? nameElement(view.message.authorId, { className: 'quote-author' }) : null, ' ', make('bdi', {}, words));
 }
 
-const reactors = new WeakMap(); // the button of a reaction -> [{authorId}]
-
-function nameReactors(button) {
-  const people = reactors.get(button);
-  const listed = people.slice(0, NAMED_MAX).map(({ authorId }) => nameText(authorId)).join(', ') +
-    (people.length > NAMED_MAX ? ` and ${people.length - NAMED_MAX} more` : '');
-  button.setAttribute('aria-label', `${button.dataset.reaction} ${people.length}: ${listed}`);
-  button.title = listed;
+// The current text. An edit by somebody else is not presented as the author's words.
+function editedContent({ message, versions, editorId }, me) {
+  const content = message.files?.length > 0 && textOf(message) === '' ? make('div', { class: 'text' }) : contentOf(message, me);
+  if (versions.length === 0) return content.hasChildNodes() ? content : null;
+  const note = make('span', { class: 'edited', title: fullTime(new Date(Number(versions.at(-1).timestampUnixMs))) }, 'edited');
+  if (editorId) note.append(' by ', nameElement(editorId), ', a moderator');
+  // A line of its own is beyond the reach of the text's direction controls.
+  note.classList.toggle('is-apart', editorId !== '' || hasDirectionControls(message.text ?? ''));
+  content.append(' ', note);
+  return content;
 }
 
-directory.onChange(perFrame(() => document.querySelectorAll('.reaction').forEach(nameReactors)));
-
-function reactionsOf(reactions, me) {
-  const buttons = reactions.map(({ text, people }) => {
-    const isMine = me !== '' && people.some(({ authorId }) => authorId === me);
-    const button = make('button', { type: 'button', class: 'reaction', 'data-reaction': text, 'aria-pressed': String(isMine) },
-      text, ' ', make('span', {}, String(people.length)));
-    reactors.set(button, people);
-    nameReactors(button);
-    return button;
-  });
-  return make('div', { class: 'reactions' }, ...buttons);
+function threadLinkOf({ count, hasMore, authorIds, lastUnixMs }, href) {
+  const last = new Date(lastUnixMs);
+  return make('a', { class: 'thread-link', href },
+    ...authorIds.map((authorId) => avatar(authorId)),
+    make('span', { class: 'thread-count' }, hasMore ? `${count.toLocaleString()}+ replies` : plural(count, 'reply', 'replies')),
+    hasMore ? null : make('span', { class: 'thread-last' }, ` Last ${dayNumber(last) === dayNumber(new Date()) ? `at ${clockTime(last)}` : `on ${last.toLocaleDateString()}`}`));
 }
 
 const action = (name, label, key, attributes = {}) => make('button',
   { type: 'button', tabindex: '-1', 'data-action': name, 'aria-label': label, title: key ? `${label} (${key})` : label, ...attributes }, icon(name));
 
+const OPENS_DIALOG = { 'aria-haspopup': 'dialog' };
 const actionGroups = new Map(); // to be copied, which is faster than to make them
 
-// `may`: {answer, edit, delete}, what the user is allowed to do.
-function actionsOf(may, hasVersions) {
-  const key = `${may.answer} ${may.edit} ${may.delete} ${hasVersions}`;
+// `may`: {answer, edit, delete, isInThread}, what the user is allowed to do, and where.
+function actionsOf(key, may, hasVersions) {
   if (!actionGroups.has(key)) actionGroups.set(key, makeActions(may, hasVersions));
   return actionGroups.get(key).cloneNode(true);
 }
 
 function makeActions(may, hasVersions) {
+  const inChannel = (...args) => (may.isInThread ? null : action(...args));
   return make('div', { class: 'actions', role: 'group', 'aria-label': 'Actions' },
-    may.answer ? action('react', 'React', '+', { 'aria-expanded': 'false' }) : null, may.answer ? action('reply', 'Reply', 'R') : null,
-    may.edit ? action('edit', 'Edit', 'E') : null, may.delete ? action('delete', 'Delete', 'Del') : null,
-    hasVersions ? action('versions', 'Earlier versions') : null, action('copy', 'Copy link', 'C'));
+    may.answer ? action('react', 'React', '+', OPENS_DIALOG) : null, may.answer ? inChannel('reply', 'Reply', 'R') : null,
+    inChannel('thread', 'Open the thread', 'T'), may.edit ? action('edit', 'Edit', 'E') : null,
+    hasVersions ? action('versions', 'Earlier versions', '', OPENS_DIALOG) : null, action('copy', 'Copy link', 'C'),
+    inChannel('unread', 'Mark as unread', 'U'), may.delete ? action('delete', 'Delete', 'Del', OPENS_DIALOG) : null);
 }
 
 export function messageElement(message) {
@@ -166,34 +177,56 @@ export function memberChangeElement({ sequence, kind, authorId, text: memberId =
     make('p', {}, nameElement(authorId), ...words, ' ', make('time', { datetime: date.toISOString(), title: fullTime(date) }, clockTime(date))));
 }
 
-// Shows how a stored message reads now. `quote`: {link, view}, of the message that it replies to.
-export function fillMessage(element, { message, isDeleted, versions, reactions, isOwn, may, me, quote, erased }) {
-  const body = element.querySelector('.message-body');
-  const isNew = body.childElementCount === 1;
-  const hadFocus = !isNew && element.contains(document.activeElement) && document.activeElement !== element;
-  if (!isNew) {
-    for (const old of [...body.children].slice(1)) old.remove();
-    for (const old of element.querySelectorAll(':scope > .message-state, :scope > .actions')) old.remove();
+const parts = new WeakMap(); // an element -> Map of name -> {key, node}
+
+// Puts parts after `first`: [[name, key, build]]. A part is built again only when its key has changed, so a reaction
+// leaves a selection, an expanded text and the focus alone. A part whose key is false is left out.
+function setParts(first, wanted) {
+  if (!parts.has(first)) parts.set(first, new Map());
+  const known = parts.get(first);
+  let previous = first;
+  for (const [name, key, build] of wanted) {
+    if (known.get(name)?.key !== key) {
+      known.get(name)?.node?.remove();
+      const node = key === false ? null : build();
+      if (node) previous.after(node);
+      known.set(name, { key, node });
+    }
+    previous = known.get(name).node ?? previous;
   }
+  return known;
+}
+
+// Shows how a stored message reads now. `view` and `quote` are described in transcript.js; `quote` also has a `link`.
+export function fillMessage(element, { view, isOwn, may, me, quote, threadLink, isErased }) {
+  const { message, isDeleted, versions, reactions, replies } = view;
+  const body = element.querySelector('.message-body');
+  const hadFocus = element.contains(document.activeElement);
   element.classList.toggle('is-own', isOwn);
   element.classList.toggle('is-deleted', isDeleted);
   element.classList.toggle('is-mention', !isDeleted && !isOwn && isAddressed(message.text ?? '', me));
-  if (quote && !isDeleted) body.append(quoteOf(quote));
-  const content = isDeleted ? tombstone(erased) : contentOf(message, me);
-  if (versions.length > 0) content.append(' ', make('span', { class: 'edited', title: fullTime(new Date(Number(versions.at(-1).timestampUnixMs))) }, 'edited'));
-  body.append(content);
-  if (reactions.length > 0) body.append(reactionsOf(reactions, me));
-  if (isOwn && !isDeleted) {
-    element.append(make('span',
-      { class: 'message-state', title: `Sent: on disk on a majority of the nodes, as number ${message.sequence}` },
-      icon('check', 'Sent')));
-  }
-  if (!isDeleted) element.append(actionsOf(may, versions.length > 0));
-  if (hadFocus) element.focus({ preventScroll: true });
+  const quoted = quote !== null && quoteWords(quote);
+  const shown = setParts(body.firstChild, [
+    ['quote', quoted, () => quoteOf(quote, quoted)],
+    ['text', isDeleted ? `deleted ${isErased}` : versions.at(-1)?.sequence ?? 'original', () => (isDeleted ? tombstone(isErased) : editedContent(view, me))],
+    ['files', message.files?.length > 0, () => attachmentsElement(message.files)],
+    ['reactions', reactions.length > 0, () => make('div', { class: 'reactions' })],
+    ['thread', threadLink !== '' && replies.count > 0 && JSON.stringify(replies), () => threadLinkOf(replies, threadLink)],
+  ]);
+  if (reactions.length > 0) showReactions(shown.get('reactions').node, reactions, { me, mayReact: may.answer });
+  const actionsKey = `${Object.values(may)} ${versions.length > 0}`;
+  setParts(body, [
+    ['state', isOwn && !isDeleted, () => make('span', { class: 'message-state', title: 'Sent' }, icon('check', 'Sent'))],
+    ['actions', !isDeleted && actionsKey, () => actionsOf(actionsKey, may, versions.length > 0)],
+  ]);
+  if (hadFocus && !element.contains(document.activeElement)) element.focus({ preventScroll: true });
 }
 
+const dayButton = (date) => make('button',
+  { type: 'button', tabindex: '-1', 'data-action': 'jump', title: 'Jump to a date (J)', ...OPENS_DIALOG }, dayName(date), icon('calendar'));
+
 // Returns whether a message is grouped with the previous one, and whether it begins a day.
-export function arrange(element, message, previous, isUnreadStart) {
+export function arrange(element, message, previous, { isUnreadStart = false, isInThread = false }) {
   const date = new Date(Number(message.timestampUnixMs));
   const previousDate = previous ? new Date(Number(previous.timestampUnixMs)) : null;
   const isNewDay = !previousDate || dayNumber(date) !== dayNumber(previousDate);
@@ -202,7 +235,7 @@ export function arrange(element, message, previous, isUnreadStart) {
   element.classList.toggle('is-continued', isContinued);
   for (const divider of element.querySelectorAll(':scope > .divider')) divider.remove();
   const dividers = [];
-  if (isNewDay) dividers.push(make('div', { class: 'divider day' }, make('span', {}, dayName(date))));
+  if (isNewDay) dividers.push(make('div', { class: 'divider day' }, isInThread ? make('span', {}, dayName(date)) : dayButton(date)));
   if (isUnreadStart) dividers.push(make('div', { class: 'divider unread' }, make('span', {}, 'New')));
   element.prepend(...dividers);
 }
@@ -218,7 +251,7 @@ export function outboxElement(entry) {
   const href = `#${encodeURIComponent(entry.channelId)}/${entry.targetSequence}`;
   element.querySelector('.message-body').append(
     entry.kind ? make('a', { class: 'quote', href }, `${CHANGES[entry.kind]} message ${entry.targetSequence}`) : '',
-    entry.kind === 'DELETE' ? '' : contentOf({ text: entry.text }, entry.authorId),
+    entry.kind === 'DELETE' || entry.text === '' ? '' : contentOf({ text: entry.text }, entry.authorId),
     make('div', { class: 'message-status' }));
   return element;
 }

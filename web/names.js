@@ -1,5 +1,6 @@
 // Renders people: name, avatar, the id where a name is ambiguous, and the label of bots. The elements follow
 // the directory for as long as they are in the document.
+import { withVisibleControls } from './bidi.js';
 import { directory } from './directory.js';
 import { make, perFrame, setText } from './dom.js';
 import { initials, tintOf } from './format.js';
@@ -12,7 +13,7 @@ const NOBODY = 'Somebody'; // the author of a message without one
  */
 export function nameText(userId) {
   const { name, showsId, isBot } = directory.appearance(userId);
-  return `${name || NOBODY}${showsId ? ` (@${userId})` : ''}${isBot ? ' (bot)' : ''}`;
+  return `${name || NOBODY}${showsId ? ` (@${withVisibleControls(userId)})` : ''}${isBot ? ' (bot)' : ''}`;
 }
 
 /** @param {HTMLElement} element */
@@ -22,10 +23,10 @@ function fillName(element) {
   const hasId = showsId || (withId !== undefined && directory.account(userId) !== null);
   const [label, ...tags] = element.children;
   setText(label, name || NOBODY);
-  if (name !== userId && element.title === '') element.title = `@${userId}`;
+  if (name !== userId && element.title === '') element.title = `@${withVisibleControls(userId)}`;
   const classes = [...(hasId ? ['name-id'] : []), ...(isBot ? ['name-bot'] : [])];
   if (classes.join() === tags.map((tag) => tag.className).join()) return;
-  element.replaceChildren(label, ...classes.flatMap((tag) => [' ', make('bdi', { class: tag }, tag === 'name-id' ? `@${userId}` : 'Bot')]));
+  element.replaceChildren(label, ...classes.flatMap((tag) => [' ', make('bdi', { class: tag }, tag === 'name-id' ? `@${withVisibleControls(userId)}` : 'Bot')]));
 }
 
 /**

@@ -57,10 +57,10 @@ export class ReadMarks {
 
   #failed(error) { if (error.code === -32601) this.#isKnown = false; }
 
-  // How far one channel was read on any device; 0: not known.
-  async markIn(channelId) {
+  // How far one channel was read on any device, as rowOf() returns it; undefined: not known.
+  async rowIn(channelId) {
     const marks = await this.page(textBefore(channelId), 1, { timeoutMs: ASK_MS });
-    return marks?.rows.get(channelId)?.read ?? 0;
+    return marks?.rows.get(channelId);
   }
 
   // The rows of a page of channels: {rows by id, isCut}; null without a name. A node that has much to

@@ -1,10 +1,13 @@
-// What came after messages and is about them: edits, deletions and reactions. The page takes every
-// message of a channel that it reads, in any order and also twice, and asks how a message is now.
+// What came after messages and is about them: edits, deletions, reactions and replies. The page takes
+// every message of a channel that it reads, in any order and also twice, and asks how a message is now.
 
 // Sizes are in UTF-16 units.
 const OVERHEAD = 100; // of a message beside its text
+const ABOUT_OVERHEAD = 400; // of the Maps that belong to a message
 const EDITS_MAX = 128 * 1024; // of one message; the newest edit is always kept
 const UNSHOWN_MAX = 2 * 1024 * 1024; // of all that is about messages that are not shown
+const REPLIES_MAX = 1000; // counted for one message
+const REPLIERS_MAX = 3; // named beside that count
 
 const sizeOf = ({ text, payload }) => OVERHEAD + (text ?? payload ?? '').length;
 const totalOf = (messages) => [...messages.values()].reduce((sum, message) => sum + sizeOf(message), 0);
@@ -13,76 +16,94 @@ export const isPlain = (message) => !message.kind || message.kind === 'MESSAGE';
 
 export const isMemberChange = ({ kind }) => kind === 'JOINED' || kind === 'LEFT';
 
+export const hasRow = (message) => isPlain(message) || isMemberChange(message);
+
+function repliesOf(about) {
+  const all = [...about?.replies ?? []].sort(([a], [b]) => a - b).map(([, reply]) => reply);
+  return {
+    count: all.length,
+    hasMore: about?.hasMoreReplies ?? false,
+    authorIds: [...new Set(all.map(({ authorId }) => authorId))].slice(0, REPLIERS_MAX),
+    lastUnixMs: Number(all.at(-1)?.timestampUnixMs ?? 0),
+  };
+}
+
 export class Story {
-  #about = new Map(); // sequence -> {edits: Map, reactions: Map, isDeleted}, both by sequence
-  #reactions = new Map(); // sequence of a reaction -> that of its message
+  #about = new Map(); // sequence -> {edits, reactions, replies, hasMoreReplies, isDeleted}, with Maps by sequence
+  #targets = new Map(); // sequence of a reaction or reply -> that of its message
   #taken = 0; // size taken since trim() last measured
 
-  clear() {
-    this.#about.clear();
-    this.#reactions.clear();
-  }
-
-  // Returns the sequence of the message that looks different now; 0: none.
-  take(message) {
+  // Adds the sequences of the messages that look different now to the set `changed`.
+  take(message, changed) {
     const target = Number(message.targetSequence ?? 0);
     const sequence = Number(message.sequence);
-    if (isPlain(message) || target === 0) return 0;
+    if (target === 0 || this.isDeleted(message)) return;
     this.#taken += sizeOf(message);
-    if (message.kind === 'DELETE') return this.#delete(target);
-    if (message.isDeleted) return 0;
+    changed.add(target);
     const about = this.#aboutOf(target);
-    if (about.isDeleted) return 0;
-    if (message.kind === 'EDIT') {
+    if (message.kind === 'DELETE') {
+      this.#delete(target, changed);
+    } else if (isPlain(message)) {
+      const isFull = about.replies.size >= REPLIES_MAX && !about.replies.has(sequence);
+      about.hasMoreReplies ||= isFull;
+      if (isFull) return;
+      about.replies.set(sequence, { authorId: message.authorId, timestampUnixMs: message.timestampUnixMs });
+      this.#targets.set(sequence, target);
+    } else if (message.kind === 'EDIT' && !about.isDeleted) {
       about.edits.set(sequence, message);
       while (about.edits.size > 1 && totalOf(about.edits) > EDITS_MAX) about.edits.delete(Math.min(...about.edits.keys()));
-    } else {
+    } else if (message.kind === 'REACTION' && !about.isDeleted) {
       about.reactions.set(sequence, message);
-      this.#reactions.set(sequence, target);
+      this.#targets.set(sequence, target);
     }
-    return target;
   }
 
-  // Forgets what is about messages that are not shown, once that is too much. Returns whether it did.
-  trim(isShown) {
+  // Forgets what is about messages that are not in the set that needed() returns, once that is too much. Returns
+  // whether it did.
+  trim(needed) {
     if (this.#taken < UNSHOWN_MAX / 2) return false;
     this.#taken = 0;
-    const unshown = [...this.#about].filter(([sequence]) => !isShown(sequence));
-    const size = unshown.reduce((sum, [, { edits, reactions }]) => sum + OVERHEAD + totalOf(edits) + totalOf(reactions), 0);
+    const shown = needed();
+    const unshown = [...this.#about].filter(([sequence]) => !shown.has(sequence));
+    const size = unshown.reduce((sum, [, { edits, reactions, replies }]) =>
+      sum + ABOUT_OVERHEAD + totalOf(edits) + totalOf(reactions) + totalOf(replies), 0);
     if (size <= UNSHOWN_MAX) return false;
-    for (const [sequence] of unshown) this.#forget(sequence);
+    for (const [sequence, { reactions, replies }] of unshown) {
+      for (const other of [...reactions.keys(), ...replies.keys()]) this.#targets.delete(other);
+      this.#about.delete(sequence);
+    }
     return true;
-  }
-
-  #forget(sequence) {
-    for (const reaction of this.#about.get(sequence)?.reactions.keys() ?? []) this.#reactions.delete(reaction);
-    this.#about.delete(sequence);
   }
 
   #aboutOf(sequence) {
     if (!this.#about.has(sequence)) {
-      this.#about.set(sequence, { edits: new Map(), reactions: new Map(), isDeleted: false });
+      this.#about.set(sequence, { edits: new Map(), reactions: new Map(), replies: new Map(), hasMoreReplies: false, isDeleted: false });
     }
     return this.#about.get(sequence);
   }
 
-  #delete(sequence) {
-    const reactedTo = this.#reactions.get(sequence);
-    if (reactedTo !== undefined) {
-      this.#reactions.delete(sequence);
-      this.#about.get(reactedTo)?.reactions.delete(sequence);
-      return reactedTo;
+  // The replies to a deleted message stay.
+  #delete(sequence, changed) {
+    const target = this.#targets.get(sequence);
+    if (target !== undefined) {
+      this.#targets.delete(sequence);
+      this.#about.get(target).reactions.delete(sequence);
+      this.#about.get(target).replies.delete(sequence);
+      changed.add(target);
     }
-    this.#forget(sequence);
-    this.#aboutOf(sequence).isDeleted = true;
-    return sequence;
+    const about = this.#aboutOf(sequence);
+    for (const reaction of about.reactions.keys()) this.#targets.delete(reaction);
+    about.reactions.clear();
+    about.edits.clear();
+    about.isDeleted = true;
   }
 
-  // {message: as it reads now, versions: earlier ones first, isDeleted, reactions: [{text, people}]}.
-  // `people`: [{authorId, sequence}].
+  isDeleted(message) { return Boolean(message.isDeleted || this.#about.get(Number(message.sequence))?.isDeleted); }
+
+  // Returns a View, which transcript.js describes.
   of(message) {
     const about = this.#about.get(Number(message.sequence));
-    const isDeleted = message.isDeleted || (about?.isDeleted ?? false);
+    const isDeleted = this.isDeleted(message);
     const edits = isDeleted ? [] : [...about?.edits.values() ?? []].sort((a, b) => a.sequence - b.sequence);
     const reactions = new Map();
     const all = isDeleted ? [] : [...about?.reactions ?? []].sort(([a], [b]) => a - b);
@@ -91,11 +112,14 @@ export class Story {
       reactions.get(text).push({ authorId, sequence });
     }
     const last = edits.at(-1);
+    const changes = isDeleted ? { text: '', payload: undefined, files: [] } : last && { text: last.text, payload: last.payload };
     return {
-      message: last ? { ...message, text: last.text, payload: last.payload } : message,
+      message: changes ? { ...message, ...changes } : message,
       versions: edits.length > 0 ? [message, ...edits] : [],
+      editorId: last && last.authorId !== message.authorId ? last.authorId : '',
       isDeleted,
       reactions: [...reactions].map(([text, people]) => ({ text, people })),
+      replies: repliesOf(about),
     };
   }
 }

@@ -3,14 +3,17 @@
 // Scrolling near an edge reads the next page. Live messages are added while the window reaches the end of
 // the channel; otherwise they are only counted. Failed reads are reported at the edge where the messages
 // are missing, and repeated on request.
-import { Status, isPassing, payloadBytes } from './raftogram.js';
+import { Status } from './raftogram.js';
 import { isPrivateId } from './channel_names.js';
 import { byId, make, perFrame, setText } from './dom.js';
-import { explain, plural } from './format.js';
-import { arrange, excerptOf, fillMessage, memberChangeElement, messageElement } from './message_view.js';
+import { dayNumber, explain, plural } from './format.js';
+import { MessageRows, threadInAddress } from './message_rows.js';
+import { arrange, wordsOf } from './message_view.js';
 import { nameText } from './names.js';
-import { references } from './references.js';
-import { Story, isMemberChange, isPlain } from './story.js';
+import { Reading } from './reading.js';
+import { hasRow, isPlain } from './story.js';
+import { TimelineBar } from './timeline_bar.js';
+import { Transcript } from './transcript.js';
 
 const PAGE = 50;
 const STEP = 20; // messages read at once while one scrolls: they are laid out in one frame
@@ -19,17 +22,14 @@ const NEAR_PX = 800; // distance to an edge at which the next page is read
 const BOTTOM_PX = 48; // distance that counts as the end
 const UNREAD_OFFSET_PX = 120; // position of the first unread message
 const SAVE_MS = 250;
-const RETRY_MS = 2000;
 const ANNOUNCED_MAX = 5;
 const ANNOUNCED_MS = 1000;
-const RELATED_MAX = 100; // messages whose edits and reactions are asked for at once
-const QUOTES_MAX = 500; // messages outside the window that replies quote
 
-const decoder = new TextDecoder();
-
-const hasRow = (message) => isPlain(message) || isMemberChange(message);
-
-export class Timeline {
+// Events: `messages`, with the live ones as its detail; `change`, when a message may read differently or the channel
+// has closed; `redraw`, when the user's permissions have changed.
+export class Timeline extends EventTarget {
+  rows; // creates and fills them, also for a thread
+  isCovered = () => false; // by a panel
   #client;
   #memory;
   #onRead;
@@ -37,29 +37,31 @@ export class Timeline {
   #person;
   #people;
   #marks;
-  #allows;
   #visibleFrom;
+  #channelOf;
   #region = byId('timeline');
   #list = byId('messages');
   #edge = byId('timeline-edge');
   #error = byId('timeline-error');
   #jump = byId('jump-button');
   #announcer = byId('announcer');
-  #visit = 0; // counts opened channels: answers for an earlier one are discarded
+  #notice = new TimelineBar('timeline-notice', this.#region, { Close: () => this.#notice.show('') });
+  #unreadBar = new TimelineBar('unread-bar', this.#region, { 'Go to the first': () => this.toUnread(), 'Mark as read': () => this.#readAll() });
+  #moves = 0; // counts the windows: responses for an earlier one are discarded
   #channelId = null;
   #subscription = null;
+  #transcript = null;
+  #reading = null;
   #isMissing = false; // the channel does not exist
-  #items = []; // {sequence, message, element}: what is shown
-  #range = { first: 0, last: 0 }; // the sequences of the window, with those that are not shown
-  #story = new Story();
-  #isStoryWhole = false; // the window began at the channel's end: all that came after it is known
-  #reads = 0; // pages being read
-  #quotes = new Map(); // sequence -> message, or null while it is read
-  #erased = new Map(); // link -> text of a message that was deleted in this page
+  #items = []; // the rows that are shown
+  #range = { first: 1, last: 0 }; // the sequences of the window, with those that are not shown
   #marked = 0; // the message that a link has led to
+  #linked = 0; // the same, until the channel has opened
   #latest = 0; // the channel's last sequence, as far as known
-  #unreadStart = 0; // the first message that was new when the channel was opened
-  #readUpTo = 0;
+  #divided; // the row below the line "New"
+  #today = 0; // the day from which the dividers are named
+  #isReloaded = performance.getEntriesByType('navigation')[0]?.type === 'reload'; // until a channel has opened
+  #hasBegun = false; // the channel's end and the read mark are known
   #isReady = false;
   #isAtBottom = true;
   #settledTop = 0; // where the region was scrolled to when it was last looked at
@@ -70,10 +72,12 @@ export class Timeline {
 
   // allows(right): whether the user has it in the open channel. visibleFrom(): the first sequence that they
   // may read there.
-  constructor({ client, memory, person, people, marks, allows, visibleFrom, onRead, onDelivered, onEnded }) {
+  constructor({ client, memory, person, people, marks, allows, visibleFrom, channelOf, onRead, onDelivered, onEnded }) {
+    super();
+    this.rows = new MessageRows({ memory, person, allows });
     this.#marks = marks;
-    this.#allows = allows;
     this.#visibleFrom = visibleFrom;
+    this.#channelOf = channelOf;
     this.#person = person;
     this.#people = people;
     this.#client = client;
@@ -86,7 +90,7 @@ export class Timeline {
     this.#region.addEventListener('scroll', () => this.#scrolled(), { passive: true });
     new ResizeObserver(settle).observe(this.#region);
     new ResizeObserver(settle).observe(byId('outbox'));
-    this.#jump.addEventListener('click', () => this.toEnd());
+    this.#jump.addEventListener('click', () => this.showLatest());
     byId('timeline-retry').addEventListener('click', () => {
       this.#region.focus(); // the button goes
       this.retry();
@@ -102,44 +106,48 @@ export class Timeline {
 
   get isMissing() { return this.#isMissing; }
 
-  // `readUpTo`: the last sequence read before; undefined when the channel was never seen. `sequence`: of
-  // the message to begin with, as a link names it.
-  open(channelId, readUpTo, sequence = 0) {
+  // Whether the `messages` event reports everything after `latest`.
+  get isLive() { return this.#hasBegun; }
+
+  get firstKept() { return this.#transcript?.firstKept ?? 1; }
+
+  get hasUnread() { return this.#reading?.hasDivider ?? false; }
+
+  // `sequence`: of the message to begin with, as a link names it.
+  open(channelId, _readUpTo, sequence = 0) {
     this.close();
-    const visit = this.#visit;
     this.#channelId = channelId;
+    this.#linked = sequence;
     this.#edge.textContent = 'Loading…';
     this.#region.setAttribute('aria-busy', 'true');
     this.#people.show(channelId);
-    const mark = this.#marks.markIn(channelId); // another device may have read further
+    const transcript = new Transcript({ client: this.#client, channelId, shown: () => this.#items, onChange: this.scheduleSettle });
+    const isOpen = () => this.#transcript === transcript;
+    this.#transcript = transcript;
+    this.#reading = new Reading({ channelId, memory: this.#memory, onRead: this.#onRead });
+    const counting = this.#marks.rowIn(channelId); // another device may have read further
     const options = { liveOnly: true, encoding: 'text', presence: true, userId: this.#person.name };
     this.#subscription = this.#client.subscribe(channelId, options, {
-      onPresence: (presence) => { if (this.#visit === visit) this.#people.changed(presence); },
-      onSignal: (signal) => { if (this.#visit === visit) this.#people.signalled(signal); },
-      onMessages: (messages) => this.#receive(messages),
-      onState: (state, subscription) => {
-        if (state !== 'live' || this.#visit !== visit || this.#latest > 0 || this.#isReady) return;
-        this.#latest = Number(subscription.lastSequence);
-        mark.then((there) => {
-          if (this.#visit !== visit) return;
-          if (there > 0) this.#memory.setRead(channelId, there);
-          // What was only listed here counts as unread until it is seen.
-          this.#readUpTo = this.#memory.markIn(channelId);
-          this.#begin(visit, this.#readUpTo || readUpTo, sequence);
-        });
+      onPresence: (presence) => { if (isOpen()) this.#people.changed(presence); },
+      onSignal: (signal) => { if (isOpen()) this.#people.signalled(signal); },
+      onMessages: (messages) => { if (isOpen()) this.#receive(messages); },
+      onState: async (state, subscription) => {
+        if (state !== 'live' || !isOpen()) return;
+        this.#latest = Math.max(this.#latest, Number(subscription.lastSequence));
+        const counted = await counting;
+        if (isOpen() && !this.#hasBegun) this.#begin(counted);
       },
       onEnd: (error) => {
-        if (this.#visit !== visit || error.reason === 'CLUSTER_CHANGED') return; // the page starts again
+        if (!isOpen() || error.reason === 'CLUSTER_CHANGED') return; // the page starts again
         if (error.reason === 'CURSOR_TRIMMED') {
-          this.open(channelId, this.#memory.readIn(channelId)); // what comes next is not kept any more
+          this.open(channelId); // what comes next is not kept any more
           return;
         }
-        this.#isMissing = ['CHANNEL_NOT_FOUND', 'CHANNEL_DELETED', 'REMOVED_FROM_CHANNEL'].includes(error.reason);
-        if (error.code === Status.PERMISSION_DENIED) {
-          this.#empty(channelId);
-          this.#isMissing = isPrivateId(channelId); // a holder of `manage` who is no member
-        }
-        this.#fail('newer', error, () => this.open(channelId, readUpTo, sequence));
+        const isMissing = ['CHANNEL_NOT_FOUND', 'CHANNEL_DELETED', 'REMOVED_FROM_CHANNEL'].includes(error.reason);
+        const isDenied = error.code === Status.PERMISSION_DENIED;
+        if (isMissing || isDenied) this.#empty(channelId);
+        this.#isMissing = isDenied ? isPrivateId(channelId) : isMissing; // a holder of `manage` may be no member
+        this.#fail('newer', error, () => this.open(channelId, undefined, sequence));
         this.#onEnded();
       },
     });
@@ -147,37 +155,35 @@ export class Timeline {
 
   close() {
     if (this.#channelId !== null) this.#savePlace();
-    this.#visit += 1;
     this.#subscription?.close();
+    this.#transcript?.close();
     this.#subscription = null;
+    this.#transcript = null;
+    this.#reading = null;
     this.#channelId = null;
     this.#isMissing = false;
     this.#latest = 0;
-    this.#unreadStart = 0;
     this.#marked = 0;
-    this.#story.clear();
-    this.#quotes.clear();
     this.#people.show(null);
-    this.#isReady = false;
+    this.#hasBegun = false;
     this.#isAtBottom = true;
-    this.#isLoading = { older: false, newer: false };
-    this.#forgive();
+    this.#leaveWindow();
     this.#clear();
     this.#edge.textContent = '';
     this.#region.setAttribute('aria-busy', 'false');
     this.#jump.hidden = true;
+    this.#unreadBar.show('');
+    this.dispatchEvent(new Event('change'));
   }
 
   // Takes the text of private channels off the screen that the user can no longer read.
   lose(isLost) {
-    for (const link of this.#erased.keys()) {
-      if (isLost(decodeURIComponent(new URL(link).hash.slice(1).split('/')[0]))) this.#erased.delete(link);
-    }
+    this.rows.forgetErased(isLost);
     const channelId = this.#channelId;
     if (channelId === null || !isLost(channelId)) return;
     this.#empty(channelId);
     this.#isMissing = true;
-    this.#again = () => this.open(channelId, this.#memory.readIn(channelId));
+    this.#again = () => this.open(channelId);
     this.#edge.textContent = 'You are not a member of this conversation, or it was deleted.';
   }
 
@@ -185,33 +191,52 @@ export class Timeline {
     this.close();
     this.#channelId = channelId;
     this.#announcer.replaceChildren();
-    byId('versions-dialog').close();
-    byId('versions-list').replaceChildren();
   }
 
   // After a change of what the user may do.
-  redraw() { this.#keepingPlace(() => this.#items.forEach((item) => this.#fill(item))); }
+  redraw() {
+    this.#keepingPlace(() => this.#items.forEach((item) => this.rows.fill(item)));
+    this.dispatchEvent(new Event('redraw'));
+  }
 
-  // Scrolls to the newest message, as after sending one.
-  async toEnd() {
-    this.#isAtBottom = true;
-    if (this.#isReady && !this.#reachesEnd) {
-      const visit = this.#visit;
-      this.#isReady = false;
-      this.#forgive();
-      const page = await this.#readBefore(visit, this.#latest + 1, PAGE,
-        (error) => this.#fail('newer', error, () => this.toEnd()));
-      if (this.#visit !== visit) return;
-      this.#isReady = true;
-      if (page) {
-        this.#clear();
-        this.#isStoryWhole = true;
-        this.#append(page);
-      } else {
-        this.#isAtBottom = false;
-        this.#region.scrollTop = this.#region.scrollHeight; // place of the reason
-      }
+  // After the user has sent a message. A reply in a thread leaves the channel where it is.
+  toEnd() { if (!threadInAddress()) this.showLatest(); }
+
+  async showLatest() {
+    if (this.#hasBegun && !(this.#isReady && this.#reachesEnd)) {
+      const reading = this.#reading;
+      if (await this.#load(null)) reading.skip();
+    } else {
+      this.#isAtBottom = true;
+      this.#reading?.skip();
     }
+    this.scheduleSettle();
+  }
+
+  toUnread() {
+    const sequence = this.#hasBegun ? this.#reading.divide(this.#latest) : 0;
+    if (sequence > 0) this.#load({ sequence, offset: UNREAD_OFFSET_PX, isUnread: true, takesFocus: true });
+  }
+
+  async toTime(timeUnixMs) {
+    if (!this.#hasBegun) return;
+    try {
+      const sequence = await this.#transcript.history.firstFrom(timeUnixMs);
+      const isShown = await this.#load(sequence > 0 ? { sequence, offset: 0, takesFocus: true } : null);
+      if (isShown && sequence === 0) this.#notice.show('There are no messages from that day on.');
+    } catch (error) {
+      this.#notice.show(`That day could not be found: ${explain(error)}.`);
+    }
+  }
+
+  async markUnread(row) {
+    const counting = this.#reading.markUnread(row, this.#latest);
+    this.scheduleSettle();
+    await counting.catch((error) => this.#notice.show(`The unread messages could not be counted: ${explain(error)}.`));
+  }
+
+  #readAll() {
+    this.#reading.readTo(this.#latest);
     this.scheduleSettle();
   }
 
@@ -222,46 +247,29 @@ export class Timeline {
     again?.();
   }
 
-  get #first() { return this.#range.first || this.#latest + 1; }
-
-  get #last() { return this.#range.last; }
-
-  // How a message reads now, if it is shown: {message, isDeleted, versions, reactions}.
+  // How a message reads now, if it is shown: a View of transcript.js.
   viewOf(sequence) {
     const item = this.#items.find((other) => other.sequence === sequence);
-    return item && this.#story.of(item.message);
+    return item && this.#transcript.viewOf(item.message);
   }
 
-  linkTo(sequence) {
-    const { origin, pathname } = window.location;
-    return `${origin}${pathname}#${encodeURIComponent(this.#channelId)}/${sequence}`;
-  }
+  // The same of any message, which is loaded if necessary: a Quote of transcript.js.
+  quoteOf(sequence) { return this.#hasBegun ? this.#transcript.quoteOf(sequence) : { isGone: false }; }
 
-  // Returns the sequence of the user's own reaction with this text; undefined: none.
-  ownReaction(sequence, text) {
-    const reaction = this.viewOf(sequence)?.reactions.find((other) => other.text === text);
-    return reaction?.people.find(({ authorId }) => authorId === this.#person.name)?.sequence;
-  }
-
-  // Keeps the text of a message that is being deleted here, so that its author can have it back.
-  keepErased(sequence, text) { this.#erased.set(this.linkTo(sequence), text); }
-
-  erasedText(sequence) { return this.#erased.get(this.linkTo(sequence)) ?? ''; }
-
-  // The newest message that the user can edit: {sequence, text}.
+  // The newest message that the user can edit: {sequence, text, hasFiles}. In a thread, one of its replies.
   get lastOwn() {
-    for (const { sequence, message } of [...this.#items].reverse()) {
-      const view = this.#story.of(message);
-      if (isPlain(message) && message.authorId === this.#person.name && !view.isDeleted) return { sequence, text: view.message.text ?? '' };
-    }
-    return null;
+    const thread = threadInAddress();
+    const item = this.#items.findLast((row) => isPlain(row.message) && this.rows.isByUser(row) &&
+      !this.#transcript.isDeleted(row.message) && (!thread || Number(row.message.targetSequence) === thread));
+    if (!item || !this.#reachesEnd) return null;
+    const { text = '', files } = this.#transcript.viewOf(item.message).message;
+    return { sequence: item.sequence, text, hasFiles: files?.length > 0 };
   }
 
   // After a change of the user's name: another person is here, and has other messages.
   personChanged() {
-    this.#erased.clear();
-    if (this.#channelId === null) return;
-    this.open(this.#channelId, this.#memory.readIn(this.#channelId));
+    this.rows.forgetErased(() => true);
+    if (this.#channelId !== null) this.open(this.#channelId, undefined, this.#hasBegun ? 0 : this.#linked);
   }
 
   // Moves the focus from the whole region to the lowest message in view.
@@ -270,148 +278,121 @@ export class Timeline {
     this.#items[Math.min(index, this.#items.length - 1)]?.element.focus({ preventScroll: true });
   }
 
-  // Shows a message: scrolls to it, or opens the channel there.
+  // Shows a message: scrolls to it, or loads the messages around it.
   goTo(sequence) {
-    const item = this.#items.find((other) => other.sequence === sequence);
-    if (!item) {
-      this.open(this.#channelId, this.#memory.readIn(this.#channelId), sequence);
-      return;
+    if (threadInAddress()) return;
+    const item = this.#isReady && this.#items.find((other) => other.sequence === sequence);
+    if (item) {
+      this.#reading.mayMiss();
+      item.element.scrollIntoView({ block: 'center' });
+      this.#isAtBottom = false;
+      this.#mark(item);
+      this.#scrolled();
+    } else if (this.#hasBegun) {
+      this.#load(this.#linkTarget(sequence));
+    } else {
+      this.#linked = sequence;
     }
-    this.#isAtBottom = false;
-    item.element.scrollIntoView({ block: 'center' });
-    this.#mark(sequence);
   }
 
-  #mark(sequence) {
-    this.#marked = sequence;
-    for (const { element, sequence: other } of this.#items) element.classList.toggle('is-marked', other === sequence);
-    this.#items.find((other) => other.sequence === sequence)?.element.focus({ preventScroll: true });
+  #linkTarget(sequence) { return { sequence, offset: this.#region.clientHeight / 3, isLink: true }; }
+
+  #mark(item) {
+    this.#marked = item.sequence;
+    for (const other of this.#items) other.element.classList.toggle('is-marked', other === item);
+    if (!threadInAddress()) item.element.focus({ preventScroll: true });
   }
 
-  get #reachesEnd() { return this.#last >= this.#latest; }
+  get #reachesEnd() { return this.#range.last >= this.#latest; }
 
   // ---- reading ----------------------------------------------------------------------------------
 
-  // One page of messages. Goes on trying as long as the channel is open and that may help. Undefined
-  // when it is not, and after `onError`, which is told what no other try would change.
-  async #read(visit, cursor, onError) {
-    for (;;) {
-      this.#reads += 1;
-      try {
-        const page = await this.#client.call('ReadHistory',
-          { channelId: this.#channelId, encoding: 'text', ...cursor }, { retry: true });
-        if (this.#visit !== visit) return undefined;
-        if (!this.#isStoryWhole) await this.#readRelated(visit, page.messages);
-        return this.#visit === visit ? page.messages : undefined;
-      } catch (error) {
-        if (this.#visit !== visit) return undefined;
-        if (!isPassing(error)) {
-          if (error.reason !== 'CLUSTER_CHANGED') onError(error);
-          return undefined;
-        }
-        await new Promise((done) => { setTimeout(done, RETRY_MS); });
-        if (this.#visit !== visit) return undefined;
-      } finally {
-        this.#reads -= 1;
-      }
-    }
+  // Opens at the message that a link names, the place where one was, the first unread message, or the end.
+  #begin(counted) {
+    this.#hasBegun = true;
+    const unread = this.#reading.begin(counted, this.#latest);
+    const place = this.#memory.unreadMarkIn(this.#channelId) ? undefined : this.#memory.placeIn(this.#channelId);
+    const hasNews = unread > 0 && place?.latest < this.#latest && !this.#isReloaded;
+    const isPlaceKnown = place?.sequence >= 1 && place.sequence <= this.#latest && !hasNews;
+    this.#isReloaded = false;
+    if (this.#linked > 0) this.#load(this.#linkTarget(this.#linked));
+    else if (isPlaceKnown) this.#load(place);
+    else this.#load(unread > 0 ? { sequence: unread, offset: UNREAD_OFFSET_PX, isUnread: true } : null);
   }
 
-  #readBefore(visit, before, limit, onError) {
-    return this.#read(visit, { beforeSequence: String(before), limit }, onError);
-  }
-
-  #readAfter(visit, after, limit, onError) {
-    return this.#read(visit, { afterSequence: String(after), limit }, onError);
-  }
-
-  // What is about these messages may come much later in the channel. It is worth one try only.
-  async #readRelated(visit, messages) {
-    const targets = messages.filter((message) => isPlain(message) && !message.isDeleted).map(({ sequence }) => sequence);
-    for (let i = 0; i < targets.length;) {
-      try {
-        const { messages: related, hasMore } = await this.#client.call('ReadRelated',
-          { channelId: this.#channelId, targetSequences: targets.slice(i, i + RELATED_MAX) });
-        if (this.#visit !== visit) return;
-        for (const message of related) this.#story.take({ ...message, text: decoder.decode(payloadBytes(message)) });
-        // A full answer may end within a target, which then comes first in the next call. There is no cursor
-        // within a target, so one that fills an answer alone stays incomplete.
-        i = hasMore ? Math.max(i + 1, targets.indexOf(related.at(-1).targetSequence)) : i + RELATED_MAX;
-      } catch {
-        return;
-      }
-    }
-  }
-
-  // The page around the place where one was, the first new message, the one that a link names, or the
-  // end.
-  async #begin(visit, readUpTo, sequence) {
-    const place = this.#memory.placeIn(this.#channelId);
-    const isPlaceKnown = place && place.sequence >= 1 && place.sequence <= this.#latest;
-    const hasUnread = readUpTo !== undefined && readUpTo < this.#latest;
-    if (hasUnread) this.#unreadStart = readUpTo + 1;
-    let target = null;
-    if (sequence > 0 && sequence <= this.#latest) target = { sequence, offset: this.#region.clientHeight / 3 };
-    else if (isPlaceKnown) target = place;
-    else if (hasUnread) target = { sequence: this.#unreadStart, offset: UNREAD_OFFSET_PX };
-    const before = target ? Math.min(this.#latest + 1, Math.max(target.sequence + PAGE / 2, PAGE + 1)) : this.#latest + 1;
-    const read = (end) => {
-      this.#isStoryWhole = end > this.#latest;
-      return this.#readBefore(visit, end, PAGE + 1,
-        (error) => this.#fail('older', error, () => this.open(this.#channelId, readUpTo, sequence)));
-    };
-    let messages = await read(before);
-    // What was there is gone: retention or a purge has removed it.
-    if (this.#visit === visit && messages?.length === 0 && before <= this.#latest) messages = await read(this.#latest + 1);
-    if (this.#visit !== visit || !messages) return;
-    this.onDelivered(messages);
-    const skipped = new Set(messages.filter((message) => !isPlain(message) || message.isDeleted || this.#memory.isOwn(message))
-      .map((message) => Number(message.sequence)));
-    while (skipped.has(this.#unreadStart)) this.#unreadStart += 1;
-    this.#append(messages);
-    this.#isReady = true;
-    const item = target && this.#items.find((other) => other.sequence >= target.sequence);
-    if (item) {
-      this.#isAtBottom = false;
-      this.#region.scrollTop += this.#offsetOf(item.element) - target.offset;
-      this.#isAtBottom = this.#distanceToBottom < BOTTOM_PX && this.#reachesEnd;
-    }
-    if (item && sequence > 0) this.#mark(item.sequence);
-    this.#region.setAttribute('aria-busy', 'false');
-    this.#settle();
-  }
-
-  async #loadOlder() {
-    if (this.#isLoading.older || this.#hasFailed.older) return;
-    if (this.#range.last === 0 || this.#first <= 1) return;
-    this.#isLoading.older = true;
-    const visit = this.#visit;
-    const first = this.#first;
-    const messages = await this.#readBefore(visit, first, STEP,
-      (error) => this.#fail('older', error, this.scheduleSettle));
-    if (this.#visit !== visit) return;
-    this.#isLoading.older = false;
-    if (!messages || this.#first !== first) return; // the window has moved meanwhile
-    if (messages.length === 0) this.#range.first = 1; // what was older is gone
-    this.#keepingPlace(() => this.#prepend(messages));
-    this.scheduleSettle();
-  }
-
-  async #loadNewer() {
-    if (this.#isLoading.newer || this.#hasFailed.newer || this.#reachesEnd) return;
-    this.#isLoading.newer = true;
-    const visit = this.#visit;
-    const last = this.#last;
+  // Replaces the window. `target`: {sequence, offset, isLink, isUnread, takesFocus}, or null for the end. Resolves
+  // to whether it did.
+  async #load(target) {
+    const hadWindow = this.#range.last > 0;
+    const move = this.#leaveWindow();
+    const sequence = Math.min(target?.sequence ?? Infinity, this.#latest + 1);
     const latest = this.#latest;
-    const messages = await this.#readAfter(visit, last, STEP,
-      (error) => this.#fail('newer', error, this.scheduleSettle));
-    if (this.#visit !== visit) return;
-    this.#isLoading.newer = false;
+    this.#region.setAttribute('aria-busy', 'true');
+    let messages;
+    try {
+      messages = await this.#transcript.around(sequence, sequence > latest ? { before: PAGE, after: 0 } : { before: PAGE / 2, after: PAGE / 2 });
+    } catch (error) {
+      if (this.#moves !== move) return false;
+      this.#isReady = hadWindow;
+      this.#isAtBottom = false;
+      this.#fail(hadWindow ? 'newer' : 'older', error, () => (target ? this.#load(target) : this.showLatest()));
+      this.#region.scrollTop = this.#region.scrollHeight; // place of the reason
+      return false;
+    }
+    if (this.#moves !== move) return false;
+    this.onDelivered(messages);
+    this.#clear(Number(messages[0]?.sequence ?? latest + 1));
+    if (messages.length === 0) this.#transcript.trimTo(latest + 1);
+    this.#append(messages);
+    this.#divide();
+    this.#isReady = true;
+    if (target) this.#reading.mayMiss();
+    this.#place(target);
+    this.#region.setAttribute('aria-busy', 'false');
+    this.scheduleSettle();
+    return true;
+  }
+
+  #place(target) {
+    const item = target && ((target.isUnread && this.#divided) || this.#items.find((other) => other.sequence >= target.sequence));
+    this.#region.scrollTop = this.#region.scrollHeight;
+    if (item) this.#region.scrollTop += this.#offsetOf(item.element) - target.offset;
+    this.#settledTop = this.#region.scrollTop;
+    this.#isAtBottom = !target || (this.#distanceToBottom < BOTTOM_PX && this.#reachesEnd);
+    if (target?.takesFocus) item?.element.focus({ preventScroll: true });
+    if (!target?.isLink) return;
+    if (item?.sequence === target.sequence) this.#mark(item);
+    else this.#notice.show('That message is not available. It may have been removed.');
+  }
+
+  // Ends the reads for the window. Returns the number of the next one.
+  #leaveWindow() {
+    this.#isReady = false;
+    this.#isLoading = { older: false, newer: false };
+    this.#forgive();
+    this.#notice.show('');
+    this.#moves += 1;
+    return this.#moves;
+  }
+
+  // `side`: 'older' or 'newer'.
+  async #loadMore(side) {
+    if (this.#isLoading[side] || this.#hasFailed[side]) return;
+    this.#isLoading[side] = true;
+    const move = this.#moves;
+    const latest = this.#latest;
+    const { first, last } = this.#range;
+    const messages = await (side === 'older' ? this.#transcript.before(first, STEP) : this.#transcript.after(last, STEP))
+      .catch((error) => { if (this.#moves === move) this.#fail(side, error, this.scheduleSettle); });
+    if (this.#moves !== move) return;
+    this.#isLoading[side] = false;
     if (!messages) return;
-    // All up to `latest` is gone: retention or a purge has removed it.
-    if (messages.length === 0 && this.#last === last) this.#range = { first: this.#range.first || 1, last: latest };
-    if (this.#isAtBottom) this.#append(messages);
-    else this.#keepingPlace(() => this.#append(messages));
+    if (side === 'newer' && messages.length === 0) this.#transcript.trimTo(latest + 1); // a purge has removed them all
+    this.#keepingPlace(() => {
+      this.#dropTrimmed();
+      if (side === 'older') this.#prepend(messages);
+      else this.#append(messages);
+    });
     this.scheduleSettle();
   }
 
@@ -442,21 +423,21 @@ export class Timeline {
     this.onDelivered(messages);
     const wasAtEnd = this.#isReady && this.#reachesEnd;
     this.#latest = Math.max(this.#latest, Number(messages.at(-1).sequence));
-    const isFull = this.#items.length + messages.length > WINDOW_MAX;
-    for (const { authorId } of messages) this.#people.spoke(authorId);
-    if (wasAtEnd && (this.#isAtBottom || !isFull)) {
+    const written = messages.filter(isPlain);
+    for (const authorId of new Set(written.map((message) => message.authorId))) this.#people.spoke(authorId);
+    this.#transcript.take(messages);
+    if (written.length > 0) this.#reading.mayMiss();
+    if (wasAtEnd && (this.#isAtBottom || this.#items.length + written.length <= WINDOW_MAX)) {
       this.#append(messages);
-      if (this.#isAtBottom) this.#announce(messages.filter(isPlain));
-    } else {
-      this.#takeAll(messages);
+      if (this.#isAtBottom) this.#announce(written);
     }
-    this.#trimStory();
+    this.dispatchEvent(new CustomEvent('messages', { detail: messages }));
     this.scheduleSettle();
   }
 
   #announce(messages) {
-    for (const { authorId, text } of messages.slice(-ANNOUNCED_MAX)) {
-      const line = make('p', {}, make('bdi', {}, nameText(authorId)), ': ', make('bdi', {}, excerptOf(text ?? 'data', Infinity)));
+    for (const message of messages.slice(-ANNOUNCED_MAX)) {
+      const line = make('p', {}, make('bdi', {}, nameText(message.authorId)), ': ', make('bdi', {}, wordsOf(message, Infinity)));
       this.#announcer.append(line);
       setTimeout(() => line.remove(), ANNOUNCED_MS); // a screen reader has it by then
     }
@@ -464,136 +445,90 @@ export class Timeline {
 
   // ---- the window -------------------------------------------------------------------------------
 
-  #clear() {
+  // Leaves an empty window before `first`.
+  #clear(first = 1) {
     this.#items = [];
-    this.#range = { first: 0, last: 0 };
+    this.#divided = undefined;
+    this.#range = { first, last: first - 1 };
     this.#list.replaceChildren();
-  }
-
-  #item(message) {
-    references.learnName(message.authorId);
-    const element = isMemberChange(message) ? memberChangeElement(message) : messageElement(message);
-    const item = { sequence: Number(message.sequence), message, element };
-    this.#fill(item);
-    return item;
-  }
-
-  #fill({ sequence, message, element }) {
-    if (isMemberChange(message)) return;
-    const isByMe = message.authorId === this.#person.name && this.#person.name !== '';
-    const canSend = this.#allows('send');
-    fillMessage(element, {
-      ...this.#story.of(message),
-      isOwn: this.#memory.isOwn(message),
-      may: { answer: canSend, edit: isByMe && canSend, delete: (isByMe && canSend) || this.#allows('moderate') },
-      me: this.#person.name,
-      quote: Number(message.targetSequence ?? 0) > 0 ? this.#quoteOf(Number(message.targetSequence)) : null,
-      erased: this.erasedText(sequence),
-    });
-    element.classList.toggle('is-marked', sequence === this.#marked);
-  }
-
-  // The message that a reply is about: {sequence, message}; without `message` while it is not known.
-  #quoteOf(sequence) {
-    const item = this.#items.find((other) => other.sequence === sequence);
-    const link = this.linkTo(sequence);
-    if (item) return { sequence, link, view: this.#story.of(item.message) };
-    if (!this.#quotes.has(sequence)) this.#readQuote(sequence);
-    const message = this.#quotes.get(sequence);
-    return { sequence, link, view: message && this.#story.of(message) };
-  }
-
-  async #readQuote(sequence) {
-    const visit = this.#visit;
-    if (this.#quotes.size >= QUOTES_MAX) this.#quotes.clear();
-    this.#quotes.set(sequence, null);
-    const [message] = await this.#readAfter(visit, sequence - 1, 1, () => {}) ?? [];
-    if (this.#visit !== visit || Number(message?.sequence) !== sequence) return;
-    this.#quotes.set(sequence, message);
-    for (const item of this.#items) if (Number(item.message.targetSequence) === sequence) this.#keepingPlace(() => this.#fill(item));
-    this.scheduleSettle();
-  }
-
-  // Takes the edits, deletions and reactions among the messages, and shows what they change.
-  #takeAll(messages) {
-    const changed = new Set(messages.map((message) => this.#story.take(message)));
-    changed.delete(0);
-    if (changed.size === 0) return;
-    for (const item of this.#items) {
-      const isQuoting = changed.has(Number(item.message.targetSequence ?? 0));
-      if (!changed.has(item.sequence) && !isQuoting) continue;
-      if (this.#isAtBottom) this.#fill(item);
-      else this.#keepingPlace(() => this.#fill(item));
-    }
-  }
-
-  // Bounds the story; what it forgets is read again with its message. A page that is being read relies on it.
-  #trimStory() {
-    const isShown = (sequence) => this.#quotes.has(sequence) || this.#items.some((item) => item.sequence === sequence);
-    if (this.#reads === 0 && this.#story.trim(isShown)) this.#isStoryWhole = false;
   }
 
   #arrange(index) {
     const item = this.#items[index];
-    if (!item) return;
-    const previous = this.#items[index - 1];
-    const isUnreadStart = this.#unreadStart > 1 && item.sequence >= this.#unreadStart &&
-      (previous ? previous.sequence < this.#unreadStart : this.#first <= this.#unreadStart);
-    arrange(item.element, item.message, previous?.message, isUnreadStart);
+    if (item) arrange(item.element, item.message, this.#items[index - 1]?.message, { isUnreadStart: item === this.#divided });
+  }
+
+  // Moves the line "New", and renames the days after midnight.
+  #divide() {
+    const before = this.#divided;
+    const isNewDay = this.#today !== dayNumber(new Date());
+    this.#divided = this.#reading.dividedRow({ rows: this.#items, first: this.#range.first, firstKept: this.firstKept });
+    this.#today = dayNumber(new Date());
+    if (before === this.#divided && !isNewDay) return;
+    this.#keepingPlace(() => this.#items.forEach((item, i) => {
+      if (isNewDay || item === before || item === this.#divided) this.#arrange(i);
+    }));
+  }
+
+  // Inserts rows before the one at `index`.
+  #insert(index, messages) {
+    const items = messages.map((message) => this.rows.create(message, this.#transcript));
+    if (items.length === 0) return;
+    this.#items.splice(index, 0, ...items);
+    for (const item of items) {
+      this.rows.fill(item);
+      item.element.classList.toggle('is-marked', item.sequence === this.#marked);
+    }
+    for (let i = index; i <= index + items.length; i += 1) this.#arrange(i);
+    this.#list[index === 0 ? 'prepend' : 'append'](...items.map(({ element }) => element));
+  }
+
+  #remove(index, count) {
+    for (const { element } of this.#items.splice(index, count)) {
+      if (element.contains(document.activeElement)) this.#region.focus({ preventScroll: true });
+      element.remove();
+    }
+    if (index === 0) this.#arrange(0);
   }
 
   // Only messages that follow the window are added: a late or repeated answer changes nothing.
   #append(messages) {
-    const fragment = document.createDocumentFragment();
-    const fresh = [];
-    for (const message of messages.slice(-WINDOW_MAX)) {
-      const sequence = Number(message.sequence);
-      if (this.#range.last > 0 && sequence !== this.#range.last + 1) {
-        const isSkipped = messages.length > WINDOW_MAX && this.#isAtBottom;
-        if (!isSkipped || fresh.length > 0) continue;
-        this.#clear();
-      }
-      if (this.#range.last === 0) this.#range.first = sequence;
-      this.#range.last = sequence;
-      fresh.push(message);
-    }
-    this.#takeAll(fresh);
-    for (const message of fresh.filter(hasRow)) {
-      const item = this.#item(message);
-      this.#items.push(item);
-      this.#arrange(this.#items.length - 1);
-      fragment.append(item.element);
-    }
-    this.#list.append(fragment);
-    this.#trim('top');
+    const start = messages.findIndex(({ sequence }) => Number(sequence) === this.#range.last + 1);
+    if (start < 0) return;
+    const fresh = messages.slice(start).filter(hasRow);
+    const excess = this.#items.length + fresh.length - WINDOW_MAX;
+    if (excess > 0) this.#remove(0, excess);
+    this.#insert(this.#items.length, fresh.slice(-WINDOW_MAX));
+    this.#range = { first: excess > 0 ? this.#items[0].sequence : this.#range.first, last: Number(messages.at(-1).sequence) };
   }
 
   #prepend(messages) {
-    const fresh = [];
-    for (const message of [...messages].reverse()) {
-      if (Number(message.sequence) !== this.#range.first - 1) break;
-      this.#range.first -= 1;
-      fresh.unshift(message);
-    }
-    this.#takeAll(fresh);
-    const items = fresh.filter(hasRow).map((message) => this.#item(message));
-    this.#items.unshift(...items);
-    for (let i = 0; i <= items.length; i += 1) this.#arrange(i);
-    this.#list.prepend(...items.map(({ element }) => element));
-    this.#trim('bottom');
+    if (Number(messages.at(-1)?.sequence) !== this.#range.first - 1) return;
+    this.#range.first = Number(messages[0].sequence);
+    this.#insert(0, messages.filter(hasRow));
+    if (this.#items.length <= WINDOW_MAX) return;
+    this.#remove(WINDOW_MAX, Infinity);
+    this.#range.last = this.#items.at(-1).sequence;
   }
 
-  #trim(side) {
-    const excess = this.#items.length - WINDOW_MAX;
-    if (excess <= 0) return;
-    const gone = side === 'top' ? this.#items.splice(0, excess) : this.#items.splice(-excess);
-    for (const { element } of gone) element.remove();
-    if (side === 'top') {
-      this.#range.first = this.#items[0].sequence;
-      this.#arrange(0);
-    } else {
-      this.#range.last = this.#items.at(-1).sequence;
-    }
+  #dropTrimmed() {
+    const first = this.firstKept;
+    if (this.#range.first >= first) return;
+    const gone = this.#items.filter(({ sequence }) => sequence < first);
+    for (const item of gone) this.rows.discard(item);
+    this.#remove(0, gone.length);
+    this.#range = { first, last: Math.max(this.#range.last, first - 1) };
+  }
+
+  // Draws the edits, deletions and reactions since the last frame, and removes what the channel no longer has.
+  #update() {
+    this.#transcript.trimTo(this.#channelOf(this.#channelId)?.firstSequence ?? 1); // by retention or a purge
+    const changed = this.#transcript.takeChanged();
+    if (changed.size === 0 && this.#range.first >= this.firstKept) return;
+    this.#keepingPlace(() => {
+      this.#dropTrimmed();
+      this.rows.update(this.#items, changed);
+    });
   }
 
   // ---- the place --------------------------------------------------------------------------------
@@ -640,39 +575,44 @@ export class Timeline {
   // After any change: stays at the end, reads the next page, marks visible messages as read, stores
   // the position.
   #settle() {
+    if (this.#transcript) this.#update();
+    this.dispatchEvent(new Event('change'));
     if (!this.#isReady) return;
-    if (this.#isAtBottom) this.#region.scrollTop = this.#region.scrollHeight;
-    this.#settledTop = this.#region.scrollTop;
-    setText(this.#edge, this.#edgeText());
-    this.#trimStory();
-    if (this.#region.scrollTop < NEAR_PX) this.#loadOlder();
-    if (this.#distanceToBottom < NEAR_PX) this.#loadNewer();
-    this.#markRead();
-    const below = this.#memory.unreadIn(this.#channelId, this.#latest);
+    this.#divide();
     this.#jump.hidden = this.#isAtBottom && this.#reachesEnd;
-    setText(byId('jump-text'), below > 0 ? plural(below, 'new message') : 'Latest messages');
+    setText(this.#edge, this.#edgeText());
+    if (this.#isAtBottom) this.#region.scrollTop = this.#region.scrollHeight;
+    this.#markRead();
+    this.#settledTop = this.#region.scrollTop;
+    if (this.#region.scrollTop < NEAR_PX && this.#range.first > this.firstKept) this.#loadMore('older');
+    if (this.#distanceToBottom < NEAR_PX && !this.#reachesEnd) this.#loadMore('newer');
     this.#saveTimer ??= setTimeout(() => this.#savePlace(), SAVE_MS);
   }
 
   #edgeText() {
     if (this.#hasFailed.older) return '';
+    if (this.#range.first > this.firstKept) return 'Loading earlier messages…';
     const from = this.#visibleFrom();
-    if (from > 1 && this.#first <= from && (this.#items[0]?.sequence ?? from) >= from) {
-      return 'Messages from before you joined are not visible to you.';
-    }
-    if (this.#items.length === 0 && this.#first <= 1) return 'No message yet. Write the first one.';
-    return this.#first > 1 ? 'Loading earlier messages…' : 'This is where the channel begins.';
+    if (from > 1 && from >= this.firstKept) return 'Messages from before you joined are not visible to you.';
+    if (this.#items.length === 0) return this.#reachesEnd ? 'No message yet. Write the first one.' : 'Loading…';
+    return this.firstKept > 1 ? 'Earlier messages are no longer kept.' : 'This is where the channel begins.';
   }
 
   // A message is read once it was on a visible screen with the focus.
   #markRead() {
-    if (document.hidden || !document.hasFocus() || this.#last === 0) return;
-    const bottom = this.#region.scrollTop + this.#region.clientHeight;
-    const sequence = this.#isAtBottom && this.#reachesEnd ? this.#last
-      : this.#items[this.#isAtBottom ? this.#items.length - 1 : this.#indexAt(bottom) - 1]?.sequence ?? 0;
-    if (sequence <= this.#readUpTo) return;
-    this.#readUpTo = sequence;
-    this.#onRead(this.#channelId, sequence);
+    const { scrollTop, clientHeight } = this.#region;
+    const next = this.#items[this.#isAtBottom ? this.#items.length : this.#indexAt(scrollTop + clientHeight)];
+    const { isHeld, unread, below } = this.#reading.look({
+      rows: this.#items,
+      top: this.#indexAt(scrollTop),
+      seen: next ? next.sequence - 1 : this.#range.last,
+      first: this.#range.first,
+      firstKept: this.firstKept,
+      reachesEnd: this.#reachesEnd,
+      isWatched: !document.hidden && document.hasFocus() && clientHeight > 0 && !this.isCovered(),
+    });
+    setText(byId('jump-text'), below > 0 ? plural(below, 'new message') : 'Latest messages');
+    this.#unreadBar.show(!isHeld ? '' : unread > 0 ? plural(unread, 'unread message') : 'Unread messages');
   }
 
   #savePlace() {
@@ -681,7 +621,7 @@ export class Timeline {
     if (!this.#isReady || this.#channelId === null) return;
     const item = this.#items[this.#indexAt(this.#region.scrollTop)];
     const place = this.#isAtBottom || !item ? undefined
-      : { sequence: item.sequence, offset: this.#offsetOf(item.element) };
+      : { sequence: item.sequence, offset: this.#offsetOf(item.element), latest: this.#latest };
     this.#memory.setPlaceIn(this.#channelId, place);
   }
 }
