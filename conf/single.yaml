@@ -10,3 +10,5 @@ cluster:
     - {node_id: node1, raft_addr: 127.0.0.1:7000, grpc_addr: 127.0.0.1:9000, http_addr: 127.0.0.1:8080}
 files:
   quota: 5GiB    # of all uploads together; every node stores all of them
+search:
+  enabled: true

@@ -88,6 +88,7 @@ void init_config_append(const struct init_cluster *cluster, const struct init_no
     append_allowed_hosts(cluster, out);
     buf_append_text(
         out, "files:\n  quota: 5GiB # of all uploads together; every node stores all of them\n");
+    buf_append_text(out, "search:\n  enabled: true\n");
     buf_append_text(out, "tls:\n");
     buf_printf(out, "  cert_file: %s/" INIT_SERVER_CERT_FILE "\n", folder);
     buf_printf(out, "  key_file: %s/" INIT_SERVER_KEY_FILE "\n", folder);

@@ -7,3 +7,5 @@ cluster:
   data_dir: /var/lib/raftogram
 files:
   quota: 5GiB    # of all uploads together; every node stores all of them
+search:
+  enabled: true

@@ -46,6 +46,8 @@ data:
       probe_bind_addr: 0.0.0.0:8090
     files:
       quota: 5GiB # a quarter of the volume: backups and snapshots copy the store
+    search:
+      enabled: true
 ---
 # The name of each pod. Nodes look for each other before they are ready.
 apiVersion: v1

@@ -11,3 +11,5 @@ cluster:
     - {node_id: node3, raft_addr: 127.0.0.1:7002, grpc_addr: 127.0.0.1:9002, http_addr: 127.0.0.1:8082}
 files:
   quota: 1GiB
+search:
+  enabled: true

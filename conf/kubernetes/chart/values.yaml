@@ -39,6 +39,7 @@ auth:
 # Anything else of the configuration: docs/configuration.md. Wins over what the chart writes.
 config:
   files: {quota: 5GiB} # a quarter of storage.size: backups and snapshots copy the store
+  search: {enabled: true}
 #  limits: {memory: 1GiB}
 #  http: {allowed_origins: ["https://chat.example.com"]}
 
