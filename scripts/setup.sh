@@ -11,6 +11,7 @@ DAEMON_PACKAGES=(
 )
 RUN_PACKAGES=(curl)
 TEST_PACKAGES=(
+    libjwt-dev # for the release 71b341c, which tests/compat builds
     clang lld libclang-rt-dev python3 python3-venv ca-certificates git chromium
     jq systemd util-linux mount groff-base zsh fish openssl argon2 iproute2
 )

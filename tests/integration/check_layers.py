@@ -44,7 +44,7 @@ MAY_INCLUDE = {
     "frontend_ws": {"base", "json", "net", "http1", "proto", "frontend_common"},
     "frontend_http": {"base", "json", "http1", "proto", "dispatch", "health", "frontend_common",
                       "frontend_ws"},
-    "ctl": {"base", "auth", "backup", "json", "rpc", "proto"},
+    "ctl": {"base", "auth", "backup", "chat", "json", "rpc", "proto"},
 }
 PROGRAM = "daemon"
 
@@ -53,6 +53,7 @@ ONLY_HEADERS = {
     ("config", "auth"): {"node/auth/settings.h"},
     ("tls", "auth"): {"node/auth/pem_file.h", "node/auth/secret_file.h"},
     ("ctl", "auth"): {"node/auth/token.h", "node/auth/pem_file.h", "node/auth/secret_file.h"},
+    ("ctl", "chat"): {"node/chat/file.h"},
     ("peer", "raft"): {"node/raft/raft.h"},
     ("frontend_grpc", "dispatch"): {"node/dispatch/dispatch.h", "node/dispatch/frontend.h",
                                     "node/dispatch/login.h"},
