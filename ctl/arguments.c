@@ -11,6 +11,7 @@
 #include "base/unconst.h"
 #include "complain.h"
 #include "flags.h"
+#include "moment.h"
 #include "suggest.h"
 #include "verbs.h"
 
@@ -132,6 +133,15 @@ static int read_count(struct arguments *arguments, const char *value, const char
     return 0;
 }
 
+static int read_moment(struct arguments *arguments, const char *value, int64_t *out)
+{
+    if (!moment_parse(value, out)) {
+        return usage_error(arguments,
+                           "a time is like 2026-03-01, 2026-03-01T14:30+01:00 or 7d, not ", value);
+    }
+    return 0;
+}
+
 /* ---- flags ---- */
 
 /* Takes a flag that not every verb takes. */
@@ -177,6 +187,26 @@ static int take_option(struct arguments *arguments, enum flag_id id, const char 
         return arguments->is_since_join || strcmp(value, "all") == 0
                    ? 0
                    : usage_error(arguments, "-history is all or since-join, not ", value);
+    case FLAG_FILE:
+        if (arguments->file_count == ARGUMENTS_FILES_MAX) {
+            return usage_error(arguments, "a message has at most 10 files: no place for ", value);
+        }
+        arguments->files[arguments->file_count++] = value;
+        return value[0] != '\0' ? 0 : usage_error(arguments, "the path of -file is empty", "");
+    case FLAG_FILES:
+        arguments->files_dir = value;
+        return value[0] != '\0' ? 0 : usage_error(arguments, "the path of -files is empty", "");
+    case FLAG_CHANNEL:
+        arguments->channel = value;
+        return value[0] != '\0' ? 0 : usage_error(arguments, "the channel's id is empty", "");
+    case FLAG_PAGE:
+        arguments->page = value;
+        return 0;
+    case FLAG_SINCE:
+        return read_moment(arguments, value, &arguments->since_unix_ms);
+    case FLAG_BEFORE:
+        return read_moment(arguments, value, &arguments->before_unix_ms);
+    case FLAG_FORCE:
     case FLAG_PRIVATE:
     case FLAG_RENEW:
     case FLAG_ADD_NODE:
@@ -286,7 +316,7 @@ static size_t count_candidates(const char *word)
 {
     const char *name = word + strspn(word, "-");
     size_t size = strcspn(name, "=");
-    bool is_early = false;
+    size_t first_fit = FLAGS_COUNT;
     for (size_t i = 0; i < FLAGS_COUNT; i++) {
         const struct flag *flag = &flags[i];
         bool fits = strncmp(flag->name, name, size) == 0;
@@ -294,9 +324,15 @@ static size_t count_candidates(const char *word)
             return FLAGS_COUNT;
         }
         fits = fits || (flag->alias != NULL && strncmp(flag->alias, name, size) == 0);
-        is_early = is_early || (fits && i < FLAGS_FIRST_LATE);
+        first_fit = fits && i < first_fit ? i : first_fit;
     }
-    return is_early ? FLAGS_FIRST_LATE : FLAGS_COUNT;
+    static const size_t ends[] = {FLAGS_FIRST_LATE};
+    for (size_t i = 0; i < sizeof(ends) / sizeof(ends[0]); i++) {
+        if (first_fit < ends[i]) {
+            return ends[i];
+        }
+    }
+    return FLAGS_COUNT;
 }
 
 /* Lists the first flags for getopt, with their aliases, ended by a row without a name. */
@@ -372,6 +408,7 @@ static int take_operand(struct arguments *arguments, char *word)
     if (arguments->operand_count == ARGUMENTS_OPERANDS_MAX) {
         return usage_error(arguments, "unexpected argument ", word);
     }
+    arguments->has_operand_after_file = arguments->operand_count == 1 && arguments->file_count > 0;
     arguments->operands[arguments->operand_count++] = word;
     return 0;
 }

@@ -11,6 +11,7 @@
 
 #define ARGUMENTS_TIMEOUT_MS_DEFAULT 5000
 #define ARGUMENTS_OPERANDS_MAX 12
+#define ARGUMENTS_FILES_MAX 10 /* of one message */
 
 struct verb;
 
@@ -63,6 +64,14 @@ struct arguments {
     const char *members;       /* with commas between them; NULL: not given */
     const char *topic;         /* NULL: not given */
     bool is_since_join;
+    const char *files[ARGUMENTS_FILES_MAX]; /* paths, as given */
+    size_t file_count;
+    bool has_operand_after_file; /* the second operand follows a -file */
+    const char *channel;         /* NULL: not given */
+    const char *page;            /* NULL: not given */
+    const char *files_dir;       /* a path, as given; NULL: not given */
+    int64_t since_unix_ms;       /* these two: `options` says whether they are given */
+    int64_t before_unix_ms;
     char paths[6][PATH_MAX]; /* the paths above, with ~ expanded */
 };
 

@@ -960,6 +960,7 @@ static uint64_t attempt_deadline_ns(const struct cluster *cluster, const struct 
         return attempts->deadline_ns;
     }
     uint64_t part_ms = cluster->timeout_ms / ATTEMPT_PART;
+    part_ms = part_ms > call->attempt_ms_min ? part_ms : call->attempt_ms_min;
     uint64_t part_ns = (part_ms > ATTEMPT_MS_MIN ? part_ms : ATTEMPT_MS_MIN) * NS_PER_MS;
     uint64_t deadline_ns = now_ns() + part_ns;
     return deadline_ns < attempts->deadline_ns ? deadline_ns : attempts->deadline_ns;
@@ -1223,4 +1224,47 @@ int cluster_call(struct cluster *cluster, const struct cluster_call *call, Proto
     }
     buf_finish(&request);
     return code;
+}
+
+/* Unlike discover(), it does not prefer the leader, which may be the node that has failed. */
+static void turn_to_next_node(struct cluster *cluster)
+{
+    struct node_answer answers[CLUSTER_ADDRESSES_MAX];
+    drop_connection(&cluster->endpoints[cluster->current]);
+    size_t count = ask_all(cluster, DIAGNOSE_MS_MAX, false, answers);
+    cluster->current = choose(answers, count, cluster->current + 1);
+    cluster_free_answers(answers, count);
+}
+
+int cluster_stream(struct cluster *cluster, const struct cluster_stream *stream)
+{
+    const struct cluster_call call = {.what = stream->what, .name = stream->name};
+    uint64_t timeout_ns = cluster->timeout_ms * NS_PER_MS;
+    struct attempts attempts = {.deadline_ns = now_ns() + timeout_ns, .backoff_ms = BACKOFF_MS_MIN};
+    struct answer answer;
+    /* This also learns the other members, while the first node still responds. */
+    if (!find_node(cluster, &attempts, &answer)) {
+        return give_up(cluster, &call, &answer, false, false);
+    }
+    for (uint64_t furthest = 0;;) {
+        struct rpc_channel *channel =
+            open_channel(cluster, cluster->current, attempts.deadline_ns, &answer);
+        int code = channel == NULL ? 0 : stream->attempt(stream->context, channel, &answer);
+        if (code != 0 || answer.code == GRPC_STATUS_OK) {
+            return code;
+        }
+        cluster->has_connected |= !answer.is_unconnected;
+        if (*stream->offset > furthest) {
+            furthest = *stream->offset;
+            attempts.deadline_ns = now_ns() + timeout_ns;
+            attempts.backoff_ms = BACKOFF_MS_MIN;
+        }
+        bool is_renewed =
+            cluster_renew_credentials(cluster) && answer.code == GRPC_STATUS_UNAUTHENTICATED;
+        bool is_refused = !is_renewed && is_refusal(&answer, &attempts);
+        if (is_refused || !back_off(&attempts)) {
+            return give_up(cluster, &call, &answer, is_refused, false);
+        }
+        turn_to_next_node(cluster);
+    }
 }

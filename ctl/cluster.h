@@ -96,8 +96,9 @@ struct cluster_call {
     /* The lines of input that the messages of the request came from; 0: none. */
     uint64_t first_line;
     uint64_t last_line;
-    bool may_be_forbidden;  /* PERMISSION_DENIED is no error, and the response is NULL */
-    bool may_be_logged_out; /* the same for a token that has ended */
+    bool may_be_forbidden;   /* PERMISSION_DENIED is no error, and the response is NULL */
+    bool may_be_logged_out;  /* the same for a token that has ended */
+    uint64_t attempt_ms_min; /* for a method that may take long; 0: the default */
     const ProtobufCMessage *request;
     const ProtobufCMessageDescriptor *response;
     /* Finds the error inside an answer that gRPC calls OK, and writes it to `answer`; may be
@@ -110,6 +111,22 @@ struct cluster_call {
  * why.
  */
 int cluster_call(struct cluster *cluster, const struct cluster_call *call, ProtobufCMessage **out);
+
+/* A stream that any node serves, and that may be repeated. */
+struct cluster_stream {
+    const char *what; /* as in struct cluster_call */
+    const char *name;
+    /* Runs it on one node, and writes how it ended. Returns 0, or an exit code after a line on
+     * stderr, which ends all attempts. */
+    int (*attempt)(void *context, struct rpc_channel *channel, struct answer *answer);
+    /* An attempt that gets further than all before it restarts the timeout. */
+    const uint64_t *offset;
+    void *context;
+};
+
+/* Repeats the stream at one node after the other. Returns as cluster_call() does. */
+int cluster_stream(struct cluster *cluster, const struct cluster_stream *stream);
+
 /* Writes the beginning of a complaint: "channel "general": ". */
 #define CLUSTER_SUBJECT_BYTES_MAX 320
 void cluster_describe(const char *what, const char *name, char out[CLUSTER_SUBJECT_BYTES_MAX]);

@@ -1,6 +1,7 @@
 /* Prints the line of a failure. */
 #include "complain.h"
 
+#include "progress.h"
 #include "text.h"
 
 #include <stdarg.h>
@@ -18,6 +19,7 @@ void complain(const char *format, ...)
     /* Parts of the text may come from a node or from the command line. */
     text_append_printable(&text, bytes_of_text(raw));
     buf_printf(&line, "raftogramctl: %s\n", buf_text(&text));
+    progress_clear();
     fputs(buf_text(&line), stderr);
     buf_finish(&text);
     buf_finish(&line);

@@ -2,6 +2,7 @@
 #include "conversations.h"
 
 #include "accounts.h"
+#include "attachments.h"
 #include "base/text_file.h"
 #include "channel.h"
 #include "complain.h"
@@ -346,24 +347,29 @@ static int open_direct(struct cluster *cluster, const struct arguments *argument
 static int run_dm(struct cluster *cluster, const struct arguments *arguments)
 {
     bool has_text = arguments->operand_count > 1;
-    if (arguments->id != NULL && !has_text) {
+    bool has_files = arguments->file_count > 0;
+    if (arguments->id != NULL && !has_text && !has_files) {
         complain("-id needs a TEXT; see raftogramctl dm -h");
         return EXIT_USAGE;
     }
     /* Checked first, so that the others do not get an empty conversation. */
-    if (has_text && arguments->operands[1][0] == '\0' && arguments->id == NULL) {
+    if (has_text && arguments->operands[1][0] == '\0' && arguments->id == NULL && !has_files) {
         complain("the text is empty; to send an empty message, give -id");
         return EXIT_USAGE;
     }
+    int code = attachments_check(arguments);
+    if (code != 0) {
+        return code;
+    }
     Raftogram__V1__OpenDirectResponse *response;
-    int code = open_direct(cluster, arguments, &response);
+    code = open_direct(cluster, arguments, &response);
     if (code != 0) {
         return code;
     }
     if (response->channel == NULL) {
         complain("the response has no channel");
         code = EXIT_REFUSED;
-    } else if (has_text) {
+    } else if (has_text || has_files) {
         struct arguments send = *arguments;
         send.operands[0] = response->channel->channel_id;
         code = verb_send.run(cluster, &send);
@@ -378,11 +384,12 @@ static int run_dm(struct cluster *cluster, const struct arguments *arguments)
 
 const struct verb verb_dm = {
     .name = "dm",
-    .synopsis = "USER[,...] [TEXT|-] [-id ID]",
+    .synopsis = "USER[,...] [TEXT|-] [-file FILE]... [-name NAME] [-id ID]",
     .summary = "Sends a direct message",
     .help = "  USER[,...]  up to 8 others; your own id for notes to yourself\n"
             "  TEXT        the message; - reads it from stdin. Without it, dm prints the id of\n"
             "              the direct channel, for history and tail.\n"
+            "  -file FILE  attaches a file, and -name names it, as for send\n"
             "  -id ID      the client message id, as for send\n"
             "\n"
             "The same people always have the same channel. It is created on first use.\n"
@@ -392,6 +399,6 @@ const struct verb verb_dm = {
             "  raftogramctl tail \"$(raftogramctl dm bob)\"\n",
     .operands_min = 1,
     .operands_max = 2,
-    .options = OPTION_ID,
+    .options = OPTION_ID | OPTION_FILE | OPTION_NAME,
     .run = run_dm,
 };

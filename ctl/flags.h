@@ -39,6 +39,13 @@
 #define OPTION_MEMBERS (UINT64_C(1) << 30)
 #define OPTION_TOPIC (UINT64_C(1) << 31)
 #define OPTION_HISTORY (UINT64_C(1) << 32)
+#define OPTION_FILE (UINT64_C(1) << 33)
+#define OPTION_FORCE (UINT64_C(1) << 34)
+#define OPTION_CHANNEL (UINT64_C(1) << 35)
+#define OPTION_SINCE (UINT64_C(1) << 36)
+#define OPTION_BEFORE (UINT64_C(1) << 37)
+#define OPTION_PAGE (UINT64_C(1) << 38)
+#define OPTION_FILES (UINT64_C(1) << 39)
 
 /* Indexes of the table. */
 enum flag_id {
@@ -85,11 +92,18 @@ enum flag_id {
     FLAG_MEMBERS,
     FLAG_TOPIC,
     FLAG_HISTORY,
+    FLAG_FILE,
+    FLAG_FORCE,
+    FLAG_CHANNEL,
+    FLAG_SINCE,
+    FLAG_BEFORE,
+    FLAG_PAGE,
+    FLAG_FILES,
     FLAGS_COUNT,
 };
-/* An abbreviation that fits a flag before this one never means a later one, so that new flags do
- * not break scripts. */
-#define FLAGS_FIRST_LATE FLAG_INVITE
+/* An abbreviation that fits a flag before one of these never means a later one, so that new flags
+ * do not break scripts. */
+#define FLAGS_FIRST_LATE FLAG_INVITE, FLAG_FILE
 
 struct flag {
     const char *name;    /* without dashes */

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "complain.h"
+#include "progress.h"
 #include "text.h"
 #include "json/json.h"
 
@@ -190,19 +191,37 @@ static void add_member_change(struct table *table, const Raftogram__V1__StoredMe
     buf_finish(&text);
 }
 
-static void add_message(struct table *table, const Raftogram__V1__StoredMessage *message)
+static void add_text_and_files(struct table *table, const Raftogram__V1__StoredMessage *message,
+                               struct bytes text)
 {
-    char text[64];
-    format_time(message->timestamp_unix_ms, text, sizeof(text));
+    struct buf cell = {0};
+    /* Escaped on its own, because binary data would have the names escaped byte by byte too. */
+    text_append_printable(&cell, text);
+    for (size_t i = 0; i < message->n_files; i++) {
+        const Raftogram__V1__File *file = message->files[i];
+        char size[PROGRESS_SIZE_BYTES];
+        progress_size(file->size, size);
+        buf_printf(&cell, "%s[file %s: %s, %s]", cell.size == 0 ? "" : " ", file->file_id,
+                   file->name, size);
+    }
+    table_add(table, buf_bytes(&cell));
+    buf_finish(&cell);
+}
+
+void message_add_cells(struct table *table, const Raftogram__V1__StoredMessage *message,
+                       struct bytes text)
+{
+    char time[64];
+    format_time(message->timestamp_unix_ms, time, sizeof(time));
     table_add_number(table, message->sequence);
-    table_add_text(table, text);
+    table_add_text(table, time);
     if (message->kind == RAFTOGRAM__V1__MESSAGE_KIND__JOINED ||
         message->kind == RAFTOGRAM__V1__MESSAGE_KIND__LEFT) {
         add_member_change(table, message);
         return;
     }
     table_add_text(table, message->author_id);
-    table_add(table, (struct bytes){message->payload.data, message->payload.len});
+    add_text_and_files(table, message, text);
 }
 
 void message_output_print(struct message_output *output, Raftogram__V1__StoredMessage **messages,
@@ -212,7 +231,9 @@ void message_output_print(struct message_output *output, Raftogram__V1__StoredMe
         if (output->is_json) {
             output_json(&messages[i]->base, NULL);
         } else {
-            add_message(&output->table, messages[i]);
+            const ProtobufCBinaryData payload = messages[i]->payload;
+            message_add_cells(&output->table, messages[i],
+                              (struct bytes){payload.data, payload.len});
         }
     }
     if (!output->is_json) {

@@ -4,12 +4,15 @@
 #include "base/clock.h"
 
 #include <inttypes.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #define BAR_WIDTH 24
 #define DRAW_NS (100 * NS_PER_MS)
+
+static atomic_bool is_drawn;
 
 void progress_size(uint64_t bytes, char out[PROGRESS_SIZE_BYTES])
 {
@@ -45,6 +48,7 @@ void progress_show(struct progress *progress, uint64_t done_bytes)
         return;
     }
     progress->drawn_ns = now_ns;
+    atomic_store(&is_drawn, true);
     if (progress->total == 0) {
         fprintf(stderr, "\r\033[K%s", progress->what);
         fflush(stderr);
@@ -78,6 +82,13 @@ void progress_advance(struct progress *progress, uint64_t bytes)
 void progress_end(struct progress *progress)
 {
     if (progress->is_shown) {
+        progress_clear();
+    }
+}
+
+void progress_clear(void)
+{
+    if (atomic_exchange(&is_drawn, false)) {
         fputs("\r\033[K", stderr);
         fflush(stderr);
     }

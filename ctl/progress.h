@@ -22,6 +22,9 @@ void progress_advance(struct progress *progress, uint64_t bytes);
 /* Removes the bar. */
 void progress_end(struct progress *progress);
 
+/* Removes any bar until it is drawn again, so that other text gets a line of its own. */
+void progress_clear(void);
+
 /* Writes a number of bytes for people: "12.3 MiB". */
 #define PROGRESS_SIZE_BYTES 24
 void progress_size(uint64_t bytes, char out[PROGRESS_SIZE_BYTES]);

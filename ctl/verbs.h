@@ -44,6 +44,8 @@ extern const struct verb verb_send;
 extern const struct verb verb_dm;
 extern const struct verb verb_history;
 extern const struct verb verb_tail;
+extern const struct verb verb_search;
+extern const struct verb verb_file;
 extern const struct verb verb_get;
 extern const struct verb verb_put;
 extern const struct verb verb_del;

@@ -1,4 +1,5 @@
 /* channels, create, send, history. */
+#include "attachments.h"
 #include "base/random.h"
 #include "channel.h"
 #include "channel_watch.h"
@@ -250,13 +251,20 @@ static void print_sent(const Raftogram__V1__SendMessageRequest *request,
 }
 
 static void print_sent_json(const Raftogram__V1__SendMessageRequest *request,
-                            const Raftogram__V1__SendMessageResponse *response)
+                            const Raftogram__V1__SendMessageResponse *response,
+                            const struct attachments *attachments)
 {
     struct buf before = {0};
     buf_append_text(&before, "\"channelId\":");
     json_append_string(&before, bytes_of_text(request->channel_id));
     buf_append_text(&before, ",\"clientMessageId\":");
     json_append_string(&before, bytes_of_text(request->client_message_id));
+    /* The files of a repeat are not attached. */
+    for (size_t i = 0; i < attachments->count && !response->deduplicated; i++) {
+        buf_append_text(&before, i == 0 ? ",\"files\":[" : ",");
+        json_encode(&attachments->files[i]->base, JSON_NAMES_CAMEL, &before);
+        buf_append_text(&before, i + 1 == attachments->count ? "]" : "");
+    }
     buf_append_byte(&before, ',');
     output_json(&response->base, buf_text(&before));
     buf_finish(&before);
@@ -269,8 +277,8 @@ static const char *author_of(const struct arguments *arguments)
     return arguments->author == NULL && !is_known ? getenv(AUTHOR_VARIABLE) : arguments->author;
 }
 
-static int send_message(struct cluster *cluster, const struct arguments *arguments,
-                        struct bytes payload)
+static int send_uploaded(struct cluster *cluster, const struct arguments *arguments,
+                         struct bytes payload, struct attachments *attachments)
 {
     Raftogram__V1__SendMessageRequest request = RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;
     Raftogram__V1__SendMessageResponse *response;
@@ -280,6 +288,8 @@ static int send_message(struct cluster *cluster, const struct arguments *argumen
     request.author_id = field_of_text(author_of(arguments));
     request.client_message_id = arguments->id == NULL ? id : field_of_text(arguments->id);
     request.payload = field_of_bytes(payload);
+    request.n_file_ids = attachments->count;
+    request.file_ids = attachments->ids;
     const struct cluster_call call = {
         /* The message id makes it idempotent. An empty id turns deduplication off. */
         .kind = request.client_message_id[0] == '\0' ? CALL_ONCE : CALL_REPEATABLE,
@@ -297,12 +307,24 @@ static int send_message(struct cluster *cluster, const struct arguments *argumen
         return code;
     }
     if (arguments->is_json) {
-        print_sent_json(&request, response);
+        print_sent_json(&request, response, attachments);
     } else {
         print_sent(&request, response);
     }
     raftogram__v1__send_message_response__free_unpacked(response, NULL);
     return EXIT_DONE;
+}
+
+static int send_message(struct cluster *cluster, const struct arguments *arguments,
+                        struct bytes payload)
+{
+    struct attachments attachments;
+    int code = attachments_upload(cluster, arguments, &attachments);
+    if (code == 0) {
+        code = send_uploaded(cluster, arguments, payload, &attachments);
+    }
+    attachments_finish(&attachments);
+    return code;
 }
 
 static int run_send_lines(struct cluster *cluster, const struct arguments *arguments)
@@ -321,15 +343,19 @@ static int run_send_lines(struct cluster *cluster, const struct arguments *argum
 
 static int run_send(struct cluster *cluster, const struct arguments *arguments)
 {
+    int code = attachments_check(arguments);
+    if (code != 0) {
+        return code;
+    }
     if ((arguments->options & OPTION_LINES) != 0) {
         return run_send_lines(cluster, arguments);
     }
-    if (arguments->operand_count < 2) {
-        complain("send wants %s; see raftogramctl send -h", verb_send.synopsis);
+    if (arguments->operand_count < 2 && arguments->file_count == 0) {
+        complain("send wants CHANNEL TEXT, or -lines or -file; see raftogramctl send -h");
         return EXIT_USAGE;
     }
-    const char *text = arguments->operands[1];
-    if (text[0] == '\0' && arguments->id == NULL) {
+    const char *text = arguments->operand_count < 2 ? "" : arguments->operands[1];
+    if (text[0] == '\0' && arguments->id == NULL && arguments->file_count == 0) {
         complain("the text is empty; to send an empty message, give -id");
         return EXIT_USAGE;
     }
@@ -337,7 +363,7 @@ static int run_send(struct cluster *cluster, const struct arguments *arguments)
         return send_message(cluster, arguments, bytes_of_text(text));
     }
     struct buf payload;
-    int code = input_read(cluster, &payload, "a message");
+    code = input_read(cluster, &payload, "a message");
     /* Without an id, empty input is most likely from a failed command before the pipe. */
     if (code == 0 && payload.size == 0 && arguments->id == NULL) {
         complain("stdin is empty: nothing was sent; to send an empty message, give -id");
@@ -352,7 +378,7 @@ static int run_send(struct cluster *cluster, const struct arguments *arguments)
 
 const struct verb verb_send = {
     .name = "send",
-    .synopsis = "CHANNEL TEXT|-|-lines [-author A] [-id ID]",
+    .synopsis = "CHANNEL [TEXT|-|-lines] [-file FILE]... [-name NAME] [-author A] [-id ID]",
     .summary = "Sends a message, or many",
     .help =
         "  TEXT        the message; - reads it from stdin, byte for byte. Empty stdin is\n"
@@ -364,6 +390,9 @@ const struct verb verb_send = {
         "              the same input with the same -id again, and no line is stored twice.\n"
         "              -timeout is the limit for each batch. CRLF, a byte order mark and UTF-16\n"
         "              are converted.\n"
+        "  -file FILE  attaches a file, up to 10 times; TEXT is then optional. - reads it from\n"
+        "              stdin. During an upload, -timeout limits the time without progress.\n"
+        "  -name NAME  the name of the file from stdin, or another name for the only file\n"
         "  -author A   the author (default: $USER; with a token or a certificate, who it names)\n"
         "  -id ID      the client message id (default: random). A channel stores each id once, so\n"
         "              that a repeated send with the same id is not a second message.\n"
@@ -373,12 +402,15 @@ const struct verb verb_send = {
         "\n"
         "Examples:\n"
         "  raftogramctl send general \"Hello\" -author alice\n"
+        "  raftogramctl send general \"The numbers\" -file q3.pdf -file chart.png\n"
+        "  dmesg | raftogramctl send ops -file - -name dmesg.txt\n"
         "  raftogramctl send alerts - < report.bin\n"
         "  raftogramctl send general -- \"-5 degrees\"\n"
         "  tail -f app.log | raftogramctl send logs -lines\n",
     .operands_min = 1,
     .operands_max = 2,
-    .options = OPTION_AUTHOR | OPTION_ID | OPTION_LINES,
+    .options = OPTION_AUTHOR | OPTION_ID | OPTION_LINES | OPTION_FILE | OPTION_NAME,
+    .exclusive = {OPTION_LINES | OPTION_FILE},
     .is_of_channel = true,
     .first_operand = "channel",
     .run = run_send,

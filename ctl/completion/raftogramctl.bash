@@ -153,6 +153,10 @@ _raftogramctl() {
         broken=${current%"${current##*[:=]}"}
     fi
     COMPREPLY=()
+    if [[ $value == FILE || $value == DIR ]]; then
+        compopt -o default 2>/dev/null
+        return 0
+    fi
     while IFS= read -r choice; do
         if [[ -n $choice && $choice == "$current"* ]]; then
             COMPREPLY+=("$(printf '%q' "${choice#"$broken"}")")

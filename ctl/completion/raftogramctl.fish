@@ -47,6 +47,8 @@ function __raftogramctl_values -a kind current
     switch $kind
         case '*|*'
             string split '|' -- $kind
+        case FILE DIR
+            __fish_complete_path "$current"
         case verb
             for row in (__raftogramctl_verb_rows)
                 set -l columns (string split -m 2 ' ' -- $row)

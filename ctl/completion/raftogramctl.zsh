@@ -135,6 +135,10 @@ _raftogramctl() {
     local verb operands address value choice
     local -a names lines
     _raftogramctl_parse
+    if [[ $value == FILE || $value == DIR ]]; then
+        _files
+        return
+    fi
     while IFS= read -r choice; do
         names+=("${choice%%$'\t'*}")
         lines+=("${choice/$'\t'/  -- }")

@@ -116,7 +116,7 @@ const rows = (command) => command.lines.map((line) => line.trim().split(/ {2,}/)
 describe('wrong usage is exit code 2 and says what is wrong', () => {
   const cases = [
     [['nope'], /unknown verb nope/],
-    [['send'], /send wants CHANNEL TEXT/],
+    [['send'], /send wants CHANNEL \[TEXT/],
     [['send', 'general'], /send wants CHANNEL TEXT/],
     [['get', 'a', 'b'], /unexpected argument b/],
     [['get', 'a', 'b', 'c', 'd', 'e'], /unexpected argument b/],
@@ -177,7 +177,7 @@ describe('wrong usage is exit code 2 and says what is wrong', () => {
 });
 
 describe('help teaches', () => {
-  const verbs = ['status', 'channels', 'channel', 'create', 'send', 'dm', 'history', 'tail', 'get', 'put', 'del', 'keys', 'transfer-leader', 'member', 'backup', 'verify', 'compact', 'login', 'logout', 'whoami', 'user', 'invite', 'token', 'init', 'completion', 'version', 'help'];
+  const verbs = ['status', 'channels', 'channel', 'create', 'send', 'dm', 'history', 'tail', 'search', 'file', 'get', 'put', 'del', 'keys', 'transfer-leader', 'member', 'backup', 'verify', 'compact', 'login', 'logout', 'whoami', 'user', 'invite', 'token', 'init', 'completion', 'version', 'help'];
   test('the overview names every verb and the exit codes', async () => {
     for (const args of [['-h'], ['--help'], ['help']]) {
       const { text } = await succeed(args);
@@ -823,6 +823,9 @@ describe('each verb against a cluster', () => {
       const address = shell === 'bash' ? leader.grpc.split(/(:)/) : [leader.grpc];
       await expect(['-addr', ...address, 'tail', 'gen'], ['general']);
       await expect(['transfer-leader', ''], ['node1', 'node2', 'node3']);
+      await expect(['search', '-channel', 'gen'], ['general']);
+      await expect(['file', ''], ['get', 'info']);
+      if (shell === 'fish') await expect(['send', 'general', '-file', CTL], [CTL]);
       await expect(['k'], ['keys']);
       await expect(['v'], ['verify', 'version']);
       await expect(['completion', ''], ['bash', 'zsh', 'fish']);
