@@ -164,3 +164,27 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors"
           description: Raise LimitNOFILE in the unit.
+
+      - alert: RaftogramFileQuotaNearlyUsed
+        expr: max by (job) (raftogram_files_bytes / (raftogram_files_quota_bytes > 0)) > 0.9
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.job }}: files use {{ $value | humanizePercentage }} of their quota"
+          description: Uploads fail when it is used up. Raise files.quota on all nodes, or remove messages with files.
+
+      - alert: RaftogramSearchBehind
+        expr: raftogram_search_lag_messages > 10000 unless deriv(raftogram_search_lag_messages[10m]) < 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }}: the search index is {{ $value | humanize }} messages behind, and not catching up"
+          description: Searches on this node miss those messages. Indexing has a low priority, so check the CPU and the disk.
+
+      - alert: RaftogramSearchPaused
+        expr: raftogram_search_paused == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has stopped indexing for search"
+          description: Its disk is nearly full, or the index has an error. The node's log says which.

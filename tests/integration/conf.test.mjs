@@ -55,19 +55,42 @@ test('Prometheus takes the alert rules', has('promtool'), () => {
   assert.equal(status, 0, stdout + stderr);
 });
 
-test('an alert fires when nodes hold different contents', has('promtool'), () => {
+// `series` maps each series to its values, one a minute.
+function testAlerts(series, expectations) {
   const folder = mkdtempSync(join(tmpdir(), 'raftogram-alert-'));
   const path = join(folder, 'test.yml');
-  const alert = { exp_labels: { severity: 'page', instance: 'node2:8080' }, exp_annotations: {
-    summary: 'node2:8080 and another node hold different contents',
-    description: 'Run `raftogramctl verify`, save a backup from each node, and empty the one that differs from the others.\n' } };
   writeFileSync(path, JSON.stringify({ rule_files: [join(CONF, 'prometheus-alerts.yml')], evaluation_interval: '1m', tests: [{ interval: '1m',
-    input_series: [{ series: 'raftogram_state_differs{instance="node2:8080"}', values: '0 1 1' }],
-    alert_rule_test: [{ eval_time: '0m', alertname: 'RaftogramStateDiffers', exp_alerts: [] },
-      { eval_time: '1m', alertname: 'RaftogramStateDiffers', exp_alerts: [alert] }] }] }));
+    input_series: Object.entries(series).map(([name, values]) => ({ series: name, values })), ...expectations }] }));
   const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', path], { encoding: 'utf8' });
   rmSync(folder, { recursive: true });
   assert.equal(status, 0, stdout + stderr);
+}
+
+test('an alert fires when nodes hold different contents', has('promtool'), () => {
+  const alert = { exp_labels: { severity: 'page', instance: 'node2:8080' }, exp_annotations: {
+    summary: 'node2:8080 and another node hold different contents',
+    description: 'Run `raftogramctl verify`, save a backup from each node, and empty the one that differs from the others.\n' } };
+  testAlerts({ 'raftogram_state_differs{instance="node2:8080"}': '0 1 1' }, {
+    alert_rule_test: [{ eval_time: '0m', alertname: 'RaftogramStateDiffers', exp_alerts: [] },
+      { eval_time: '1m', alertname: 'RaftogramStateDiffers', exp_alerts: [alert] }] });
+});
+
+test('alerts fire for a nearly used quota and a stuck index, but not for files that are off or a rebuild', has('promtool'), () => {
+  const firing = ['alertname="RaftogramFileQuotaNearlyUsed",job="full"', 'alertname="RaftogramSearchBehind",job="stuck"',
+    'alertname="RaftogramSearchPaused",job="stuck"'];
+  testAlerts({
+    'raftogram_files_bytes{job="full"}': '95x20',
+    'raftogram_files_quota_bytes{job="full"}': '100x20',
+    'raftogram_files_bytes{job="half"}': '50x20',
+    'raftogram_files_quota_bytes{job="half"}': '100x20',
+    'raftogram_files_bytes{job="off"}': '95x20',
+    'raftogram_files_quota_bytes{job="off"}': '0x20',
+    'raftogram_search_lag_messages{job="stuck"}': '20000x20',
+    'raftogram_search_paused{job="stuck"}': '1x20',
+    'raftogram_search_lag_messages{job="rebuilding"}': '90000000-2000000x20',
+    'raftogram_search_paused{job="rebuilding"}': '0x20',
+  }, { promql_expr_test: [{ expr: 'sum by (alertname, job) (ALERTS{alertstate="firing"})', eval_time: '20m',
+    exp_samples: firing.map((labels) => ({ labels: `{${labels}}`, value: 1 })) }] });
 });
 
 test('Prometheus takes every query of the dashboard', has('promtool'), () => {
