@@ -20,8 +20,7 @@
 #define CHECKED_BYTES (PAGE_BYTES - 8)
 #define BUSY_TIMEOUT_MS 1000
 
-static const char *const file_names[] = {"index.db", "index.db-wal", "index.db-shm",
-                                         "index.db-journal"};
+static const char *const file_names[] = {"index.db", "index.db-wal", "index.db-journal"};
 #define FILE_COUNT (sizeof(file_names) / sizeof(file_names[0]))
 
 /* ---- checksums ---- */
@@ -78,7 +77,8 @@ static void register_vfs(void)
 {
     /* The statistics put one lock around every allocation of every connection. */
     (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
-    plain_vfs = sqlite3_vfs_find(NULL);
+    /* This one maps no file: the log's index is on the heap, so a bad disk raises no SIGBUS. */
+    plain_vfs = sqlite3_vfs_find("unix-excl");
     if (plain_vfs != NULL) {
         checked_vfs = *plain_vfs;
         checked_vfs.zName = VFS_NAME;

@@ -162,7 +162,8 @@ static bool index_some(struct search *search)
 {
     struct indexer *indexer = &search->indexer;
     int read_error = channels_refresh(&search->channels);
-    bool may_index = check_space(search) && now() >= indexer->retry_ns;
+    bool has_space = check_space(search);
+    bool may_index = has_space && now() >= indexer->retry_ns;
     uint64_t count = 0;
     bool has_more = false;
     int rc = may_index && indexer->writer == NULL ? create(search) : 0;
@@ -176,7 +177,14 @@ static bool index_some(struct search *search)
         fail(search, rc);
     }
     atomic_fetch_add(&search->indexed_count, count);
-    atomic_store(&search->is_paused, !may_index || read_error != 0);
+    bool is_paused = !may_index || read_error != 0;
+    if (!atomic_exchange(&search->is_paused, is_paused) && is_paused) {
+        log_warn("search", "indexing is paused: searches miss new messages",
+                 LOG_STR("event", "search_paused"),
+                 LOG_STR("reason", read_error != 0 ? error_text(read_error)
+                                   : has_space     ? "the index has failed repeatedly"
+                                                   : "the volume is almost full"));
+    }
     atomic_store(&search->index_bytes, database_bytes(search->dir));
     return may_index && read_error == 0 && (rc != 0 || has_more || !indexer->reclaim.is_idle);
 }

@@ -1,0 +1,265 @@
+/* The index's budget, lag, size and recovery. */
+#include "search_fixture.h"
+
+#include "search/database.h"
+
+#include <sys/stat.h>
+
+static void send_copies(struct searching *s, const char *channel, const char *text, size_t count)
+{
+    uint64_t index = next_index(&s->chat);
+    chat_apply_begin(s->chat.chat);
+    for (size_t i = 0; i < count; i++) {
+        struct command command = send_command(channel, "", text);
+        struct command_result result;
+        command.timestamp_ms = (int64_t)(index + i);
+        assert_int_equal(try_apply_at(&s->chat, index + i, &command, &result), 0);
+    }
+    chat_apply_end(s->chat.chat);
+}
+
+/* With the public channel "a", and "x", which the reader may not read. */
+static void open_with_channels(struct searching *s, uint32_t shard_documents)
+{
+    searching_open(s, shard_documents);
+    const char *ids[] = {"a", "x"};
+    for (size_t i = 0; i < 2; i++) {
+        struct command command = create_command(ids[i], "");
+        command.timestamp_ms = 1;
+        apply(&s->chat, command);
+    }
+}
+
+static bool is_partial_now(struct searching *s, const char *query)
+{
+    struct search_request request = request_for(s, query);
+    struct search_result result;
+    request.wait_until_ns = 0;
+    assert_int_equal(search_find(s->search, &request, &result), 0);
+    bool is_partial = result.is_partial;
+    search_result_finish(&result);
+    return is_partial;
+}
+
+static void test_the_budget_ends_a_search_and_its_token_goes_on(void **state)
+{
+    struct searching s;
+    open_with_channels(&s, 0);
+    send_copies(&s, "a", "green tea", 1);
+    send_copies(&s, "a", "tea green", SEARCH_READS_MAX + 1);
+    struct search_request request = request_for(&s, "\"green tea\"");
+    struct search_result first;
+    struct search_result second;
+    assert_int_equal(search_find(s.search, &request, &first), 0);
+    assert_true(first.is_partial && first.has_more && first.count == 0);
+    request.after = &first.end;
+    assert_int_equal(search_find(s.search, &request, &second), 0);
+    assert_true(!second.is_partial && !second.has_more && second.count == 1);
+    search_result_finish(&first);
+    search_result_finish(&second);
+
+    request.deadline_ns = 0;
+    assert_int_equal(search_find(s.search, &request, &first), ERR_TIMEOUT);
+    search_result_finish(&first);
+    searching_close(&s);
+}
+
+static void test_unreadable_messages_use_no_budget(void **state)
+{
+    struct searching s;
+    open_with_channels(&s, 0);
+    send_copies(&s, "a", "tea", 1);
+    send_copies(&s, "x", "tea", SEARCH_READS_MAX + 1);
+    send_copies(&s, "a", "tea", 1);
+    assert_int_equal(count_hits(&s, "tea"), 2);
+    AWAIT(metric_of(&s, "lag_messages") == 0);
+    assert_int_equal(count_hits(&s, "tea"), 2);
+    searching_close(&s);
+}
+
+static void test_a_page_of_long_messages_is_cut(void **state)
+{
+    static char text[PAGE_BYTES_MAX / 5];
+    memset(text, ' ', sizeof(text) - 1);
+    text[0] = 'w';
+    struct searching s;
+    open_with_channels(&s, 0);
+    send_copies(&s, "a", text, 3);
+    const struct search_request request = request_for(&s, "w");
+    struct search_result result;
+    assert_int_equal(search_find(s.search, &request, &result), 0);
+    assert_true(result.has_more && !result.is_partial);
+    assert_int_equal(result.count, 2);
+    assert_int_equal(result.end.sequence, 2);
+    search_result_finish(&result);
+    searching_close(&s);
+}
+
+static void test_the_index_yields_its_space_and_only_readable_lag_counts(void **state)
+{
+    struct searching s;
+    open_with_channels(&s, 0);
+    send_copies(&s, "a", "tea", 1);
+    assert_int_equal(count_hits(&s, "tea"), 1);
+    stop_search(&s);
+    s.spare_bytes = SEARCH_PAUSE_BYTES - 1;
+    start_search(&s);
+    send_copies(&s, "x", "tea", 1);
+    assert_int_equal(count_hits(&s, "tea"), 1);
+    send_copies(&s, "a", "tea", 1);
+    assert_true(is_partial_now(&s, "tea"));
+    assert_int_equal(metric_of(&s, "lag_messages"), 2);
+
+    stop_search(&s);
+    s.spare_bytes = SEARCH_DISCARD_BYTES - 1;
+    start_search(&s);
+    AWAIT(metric_of(&s, "paused") == 1);
+    assert_int_equal(database_bytes(s.dir), 0);
+    assert_true(is_partial_now(&s, "tea"));
+    s.spare_bytes = 2 * (uint64_t)SEARCH_PAUSE_BYTES;
+    assert_int_equal(count_hits(&s, "tea"), 2);
+    searching_close(&s);
+}
+
+static int64_t count_documents(struct searching *s)
+{
+    sqlite3 *database;
+    sqlite3_stmt *sum = NULL;
+    assert_int_equal(database_open(s->dir, false, &database), 0);
+    assert_int_equal(database_prepare(database, &sum, "SELECT sum(documents) FROM shards"), 0);
+    assert_int_equal(database_step(sum), 0);
+    int64_t count = sqlite3_column_int64(sum, 0);
+    sqlite3_finalize(sum);
+    sqlite3_close(database);
+    return count;
+}
+
+static void test_trimmed_messages_leave_the_index(void **state)
+{
+    struct searching s;
+    open_with_channels(&s, 200);
+    struct command command = create_command("busy", "");
+    command.timestamp_ms = 1;
+    command.has_retention = true;
+    command.retention.max_messages = 100;
+    apply(&s.chat, command);
+    for (int round = 0; round < 30; round++) {
+        send_copies(&s, "a", "kept", 1);
+        send_copies(&s, "busy", "passing", 100);
+        assert_int_equal(count_hits(&s, "passing"), 100);
+    }
+    AWAIT(count_documents(&s) < 700);
+    assert_int_equal(count_hits(&s, "kept"), 30);
+    assert_int_equal(metric_of(&s, "rebuilds_total"), 0);
+    searching_close(&s);
+}
+
+static void test_a_restart_goes_on_where_the_index_was(void **state)
+{
+    struct searching s;
+    open_with_channels(&s, 0);
+    send_copies(&s, "a", "tea", 10);
+    assert_int_equal(count_hits(&s, "tea"), 10);
+    stop_search(&s);
+    send_copies(&s, "a", "tea", 1);
+    start_search(&s);
+    assert_int_equal(count_hits(&s, "tea"), 11);
+    assert_int_equal(count_documents(&s), 11);
+    assert_int_equal(metric_of(&s, "rebuilds_total"), 0);
+    searching_close(&s);
+}
+
+static void test_an_index_ahead_of_the_store_steps_back(void **state)
+{
+    struct searching s;
+    open_with_channels(&s, 0);
+    flush(&s.chat);
+    send_copies(&s, "a", "lost", 3);
+    assert_int_equal(count_hits(&s, "lost"), 3);
+    stop_search(&s);
+    fixture_restart(&s.chat);
+    start_search(&s);
+    send_copies(&s, "a", "other", 3);
+    assert_int_equal(count_hits(&s, "other"), 3);
+    assert_int_equal(count_hits(&s, "lost"), 0);
+    searching_close(&s);
+}
+
+static void test_the_index_of_another_cluster_is_rebuilt(void **state)
+{
+    static const uint8_t cluster_id[CLUSTER_ID_BYTES] = {7};
+    struct searching s;
+    open_with_channels(&s, 0);
+    chat_apply_begin(s.chat.chat);
+    assert_int_equal(chat_apply_config(s.chat.chat, 3, 1, (struct bytes){0}, cluster_id), 0);
+    chat_apply_end(s.chat.chat);
+    send_copies(&s, "a", "theirs", 1);
+    assert_int_equal(count_hits(&s, "theirs"), 1);
+    stop_search(&s);
+    close_chat(&s.chat);
+    fixture_open(&s.chat);
+    apply(&s.chat, create_command("a", ""));
+    send_copies(&s, "a", "ours", 1);
+    start_search(&s);
+    assert_int_equal(count_hits(&s, "ours"), 1);
+    searching_close(&s);
+}
+
+static void test_no_damaged_page_loses_a_hit(void **state)
+{
+    struct searching s;
+    char path[PATH_MAX + 16];
+    struct stat file = {.st_size = 1};
+    uint64_t rebuilds = 0;
+    open_with_channels(&s, 0);
+    send_copies(&s, "a", "tea", 900);
+    snprintf(path, sizeof(path), "%s/index.db", s.dir);
+    for (off_t page = 0; page < file.st_size; page += 4096) {
+        assert_int_equal(search_erase(s.search), 0);
+        assert_int_equal(count_hits(&s, "tea"), 900);
+        stop_search(&s);
+        int fd = open(path, O_WRONLY);
+        assert_int_equal(fstat(fd, &file), 0);
+        assert_int_equal(pwrite(fd, "damage", 6, page + 4070), 6);
+        close(fd);
+        start_search(&s);
+        assert_int_equal(count_hits(&s, "tea"), 900);
+        rebuilds += metric_of(&s, "rebuilds_total");
+    }
+    assert_true(rebuilds >= 5);
+    searching_close(&s);
+}
+
+static void test_an_error_of_the_store_does_not_discard_the_index(void **state)
+{
+    struct searching s;
+    open_with_channels(&s, 0);
+    send_copies(&s, "a", "tea", 1);
+    assert_int_equal(count_hits(&s, "tea"), 1);
+    store_memory_fail_reads(s.chat.store, ERR_IO);
+    const struct search_request request = request_for(&s, "tea");
+    struct search_result result;
+    assert_int_equal(search_find(s.search, &request, &result), ERR_IO);
+    search_result_finish(&result);
+    store_memory_fail_reads(s.chat.store, 0);
+    assert_int_equal(count_hits(&s, "tea"), 1);
+    assert_int_equal(metric_of(&s, "rebuilds_total"), 0);
+    searching_close(&s);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_budget_ends_a_search_and_its_token_goes_on),
+        cmocka_unit_test(test_unreadable_messages_use_no_budget),
+        cmocka_unit_test(test_a_page_of_long_messages_is_cut),
+        cmocka_unit_test(test_the_index_yields_its_space_and_only_readable_lag_counts),
+        cmocka_unit_test(test_trimmed_messages_leave_the_index),
+        cmocka_unit_test(test_a_restart_goes_on_where_the_index_was),
+        cmocka_unit_test(test_an_index_ahead_of_the_store_steps_back),
+        cmocka_unit_test(test_the_index_of_another_cluster_is_rebuilt),
+        cmocka_unit_test(test_no_damaged_page_loses_a_hit),
+        cmocka_unit_test(test_an_error_of_the_store_does_not_discard_the_index),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
