@@ -10,7 +10,6 @@ import secrets
 import statistics
 import time
 from collections.abc import AsyncIterator, Callable
-from typing import TypeVar
 
 import account_clients
 import clusters
@@ -18,6 +17,7 @@ import foreign
 from account_clients import Flood, connect
 from clusters import Failure
 from connection_clients import Result
+from goals import SETTLE_SECONDS, alternating, run_rows
 
 ACCOUNTS = 100_000
 QUICK_ACCOUNTS = 2000
@@ -30,15 +30,12 @@ FLOOD_IN_FLIGHT = (1, 16)
 FLOOD_SECONDS_FACTOR = 3  # of --seconds: a p99 needs many sends
 FLOOD_WARMUP_SECONDS = 0.3
 PAGE = 20  # users; so many match with FEW_ACCOUNTS too
-SETTLE_SECONDS = 3  # until the stores have written the new accounts
 # The method, the request, how often it is timed in a round, and the users in its response.
 CALLS: dict[str, tuple[str, Result, int, int]] = {
     "login": ("Accounts/Login", {"userId": "ann", "password": PASSWORD}, 20, 0),
     "list": ("Accounts/ListUsers", {"limit": PAGE}, 400, PAGE),
     "prefix": ("Accounts/ListUsers", {"limit": PAGE, "prefix": account_clients.FIRST_NAMES[0]}, 400, PAGE),
 }
-
-Item = TypeVar("Item")
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -51,10 +48,6 @@ def check_arguments(parser: argparse.ArgumentParser, arguments: argparse.Namespa
         arguments.accounts = QUICK_ACCOUNTS if arguments.quick else ACCOUNTS
     if not FEW_ACCOUNTS <= arguments.accounts <= 10_000_000:
         parser.error(f"--accounts: must be from {FEW_ACCOUNTS} to 10000000")
-
-
-def alternating(pair: tuple[Item, Item], number: int) -> tuple[Item, Item]:
-    return (pair[1], pair[0]) if number % 2 else pair
 
 
 class Team:
@@ -178,17 +171,9 @@ class Section:
                     for _ in range(self.arguments.rounds)]
 
     def run(self, say: Callable[[str], None]) -> Result:
-        """A row that fails has no rounds, and does not stop the others."""
-        document: Result = {"accounts": self.arguments.accounts, "rows": {}, "failures": []}
-        for row, measure in (("token", self.token), ("flood", self.flood), ("scale", self.scale)):
-            begin = time.monotonic()
-            try:
-                if row != "scale" and foreign.program() is None:
-                    say(f"accounts: {row} needs h2load (Debian: nghttp2-client); left out")
-                    continue
-                document["rows"][row] = asyncio.run(measure())
-                say(f"accounts: {row} ({time.monotonic() - begin:.1f} s)")
-            except (Failure, OSError) as failure:
-                document["failures"].append(f"accounts: {row}: {failure}")
-                say(document["failures"][-1])
-        return document
+        rows = {"token": lambda: asyncio.run(self.token()), "flood": lambda: asyncio.run(self.flood())}
+        if foreign.program() is None:
+            say("accounts: token and flood need h2load (Debian: nghttp2-client); left out")
+            rows = {}
+        rows["scale"] = lambda: asyncio.run(self.scale())
+        return {"accounts": self.arguments.accounts, **run_rows("accounts", rows, say)}

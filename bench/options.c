@@ -5,10 +5,13 @@
 #include "base/errors.h"
 #include "bench/operation.h"
 
+#include <fcntl.h>
 #include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #define DEADLINE_MS_MAX 60000
 #define SECONDS_MAX 3600
@@ -47,6 +50,7 @@ const char usage_text[] =
     "                   WebSocket: 1 for each in flight, 64 at most)\n"
     "  -channel ID      channel, stream or key (bench)\n"
     "  -size N          payload bytes (100)      -no-ids          no client message ids\n"
+    "  -text-file FILE  the payloads of send, send-batch and publish are consecutive parts of it\n"
     "  -forward         ask followers to forward -subscribers N   (200)\n"
     "  -publish ADDRESS where fan-out's messages go in\n"
     "  -since NS        first-write: the monotonic clock when the cluster was started\n";
@@ -64,6 +68,7 @@ enum flag {
     FLAG_CONNECTIONS,
     FLAG_CHANNEL,
     FLAG_SIZE,
+    FLAG_TEXT_FILE,
     FLAG_NO_IDS,
     FLAG_FORWARD,
     FLAG_SUBSCRIBERS,
@@ -86,6 +91,7 @@ static const struct option flags[] = {
     {"connections", required_argument, NULL, FLAG_CONNECTIONS},
     {"channel", required_argument, NULL, FLAG_CHANNEL},
     {"size", required_argument, NULL, FLAG_SIZE},
+    {"text-file", required_argument, NULL, FLAG_TEXT_FILE},
     {"no-ids", no_argument, NULL, FLAG_NO_IDS},
     {"forward", no_argument, NULL, FLAG_FORWARD},
     {"subscribers", required_argument, NULL, FLAG_SUBSCRIBERS},
@@ -133,6 +139,24 @@ static int read_addresses(char *text, struct options *out)
     return 0;
 }
 
+static int read_text(const char *path, struct options *out)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    off_t size = fd < 0 ? 0 : lseek(fd, 0, SEEK_END);
+    void *text = size <= 0 ? MAP_FAILED
+                           : mmap(NULL, (size_t)size, PROT_READ, MAP_PRIVATE | MAP_POPULATE, fd, 0);
+    if (fd >= 0) {
+        close(fd);
+    }
+    if (text == MAP_FAILED) {
+        fprintf(stderr, "raftogram-bench: %s is empty, or cannot be read\n", path);
+        return ERR_INVALID;
+    }
+    out->text = text;
+    out->text_bytes = (size_t)size;
+    return 0;
+}
+
 static int read_flag(int flag, char *value, struct options *out)
 {
     switch (flag) {
@@ -162,6 +186,8 @@ static int read_flag(int flag, char *value, struct options *out)
         return strlen(value) < CHANNEL_BYTES_MAX ? 0 : ERR_INVALID;
     case FLAG_SIZE:
         return read_whole(value, MARKER_BYTES, PAYLOAD_BYTES_MAX, &out->payload_bytes);
+    case FLAG_TEXT_FILE:
+        return read_text(value, out);
     case FLAG_NO_IDS:
         out->is_without_ids = true;
         return 0;
@@ -204,6 +230,12 @@ int options_parse(int argc, char **argv, struct options *out)
     }
     if (options.work == NULL || options.address_count == 0) {
         fputs(usage_text, stderr);
+        return ERR_INVALID;
+    }
+    if (options.text != NULL &&
+        (options.text_bytes < options.payload_bytes || options.publish_address != NULL)) {
+        fputs("raftogram-bench: -text-file needs at least -size bytes, and is not for fan-out\n",
+              stderr);
         return ERR_INVALID;
     }
     if (options.in_flight == 0) {

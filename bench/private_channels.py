@@ -19,10 +19,10 @@ from collections.abc import AsyncIterator, Callable
 
 import clusters
 import private_clients
-from accounts import SETTLE_SECONDS, alternating
 from clusters import Failure
 from connection_clients import Result
 from connection_servers import PING_SECONDS, SPARE_CONNECTIONS
+from goals import SETTLE_SECONDS, alternating, run_rows
 from private_clients import Socket, for_each, in_time
 
 ROWS = ("members", "list", "watchers")
@@ -350,19 +350,9 @@ class Section:
                     for _ in range(self.arguments.rounds)]
 
     def run(self, say: Callable[[str], None]) -> Result:
-        """A row that fails has no rounds, and does not stop the others."""
-        document: Result = {"channels": self.arguments.private_channels, "watchers": self.arguments.watchers,
-                            "rows": {}, "failures": []}
         files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
         resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
-        for row, measure in zip(ROWS, (self.members, self.lists, self.watchers), strict=True):
-            if row not in self.arguments.private_rows:
-                continue
-            begin = time.monotonic()
-            try:
-                document["rows"][row] = asyncio.run(measure())
-                say(f"private: {row} ({time.monotonic() - begin:.1f} s)")
-            except (Failure, OSError) as failure:
-                document["failures"].append(f"private: {row}: {failure}")
-                say(document["failures"][-1])
-        return document
+        rows = {"members": lambda: asyncio.run(self.members()), "list": lambda: asyncio.run(self.lists()),
+                "watchers": lambda: asyncio.run(self.watchers())}
+        return {"channels": self.arguments.private_channels, "watchers": self.arguments.watchers,
+                **run_rows("private", {row: rows[row] for row in ROWS if row in self.arguments.private_rows}, say)}

@@ -39,12 +39,12 @@ class Signer:
         body = base64.b64encode(ED25519_PUBLIC_DER_PREFIX + public.raw).decode()
         (keys_dir / "bench.pem").write_text(f"-----BEGIN PUBLIC KEY-----\n{body}\n-----END PUBLIC KEY-----\n")
 
-    def token(self, subject: str) -> str:
+    def token(self, subject: str, role: str = "member") -> str:
         def encode(data: bytes) -> bytes:
             return base64.urlsafe_b64encode(data).rstrip(b"=")
 
         parts = [{"alg": "EdDSA", "kid": "bench"},
-                 {"sub": subject, "roles": ["member"], "aud": "raftogram", "exp": int(time.time()) + 3600}]
+                 {"sub": subject, "roles": [role], "aud": "raftogram", "exp": int(time.time()) + 3600}]
         text = b".".join(encode(json.dumps(part).encode()) for part in parts)
         signature = ctypes.create_string_buffer(64)
         context = ctypes.c_void_p(self.library.EVP_MD_CTX_new())

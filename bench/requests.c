@@ -26,7 +26,7 @@ void request_append(struct buf *out, const ProtobufCMessage *message)
     protobuf_c_message_pack(message, room);
 }
 
-/* The messages of one operation. They share their payload. */
+/* The messages of one operation. Without -text-file they share their payload. */
 struct batch {
     Raftogram__V1__SendMessageRequest messages[MESSAGES_PER_OPERATION_MAX];
     Raftogram__V1__SendMessageRequest *list[MESSAGES_PER_OPERATION_MAX];
@@ -45,8 +45,12 @@ static void fill(struct batch *batch, const struct options *options, const struc
         message->author_id = unconst("bench");
         message->payload.data = (uint8_t *)batch->payload;
         message->payload.len = options->payload_bytes;
+        uint64_t number = operation->number * options->messages_per_operation + i;
+        if (options->text != NULL) {
+            size_t part = number % (options->text_bytes / options->payload_bytes);
+            message->payload.data = unconst(options->text + part * options->payload_bytes);
+        }
         if (!options->is_without_ids) {
-            uint64_t number = operation->number * options->messages_per_operation + i;
             request_make_id(ids, number, batch->ids[i]);
             message->client_message_id = batch->ids[i];
         }

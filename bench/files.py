@@ -1,0 +1,257 @@
+"""The section `files`: what uploads and downloads cost, and what they do to other clients. Each row starts a cluster
+of its own."""
+
+import argparse
+import concurrent.futures
+import contextlib
+import json
+import os
+import pathlib
+import random
+import shutil
+import socket
+import statistics
+import subprocess
+import threading
+import time
+from collections.abc import Callable, Iterator
+
+import clusters
+import goals
+from clusters import HOST, Failure
+from connection_clients import Result
+from goals import Amount, Comparison, alternating
+from plain_clients import Client, Service, running
+from private_clients import Signer
+
+ROWS = ("sends", "upload", "download", "memory")
+FILE_MIB = 25
+QUICK_FILE_MIB = 1
+CHANNEL = "files"
+SEND_RATE = 500
+SEND_SECONDS_FACTOR = 3  # of --seconds: a p99 needs many sends
+UPLOADS_PER_ROUND = 3
+DOWNLOADS_PER_ROUND = 10
+READ_BYTES = 1 << 20
+MEMORY_MIB = 512  # limits.memory, as by default
+BUSY_UPLOADS = 50
+STALLED_DOWNLOADS = 200
+SAMPLE_SECONDS = 0.1
+
+
+def add_arguments(parser: argparse.ArgumentParser) -> None:
+    group = parser.add_argument_group("the section files")
+    group.add_argument("--files-rows", nargs="+", choices=ROWS, default=ROWS, metavar="ROW",
+                       help=f"some of: {' '.join(ROWS)}")
+
+
+def upload(client: Client, content: bytes) -> str:
+    client.request(f"/v1/files?channel={CHANNEL}&name=bench.bin", content, "application/octet-stream")
+    stored = json.load(client.response())
+    if int(stored["size"]) != len(content):
+        raise Failure(f"{stored['size']} of {len(content)} bytes were stored")
+    return str(stored["fileId"])
+
+
+def attach(client: Client, file_id: str) -> str:
+    """A caller may have only a few unattached uploads."""
+    client.call("SendMessage", {"channelId": CHANNEL, "fileIds": [file_id]})
+    return file_id
+
+
+def download(client: Client, path: str, size: int) -> None:
+    buffer = bytearray(READ_BYTES)
+    client.request(path)
+    response = client.response()
+    received = sum(iter(lambda: response.readinto(buffer), 0))
+    if received != size:
+        raise Failure(f"{path}: received {received} of {size} bytes")
+
+
+def write_copies(folder: pathlib.Path, content: bytes) -> None:
+    for number in range(clusters.NODES):
+        with open(folder / f"copy{number}", "wb") as copy:
+            copy.write(content)
+            copy.flush()
+            os.fsync(copy.fileno())
+
+
+@contextlib.contextmanager
+def uploading(service: Service, content: bytes) -> Iterator[list[str]]:
+    """Uploads one file after the other during the block. Yields their ids, so far."""
+    ids: list[str] = []
+    is_over = threading.Event()
+
+    def work() -> None:
+        with contextlib.closing(service.client()) as client:
+            while not is_over.is_set():
+                ids.append(attach(client, upload(client, content)))
+
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        uploads = pool.submit(work)
+        try:
+            yield ids
+        finally:
+            is_over.set()
+        uploads.result()
+
+
+@contextlib.contextmanager
+def nginx(program: str, folder: pathlib.Path) -> Iterator[Client]:
+    """Serves `folder` from one process, with sendfile."""
+    [port] = clusters.free_ports(1)
+    paths = "".join(f"{kind}_temp_path temp; " for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+    (folder / "nginx.conf").write_text(
+        f"daemon off; master_process off; pid {folder}/nginx.pid; error_log stderr; events {{}}\n"
+        f"http {{ access_log off; sendfile on; {paths} server {{ listen {HOST}:{port}; root {folder}; }} }}\n")
+
+    def is_listening() -> bool:
+        with socket.socket() as probe:
+            return probe.connect_ex((HOST, port)) == 0
+
+    with subprocess.Popen([program, "-e", "stderr", "-p", folder, "-c", folder / "nginx.conf"]) as process:
+        try:
+            clusters.await_condition("nginx to listen", is_listening)
+            with contextlib.closing(Client(f"{HOST}:{port}")) as client:
+                yield client
+        finally:
+            process.kill()
+
+
+def time_pair(cases: tuple[tuple[str, Callable[[], object]], tuple[str, Callable[[], object]]], count: int,
+              between: Callable[[], None] = lambda: None) -> Result:
+    """The median seconds of each case, in turn."""
+    times: dict[str, list[float]] = {case: [] for case, _ in cases}
+    for number in range(count):
+        for case, action in alternating(cases, number):
+            begin = time.perf_counter()
+            action()
+            times[case].append(time.perf_counter() - begin)
+            between()
+    return {case: statistics.median(found) for case, found in times.items()}
+
+
+def await_flush(service: Service) -> None:
+    """So that the stores' writes do not fall into the next measurement."""
+    applied = max(service.metrics("applied_index"))
+    deadline = time.monotonic() + 60
+    while min(service.metrics("durable_applied_index")) < applied:
+        if time.monotonic() > deadline:
+            raise Failure("the stores were not flushed within 60 s")
+        time.sleep(SAMPLE_SECONDS)
+
+
+class Section:
+    def __init__(self, arguments: argparse.Namespace, folder: pathlib.Path, daemon: str) -> None:
+        self.arguments = arguments
+        self.folder = folder / "files"
+        self.folder.mkdir()
+        self.daemon = daemon
+        self.content = random.randbytes((QUICK_FILE_MIB if arguments.quick else FILE_MIB) << 20)
+        self.nginx = shutil.which("nginx") or shutil.which(
+            "nginx", path=f"{pathlib.Path(__file__).resolve().parent.parent}/build-tools/bin:/usr/sbin")
+
+    @contextlib.contextmanager
+    def service(self, name: str, settings: str = "", token: str = "") -> Iterator[tuple[Service, Client]]:
+        cluster = clusters.Raftogram(self.folder, self.daemon, name, settings=f"files: {{quota: 64GiB}}\n{settings}")
+        with running(cluster, self.arguments.keep) as service, contextlib.closing(service.client(token)) as client:
+            client.call("CreateChannel", {"channelId": CHANNEL})
+            yield service, client
+
+    def sends_round(self, service: Service, number: int) -> Result:
+        result: Result = {}
+        for case in alternating(("quiet", "busy"), number):
+            begin = time.monotonic()
+            with contextlib.ExitStack() as stack:
+                ids = stack.enter_context(uploading(service, self.content)) if case == "busy" else []
+                result[case] = service.send(SEND_RATE, SEND_SECONDS_FACTOR * self.arguments.seconds,
+                                            "-size", self.arguments.size)["p99"]
+            result[f"{case}BytesPerSecond"] = len(ids) * len(self.content) / (time.monotonic() - begin)
+            await_flush(service)
+        return result
+
+    def sends(self) -> list[Result]:
+        with self.service("sends") as (service, _):
+            term = max(service.metrics("term"))
+            rounds = [self.sends_round(service, number) for number in range(self.arguments.rounds)]
+            elections = max(service.metrics("term")) - term
+            return [{**each, "elections": elections} for each in rounds]
+
+    def upload(self) -> list[Result]:
+        with self.service("upload") as (service, client):
+            unattached: list[str] = []
+
+            def clean_up() -> None:
+                while unattached:
+                    attach(client, unattached.pop())
+                for copy in self.folder.glob("copy*"):
+                    copy.unlink()
+                await_flush(service)
+
+            cases = (("copies", lambda: write_copies(self.folder, self.content)),
+                     ("upload", lambda: unattached.append(upload(client, self.content))))
+            return [time_pair(cases, UPLOADS_PER_ROUND, clean_up) for _ in range(self.arguments.rounds)]
+
+    def download(self) -> list[Result]:
+        assert self.nginx is not None
+        size = len(self.content)
+        (self.folder / "bench.bin").write_bytes(self.content)
+        with self.service("download") as (service, client), nginx(self.nginx, self.folder) as reference:
+            path = f"/v1/files/{attach(client, upload(client, self.content))}"
+            await_flush(service)
+            cases = (("nginx", lambda: download(reference, "/bench.bin", size)),
+                     ("download", lambda: download(client, path, size)))
+            rounds = [time_pair(cases, DOWNLOADS_PER_ROUND) for _ in range(self.arguments.rounds)]
+            return [{case: size / seconds for case, seconds in each.items()} for each in rounds]
+
+    def memory(self) -> list[Result]:
+        """Once. Each upload has its own user, and together they are larger than limits.memory."""
+        signer = Signer(self.folder / "keys")
+        tokens = [signer.token(f"user{number}") for number in range(BUSY_UPLOADS)]
+        settings = (f"limits: {{memory: {MEMORY_MIB}MiB, per_client: {{connections: 0}}}}\n"
+                    f"auth:\n  mode: required\n  jwt: {{keys_dir: {self.folder}/keys}}\n"
+                    '  roles: {member: {channels: {"*": [read, send, create]}}}\n')
+        half = self.content[:len(self.content) // 2]
+        with self.service("memory", settings, tokens[0]) as (service, client), contextlib.ExitStack() as stack:
+            def connect(number: int) -> Client:
+                return stack.enter_context(contextlib.closing(service.client(tokens[number % BUSY_UPLOADS])))
+
+            path = f"/v1/files/{attach(client, upload(client, self.content))}"
+            for number in range(STALLED_DOWNLOADS):
+                reader = connect(number)
+                reader.request(path)
+                stack.enter_context(reader.response())
+            pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(BUSY_UPLOADS))
+            uploads = [pool.submit(upload, connect(number), half) for number in range(BUSY_UPLOADS)]
+            samples = service.cluster.memory_bytes()
+            while concurrent.futures.wait(uploads, SAMPLE_SECONDS).not_done:
+                samples += service.cluster.memory_bytes()
+            for each in uploads:
+                each.result()
+            return [{key: max(sample[key] for sample in samples) for key in ("Anonymous", "Rss")}]
+
+    def run(self, say: Callable[[str], None]) -> Result:
+        rows = {row: getattr(self, row) for row in ROWS if row in self.arguments.files_rows}
+        if self.nginx is None and rows.pop("download", None):
+            say("files: download needs nginx (./do setup, or Debian's nginx); left out")
+        return {"fileBytes": len(self.content), **goals.run_rows("files", rows, say)}
+
+
+def title(document: Result) -> str:
+    return (f"Files have {document['fileBytes'] >> 20} MiB. `sends` compares {SEND_RATE} sends a second beside "
+            f"continuous uploads to without them, `upload` an upload to {clusters.NODES} synced local copies, and "
+            f"`download` a node to nginx. `memory` has {BUSY_UPLOADS} uploads and {STALLED_DOWNLOADS} stalled "
+            "downloads")
+
+
+REPORT = goals.Report("files", title, [
+    Comparison("sends", "p99 ms", lambda run: (run["quiet"] / 1000, run["busy"] / 1000), 2),
+    Amount("sends", "elections", "elections", 0, 0, is_once=True, relation="at most"),
+    Amount("sends", "uploaded meanwhile, MiB/s", "busyBytesPerSecond", digits=0, unit=2**20),
+    Comparison("upload", "ms", lambda run: (run["copies"] * 1000, run["upload"] * 1000), 3, 0),
+    Comparison("download", "MiB/s", lambda run: (run["nginx"] / 2**20, run["download"] / 2**20), 0.5, 0,
+               relation="at least"),
+    Comparison("memory", "`limits.memory` and peak anonymous memory, MiB",
+               lambda run: (MEMORY_MIB, run["Anonymous"] / 2**20), 1, 0),
+    Amount("memory", "peak RSS with the mapped store, MiB", "Rss", digits=0, unit=2**20),
+])

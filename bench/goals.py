@@ -1,0 +1,105 @@
+"""What the sections with goals share: running their rows, and reporting the results beside the goals."""
+
+import pathlib
+import statistics
+import time
+from collections.abc import Callable, Iterable, Mapping
+from typing import NamedTuple, TypeVar
+
+import figures
+import report
+from clusters import Failure
+from connection_clients import Result
+
+HEADINGS = ["row", "metric", "baseline", "measured", "ratio", "goal", "result"]
+SETTLE_SECONDS = 3  # until the stores have written what was sent
+
+Item = TypeVar("Item")
+
+
+def alternating(pair: tuple[Item, Item], number: int) -> tuple[Item, Item]:
+    return (pair[1], pair[0]) if number % 2 else pair
+
+
+def run_rows(section: str, rows: Mapping[str, Callable[[], list[Result]]], say: Callable[[str], None]) -> Result:
+    """Each row returns its rounds. A row that fails has none, and does not stop the others."""
+    document: Result = {"rows": {}, "failures": []}
+    for row, measure in rows.items():
+        begin = time.monotonic()
+        try:
+            document["rows"][row] = measure()
+            say(f"{section}: {row} ({time.monotonic() - begin:.1f} s)")
+        except (Failure, OSError) as failure:
+            document["failures"].append(f"{section}: {row}: {failure}")
+            say(document["failures"][-1])
+    return document
+
+
+def verdict(relation: str, goal: float | None, value: float) -> list[str]:
+    if goal is None:
+        return ["", ""]
+    is_met = {"at most": value <= goal, "under": value < goal, "at least": value >= goal}[relation]
+    return [f"{relation} {goal:,g}", "met" if is_met else "MISSED"]
+
+
+class Comparison(NamedTuple):
+    """A result whose goal is a ratio."""
+
+    row: str
+    text: str
+    values: Callable[[Result], tuple[float, float]]  # of a round: the baseline, and what is compared with it
+    goal: float | None
+    digits: int = 2
+    is_worst_judged: bool = False  # the highest ratio must meet the goal, not only the median
+    relation: str = "at most"
+
+    def cells(self, runs: list[Result]) -> list[str]:
+        pairs = [self.values(run) for run in runs]
+        ratios = [measured / baseline for baseline, measured in pairs]
+        judged = max(ratios) if self.is_worst_judged else statistics.median(ratios)
+        return [self.row, self.text,
+                *(f"{statistics.median(column):,.{self.digits}f}" for column in zip(*pairs, strict=True)),
+                report.spread(ratios, 2), *verdict(self.relation, self.goal, judged)]
+
+
+class Amount(NamedTuple):
+    """A result without a baseline."""
+
+    row: str
+    text: str
+    key: str
+    goal: float | None = None
+    digits: int = 1
+    unit: int = 1
+    is_once: bool = False  # measured once, and repeated in each round's result
+    relation: str = "under"
+
+    def cells(self, runs: list[Result]) -> list[str]:
+        values = [run[self.key] / self.unit for run in (runs[:1] if self.is_once else runs)]
+        return [self.row, self.text, "", report.spread(values, self.digits), "",
+                *verdict(self.relation, self.goal, statistics.median(values))]
+
+
+class Report(NamedTuple):
+    section: str
+    title: Callable[[Result], str]  # of the section's document
+    lines: Iterable[Comparison | Amount]
+
+    def rows(self, document: Result) -> list[list[str]]:
+        return [line.cells(document["rows"][line.row]) for line in self.lines if line.row in document["rows"]]
+
+    def print_all(self, session: Result) -> None:
+        """`session` is the document of the whole run."""
+        document = session[self.section]
+        report.print_table(self.title(document), HEADINGS, self.rows(document))
+
+    def write(self, session: Result, root: pathlib.Path) -> None:
+        """Replaces the section's results in docs/performance.md."""
+        document = session[self.section]
+        parts = [figures.wrapped(f"{figures.machine_text(session)} The servers and the clients share the cores. "
+                                 f"{figures.run_text(session)}"),
+                 figures.wrapped(f"{self.title(document)}."), figures.table(HEADINGS, self.rows(document)),
+                 *(figures.wrapped(f"{text}.") for text in document["failures"])]
+        figures.replace_between(root / "docs/performance.md",
+                                f"<!-- {self.section} of `./do bench --docs`: begin -->\n",
+                                f"<!-- {self.section}: end -->\n", "\n".join(parts))

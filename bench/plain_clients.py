@@ -1,0 +1,98 @@
+"""What the sections `files` and `search` share: a blocking HTTP client, and clusters that end with their block."""
+
+import contextlib
+import http.client
+import json
+import pathlib
+import subprocess
+from collections.abc import Iterator
+
+import clusters
+from clusters import Failure
+from connection_clients import Result
+
+CALL_SECONDS = 120
+MESSENGER = "/raftogram.v1.Messenger/"
+
+
+class Client:
+    """One connection. A request and its response are separate steps, so one thread can keep several busy."""
+
+    def __init__(self, address: str, token: str = "") -> None:
+        self.connection = http.client.HTTPConnection(address, timeout=CALL_SECONDS)
+        self.headers = {"authorization": f"Bearer {token}"} if token else {}
+        self.path = ""
+
+    def close(self) -> None:
+        self.connection.close()
+
+    def request(self, path: str, body: bytes | None = None, content_type: str = "application/json") -> None:
+        self.path = path
+        headers = self.headers if body is None else {**self.headers, "content-type": content_type}
+        self.connection.request("GET" if body is None else "POST", path, body, headers)
+
+    def response(self) -> http.client.HTTPResponse:
+        try:
+            response = self.connection.getresponse()
+        except http.client.HTTPException as error:
+            raise Failure(f"{self.path}: no response ({error!r})") from error
+        if response.status != 200:
+            raise Failure(f"{self.path}: {response.status} {response.read(300).decode(errors='replace')}")
+        return response
+
+    def call(self, method: str, request: Result) -> Result:
+        self.request(MESSENGER + method, json.dumps(request).encode())
+        return dict(json.load(self.response()))
+
+    def metric(self, name: str) -> float:
+        self.request("/metrics")
+        for line in self.response().read().decode().splitlines():
+            if line.startswith(f"raftogram_{name} "):
+                return float(line.split()[1])
+        raise Failure(f"the node has no metric raftogram_{name}")
+
+
+class Service:
+    """A running cluster."""
+
+    def __init__(self, cluster: clusters.Raftogram) -> None:
+        self.cluster = cluster
+        self.leader = 0
+
+    def start(self) -> None:
+        self.cluster.start()
+        self.cluster.await_whole(120)
+        self.leader = self.cluster.await_leader()
+
+    def client(self, token: str = "", node: int | None = None) -> Client:
+        return Client(self.cluster.http_address(self.leader if node is None else node), token)
+
+    def metrics(self, name: str, token: str = "") -> list[float]:
+        """Of each node."""
+        values = []
+        for node in range(len(self.cluster.processes)):
+            with contextlib.closing(self.client(token, node)) as client:
+                values.append(client.metric(name))
+        return values
+
+    def send(self, rate: int, seconds: float, *flags: object) -> Result:
+        """Returns the latencies in us of scheduled sends by raftogram-bench, which must all succeed."""
+        program = pathlib.Path(self.cluster.daemon).with_name("raftogram-bench")
+        words = ["send", "-to", self.cluster.address(self.leader), "-rate", rate, "-seconds", seconds, "-warmup", 0.3]
+        ended = subprocess.run([program, *map(str, [*words, *flags])], capture_output=True, text=True, check=False)
+        if ended.returncode != 0:
+            raise Failure(ended.stderr.strip())
+        result = json.loads(ended.stdout)
+        if result["outcomes"]["ok"] != sum(result["outcomes"].values()):
+            raise Failure(f"sends failed: {result.get('firstError', result['outcomes'])}")
+        return dict(result["latencyUs"])
+
+
+@contextlib.contextmanager
+def running(cluster: clusters.Raftogram, keeps_data: bool) -> Iterator[Service]:
+    service = Service(cluster)
+    try:
+        service.start()
+        yield service
+    finally:
+        (cluster.stop if keeps_data else cluster.remove)()
