@@ -45,7 +45,7 @@ const filesWith = (dir, word) => readdirSync(dir, { recursive: true }).filter((n
 
 describe('search', () => {
   before(async () => {
-    team = await (await Conversations.create({ extra: SEARCH })).start();
+    team = await (await Conversations.create({ extra: `${SEARCH}\nfiles: {quota: 1MiB}` })).start();
     leader = team.cluster.knownLeader;
     [follower] = team.cluster.followersOf(leader);
     reader = team.as('reader', 'reader');
@@ -75,6 +75,17 @@ describe('search', () => {
       ['lunch at one', 'MESSAGE', `${sequence}`, '', []]);
     await say('general', '', { kind: 'DELETE', targetSequence: sequence });
     assert.deepEqual(await texts({ query: 'lunch' }), []);
+  });
+
+  test('the names of files are searched, also after an edit', async () => {
+    const { json } = await exchange(leader, '/v1/files?channel=general&name=Q3_budget.pdf',
+      { method: 'POST', headers: team.operator, body: 'contents' });
+    const { sequence } = await say('general', 'draft', { fileIds: [json.fileId] });
+    assert.deepEqual(await texts({ query: 'draft "q3 budget"' }), ['draft']);
+    await say('general', 'final', { kind: 'EDIT', targetSequence: sequence });
+    const { hits } = await search({ query: 'budget final' });
+    assert.deepEqual(hits.map(({ message }) => message.files[0].name), ['Q3_budget.pdf']);
+    assert.deepEqual(await texts({ query: '"final q3"' }), []);
   });
 
   test('filters select by channel, author and time', async () => {

@@ -42,7 +42,7 @@ static void append(struct world *w, struct command command)
     /* Equal times are common, and the clock of a new leader may be behind. */
     w->now_ms += below(w, 50) == 0 ? -20 : (int64_t)below(w, 3);
     command.timestamp_ms = w->now_ms;
-    assert_int_equal(ARRAY_RESERVE(&w->log, w->count, &w->capacity), 0);
+    CHECK(ARRAY_RESERVE(&w->log, w->count, &w->capacity) == 0);
     w->log[w->count] = (struct buf){0};
     command_encode(&command, &w->log[w->count++]);
 }
@@ -188,7 +188,7 @@ static void scan_channel(struct world *w, const struct search_request *request,
         assert_int_equal(chat_read_page(w->s.chat.chat, &key, after, 1000, &page), 0);
         for (size_t i = 0; i < page->count; i++) {
             const struct message *message = page->messages[i];
-            assert_int_equal(ARRAY_RESERVE(&rows->list, rows->count, &rows->capacity), 0);
+            CHECK(ARRAY_RESERVE(&rows->list, rows->count, &rows->capacity) == 0);
             struct row *row = &rows->list[rows->count++];
             *row = (struct row){{message->timestamp_ms, info->number, message->sequence},
                                 is_wanted(request, message),

@@ -1,0 +1,36 @@
+/* Tests of the section `search`. */
+#include "config_testing.h"
+
+static void test_search_is_off_and_has_all_channels_by_default(void **state)
+{
+    struct config *config = expect_good(CLUSTER);
+    assert_false(config->search.is_enabled);
+    assert_int_equal(config->search.channel_count, 1);
+    assert_string_equal(config->search.channels[0], "*");
+    config_destroy(config);
+}
+
+static void test_an_empty_list_selects_no_public_channel(void **state)
+{
+    struct config *config = expect_good(CLUSTER "search: {enabled: true, channels: []}\n");
+    assert_true(config->search.is_enabled);
+    assert_int_equal(config->search.channel_count, 0);
+    config_destroy(config);
+}
+
+static void test_a_star_must_end_its_pattern(void **state)
+{
+    expect_error(CLUSTER "search: {channels: [a*, a*b]}\n",
+                 "c.yaml:11: search.channels[1]: \"a*b\" must be a channel id, or its beginning "
+                 "followed by *");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_search_is_off_and_has_all_channels_by_default),
+        cmocka_unit_test(test_an_empty_list_selects_no_public_channel),
+        cmocka_unit_test(test_a_star_must_end_its_pattern),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
