@@ -1,17 +1,19 @@
 // The shipped nginx and HAProxy configurations, in front of a cluster that requires tokens.
 // The web UI and EventSource are in tests/e2e/proxy_recipes.test.mjs.
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { json, text as textOf } from 'node:stream/consumers';
+import { buffer, json, text as textOf } from 'node:stream/consumers';
 import { after, before, describe, test } from 'node:test';
 import { createSecureContext } from 'node:tls';
 import { Authority } from './lib/certificates.mjs';
 import { Hopeless, freePorts, until } from './lib/cluster.mjs';
 import { Command, ctl, killCommands } from './lib/ctl.mjs';
+import { grpcDownload, grpcUpload, uploadPath } from './lib/files.mjs';
 import { prefix } from './lib/frames.mjs';
 import { exchange } from './lib/http.mjs';
 import { InitCluster } from './lib/init.mjs';
@@ -38,7 +40,7 @@ function recipeTests(recipe) {
     const token = issuer.token('root', ['admin']);
     bearer = { authorization: `Bearer ${token}` };
     writeFileSync(join(dir, 'token'), token, { mode: 0o600 });
-    site = await startBehind(recipe, dir, { extra: `${authSection(issuer)}audit: {file: ${join(dir, 'audit.log')}}\n`, metadata: bearer });
+    site = await startBehind(recipe, dir, { extra: `${authSection(issuer)}audit: {file: ${join(dir, 'audit.log')}}\nfiles: {quota: 100MiB}\n`, metadata: bearer });
     tls = { secureContext: createSecureContext({ ca: site.authority.pem }), servername: site.url.hostname };
     flags = ['-forward', '-addr', site.grpc, '-ca', site.authority.cert, '-token-file', join(dir, 'token'), '-timeout', '30s'];
   });
@@ -110,6 +112,24 @@ function recipeTests(recipe) {
     assert.deepEqual(streams.map(({ complete }) => complete), [false, false]);
     for (const stream of streams) stream.destroy();
     for (const node of site.cluster.nodes) await until('the subscriptions to end', async () => await subscriptionsAt(node) === 0);
+  });
+
+  test('files pass in both directions, and a node refuses one before the proxy has all of it', async (t) => {
+    await call('CreateChannel', { channelId: 'files' });
+    const bytes = randomBytes(1500000); // more than a call may have
+    const path = uploadPath('files', 'a b').slice(1);
+    const { fileId, name } = await json(await send(path, { body: bytes }));
+    assert.equal(name, 'a b');
+    assert.ok(bytes.equals(await buffer(await send(`v1/files/${fileId}`))));
+
+    const client = new Client(site.grpc, grpc.credentials.createSsl(site.authority.pem));
+    t.after(() => client.close());
+    const file = await grpcUpload(client, { channelId: 'files', name: 'n' }, bytes, bearer);
+    assert.ok(bytes.equals((await grpcDownload(client, file, bearer)).bytes));
+
+    const refusal = await send(path, { body: 'only the beginning', headers: { 'content-length': 26 << 20 } });
+    assert.equal(refusal.statusCode, 413);
+    assert.match(await textOf(refusal), /FILE_TOO_LARGE/);
   });
 
   test('the OpenAPI document names the public URL', async () => {
