@@ -71,7 +71,11 @@ function contentOf(message, me) {
     content.append(...textNodes(cut(text, { unitsMax: TEXT_MAX }), me, { isCut: true }), '…');
     const more = make('button', { type: 'button', class: 'text-button' },
       `Show all of it (${byteCount(new TextEncoder().encode(text).length)})`);
-    more.addEventListener('click', () => { content.replaceChildren(...textNodes(text, me)); });
+    more.addEventListener('click', () => {
+      content.closest('.message')?.focus({ preventScroll: true }); // the button goes
+      const note = content.querySelector(':scope > .edited');
+      content.replaceChildren(...textNodes(text, me), ...(note ? [' ', note] : []));
+    });
     content.append(make('br'), more);
   }
   return content;

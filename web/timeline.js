@@ -65,6 +65,7 @@ export class Timeline extends EventTarget {
   #isReady = false;
   #isAtBottom = true;
   #settledTop = 0; // where the region was scrolled to when it was last looked at
+  #anchor = null; // {element, offset, width}: the first row in view at that time
   #isLoading = { older: false, newer: false };
   #hasFailed = { older: false, newer: false }; // until the user asks for another attempt
   #again = null; // that attempt
@@ -88,7 +89,7 @@ export class Timeline extends EventTarget {
     const settle = perFrame(() => this.#settle());
     this.scheduleSettle = settle;
     this.#region.addEventListener('scroll', () => this.#scrolled(), { passive: true });
-    new ResizeObserver(settle).observe(this.#region);
+    new ResizeObserver(() => this.#resized()).observe(this.#region);
     new ResizeObserver(settle).observe(byId('outbox'));
     this.#jump.addEventListener('click', () => this.showLatest());
     byId('timeline-retry').addEventListener('click', () => {
@@ -145,9 +146,10 @@ export class Timeline extends EventTarget {
         }
         const isMissing = ['CHANNEL_NOT_FOUND', 'CHANNEL_DELETED', 'REMOVED_FROM_CHANNEL'].includes(error.reason);
         const isDenied = error.code === Status.PERMISSION_DENIED;
+        const linked = this.#linked;
         if (isMissing || isDenied) this.#empty(channelId);
         this.#isMissing = isDenied ? isPrivateId(channelId) : isMissing; // a holder of `manage` may be no member
-        this.#fail('newer', error, () => this.open(channelId, undefined, sequence));
+        this.#fail('newer', error, () => this.open(channelId, undefined, linked));
         this.#onEnded();
       },
     });
@@ -253,7 +255,7 @@ export class Timeline extends EventTarget {
     return item && this.#transcript.viewOf(item.message);
   }
 
-  // The same of any message, which is loaded if necessary: a Quote of transcript.js.
+  // How any message reads now. It is loaded if necessary. Returns a Quote of transcript.js.
   quoteOf(sequence) { return this.#hasBegun ? this.#transcript.quoteOf(sequence) : { isGone: false }; }
 
   // The newest message that the user can edit: {sequence, text, hasFiles}. In a thread, one of its replies.
@@ -280,7 +282,7 @@ export class Timeline extends EventTarget {
 
   // Shows a message: scrolls to it, or loads the messages around it.
   goTo(sequence) {
-    if (threadInAddress()) return;
+    if (threadInAddress() && this.#hasBegun) return;
     const item = this.#isReady && this.#items.find((other) => other.sequence === sequence);
     if (item) {
       this.#reading.mayMiss();
@@ -449,6 +451,7 @@ export class Timeline extends EventTarget {
   #clear(first = 1) {
     this.#items = [];
     this.#divided = undefined;
+    this.#anchor = null;
     this.#range = { first, last: first - 1 };
     this.#list.replaceChildren();
   }
@@ -563,6 +566,15 @@ export class Timeline extends EventTarget {
     if (item?.element.isConnected) this.#region.scrollTop += this.#offsetOf(item.element) - before;
   }
 
+  // Another width, as beside a panel, wraps the texts differently.
+  #resized() {
+    const { element, offset, width } = this.#anchor ?? {};
+    if (element?.isConnected && width !== this.#region.clientWidth && !this.#isAtBottom) {
+      this.#region.scrollTop += this.#offsetOf(element) - offset;
+    }
+    this.scheduleSettle();
+  }
+
   // Who is at the end stays there until he scrolls up: the event may come after more messages, and before the
   // page has followed them.
   #scrolled() {
@@ -584,6 +596,8 @@ export class Timeline extends EventTarget {
     if (this.#isAtBottom) this.#region.scrollTop = this.#region.scrollHeight;
     this.#markRead();
     this.#settledTop = this.#region.scrollTop;
+    const { element } = this.#items[this.#indexAt(this.#settledTop)] ?? {};
+    this.#anchor = element && { element, offset: this.#offsetOf(element), width: this.#region.clientWidth };
     if (this.#region.scrollTop < NEAR_PX && this.#range.first > this.firstKept) this.#loadMore('older');
     if (this.#distanceToBottom < NEAR_PX && !this.#reachesEnd) this.#loadMore('newer');
     this.#saveTimer ??= setTimeout(() => this.#savePlace(), SAVE_MS);

@@ -64,13 +64,13 @@ export class Transcript {
     if (changed.size === 0) return;
     // Filtered, since a hidden tab may not draw for hours.
     for (const sequence of this.#needed()) if (changed.has(sequence)) this.#changed.add(sequence);
-    // What the story forgets is read again with its message. A page that is being read relies on it.
-    if (this.#reads === 0 && this.#story.trim(() => this.#needed())) this.#isWhole = false;
+    this.#trimStory();
     this.#onChange();
   }
 
   /** The messages that read differently since the last call. */
   takeChanged() {
+    this.#trimStory();
     const changed = this.#changed;
     this.#changed = new Set();
     return changed;
@@ -232,6 +232,11 @@ export class Transcript {
     } catch {
       // The quote stays a link without text, and following it shows the error.
     }
+  }
+
+  /** What the story forgets is read again with its message. A page that is being read relies on it. */
+  #trimStory() {
+    if (this.#reads === 0 && this.#story.trim(() => this.#needed())) this.#isWhole = false;
   }
 
   /** The messages that are shown or quoted. */

@@ -65,7 +65,7 @@ test('two people reply, edit, react and delete, also after the death of the lead
   await box(ann).press('Enter');
   for (const page of [ann, bo]) await item(page, 'hello').first().getByText('edited').waitFor(PATIENCE);
   await item(bo, 'hello').first().getByRole('button', { name: 'React' }).click();
-  await bo.getByRole('button', { name: '👍' }).click();
+  await bo.locator('#emoji-dialog').getByText('👍').first().click();
   await item(ann, 'hello').first().getByRole('button', { name: '👍 1: Bo' }).click(PATIENCE);
   await item(bo, 'hello').first().getByRole('button', { name: '👍 2: Bo, Ann' }).waitFor(PATIENCE);
 
@@ -78,6 +78,7 @@ test('two people reply, edit, react and delete, also after the death of the lead
   await shot(ann, 'social-light');
   await shot(bo, 'social-dark');
   await item(bo, 'still here').getByRole('button', { name: 'Delete' }).click(PATIENCE);
+  await bo.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
   await item(ann, 'This message was deleted.').waitFor(PATIENCE);
   await ann.getByText('still here').first().waitFor({ ...PATIENCE, state: 'detached' });
   cluster.startNode(leader.index);
@@ -107,7 +108,8 @@ test('everything works by keyboard', TIMEOUT, async () => {
   await ann.keyboard.press('ArrowUp');
   assert.match(await ann.evaluate(() => document.activeElement.textContent), /a question/);
   await ann.keyboard.press('+');
-  await ann.keyboard.press('ArrowRight');
+  await ann.keyboard.type('red heart');
+  await ann.locator('#emoji-dialog').getByText('👍').waitFor({ state: 'detached' });
   await ann.keyboard.press('Enter');
   await item(ann, 'a question').getByRole('button', { name: '❤️ 1: Ann' }).waitFor(PATIENCE);
   await ann.keyboard.press('r');
@@ -120,6 +122,8 @@ test('everything works by keyboard', TIMEOUT, async () => {
   await ann.locator('#timeline').focus();
   await ann.keyboard.press('ArrowUp');
   await ann.keyboard.press('Delete');
+  await ann.keyboard.press('Tab'); // from Cancel
+  await ann.keyboard.press('Enter');
   await item(ann, 'This message was deleted.').waitFor(PATIENCE);
 });
 
@@ -199,10 +203,12 @@ test('axe finds nothing, and nothing is too wide, on every screen and in both th
       const page = await person(0, 'Ann', 'looks', { colorScheme, viewport: { width, height } });
       await item(page, 'This message was deleted.').waitFor(PATIENCE);
       await item(page, 'half an hour').first().getByRole('button', { name: 'Reply' }).click();
-      await item(page, 'half an hour').first().getByRole('button', { name: 'React' }).click();
       assert.deepEqual(await findings(page), []);
       await shot(page, `looks-${width}-${colorScheme}`);
       assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), width);
+      await item(page, 'half an hour').first().getByRole('button', { name: 'React' }).click();
+      assert.deepEqual(await findings(page, 'dialog[open]'), []);
+      await page.keyboard.press('Escape');
       if (width < 1280) {
         await page.getByRole('link', { name: 'Back to the channels' }).click();
         assert.deepEqual(await findings(page), []);

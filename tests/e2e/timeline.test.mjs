@@ -211,10 +211,11 @@ test('an edit by a moderator is shown as theirs', async (t) => {
   const fake = await FakeCluster.start({ size: 1 });
   t.after(() => fake.stop());
   fake.create('edited');
-  for (const message of [{ text: 'mine' }, { text: 'not mine', kind: 'EDIT', targetSequence: '1', authorId: 'mod' }, { text: 'what?', targetSequence: '1' }]) {
+  for (const message of [{ text: 'mine' }, { text: 'not mine '.repeat(500), kind: 'EDIT', targetSequence: '1', authorId: 'mod' }, { text: 'what?', targetSequence: '1' }]) {
     fake.store({ channelId: 'edited', authorId: 'bo', ...message });
   }
   await open('edited', { node: fake.nodes[0] });
+  await page.getByRole('button', { name: /^Show all of it/ }).click();
   assert.equal(await row(1).locator('.edited').textContent(), 'edited by mod, a moderator');
   assert.match(await row(3).locator('.quote').textContent(), /edited by mod.*not mine/);
   await button('Earlier versions', row(1)).click();
@@ -308,7 +309,7 @@ test('4,000 reactions blank no channel, whether live, at its end, or behind a li
 
 test('a thread in the middle of a long history is counted, live, and answered in', async () => {
   const replyTo = (targetSequence, text) => ({ authorId: 'bo', targetSequence, text });
-  await store('threads', [...byBo(100), replyTo(50, 'early'), ...byBo(1000), replyTo(50, 'late'), replyTo(51, 'other')]);
+  await store('threads', [...times(49, () => ({ text: 'wraps '.repeat(60) })), ...byBo(100).slice(49), replyTo(50, 'early'), ...byBo(1000), replyTo(50, 'late'), replyTo(51, 'other')]);
   await open('threads/50');
   await row(50).getByRole('link', { name: /^2 replies/ }).click();
   const listed = (...texts) => page.waitForFunction((wanted) =>
@@ -347,7 +348,7 @@ test('a long thread is read in pages, and the list stays short', async () => {
 });
 
 test('the keyboard jumps to a date', async () => {
-  await store('dates', times(300, (i) => ({ text: `m${i}` })));
+  for (let part = 0; part < 3; part += 1) await store('dates', times(100, (i) => ({ text: `m${i}` })));
   await open('dates');
   await row(300).press('j');
   await page.getByLabel('Date', { exact: true }).fill('2020-02-29');
@@ -355,6 +356,11 @@ test('the keyboard jumps to a date', async () => {
   await page.getByLabel('Date', { exact: true }).press('Enter');
   await inView(1);
   assert.equal(await page.evaluate(() => document.activeElement.dataset.sequence), '1');
+  // The node stamps the messages, so no midnight lies among them.
+  const { messages } = await client.call('ReadHistory', { channelId: 'dates', limit: 300 });
+  const time = messages[150].timestampUnixMs;
+  await page.evaluate(async (ms) => (await import('./page.js')).page.timeline.toTime(ms), Number(time));
+  assert.equal(await page.evaluate(() => document.activeElement.dataset.sequence), messages.find((other) => other.timestampUnixMs === time).sequence);
 });
 
 test('on a phone a tap does nothing, a long press offers the actions, and targets have 44 px', async () => {

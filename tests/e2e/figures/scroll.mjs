@@ -32,7 +32,7 @@ async function fill() {
     const batch = Array.from({ length: Math.min(1000, messages - i) }, (_, k) => {
       const n = i + k + 1;
       const text = n % 29 === 0 ? `\`\`\`js\nconst n = ${n};\n\`\`\`` : `${n} ${WORDS.slice(0, 3 + (n * 7) % 18).join(' ')}${n % 11 === 0 ? ' **and** see https://example.org/x' : ''}`;
-      return { channelId: 'channel-0', authorId: `writer ${Math.floor(n / 3) % 7}`, text, clientMessageId: `m${n}` };
+      return { channelId: 'channel-0', authorId: `writer ${Math.floor(n / 3) % 7}`, text, clientMessageId: `m${n}`, targetSequence: n % 37 === 0 ? n - 30 : 0 };
     });
     await client.call('SendMessages', { messages: batch }, { retry: true, timeoutMs: 60000 });
   }
