@@ -1,6 +1,6 @@
 // The lines above the message box: what its text edits or replies to, the unfinished edits, and a notice.
 import { byId, make, setText } from './dom.js';
-import { excerptOf } from './message_view.js';
+import { excerptOf, quoteWords } from './message_view.js';
 import { nameText } from './names.js';
 import { page } from './page.js';
 
@@ -22,9 +22,8 @@ function buttonOf([label, action]) {
  * @param {number} sequence
  */
 function stateOf(sequence) {
-  const { view, isGone } = page.timeline.quoteOf?.(sequence) ?? { view: page.timeline.viewOf(sequence), isGone: false };
-  if (isGone || view?.isDeleted) return { excerpt: 'This message was deleted.', authorId: '', isGone: true };
-  return { excerpt: view ? excerptOf(view.message.text ?? '') : '', authorId: view?.message.authorId ?? '', isGone: false };
+  const quote = page.timeline.quoteOf(sequence);
+  return { excerpt: quoteWords(quote), authorId: quote.view?.message.authorId ?? '', isGone: quote.isGone || quote.view?.isDeleted };
 }
 
 export class ComposeStatus {
@@ -43,10 +42,10 @@ export class ComposeStatus {
     const { edit, replyTo, pausedEdits = [] } = drafts ?? {};
     let [what, who, text] = ['', '', ''];
     if (edit) {
-      const { authorId, excerpt, isGone } = stateOf(edit.sequence);
+      const { authorId, isGone } = stateOf(edit.sequence);
       who = authorId && authorId !== page.person.name ? nameText(authorId) : '';
       what = who ? 'Editing the message of ' : 'Editing your message';
-      text = isGone ? excerpt : '';
+      text = isGone ? 'It has been deleted.' : '';
     } else if (replyTo) {
       const { authorId, excerpt } = stateOf(replyTo.sequence);
       [what, who, text] = ['Replying to ', nameText(replyTo.authorId || authorId), excerpt];

@@ -80,7 +80,7 @@ async function drain() {
 }
 
 /**
- * Colours the text of an element that is about to enter the document.
+ * Colours the text of an element that is in the document, or about to enter it.
  * @param {HTMLElement} element
  * @param {string} language
  */

@@ -6,7 +6,6 @@
 // so the time grows with its length only: tests/e2e/markdown.test.mjs.
 import { make } from './dom.js';
 import { catalog, shortCodeAt, withEmoji } from './emoji.js';
-import { highlight } from './highlight.js';
 import { addressAt, labelledAt } from './links.js';
 import { referenceAt } from './references.js';
 import { tableAt } from './tables.js';
@@ -193,7 +192,7 @@ const inline = (text, context) => new Inline(text, context).read();
 
 function codeBlock(lines, language) {
   const code = make('code', {}, lines.join('\n'));
-  if (language) highlight(code, language);
+  if (language) import('./highlight.js').then(({ highlight }) => highlight(code, language), () => {}); // else it stays plain
   return make('div', { class: 'code-block' },
     language ? make('span', { class: 'code-language' }, language) : null,
     make('pre', { tabindex: '0', dir: 'ltr' }, code),
@@ -308,9 +307,9 @@ export function markedNodes(text, { isCut = false, refer = ({ text: found }) => 
 
 // Returns a short text without its marks, for excerpts and notifications. A link keeps its host.
 export function plainText(text) {
-  const unlinked = text.replace(/\[[^[\]\n]+\]\(\S+\)/g, (found) => {
+  const unlinked = text.replace(/\[[^[\]\n]{1,300}\]\([^\s[]+\)/g, (found) => {
     const link = labelledAt(found, 0);
     return link ? `${link.label} (${link.host})${found.slice(link.length)}` : found;
   });
-  return withEmoji(unlinked).replace(/```[\w+#.-]*|[`*]+|~~|\p{Bidi_Control}/gu, '');
+  return withEmoji(unlinked).replace(/```[\w+#.-]*|[`*]+|~~|\p{Bidi_Control}|^[ :-]*\|[ |:-]*$/gmu, '');
 }

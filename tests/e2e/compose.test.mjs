@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../integration/lib/cluster.mjs';
 import { findings } from './lib/axe.mjs';
-import { say } from './lib/browser.mjs';
+import { say, visit } from './lib/browser.mjs';
 import { people, waitForText } from './lib/people.mjs';
+import { SETUP_CODE, Team } from './lib/team.mjs';
 
 const scene = people();
 const box = (page) => page.locator('#composer-text');
@@ -156,4 +157,30 @@ test('a message waits for its files, and keeps its text when they have expired',
   await page.locator('#outbox .is-failed', { hasText: 'expired' }).getByRole('button', { name: 'Edit' }).click();
   assert.equal(await box(page).inputValue(), 'my words');
   assert.match(await page.textContent('#composer-notice'), /notes\.txt/);
+});
+
+test('on a real node, mentions offer those who can read them, and the libraries load under its policy', async (t) => {
+  const team = await Team.start(1);
+  t.after(() => team.stop());
+  const root = await team.register(SETUP_CODE, 'root');
+  const call = (method, params) => root.call(method, params, { retry: true });
+  const { code } = await call('CreateInvite', { roles: ['member'], maxUses: 2 });
+  await Promise.all([team.register(code, 'bob', 'Silent Bob'), team.register(code, 'cat', 'Silent Cat')]);
+  await call('CreateChannel', { channelId: 'general' });
+  await root.send({ channelId: 'general', text: 'done :tada:\n```dockerfile\nFROM debian\n```' });
+  const { channel } = await call('CreatePrivateChannel', { name: 'Plans', memberIds: ['bob'] });
+  const value = JSON.stringify({ ...root.session, userId: 'root' });
+  const page = await visit(scene.browser, `${team.url}#general`, {
+    storageState: { cookies: [], origins: [{ origin: new URL(team.url).origin, localStorage: [{ name: 'raftogram.session', value }] }] },
+  });
+  scene.pages.push(page);
+  await waitForText(page, 'done 🎉');
+  await page.locator('#messages .hljs-keyword').waitFor();
+  const offered = (expected) => until(`the offer of ${expected}`, async () =>
+    (await page.locator('#suggestions .name-id').allTextContents()).sort().join() === expected);
+  await box(page).fill('@sil');
+  await offered('@bob,@cat');
+  await page.evaluate((id) => { window.location.hash = encodeURIComponent(id); }, channel.channelId);
+  await page.locator('#composer-text[placeholder*="Plans"]').fill('@sil');
+  await offered('@bob');
 });

@@ -94,6 +94,6 @@ test('the usual short codes are known, and replaced outside code and addresses',
   for (const text of ['`:tada:`', '```\n:tada:\n```', 'http://a.example/?q=:tada:', '12:100:5', 'std::x::y', ':no_such_code:']) {
     assert.equal(withEmoji(text), text);
   }
-  assert.deepEqual(['yes :ta', '10:30', ':D', '`a :ta', 'http://ab'].map((text) => begunShortCode(text)?.text), ['ta', undefined, undefined, undefined, undefined]);
+  assert.deepEqual(['yes :ta', '10:30', ':-D', '`a :ta', 'http://ab'].map((text) => begunShortCode(text)?.text), ['ta', undefined, undefined, undefined, undefined]);
   assert.deepEqual(['tada', ':+1:', 'flag germ', 'cote d'].map((query) => catalog.search(query)[0].text), ['🎉', '👍', '🇩🇪', '🇨🇮']);
 });

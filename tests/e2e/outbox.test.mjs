@@ -110,7 +110,8 @@ test('a message that cannot be sent holds up those behind it, until it is retrie
   scene.cluster.refuseSends = { code: 3, reason: 'INVALID_FIELD' };
   await say(page, 'bad');
   await say(page, 'good');
-  await page.getByText('Not sent: INVALID_FIELD.').waitFor();
+  await page.locator('#outbox .is-failed', { hasText: 'Not sent: ' }).waitFor();
+  assert.doesNotMatch(await page.textContent('#outbox'), /INVALID_FIELD/);
   scene.cluster.refuseSends = null;
   await page.getByRole('button', { name: 'Discard' }).first().click();
   await waitForText(page, 'good');
@@ -382,7 +383,8 @@ async function personWithChanges() {
   await page.locator('[data-sequence="1"]').press('+');
   await page.keyboard.press('Enter');
   await page.locator('[data-sequence="2"]').press('Delete');
-  assert.equal((await kept(page)).length, 3);
+  await page.locator('#confirm-dialog').getByRole('button', { name: 'Delete' }).click();
+  await until('three changes to be kept', async () => (await kept(page)).length === 3);
   return page;
 }
 
