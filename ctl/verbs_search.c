@@ -68,8 +68,9 @@ static void print_end(struct results *results)
         complain("no messages found");
     }
     if (results->is_partial) {
-        complain("the results are partial: the node's index is behind, or the search hit its limit "
-                 "of work; try again later, or narrow it with -channel or -since");
+        complain(
+            "the results may be partial: the node's index is behind, or the search hit its limit "
+            "of work; try again later, or narrow it with -channel or -since");
     }
 }
 

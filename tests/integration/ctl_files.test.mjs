@@ -239,6 +239,14 @@ test('search filters by channel, author and time, and pages', async () => {
   assert.match((await run(['search', 'walrus'])).stderr, /no messages found/);
 });
 
+test('search continues past a page that ran out of work, and says that it was partial', async () => {
+  await run(['send', 'other', '-lines'], { input: `green tea\n${'tea is green\n'.repeat(21000)}` });
+  await until('the index', async () => !(await json(['search', 'green', '-limit', '1'])).isPartial);
+  const { stdout, stderr } = await run(['search', '"green tea"']);
+  assert.match(stdout, /^CHANNEL .*\n.* green tea\n$/);
+  assert.match(stderr, /results may be partial/);
+});
+
 test('search refuses times that are invalid or ambiguous', async () => {
   await Promise.all(['01/02/2026', '2026-02-30', '26-03-01', '2026-03-01T25:00', '2026-03-01 12:00 CET', '7', ''].map(
     async (time) => assert.match(await fails(2, ['search', 'a', '-since', time]), /a time is like/, time)));

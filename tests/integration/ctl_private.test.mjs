@@ -20,7 +20,8 @@ const createWithBob = async (name, ...flags) =>
 
 before(async () => {
   const dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
-  const extra = accountsSection(dir).replaceAll(/^( +(?:admin|member): .*)\}$/gm, '$1, conversations: [create]}');
+  const extra = accountsSection(dir).replaceAll(/^( +(?:admin|member): .*)\}$/gm, '$1, conversations: [create]}')
+    + 'files: {quota: 1MiB}';
   cluster = await Cluster.create({ dir, extra });
   cluster.startAll();
   [ann, bob, cat] = [new Person(dir), new Person(dir), new Person(dir)];
@@ -128,4 +129,11 @@ test('channels -watch outlives its node, and prints only what changed meanwhile'
   await table.runsUntil('the changes', () => rows.every((row) => new RegExp(row, 'm').test(table.stdout)));
   assert.deepEqual([(await table.stop()).code, (await json.stop()).code], [0, 0]);
   assert.equal((await bob.json('whoami')).user.userId, 'bob');
+});
+
+test('only the members of a direct channel can fetch its file', async () => {
+  const { stdout } = await bob.run(['dm', 'cat', '-file', '-', '-name', 'plan.txt', '-o', 'json'], { input: 'secret' });
+  const [{ fileId }] = JSON.parse(stdout).files;
+  assert.equal(await text(cat, 'file', 'get', fileId, '-'), 'secret');
+  assert.match(await ann.fails(1, ['file', 'get', fileId, '-']), /FILE_NOT_FOUND/);
 });
