@@ -4,6 +4,7 @@ import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
+import http2 from 'node:http2';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
@@ -13,8 +14,7 @@ import { outcomeOf } from './lib/accounts.mjs';
 import { Cluster, ROOT, until } from './lib/cluster.mjs';
 import { Conversations } from './lib/conversations.mjs';
 import {
-  beginDownload, beginGrpcDownload, beginGrpcUpload, beginUpload, download, finishGrpcDownload, grpcDownload, grpcUpload,
-  post, sha256, upload, uploadPath, verdictOf,
+  beginDownload, beginGrpcUpload, beginUpload, download, grpcDownload, grpcUpload, post, sha256, upload, uploadPath, verdictOf,
 } from './lib/files.mjs';
 import { exchange } from './lib/http.mjs';
 import { Client, grpc } from './lib/messenger.mjs';
@@ -31,6 +31,7 @@ const LARGE = randomBytes(MAX_BYTES); // more than the sockets between a node an
 const BYTES = LARGE.subarray(0, 700001);
 const SMALL = Buffer.from('0123456789');
 const UPLOAD = '/raftogram.v1.Messenger/UploadFile';
+const DOWNLOAD = '/raftogram.v1.Messenger/DownloadFile';
 const NOT_FOUND = '404 FILE_NOT_FOUND';
 const range = (count, make) => Array.from({ length: count }, (_, i) => make(i));
 const pick = (object, ...keys) => Object.fromEntries(keys.map((key) => [key, object[key]]));
@@ -72,6 +73,17 @@ describe('files', () => {
       assert.equal(sha256(response.bytes), sha256(bytes), at.id);
     }
   }
+
+  function connectHttp2(t) {
+    const session = http2.connect(`http://${node.grpc}`);
+    t.after(() => session.destroy());
+    return session;
+  }
+
+  // grpc-js would read ahead without a limit.
+  const stallGrpcDownload = (session, { fileId }, headers) => session
+    .request({ ':method': 'POST', ':path': DOWNLOAD, 'content-type': 'application/grpc', te: 'trailers', ...headers })
+    .on('error', () => {}).end(frame(JSON.stringify({ fileId })));
 
   // Sends all of `request` before it reads anything, and resolves to all that the node sends.
   async function blindly(...request) {
@@ -317,15 +329,16 @@ print(connection.getresponse().status)`;
       assert.deepEqual(responses.split(/HTTP\/1\.1 [^]*?\r\n\r\n/), ['', `${SMALL}`, '', '789', `${SMALL}`]);
     });
 
-    test('a download whose file is deleted meanwhile does not look complete', async () => {
+    test('a download whose file is deleted meanwhile does not look complete', async (t) => {
       const file = await share(LARGE);
       const overHttp = await beginDownload(node, file.fileId, ann);
-      const overGrpc = beginGrpcDownload(team.client(node), { fileId: file.fileId }, ann);
-      await once(overGrpc, 'readable');
+      const overGrpc = stallGrpcDownload(connectHttp2(t), file, ann);
+      await once(overGrpc, 'response');
       await team.call(ann, 'SendMessage', { channelId: 'a', kind: 'DELETE', targetSequence: file.sequence });
       assert.equal(await verdict(file), NOT_FOUND);
       await assert.rejects(buffer(overHttp), { code: 'ECONNRESET' });
-      assert.equal(await outcomeOf(finishGrpcDownload(overGrpc)), 'NOT_FOUND FILE_NOT_FOUND');
+      const [trailers] = await once(overGrpc.resume(), 'trailers');
+      assert.equal(Number(trailers['grpc-status']), grpc.status.NOT_FOUND);
     });
   });
 
@@ -350,7 +363,7 @@ print(connection.getresponse().status)`;
       const call = async (path, ...requests) => (await http2Call(node.grpc, path,
         Buffer.concat(requests.map((message) => frame(JSON.stringify(message)))), { headers: ann })).bodies.map((body) => JSON.parse(body));
       const [file] = await call(UPLOAD, first, { data: SMALL.toString('base64') });
-      assert.deepEqual(await call('/raftogram.v1.Messenger/DownloadFile', { fileId: file.fileId }), [{ file, data: SMALL.toString('base64') }]);
+      assert.deepEqual(await call(DOWNLOAD, { fileId: file.fileId }), [{ file, data: SMALL.toString('base64') }]);
     });
 
     test('errors, and an upload that ends badly is not stored', async () => {
@@ -435,6 +448,18 @@ print(connection.getresponse().status)`;
       assert.ok(isSanitized || used() - idle < MEMORY, `${used() - idle} bytes more`);
       assert.equal(sha256(await buffer(downloads.at(-1))), large.sha256);
       for (const response of downloads) response.destroy();
+    });
+
+    test('the same over gRPC, with each kind on a few connections', async (t) => {
+      const sessions = range(20, () => connectHttp2(t));
+      const downloads = range(200, (i) => stallGrpcDownload(sessions[i % 20], large, member(`reader${i % 10}`)));
+      const responses = await Promise.all(downloads.map((stream) => once(stream, 'response')));
+      assert.deepEqual(new Set(responses.map(([headers]) => headers['grpc-status'])), new Set([undefined]));
+      const clients = range(5, () => new Client(node.grpc));
+      t.after(() => clients.forEach((client) => client.close()));
+      const piece = BYTES.subarray(0, 140000);
+      await Promise.all(range(50, (i) => grpcUpload(clients[i % 5], { channelId: 'a', name: 'n' }, piece, member(`writer${i % 10}`))));
+      assert.equal(sha256((await grpcDownload(team.client(node), large, ann)).bytes), large.sha256);
     });
 
     test('Compact erases the bytes and the name of a deleted file, and the bytes of one that was cut off', async () => {

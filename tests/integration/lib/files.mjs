@@ -76,12 +76,9 @@ export function grpcUpload(client, first, bytes, metadata, pieceBytes = 64 << 10
   return file;
 }
 
-export const beginGrpcDownload = (client, query, metadata = {}) => client.messenger.DownloadFile(query, metadataOf(metadata));
-
-export const grpcDownload = (client, query, metadata) => finishGrpcDownload(beginGrpcDownload(client, query, metadata));
-
 /** Resolves to the bytes, and the `file` of each response that has one. */
-export async function finishGrpcDownload(stream) {
+export async function grpcDownload(client, query, metadata = {}) {
+  const stream = client.messenger.DownloadFile(query, metadataOf(metadata));
   // The stream may end before its status reports an error.
   const [responses] = await Promise.all([stream.toArray(), once(stream, 'status')]).catch((error) => Promise.reject(Refusal.ofGrpc(error)));
   return { files: responses.map(({ file }) => file).filter(Boolean), bytes: Buffer.concat(responses.map(({ data }) => data)) };
