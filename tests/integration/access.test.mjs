@@ -34,6 +34,10 @@ const TABLE = {
     ListUnread: { right: null, request: {}, on: unary },
     ReadRelated: { right: 'read', request: { channelId: 'a', targetSequences: [1] }, on: unary },
     ReadReplies: { right: 'read', request: { channelId: 'a', targetSequences: [1] }, on: unary },
+    SearchMessages: { right: 'read', request: { channelId: 'a', query: 'x' }, on: unary },
+    UploadFile: { right: 'send', request: { channelId: 'a', name: 'x' }, on: [] },
+    // Of a file that does not exist. files.test.mjs has who may download one.
+    DownloadFile: { right: null, request: { fileId: '0'.repeat(32) }, on: [] },
     UpdateChannel: { right: 'manage', request: { channelId: 'a' }, on: unary },
     PurgeChannel: { right: 'moderate', request: { channelId: 'a', upToSequence: 1 }, on: unary },
     // Only refusals: the other rows need the channel.
@@ -117,6 +121,10 @@ const overGrpc = (node, right, service, method, request) => new Promise((done) =
     stub[method](data, metadata, { deadline: Date.now() + 10000 }, finish);
     return;
   }
+  if (!responseStream) {
+    stub[method](metadata, finish).end(data);
+    return;
+  }
   const stream = requestStream ? stub[method](metadata) : stub[method](data, metadata);
   stream.on('error', finish);
   stream.on('end', () => finish());
@@ -157,7 +165,7 @@ describe('access', () => {
     issuer = new Issuer(dir);
     for (const right of [...RIGHTS, 'admin', 'nobody']) tokens[right] = issuer.token(`${right}-holder`, [right]);
     const extra = `${authSection(issuer, `  users_file: ${writeUsers(dir)}\n  accounts: {enabled: true}\n`)}    users: {cluster: [users]}\n    converse: {conversations: [create]}\n`;
-    cluster = await Cluster.start({ dir, extra, metadata: bearer(tokens.admin) });
+    cluster = await Cluster.start({ dir, extra: `search: {enabled: true}\nfiles: {quota: 1MiB}\n${extra}`, metadata: bearer(tokens.admin) });
     leader = await cluster.leader();
     [follower] = cluster.followersOf(leader);
     await cluster.client(leader).createChannel({ channelId: 'a' });

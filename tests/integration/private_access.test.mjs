@@ -9,6 +9,7 @@ import { Refusal, callOn, outcomeOf } from './lib/accounts.mjs';
 import { BUILD, ROOT, until } from './lib/cluster.mjs';
 import { Conversations, base64, openStream, summaryOf } from './lib/conversations.mjs';
 import { EventReader } from './lib/events.mjs';
+import { grpcUpload, upload } from './lib/files.mjs';
 import { exchange } from './lib/http.mjs';
 import { WsClient } from './lib/websocket.mjs';
 
@@ -52,6 +53,8 @@ const ON_CHANNEL = {
   ],
   ReadRelated: [[on({ targetSequences: [1] }), OK, FORBIDDEN, OK]],
   ReadReplies: [[on({ targetSequences: [1] }), OK, FORBIDDEN, OK]],
+  SearchMessages: [[on({ query: 'said' }), OK, FORBIDDEN, OK], [on({ query: 'all', authorId: 'ann' }), OK, FORBIDDEN, OK]],
+  UploadFile: [[on({ name: 'x' }), OK, FORBIDDEN, OK]],
   MarkRead: [[on({ sequence: 5 }), OK, FORBIDDEN, OK], [on({ sequence: 5, readerId: 'ann' }), MISMATCH, FORBIDDEN, OK]],
   GetPresence: [[on(), OK, FORBIDDEN, OK]],
   SendSignal: [[on({ kind: 'typing' }), OK, FORBIDDEN, OK], [on({ kind: 'typing', userId: 'ann' }), MISMATCH, FORBIDDEN, OK]],
@@ -72,11 +75,13 @@ const FINAL = ['DeleteChannel', 'RemoveChannelMember'];
 const LISTS = {
   ListChannels: [{}, { limit: 1 }, { prefix: 'pv' }, { afterChannelId: 'a', limit: 1 }],
   ListUnread: [{}, { limit: 1 }, { afterChannelId: 'a' }, { readerId: 'ann' }, { readerId: 'ann', limit: 1 }],
+  SearchMessages: [{ query: 'said' }, { query: 'all', limit: 1 }],
   WatchChannels: [{}, { prefix: 'pv' }, { readerId: 'ann' }],
 };
 
-// These have tests of their own: CreateChannel below, the others in private_channels.test.mjs.
-const CREATING = ['CreateChannel', 'CreatePrivateChannel', 'OpenDirect'];
+// These have tests of their own: CreateChannel below, DownloadFile in files.test.mjs, the others in
+// private_channels.test.mjs.
+const ELSEWHERE = ['CreateChannel', 'DownloadFile', 'CreatePrivateChannel', 'OpenDirect'];
 
 // Neither their requests nor their responses name a channel. Backup holds everything, as the manual says.
 const UNRELATED = `Status TransferLeadership Compact ListKeys Backup Verify AddMember RemoveMember ReplaceMember UpdateMember
@@ -97,6 +102,7 @@ const METHODS = new Map([...registry]
 function protocolsOf(method) {
   const { methodKind, idempotency } = METHODS.get(method);
   if (methodKind === 'bidi_streaming') return ['grpc'];
+  if (method === 'UploadFile') return ['grpc', 'http'];
   return ['grpc', 'connect', 'ws', ...(idempotency === 1 ? ['get'] : []), ...(method === 'Subscribe' ? ['events'] : [])];
 }
 
@@ -144,6 +150,8 @@ async function overWs(node, headers, method, request) {
 // Resolves to the response, or the first one of a stream.
 async function call(protocol, node, headers, method, request) {
   if (protocol === 'events') return overEvents(node, headers, request);
+  if (protocol === 'http') return upload(node, request.channelId, 'x', { name: request.name, headers });
+  if (method === 'UploadFile') return grpcUpload(team.client(node), request, Buffer.from('x'), { 'raftogram-forward': '1', ...headers });
   if (protocol === 'get') return overGet(node, headers, method, request);
   if (METHODS.get(method).methodKind === 'unary') {
     return protocol === 'ws' ? overWs(node, headers, method, request) : team[protocol](node, headers, method, request);
@@ -194,7 +202,8 @@ async function closeSockets() {
 
 describe('a private channel', () => {
   before(async () => {
-    team = await (await Conversations.create({ extra: 'limits: {per_client: {connections: 1000}}' })).start();
+    const extra = 'limits: {per_client: {connections: 1000}}\nsearch: {enabled: true}\nfiles: {quota: 1MiB}';
+    team = await (await Conversations.create({ extra })).start();
     leader = team.cluster.knownLeader;
     [follower] = team.cluster.followersOf(leader);
     await team.call(team.operator, 'CreateChannel', { channelId: 'a' });
@@ -215,7 +224,7 @@ describe('a private channel', () => {
   });
 
   test('every method and every route has a row', () => {
-    assert.deepEqual([...Object.keys(ON_CHANNEL), ...Object.keys(LISTS), ...CREATING, ...UNRELATED].sort(), [...METHODS.keys()].sort());
+    assert.deepEqual([...Object.keys({ ...ON_CHANNEL, ...LISTS }), ...ELSEWHERE, ...UNRELATED].sort(), [...METHODS.keys()].sort());
     const namesChannel = ({ fields }) => fields.some(({ name, message }) => /channel_id/.test(name) || (message && namesChannel(message)));
     assert.deepEqual(UNRELATED.filter((name) => namesChannel(METHODS.get(name).input) || namesChannel(METHODS.get(name).output)), []);
     const source = ['routes.c', 'events/events.h'].map((file) => readFileSync(join(ROOT, 'frontends/http', file), 'utf8')).join('');

@@ -90,6 +90,11 @@ static const struct method_case {
     {DISPATCH_SET_CHANNEL_OWNER, "{\"channelId\":\"a\",\"userId\":\"bob\"}", AUTH_READ},
     {DISPATCH_SET_TOPIC, "{\"channelId\":\"a\"}", AUTH_SEND},
     {DISPATCH_WATCH_CHANNELS, "", 0},
+    {DISPATCH_READ_REPLIES, "{\"channelId\":\"a\",\"targetSequences\":[1]}", AUTH_READ},
+    /* These need an index or a stream: tests/integration/access.test.mjs. */
+    {DISPATCH_SEARCH_MESSAGES, "", AUTH_READ},
+    {DISPATCH_UPLOAD_FILE, "", AUTH_SEND},
+    {DISPATCH_DOWNLOAD_FILE, "", AUTH_READ},
 };
 
 /* ---- the fixture: roles by name, and callers who have one ---- */
