@@ -2,6 +2,7 @@
 #include "dispatch/trail.h"
 
 #include "auth/audit.h"
+#include "chat/file.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/fields.h"
 #include "phalanx/kv.pb-c.h"
@@ -131,6 +132,14 @@ void trail_note_privilege(struct dispatch *dispatch, const struct dispatch_calle
     }
 }
 
+/* All steps of an upload are continued calls. The first one stands for it. */
+static bool begins_upload(const struct dispatch_call *call)
+{
+    struct file_change change;
+    return call->command != NULL && file_change_decode(call->command->value, &change) == 0 &&
+           change.operation == FILE_BEGIN;
+}
+
 void trail_note_call(const struct work *work, const ProtobufCMessage *response)
 {
     const struct dispatch_call *call = work->call;
@@ -141,7 +150,7 @@ void trail_note_call(const struct work *work, const ProtobufCMessage *response)
         return;
     }
     if (work->dispatch->options.audit == NULL || !is_kept(work) || work->is_denied ||
-        call->is_continued) {
+        (call->is_continued && !begins_upload(call))) {
         return;
     }
     struct bytes target = find_target(call->request);
