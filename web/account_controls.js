@@ -1,8 +1,10 @@
 // Connects the account and admin dialogs to the buttons of the web UI and to the login.
-import { openAccountDialog } from './account_dialog.js';
-import { openAdminDialog } from './admin_dialog.js';
 import { confirmed } from './confirm.js';
 import { plural } from './format.js';
+import { onDemand } from './on_demand.js';
+
+const withAccountDialog = onDemand(() => import('./account_dialog.js'));
+const withAdminDialog = onDemand(() => import('./admin_dialog.js'));
 
 /** @type {[string, 'People' | 'Invite'][]} */
 const ADMIN_BUTTONS = [['admin-button', 'People'], ['invite-button', 'Invite'], ['welcome-invite-button', 'Invite'], ['invite-hint-button', 'Invite']];
@@ -27,7 +29,7 @@ export class AccountControls {
     this.#onRenamed = onRenamed;
     for (const [id, tab] of ADMIN_BUTTONS) {
       document.getElementById(id)?.addEventListener('click',
-        () => openAdminDialog({ client, allRoles: login.allRoles, ownUserId: login.subject }, tab));
+        () => withAdminDialog(({ openAdminDialog }) => openAdminDialog({ client, allRoles: login.allRoles, ownUserId: login.subject }, tab)));
     }
   }
 
@@ -41,7 +43,8 @@ export class AccountControls {
   showOwn() {
     const { sessionUserId, subject, roles } = this.#login;
     if (sessionUserId) {
-      openAccountDialog({ client: this.#client, userId: sessionUserId, roles, onRenamed: this.#onRenamed, onLogout: () => this.#logOut() });
+      withAccountDialog(({ openAccountDialog }) =>
+        openAccountDialog({ client: this.#client, userId: sessionUserId, roles, onRenamed: this.#onRenamed, onLogout: () => this.#logOut() }));
     } else if (subject) {
       this.#login.show();
     }

@@ -10,7 +10,6 @@ import { AccountControls } from './account_controls.js';
 import { ChannelDialog } from './channel_dialog.js';
 import { ChannelList } from './channel_list.js';
 import { labelOf } from './channel_names.js';
-import { ChannelSettings } from './channel_settings.js';
 import { Channels } from './channels.js';
 import { ClusterPanel } from './cluster_panel.js';
 import { ClusterState } from './cluster_state.js';
@@ -30,6 +29,7 @@ import { mountFiles } from './mount_files.js';
 import { mountTimeline } from './mount_timeline.js';
 import { NoticeSettings } from './notice_settings.js';
 import { Notices } from './notices.js';
+import { loadAllWhenActive, onDemand } from './on_demand.js';
 import { Outbox } from './outbox.js';
 import { OutboxView } from './outbox_view.js';
 import { emitPage, page } from './page.js';
@@ -107,7 +107,7 @@ const outbox = new Outbox({
     if (kind) changeFailed(kind, error);
   },
 });
-const outboxView = new OutboxView({ outbox, clusterState, onRewrite: (entry) => composer.rewrite(entry) });
+const outboxView = new OutboxView({ outbox, clusterState });
 const channels = new Channels({
   client,
   memory,
@@ -140,19 +140,24 @@ const channelDialog = new ChannelDialog({
     goTo(channel.channelId);
   },
 });
-new Suggestions({ client, channels, conversations, person, channelId: () => timeline.channelId }); // eslint-disable-line no-new
-const channelSettings = new ChannelSettings({
+new Suggestions({ channels, person }); // eslint-disable-line no-new
+const withSettings = onDemand(() => import('./channel_settings.js'));
+let channelSettings = null;
+const settingsOptions = {
   client,
   allows: (right, channelId) => conversations.allows(right, channelId),
   nameOf: (channelId) => channels.nameOf(channelId),
   onChanged: (channel) => channels.add(channel),
-  onPurged: (channelId) => { if (timeline.channelId === channelId) timeline.open(channelId, memory.readIn(channelId)); },
   onDeleted: (channelId) => {
     channels.remove(channelId);
     if (timeline.channelId === channelId) goTo('', { replace: true });
     else channelsChanged();
   },
-});
+};
+byId('settings-button').addEventListener('click', () => withSettings(({ ChannelSettings }) => {
+  channelSettings ??= new ChannelSettings(settingsOptions);
+  if (timeline.channelId !== null) channelSettings.open(timeline.channelId);
+}));
 const composer = new Composer({
   client,
   memory,
@@ -161,7 +166,6 @@ const composer = new Composer({
   onType: () => people.type(),
   onDraft: () => keepingChanged(),
   lastOwn: () => timeline.lastOwn,
-  viewOf: (sequence) => timeline.viewOf(sequence),
 });
 new MessageActions({ timeline, composer, change }); // eslint-disable-line no-new
 const panel = new ClusterPanel({ client, getToken: login.getPeerToken });
@@ -207,8 +211,7 @@ function lock() {
   channelList.clear();
   unreadSection.show([], null);
   conversations.show(null, false);
-  channelSettings.offer(null);
-  channelSettings.clear();
+  channelSettings?.clear();
   people.clear();
   notices.forget(() => true);
   emitPage('lock');
@@ -226,7 +229,7 @@ function forget(isLost) {
   refreshSwitcher();
   if (timeline.channelId === null || !isLost(timeline.channelId)) return;
   composer.show(timeline.channelId);
-  channelSettings.clear();
+  channelSettings?.clear();
   byId('confirm-dialog')?.close();
 }
 
@@ -286,7 +289,8 @@ function showChannel() {
     timeline.close();
   } else {
     memory.channel = channelId;
-    timeline.open(channelId, memory.readIn(channelId), sequence);
+    timeline.open(channelId);
+    if (sequence > 0) timeline.goTo(sequence);
   }
   channels.select(channelId);
   channelList.select(channelId);
@@ -325,7 +329,8 @@ function channelsChanged() {
   const label = isOpen ? labelOf({ name: channels.nameOf(channelId), isPrivate: channels.isPrivate(channelId) }) : '';
   const isThere = isOpen && !timeline.isMissing;
   conversations.show(channelId, isThere);
-  channelSettings.offer(isThere ? channelId : null);
+  byId('settings-button').hidden = !isThere || !['manage', 'moderate', 'delete'].some((right) => conversations.allows(right, channelId));
+  if (byId('settings-button').hidden) channelSettings?.clear();
   rights = rightsInOpenChannel();
   const reason = timeline.isMissing ? '' : 'You do not have permission to write in this channel.';
   composer.allow({ isAllowed: !timeline.isMissing && (!isOpen || rights.granted.includes('send')), label, reason });
@@ -568,6 +573,7 @@ async function keepFiles() {
 }
 
 window.addEventListener('load', keepFiles);
+firstHello.then(loadAllWhenActive);
 followViewport();
 login.start(client);
 themeChanged();

@@ -1,4 +1,5 @@
 // How a channel is named and marked. The id of a private channel is random, and is never shown.
+import { withVisibleControls, withoutControls } from './bidi.js';
 import { icon, make } from './dom.js';
 import { avatar, nameText } from './names.js';
 
@@ -13,7 +14,7 @@ export const isPrivateId = (channelId) => /^pv[0-9a-f]{32}$/.test(channelId);
  * @param {string} me
  */
 export function titleOf({ name, isPrivate, isDirect, memberIds }, me) {
-  if (!isDirect) return name || (isPrivate ? 'Unnamed channel' : '');
+  if (!isDirect) return withoutControls(name ?? '') || (isPrivate ? 'Unnamed channel' : '');
   const others = memberIds.filter((userId) => userId !== me);
   return others.length === 0 ? 'Notes to self' : others.map(nameText).join(', ');
 }
@@ -22,7 +23,7 @@ export function titleOf({ name, isPrivate, isDirect, memberIds }, me) {
  * The name as it stands in a sentence.
  * @param {{name: string, isPrivate: boolean}} channel
  */
-export const labelOf = ({ name, isPrivate }) => (isPrivate ? name : `#${name}`);
+export const labelOf = ({ name, isPrivate }) => (isPrivate ? name : `#${withVisibleControls(name)}`);
 
 /**
  * What precedes the name in a list: #, a lock, the other person's avatar, or the number of other people.

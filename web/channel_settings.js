@@ -1,7 +1,7 @@
 // The settings of the open channel: its name, what it keeps, and its end. Each part is offered to those
 // whose roles allow it.
 import { confirmed } from './confirm.js';
-import { byId, icon, make, setText } from './dom.js';
+import { icon, make, setText } from './dom.js';
 import { acquit, isFilled } from './fields.js';
 import { byteCount, explain } from './format.js';
 import { countText, scanHistory } from './history_scan.js';
@@ -43,9 +43,8 @@ export class ChannelSettings {
   #allows;
   #nameOf;
   #onChanged;
-  #onPurged;
   #onDeleted;
-  #button = byId('settings-button');
+  #opening = 0; // counts open() and clear(), so that a late response opens nothing
   #channel = null; // as the cluster had it when the dialog was opened
   #isBusy = false;
   #limits = {
@@ -76,34 +75,27 @@ export class ChannelSettings {
 
   #dialog = make('dialog', { id: 'settings-dialog', 'aria-labelledby': 'settings-title' },
     make('header', { class: 'dialog-head' }, this.#title,
-      make('button', { type: 'button', class: 'icon-button', 'data-closes': 'settings-dialog', 'aria-label': 'Close' }, icon('close'))),
+      make('button', { type: 'button', class: 'icon-button', 'aria-label': 'Close' }, icon('close'))),
     this.#facts, this.#problem, this.#managing, this.#purging, this.#ending);
 
-  // `onChanged` gets the channel, the others its id. allows(right, channelId): what the user may do.
-  constructor({ client, allows, nameOf, onChanged, onPurged, onDeleted }) {
+  // `onChanged` gets the channel, `onDeleted` its id. allows(right, channelId): what the user may do.
+  constructor({ client, allows, nameOf, onChanged, onDeleted }) {
     this.#client = client;
     this.#allows = allows;
     this.#nameOf = nameOf;
     this.#onChanged = onChanged;
-    this.#onPurged = onPurged;
     this.#onDeleted = onDeleted;
     document.body.append(this.#dialog);
     this.#managing.addEventListener('input', () => acquit(this.#managing));
     this.#on(this.#managing, () => this.#save());
     this.#on(this.#purging, () => this.#purge());
     this.#on(this.#ending, () => this.#delete());
-    this.#button.addEventListener('click', () => this.#open(this.#button.dataset.channelId));
-  }
-
-  // Offers the settings of the open channel; null: there is none.
-  offer(channelId) {
-    this.#button.hidden = channelId === null || !['manage', 'moderate', 'delete'].some((right) => this.#allows(right, channelId));
-    this.#button.dataset.channelId = channelId ?? '';
-    if (this.#button.hidden && this.#dialog.open) this.clear();
+    this.#dialog.querySelector('.icon-button').addEventListener('click', () => this.#dialog.close());
   }
 
   // Closes the dialog, and takes the channel's name out of it.
   clear() {
+    this.#opening += 1;
     this.#dialog.close();
     this.#name.value = '';
     setText(this.#title, '');
@@ -134,7 +126,9 @@ export class ChannelSettings {
 
   #call(method, params) { return this.#client.call(method, params, { retry: true, timeoutMs: CALL_MS }); }
 
-  async #open(channelId) {
+  async open(channelId) {
+    this.clear();
+    const opening = this.#opening;
     this.#problem.hidden = true;
     this.#managing.hidden = !this.#allows('manage', channelId);
     this.#ending.hidden = !this.#allows('delete', channelId);
@@ -144,14 +138,15 @@ export class ChannelSettings {
     try {
       const { channels } = await this.#call('ListChannels', { prefix: channelId, limit: 1 });
       if (channels[0]?.channelId !== channelId) return; // deleted meanwhile: the page says so
-      if (this.#button.dataset.channelId !== channelId) return;
+      if (this.#opening !== opening) return;
       this.#show(channels[0]);
     } catch (error) {
+      if (this.#opening !== opening) return;
       this.#show({ channelId, name: '', lastSequence: '0', firstSequence: '1', storedBytes: '0' });
       this.#managing.hidden = true;
       this.#fail(error);
     }
-    if (this.#button.dataset.channelId === channelId) this.#dialog.showModal(); // not after a logout or a removal
+    this.#dialog.showModal();
   }
 
   #show(channel) {
@@ -189,7 +184,6 @@ export class ChannelSettings {
     const { channel } = await this.#call('UpdateChannel', params);
     this.#dialog.close();
     this.#onChanged(channel);
-    if (channel.firstSequence !== this.#channel.firstSequence) this.#onPurged(channelId);
   }
 
   // Returns the last message that was sent before the time in the field; 0: none was.
@@ -217,7 +211,6 @@ export class ChannelSettings {
     if (!isAgreed) return;
     await this.#call('PurgeChannel', { channelId, upToSequence: String(upToSequence) });
     this.#dialog.close();
-    this.#onPurged(channelId);
   }
 
   async #delete() {

@@ -1,14 +1,17 @@
 // Private channels, direct messages and topics: what the user may do in a channel, the header of the open
 // one, and the buttons that open their dialogs.
-import { openNewDirect, openNewPrivate, openTopic } from './conversation_dialogs.js';
+import { withoutControls } from './bidi.js';
 import { icon, part, setText } from './dom.js';
 import { plural } from './format.js';
 import { CALL_OPTIONS } from './forms.js';
-import { MembersDialog } from './members_dialog.js';
+import { onDemand } from './on_demand.js';
 import { textBefore } from './read_marks.js';
 import { references } from './references.js';
 
 /** @typedef {import('./raftogram.js').Channel} Channel */
+
+const withDialogs = onDemand(() => import('./conversation_dialogs.js'));
+const withMembersDialog = onDemand(() => import('./members_dialog.js'));
 
 const CHECK_PAUSE_MS = 1000; // between two look-ups of the owner, however busy the channel is
 const SMALL_CHANNEL_MAX = 100; // members; up to here that look-up returns all of them
@@ -25,7 +28,7 @@ export class Conversations {
   #membership;
   /** @type {string[]} its members, if it is private and small */
   #memberIds = [];
-  /** @type {MembersDialog | null} */
+  /** @type {import('./members_dialog.js').MembersDialog | null} */
   #members = null;
   #isChecking = false;
   #isCheckDue = false;
@@ -45,10 +48,12 @@ export class Conversations {
     this.#channels = channels;
     this.#goTo = goTo;
     this.#onRights = onRights;
-    part('new-direct-button').addEventListener('click', () => openNewDirect(this.#context(true), []));
-    part('new-private-button').addEventListener('click', () => openNewPrivate(this.#context(true)));
-    part('topic-button').addEventListener('click', () => openTopic(this.#context(false), channels.get(this.#channelId)));
-    part('members-button').addEventListener('click', () => this.#openMembers());
+    part('new-direct-button').addEventListener('click', () => withDialogs(({ openNewDirect }) => openNewDirect(this.#context(true), [])));
+    part('new-private-button').addEventListener('click', () => withDialogs(({ openNewPrivate }) => openNewPrivate(this.#context(true))));
+    part('topic-button').addEventListener('click', () => withDialogs(({ openTopic }) => {
+      if (this.#channelId !== null) openTopic(this.#context(false), channels.get(this.#channelId));
+    }));
+    part('members-button').addEventListener('click', () => withMembersDialog((module) => this.#openMembers(module)));
   }
 
   /**
@@ -90,7 +95,7 @@ export class Conversations {
     if (!isPrivate || channel?.isDirect) sign.replaceChildren(isPrivate || channelId === null ? '' : '# ');
     else if (!sign.firstElementChild) sign.replaceChildren(icon('lock', 'Private'));
     setText(part('channel-title-name'), name);
-    const topic = channel?.topic ?? '';
+    const topic = withoutControls((channel?.topic ?? '').replace(/\s+/g, ' '));
     setText(part('channel-subtitle'), topic);
     part('channel-subtitle').title = topic;
     part('members-button').hidden = !channel?.isPrivate;
@@ -109,7 +114,8 @@ export class Conversations {
     try {
       context.onDone((await this.#client.call('OpenDirect', { userIds }, CALL_OPTIONS)).channel);
     } catch {
-      openNewDirect(context, userIds).querySelector('form')?.requestSubmit(); // the dialog shows the error
+      // The dialog shows the error.
+      withDialogs(({ openNewDirect }) => openNewDirect(context, userIds).querySelector('form')?.requestSubmit());
     }
   }
 
@@ -141,8 +147,10 @@ export class Conversations {
     this.#check();
   }
 
-  #openMembers() {
+  /** @param {typeof import('./members_dialog.js')} module */
+  #openMembers({ MembersDialog }) {
     const channel = this.#channels.get(this.#channelId);
+    if (!channel) return;
     this.#members = new MembersDialog(this.#context(false), channel, {
       mayChange: () => this.allows('members', channel.channelId),
       isMember: this.#membership !== undefined || !this.#login.allowsOnConversations('access'),

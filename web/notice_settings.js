@@ -1,8 +1,10 @@
 // The switch that turns notifications on in this browser, and the dialog with the level of the open channel.
-import { openDialog } from './conversation_dialogs.js';
 import { make, part, setText } from './dom.js';
 import { button } from './forms.js';
 import { memory } from './memory.js';
+import { onDemand } from './on_demand.js';
+
+const withDialogs = onDemand(() => import('./conversation_dialogs.js'));
 
 const LEVELS = {
   all: { label: 'All messages', icon: 'bell', note: 'Whatever arrives while you are away' },
@@ -26,7 +28,7 @@ export class NoticeSettings {
     this.#onChange = onChange;
     part('notify-button').hidden = !('Notification' in window);
     part('notify-button').addEventListener('click', () => this.#turn(!notices.isOn));
-    part('mute-button').addEventListener('click', () => { if (this.#channel) this.#open(this.#channel); });
+    part('mute-button').addEventListener('click', () => withDialogs((dialogs) => this.#channel && this.#open(dialogs, this.#channel)));
   }
 
   /** @param {{channelId: string, isDirect: boolean} | undefined} channel the open one */
@@ -57,8 +59,11 @@ export class NoticeSettings {
     this.#onChange();
   }
 
-  /** @param {{channelId: string, isDirect: boolean}} channel */
-  #open(channel) {
+  /**
+   * @param {typeof import('./conversation_dialogs.js')} dialogs
+   * @param {{channelId: string, isDirect: boolean}} channel
+   */
+  #open({ openDialog }, channel) {
     const { channelId, isDirect } = channel;
     const choices = Object.entries(LEVELS).filter(([level]) => !isDirect || level !== 'mentions').map(([level, { label, note }]) => {
       const radio = make('input', { type: 'radio', name: 'notice-level', value: level, checked: level === this.#levelIn(channel) ? '' : null });

@@ -3,7 +3,7 @@
 import { labelOf } from './channel_names.js';
 import { directory } from './directory.js';
 import { scanHistory } from './history_scan.js';
-import { excerptOf } from './message_view.js';
+import { wordsOf } from './message_view.js';
 import { nameText } from './names.js';
 import { NoticeClaims } from './notice_claims.js';
 import { isAddressed } from './references.js';
@@ -99,7 +99,7 @@ export class Notices {
     let title = labelOf({ ...channel, name: channel.name || channelId });
     if (isDirect) title = `${author} writes to you${channel.memberIds.length > 2 ? ' and others' : ''}`;
     else if (chosen === mention) title = `${author} mentions you in ${title}`;
-    const words = excerptOf(chosen.text || (chosen.files ?? []).map(({ name }) => name).join(', '), TEXT_MAX);
+    const words = wordsOf(chosen, TEXT_MAX);
     this.#notify(title, { body: `${author}: ${words || 'a new message'}`, tag: channelId, renotify: true });
   }
 

@@ -79,6 +79,7 @@ test('a direct message starts from a search, is named after the other person, an
     document.hasFocus = () => false;
   });
   await click(ann, 'New direct message');
+  await ann.locator('#direct-dialog').waitFor();
   await ann.keyboard.type('Bob B');
   await ann.keyboard.press('Enter');
   await see(ann, '.chip', 'Bob Baker');
@@ -127,6 +128,7 @@ test('Enter sends a sentence that goes on after a whole id, though it resembles 
 
 test('topics show in the header as text, in public channels too', async () => {
   await click(bob, 'Add a topic');
+  await bob.locator('#topic-dialog').waitFor();
   await bob.keyboard.type('<b>ship</b> in May');
   await bob.keyboard.press('Enter');
   await see(ann, '#channel-subtitle', '<b>ship</b> in May');

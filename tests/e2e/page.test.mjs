@@ -224,7 +224,7 @@ test('an earlier page that cannot be read says so above the messages, and Retry 
     await upwards();
     return page.locator('#timeline-error').isVisible();
   });
-  await page.getByText('Not to be read: INVALID_FIELD.').waitFor();
+  await page.getByText('Not to be read: the server did not accept it.').waitFor();
   assert.equal(await page.locator('#timeline-edge').textContent(), '');
   const asked = cluster.reads;
   await upwards();
@@ -250,8 +250,8 @@ test('the way to the latest messages says so when they cannot be read, and Retry
   });
   cluster.refuseReads = { code: 13, reason: 'BROKEN' };
   await page.locator('#jump-button').click();
-  await page.getByText('Not to be read: BROKEN.').waitFor();
-  assert.equal(await page.getByText('Not to be read: BROKEN.').evaluate((element) => {
+  await page.getByText('Not to be read: something went wrong.').waitFor();
+  assert.equal(await page.getByText('Not to be read: something went wrong.').evaluate((element) => {
     const { top, bottom } = document.querySelector('#timeline').getBoundingClientRect();
     const box = element.getBoundingClientRect();
     return box.top >= top && box.bottom <= bottom;
