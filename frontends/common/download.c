@@ -126,7 +126,24 @@ static bool charge(struct download *download, size_t bytes)
     return true;
 }
 
-void download_read(struct download *download)
+/* Without this, malloc would return the memory of many pieces to the kernel, and fault it in again.
+ */
+static bool reuse(struct download *download, struct download_piece *spent, size_t bytes)
+{
+    if (spent == NULL) {
+        return false;
+    }
+    if (spent->held_bytes != bytes) {
+        download_drop(download, spent);
+        return false;
+    }
+    download->piece = *spent;
+    *spent = (struct download_piece){0};
+    buf_reset(&download->piece.bytes);
+    return true;
+}
+
+void download_read(struct download *download, struct download_piece *spent)
 {
     CHECK(!download->is_reading);
     CHECK(!download_is_done(download));
@@ -134,7 +151,8 @@ void download_read(struct download *download)
     bytes = bytes < download->left_bytes ? bytes : (size_t)download->left_bytes;
     download->is_reading = true;
     download->call.deadline_ns = UINT64_MAX;
-    download->call.request = charge(download, bytes) ? create_request(download, bytes) : NULL;
+    bool is_charged = reuse(download, spent, bytes) || charge(download, bytes);
+    download->call.request = is_charged ? create_request(download, bytes) : NULL;
     if (download->call.request == NULL) {
         set_overloaded(download);
         net_post(download->loop, &download->task);

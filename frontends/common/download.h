@@ -56,8 +56,9 @@ int download_open(struct download *download, struct dispatch *dispatch,
 /* Selects a part of the file; a `length` of 0 selects the rest. Not while a piece is being read. */
 void download_seek(struct download *download, uint64_t offset, uint64_t length);
 /* Reads the next piece. One at a time. Only the first can fail for lack of memory, so a later one
- * must wait until the one before was dropped, unless download_may_read_ahead(). */
-void download_read(struct download *download);
+ * must wait until the one before was dropped, unless download_may_read_ahead().
+ * Drops `spent`, which may be NULL, or uses its memory again. */
+void download_read(struct download *download, struct download_piece *spent);
 bool download_may_read_ahead(const struct download *download);
 /* True if all that was selected has been read. */
 bool download_is_done(const struct download *download);

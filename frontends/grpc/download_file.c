@@ -70,7 +70,7 @@ static void run(struct call *call, ProtobufCMessage *message)
 
 static void turn(struct call *call)
 {
-    download_read(&((struct download_call *)call)->download);
+    download_read(&((struct download_call *)call)->download, NULL);
 }
 
 static void sent(struct call *call)

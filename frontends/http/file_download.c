@@ -18,7 +18,8 @@ struct file_download {
     struct session *session;
     struct download_piece sending; /* lent to the connection */
     struct download_piece next;
-    bool is_probing; /* the first piece is read only for the description */
+    struct download_piece spent; /* its memory serves the next read */
+    bool is_probing;             /* the first piece is read only for the description */
     bool is_responding;
     /* Set by the first `encode`. */
     struct buf etag;
@@ -42,7 +43,7 @@ static void encode(struct download *download, const Raftogram__V1__DownloadFileR
 {
     struct file_download *self = of_download(download);
     const Raftogram__V1__File *file = response->file;
-    buf_init(out, response->data.len); /* or it would take twice as much */
+    out->max_bytes = response->data.len; /* or it would take twice as much */
     buf_append(out, response->data.data, response->data.len);
     if (file != NULL) {
         buf_printf(&self->etag, "\"%s\"", file->sha256);
@@ -119,7 +120,9 @@ static void pump(struct file_download *self)
     }
     if (!download->is_reading && !download_is_done(download) && self->next.bytes.size == 0 &&
         (!is_sending || download_may_read_ahead(download))) {
-        download_read(download);
+        download_read(download, &self->spent);
+    } else if (!download->is_reading) {
+        download_drop(download, &self->spent);
     }
     /* The connection has a deadline of its own for a client that does not read. */
     http1_defer(http, &self->responder,
@@ -147,7 +150,11 @@ static void on_read(struct download *download, struct download_piece piece)
 static void on_writable(struct http1_responder *responder)
 {
     struct file_download *self = of_responder(responder);
-    download_drop(&self->download, &self->sending);
+    if (self->sending.bytes.size > 0) {
+        download_drop(&self->download, &self->spent);
+        self->spent = self->sending;
+        self->sending = (struct download_piece){0};
+    }
     pump(self);
 }
 
@@ -184,6 +191,7 @@ static void on_closed(struct download *download)
     struct file_download *self = of_download(download);
     download_drop(download, &self->sending);
     download_drop(download, &self->next);
+    download_drop(download, &self->spent);
     buf_finish(&self->etag);
     buf_finish(&self->type);
     buf_finish(&self->disposition);
