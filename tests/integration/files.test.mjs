@@ -3,14 +3,17 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import http2 from 'node:http2';
+import https from 'node:https';
 import { connect } from 'node:net';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
 import { after, before, describe, test } from 'node:test';
 import { promisify } from 'node:util';
 import { outcomeOf } from './lib/accounts.mjs';
+import { Authority } from './lib/certificates.mjs';
 import { Cluster, ROOT, until } from './lib/cluster.mjs';
 import { Conversations } from './lib/conversations.mjs';
 import {
@@ -21,6 +24,7 @@ import { Client, grpc } from './lib/messenger.mjs';
 import { needs, runs } from './lib/needs.mjs';
 import { frame, http2Call } from './lib/raw.mjs';
 import { filesWith } from './lib/space.mjs';
+import { Issuer, OPS, authSection, writeUsers } from './lib/tokens.mjs';
 import { WsClient } from './lib/websocket.mjs';
 
 const MIB = 1 << 20;
@@ -440,8 +444,10 @@ print(connection.getresponse().status)`;
       assert.deepEqual(new Set(downloads.map(({ statusCode }) => statusCode)), new Set([200]));
       const uploads = range(50, (i) => beginUpload(node, 'a', { headers: member(`writer${i % 10}`) }));
       await Promise.all(uploads.map(({ body, opened }) => opened.then(() => promisify(body.write.bind(body))(piece))));
+      const trickle = setInterval(() => uploads.forEach(({ body }) => body.write('x')), 1000).unref(); // or they would stall
       await team.connect(node, ann, 'SendMessage', { channelId: 'a', text: 'x'.repeat(60000) });
       await assertServed(await share(BYTES), BYTES, ann, [node]);
+      clearInterval(trickle);
       for (const { body } of uploads) body.end();
       for (const { response } of uploads) assert.equal(verdictOf(await response), '200');
       const isSanitized = await metric('process_virtual_memory_bytes') > 2 ** 42;
@@ -464,17 +470,20 @@ print(connection.getresponse().status)`;
 
     test('Compact erases the bytes and the name of a deleted file, and the bytes of one that was cut off', async () => {
       const holders = (words) => cluster.nodes.flatMap(({ dataDir }) => filesWith(dataDir, words));
-      const file = await share(Buffer.alloc(200000, 'GONE-bytes '), { name: 'GONE-name' });
+      const compact = async () => { for (const at of cluster.nodes) await team.grpc(at, ann, 'Compact'); };
+      const file = await share(Buffer.alloc(200000, 'GONE-file-bytes '), { name: 'GONE-file-name' });
       await share(Buffer.alloc(200000, 'KEPT-bytes '));
       const cut = beginUpload(node, 'a', { name: 'GONE-cut', headers: ann });
       await cut.opened;
       cut.body.write(Buffer.alloc(200000, 'GONE-part '));
       await until('the part to be logged', () => filesWith(node.dataDir, 'GONE-part').length > 0, { every: 100 });
       cut.body.destroy();
-      assert.ok(filesWith(node.dataDir, 'GONE-bytes').length > 0);
+      assert.ok(filesWith(node.dataDir, 'GONE-file-bytes').length > 0);
       await team.call(ann, 'SendMessage', { channelId: 'a', kind: 'DELETE', targetSequence: file.sequence });
-      for (const at of cluster.nodes) await team.grpc(at, ann, 'Compact');
-      assert.deepEqual(holders('GONE-'), []);
+      await compact();
+      assert.deepEqual(holders('GONE-file'), []);
+      // The end of a connection is not ordered with the calls above.
+      await until('the part to be erased', () => holders('GONE-').length === 0 || compact());
       assert.ok(filesWith(node.dataDir, 'KEPT-bytes').length > 0);
     });
 
@@ -501,10 +510,14 @@ print(connection.getresponse().status)`;
       await attach([file]);
     });
 
-    test('a node that stops lets a download end first', async () => {
+    test('a node that stops lets a download end first, and an upload too, or says why not', async () => {
+      const sending = beginUpload(node, 'a', { headers: ann });
+      await sending.opened;
       const response = await beginDownload(node, large.fileId, ann);
       const stopped = cluster.stopNode(node.index);
       await until('the node to close its port', () => exchange(node, '/livez').then(() => false, () => true));
+      sending.body.end(BYTES);
+      assert.match(verdictOf(await sending.response), /^(200|503 DRAINING)$/);
       assert.equal(sha256(await buffer(response)), large.sha256);
       assert.equal((await stopped).code, 0);
     });
@@ -530,4 +543,33 @@ test("files are off until a quota is set, and then the manual's example works", 
   const { stdout } = await promisify(execFile)('bash', ['-ec', example.replace('127.0.0.1:8080', node.http)], { cwd: cluster.dir });
   assert.match(stdout, /"sequence":"1".*\n?Minutes of the meeting\n$/);
   assert.equal(verdictOf(await beginUpload(node, 'general', { size: 25 * MIB + 1 }).response), '413 FILE_TOO_LARGE');
+});
+
+test('over TLS, a certificate or a password is enough', async (t) => {
+  const dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
+  const authority = new Authority(dir);
+  const server = authority.issue('server', 'DNS:localhost');
+  const { certPem: cert, keyPem: key } = authority.issue('bot', 'DNS:bot');
+  const cluster = await Cluster.create({
+    size: 1, dir, extra: `files: {quota: 100MiB}
+tls: {cert_file: ${server.cert}, key_file: ${server.key}, client_ca_file: ${authority.cert}}
+${authSection(new Issuer(dir), `  certificate_roles: {bot: [admin]}\n  users_file: ${writeUsers(dir)}\n`)}`,
+  });
+  t.after(() => cluster.destroy());
+  const node = cluster.startNode(0);
+  async function ask(path, login, body) {
+    const outgoing = https.request(`https://${node.http}${path}`,
+      { method: body ? 'POST' : 'GET', ca: authority.pem, servername: 'localhost', agent: false, ...login });
+    const [response] = await once(outgoing.end(body), 'response');
+    return { status: response.statusCode, bytes: await buffer(response) };
+  }
+  const asBot = { cert, key, headers: { 'content-type': 'application/json' } };
+  await until('a channel', async () => (await ask('/raftogram.v1.Messenger/CreateChannel', asBot, '{"channelId":"a"}')).status === 200);
+  // The body arrives while the password is being checked.
+  const logins = [asBot, { headers: { authorization: OPS } }];
+  for (const [i, login] of logins.entries()) {
+    const { fileId } = JSON.parse((await ask(uploadPath('a', 'n'), login, BYTES)).bytes);
+    assert.equal(sha256((await ask(`/v1/files/${fileId}`, login)).bytes), sha256(BYTES));
+    assert.equal(verdictOf(await ask(`/v1/files/${fileId}`, logins[1 - i])), NOT_FOUND);
+  }
 });
