@@ -526,7 +526,7 @@ describe('each verb against a cluster', () => {
     ]);
     table.slice(1).forEach((row) => assert.match(row[1], /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/));
     const { objects } = await succeed(['history', 'print', '-addr', follower.grpc, '-o', 'json']);
-    assert.deepEqual(Object.keys(objects[0]), ['sequence', 'authorId', 'payload', 'clientMessageId', 'timestampUnixMs', 'kind', 'targetSequence', 'isDeleted']);
+    assert.deepEqual(Object.keys(objects[0]), ['sequence', 'authorId', 'payload', 'clientMessageId', 'timestampUnixMs', 'kind', 'targetSequence', 'isDeleted', 'files']);
   });
 
   test('history pages', async () => {
