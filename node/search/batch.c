@@ -104,19 +104,21 @@ static void release_page(struct batch *batch, struct source *source)
 static int read_page(struct batch *batch, struct source *source)
 {
     size_t limit = batch->held_bytes < HELD_BYTES_MAX ? batch->page_limit : PAGE_LIMIT_MIN;
-    int rc = chat_read_page(batch->chat, &source->key, source->cursor, limit, &source->page);
+    struct message_page *page = NULL;
+    int rc = chat_read_page(batch->chat, &source->key, source->cursor, limit, &page);
     if (rc == ERR_TRIMMED) {
-        rc = chat_read_oldest_page(batch->chat, &source->key, limit, &source->page);
+        rc = chat_read_oldest_page(batch->chat, &source->key, limit, &page);
     }
     if (rc != 0) {
         return rc;
     }
-    source->cursor = source->page->after_sequence;
-    for (size_t i = 0; i < source->page->count; i++) {
-        source->page_bytes += message_page_bytes(source->page->messages[i]);
+    source->page = page;
+    source->cursor = page->after_sequence;
+    for (size_t i = 0; i < page->count; i++) {
+        source->page_bytes += message_page_bytes(page->messages[i]);
     }
     batch->held_bytes += source->page_bytes;
-    return source->page->count > 0 ? 0 : ERR_NOT_FOUND;
+    return page->count > 0 ? 0 : ERR_NOT_FOUND;
 }
 
 static int index_message(struct batch *batch, const struct source *source, struct message *message)

@@ -1,6 +1,7 @@
 /* One search. Each round takes the next candidates from the index, in the order of hits, and checks
  * them against the chat. Documents that the caller may not read never become candidates, so they
  * use none of the budget. */
+#include "base/check.h"
 #include "base/clock.h"
 #include "base/errors.h"
 #include "base/thread.h"
@@ -139,8 +140,9 @@ static int enter_zone(struct scan *scan)
 static int scan_round(struct finding *finding, struct scanner *scanner)
 {
     const struct search_request *request = finding->request;
+    CHECK(finding->wanted > 0);
     free(finding->candidates);
-    finding->candidates = malloc(2 * finding->wanted * sizeof(struct candidate));
+    finding->candidates = calloc(finding->wanted, 2 * sizeof(struct candidate));
     if (finding->candidates == NULL) {
         return ERR_NOMEM;
     }

@@ -14,8 +14,8 @@
 #define SEARCH_READS_MAX 20000
 #define SEARCH_READ_BYTES_MAX (32u << 20)
 /* Indexing pauses with less spare space than the first, and the index is discarded with less than
- * the second. */
-#define SEARCH_PAUSE_BYTES (32u << 20)
+ * the second. In between, a shard can be merged: that needs twice its size for a moment. */
+#define SEARCH_PAUSE_BYTES (96u << 20)
 #define SEARCH_DISCARD_BYTES (8u << 20)
 
 struct search;

@@ -92,6 +92,7 @@ static void add_point(struct folder *folder, int32_t point, enum character_class
     /* Hangul syllables and voiced kana are composed again: a part of one must not match. */
     if (class == RUN && folder->last_class == RUN && !buf_failed(folder->out)) {
         int32_t pair[2] = {folder->last_point, point};
+        /* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): the options are bits */
         if (utf8proc_normalize_utf32(pair, 2, UTF8PROC_COMPOSE | UTF8PROC_STABLE) == 1) {
             buf_cut(folder->out, folder->last_offset);
             point = pair[0];
@@ -114,12 +115,12 @@ static void fold_point(struct folder *folder, int32_t point)
     /* Before it is decomposed: "™" must not become part of the word before it. */
     enum character_class class = classify(point);
     int32_t parts[EXPANSION_MAX];
-    utf8proc_ssize_t count =
-        class == SEPARATOR || class == SYMBOL
-            ? 0
-            : utf8proc_decompose_char(point, parts, EXPANSION_MAX,
-                                      UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD,
-                                      NULL);
+    /* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): the options are bits */
+    const utf8proc_option_t options = UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD;
+    utf8proc_ssize_t count = 0;
+    if (class == LETTER || class == RUN) {
+        count = utf8proc_decompose_char(point, parts, EXPANSION_MAX, options, NULL);
+    }
     if (count <= 0 || count > EXPANSION_MAX) {
         add_point(folder, point, class);
         return;

@@ -219,6 +219,7 @@ static void test_no_damaged_page_loses_a_hit(void **state)
         assert_int_equal(count_hits(&s, "tea"), 900);
         stop_search(&s);
         int fd = open(path, O_WRONLY);
+        CHECK(fd >= 0);
         assert_int_equal(fstat(fd, &file), 0);
         assert_int_equal(pwrite(fd, "damage", 6, page + 4070), 6);
         close(fd);
