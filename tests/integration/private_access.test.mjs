@@ -91,7 +91,8 @@ const UNRELATED = `Status TransferLeadership Compact ListKeys Backup Verify AddM
 // `page`: must not mention the channel. `protocol`: serves the methods above.
 const ROUTES = {
   '/debug/status': 'page', '/health': 'page', '/livez': 'page', '/login/callback': 'page', '/login/oidc': 'page',
-  '/metrics': 'page', '/openapi.json': 'page', '/readyz': 'page', '/status': 'page', '/v1/events': 'protocol', '/ws': 'protocol',
+  '/metrics': 'page', '/openapi.json': 'page', '/readyz': 'page', '/status': 'page', '/v1/events': 'protocol',
+  '/v1/files': 'protocol', '/ws': 'protocol',
 };
 
 const registry = createFileRegistry(fromBinary(FileDescriptorSetSchema, readFileSync(join(BUILD, 'proto/gen/descriptors.bin'))));
@@ -227,7 +228,7 @@ describe('a private channel', () => {
     assert.deepEqual([...Object.keys({ ...ON_CHANNEL, ...LISTS }), ...ELSEWHERE, ...UNRELATED].sort(), [...METHODS.keys()].sort());
     const namesChannel = ({ fields }) => fields.some(({ name, message }) => /channel_id/.test(name) || (message && namesChannel(message)));
     assert.deepEqual(UNRELATED.filter((name) => namesChannel(METHODS.get(name).input) || namesChannel(METHODS.get(name).output)), []);
-    const source = ['routes.c', 'events/events.h'].map((file) => readFileSync(join(ROOT, 'frontends/http', file), 'utf8')).join('');
+    const source = ['routes.c', 'events/events.h', 'files.h'].map((file) => readFileSync(join(ROOT, 'frontends/http', file), 'utf8')).join('');
     assert.deepEqual([...source.matchAll(/"(\/[^"]*)"/g)].map(([, path]) => path).sort(), Object.keys(ROUTES));
   });
 
