@@ -8,7 +8,7 @@ import { chromium } from 'playwright-core';
 const SHOTS = process.env.RAFTOGRAM_SCREENSHOTS ??
   resolve(dirname(fileURLToPath(import.meta.url)), '../../../build/screenshots');
 
-const PATIENCE_MS = 60000; // for whatever a test awaits: the machine may be busy
+const PATIENCE_MS = Number(process.env.RAFTOGRAM_PATIENCE_MS ?? 60000); // for whatever a test awaits: the machine may be busy
 
 // Chromium reads only the last --disable-features, so this repeats what Playwright relies on.
 const PLAYWRIGHT_DISABLED = [
@@ -32,6 +32,10 @@ export function launch(...more) {
       `--disable-features=${[...PLAYWRIGHT_DISABLED, ...UNUSED]}`, ...more],
   });
 }
+
+// For the many tests on a FakeCluster. The service worker copies all files of the web UI in each new context, which
+// takes a third of such a test's CPU time. The tests on real clusters have it.
+export const WITHOUT_WORKER = { serviceWorkers: 'block' };
 
 // A person at a node's page: a context of its own, so its own storage, or a tab more of `context`.
 // What the browser complains about (an exception, a policy, a missing file) is kept in `complaints`.

@@ -1,6 +1,6 @@
 // A browser and a cluster made up for each test, and people at its pages.
 import { after, afterEach, before, beforeEach } from 'node:test';
-import { assertNoComplaints, launch, visit } from './browser.mjs';
+import { assertNoComplaints, launch, visit, WITHOUT_WORKER } from './browser.mjs';
 import { FakeCluster } from './fake_cluster.mjs';
 
 // Registers the hooks; the object's `cluster` is the present test's.
@@ -13,7 +13,7 @@ export function people() {
     // A person at a node's page: a browser of its own, unless `beside` is another page.
     async person(node, { hash = '', beside, ...options } = {}) {
       const url = `http://${scene.cluster.nodes[node].http}/${hash}`;
-      const page = await visit(scene.browser, url, { context: beside?.context(), ...options });
+      const page = await visit(scene.browser, url, { context: beside?.context(), ...WITHOUT_WORKER, ...options });
       scene.pages.push(page);
       return page;
     },

@@ -18,9 +18,9 @@ export async function startProxy(t, node) {
   const server = createServer((incoming, response) => {
     const path = inner(incoming);
     if (path === null) return;
-    const upstream = request({ host, port, path, headers: incoming.headers }, (reply) =>
+    const upstream = request({ host, port, path, method: incoming.method, headers: incoming.headers }, (reply) =>
       reply.pipe(response.writeHead(reply.statusCode, reply.headers)));
-    upstream.on('error', () => response.destroy()).end();
+    incoming.pipe(upstream.on('error', () => response.destroy()));
   });
   server.on('upgrade', (incoming, socket) => {
     const path = inner(incoming);

@@ -1,6 +1,7 @@
 // The cluster of `./do run --team`, and people with accounts on it.
 import WebSocket from 'ws';
 import { connect } from '../../../web/raftogram.js';
+import { visit } from './browser.mjs';
 import { Shipped } from './shipped.mjs';
 
 export { SETUP_CODE } from './shipped.mjs';
@@ -26,6 +27,13 @@ export class Team {
     const client = this.connect();
     client.session = await client.register({ code, userId, displayName, password: PASSWORD });
     return client;
+  }
+
+  // Opens the web UI with the session of a client from register(). `options` are those of a browser context.
+  open(browser, client, address = '', options = {}) {
+    const { token, expiresUnixMs, user: { userId } } = client.session;
+    const localStorage = [{ name: 'raftogram.session', value: JSON.stringify({ token, expiresUnixMs, userId }) }];
+    return visit(browser, this.url + address, { storageState: { origins: [{ origin: new URL(this.url).origin, localStorage }] }, ...options });
   }
 
   // Resolves to the subject of a token, or to the reason why a node rejects it.
