@@ -16,14 +16,16 @@
 #include "chat/account.h"
 #include "store/message_files.h"
 
+#ifndef FILE_CHUNK_BYTES /* the simulator has smaller bounds */
 /* With LMDB's header and the checksum, a chunk fills 16 pages. */
 #define FILE_CHUNK_BYTES (65536u - 64)
-#define FILE_ID_HEX_BYTES (2 * FILE_ID_BYTES)
 #define FILE_UNATTACHED_MAX 20     /* of one uploader */
 #define FILE_UNATTACHED_MS 3600000 /* until a file that is not attached is removed */
 #define FILE_SILENT_MS 7000        /* until an upload without a command is given up */
 #define FILE_SWEPT_MAX 64          /* files of one FILE_SWEEP, */
 #define FILE_SWEPT_CHUNKS_MAX 256  /*   and the chunks that it removes */
+#endif
+#define FILE_ID_HEX_BYTES (2 * FILE_ID_BYTES)
 #define FILE_CHANGE_BYTES_MAX 2048
 
 /* The numbers are stored. */

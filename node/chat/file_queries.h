@@ -6,7 +6,9 @@
 #include "chat/chat.h"
 #include "chat/file.h"
 
+#ifndef FILE_LOOKS_MAX
 #define FILE_LOOKS_MAX 256 /* index entries of one chat_find_obsolete_files() */
+#endif
 
 /* True once the log has had an upload. */
 bool chat_has_files(const struct chat *chat);

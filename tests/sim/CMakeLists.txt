@@ -43,6 +43,9 @@ target_link_libraries(raftogram-sim PRIVATE PkgConfig::XXHASH PkgConfig::LMDB Pk
 add_test(NAME node_sim COMMAND raftogram-sim --kept tests/sim/kept_seeds --seed 1 --runs 500
          WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 set_tests_properties(node_sim PROPERTIES TIMEOUT 600 LABELS sim)
+# Only seeds from 1000000000 on have uploads, about a third of them.
+add_test(NAME node_sim_files COMMAND raftogram-sim --files --seed 1000000000 --runs 450)
+set_tests_properties(node_sim_files PROPERTIES TIMEOUT 600 LABELS sim)
 add_test(NAME node_sim_repeats COMMAND raftogram-sim --seed 1 --runs 50 --twice)
 set_tests_properties(node_sim_repeats PROPERTIES TIMEOUT 300 LABELS sim)
 
@@ -61,6 +64,7 @@ if(NOT RAFTOGRAM_SANITIZE)
                    node_chain_without_gate node_members_former_life_taken_for_own node_members_learner_never_told
                    node_account_disabling_not_guarded node_account_guard_shortcut_after_snapshot
                    node_account_invite_use_not_counted node_private_read_past_removal
-                   node_private_removed_member_stays)
+                   node_private_removed_member_stays node_files_chunk_orphaned
+                   node_files_chunks_unlimited node_files_oldest_swept)
   set_tests_properties(node_sim_mutants PROPERTIES TIMEOUT 600 LABELS mutants)
 endif()

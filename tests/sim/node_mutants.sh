@@ -75,7 +75,12 @@ try() {
     # A patch may begin with "# runs: N", for a defect that few runs show.
     needed=$(sed -n '1s/^# runs: //p' "tests/sim/mutants/$name.patch")
     [ "${needed:-0}" -gt "$runs" ] || needed=$runs
-    if timeout 600 "$work/sim" --no-trace --runs "$needed" >"$work/out" 2>&1; then
+    case $name in
+    node_files_*) seeds="--files --seed 1000000000" ;;
+    *) seeds= ;;
+    esac
+    # shellcheck disable=SC2086
+    if timeout 600 "$work/sim" --no-trace $seeds --runs "$needed" >"$work/out" 2>&1; then
         echo "MISSED  $name: $(tail -1 "$work/out")"
         missed=$((missed + 1))
     else

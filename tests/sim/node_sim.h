@@ -16,6 +16,7 @@
  *   node_sim_streams.c  a client that publishes
  *   node_sim_accounts.c clients with accounts; node_sim_accounts_model.c checks them
  *   node_sim_private.c  clients of private channels; node_sim_private_model.c checks them
+ *   node_sim_files.c    clients that upload; node_sim_files_model.c checks them
  *   node_sim_check.c    the promises: Raft's, and those of the state machine to its clients
  */
 #ifndef RAFTOGRAM_TESTS_SIM_NODE_SIM_H
@@ -27,6 +28,7 @@
 #include "chat/chat.h"
 #include "driver/ageing.h"
 #include "driver/boot.h"
+#include "driver/file_sweeper.h"
 #include "driver/node.h"
 #include "driver/snapshot_jobs.h"
 #include "lib/fs_memory.h"
@@ -157,12 +159,14 @@ struct sim_levels {
     bool has_private_channels;
     bool has_compactions;
     bool has_log_threads;
-    bool has_close_clocks; /* they start within max_clock_offset of each other */
-    bool has_broken_clock; /* the first node's jumps by days or years */
-    unsigned published;    /* messages of the client that publishes; 0: there is none */
+    bool has_close_clocks;     /* they start within max_clock_offset of each other */
+    bool has_broken_clock;     /* the first node's jumps by days or years */
+    unsigned published;        /* messages of the client that publishes; 0: there is none */
+    uint64_t file_quota_bytes; /* of the first node, and a byte more for each; 0: no uploads */
 };
 
 bool sim_levels_has_changes(uint64_t seed);
+bool sim_levels_has_files(uint64_t seed);
 void sim_levels_choose(struct sim *sim, struct sim_levels *levels);
 
 /* ---- node_sim_disk.c ---- */
@@ -338,6 +342,7 @@ struct sim_node {
     bool is_flush_wanted;
     bool is_flushing;
     struct ageing ageing;
+    struct file_sweeper file_sweeper;
     struct list jobs;
     bool is_job_running;
     bool is_compacting;
@@ -437,6 +442,30 @@ void sim_private_apply(struct sim *sim, raft_index index, const struct command *
 /* Compares every membership on the node with the model. */
 void sim_private_compare(struct sim_node *node);
 
+/* ---- node_sim_files.c, node_sim_files_model.c ---- */
+
+struct sim_files;
+void sim_files_start(struct sim *sim);
+/* Why they are not done yet, or the leader has not removed all it should; NULL: all is done. */
+const char *sim_files_open(const struct sim *sim);
+void sim_files_destroy(struct sim *sim);
+/* Applies a committed FILE to the model. */
+void sim_files_apply(struct sim *sim, raft_index index, const struct command *command);
+/* Returns whether the message may have its files, after the entry's earlier messages took theirs.
+ */
+bool sim_files_claim(struct sim *sim, raft_index index, const struct command_guard *guard,
+                     const struct command *message);
+/* Returns the sum of their sizes. */
+uint64_t sim_files_attach(struct sim *sim, raft_index index, struct bytes ids, uint64_t sequence);
+/* The message is deleted. */
+void sim_files_erase(struct sim *sim, raft_index index, unsigned channel, uint64_t sequence);
+/* Some log has this command, for the first time. */
+void sim_files_note_entry(struct sim *sim, raft_index index, raft_term term, struct bytes data);
+/* A leader's chunks take at most half of the bytes in flight. */
+void sim_files_check_flight(struct sim_node *node, const struct node_status *status);
+/* Compares all the node's records of files with the model as of its applied index. */
+void sim_files_compare(struct sim_node *node);
+
 /* ---- node_sim_check.c ---- */
 
 #define SIM_CHANNELS_MAX 4
@@ -463,6 +492,8 @@ bool sim_check_config(const struct sim *sim, struct raft_config *out);
 raft_index sim_check_channel_created(const struct sim *sim, unsigned channel); /* first */
 /* By now. */
 bool sim_check_is_there(const struct sim *sim, unsigned channel);
+/* The entry that created the channel as it is by now; 0: it is not there. */
+raft_index sim_check_life(const struct sim *sim, unsigned channel);
 /* The first index >= `from` as of which the channel is there, or is not; 0: there is none. */
 raft_index sim_check_channel_index(const struct sim *sim, unsigned channel, bool has_channel,
                                    raft_index from);
@@ -530,6 +561,7 @@ struct sim {
     struct sim_stream *stream;
     struct sim_accounts *accounts;        /* NULL: the seed has none */
     struct sim_private *private_channels; /* the same */
+    struct sim_files *files;              /* the same */
     struct sim_check *check;
     uint64_t hash;
     uint64_t events;

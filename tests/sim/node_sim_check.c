@@ -390,8 +390,20 @@ static void note_effect(struct sim_check *check, sim_operation operation, raft_i
     effect->sequence = sequence;
 }
 
-static void apply_send(struct sim_check *check, raft_index index, const struct command *command)
+/* False if the message is refused for its files. A repetition does not look for them. */
+static bool finds_files(struct sim *sim, raft_index index, const struct command_guard *guard,
+                        const struct command *message)
 {
+    const struct channel *channel = &sim->check->channels[number_in(message->channel_id)];
+    return message->file_ids.size == 0 || !is_there(channel) ||
+           is_id_known(channel, effect_of(sim->check, sim_operation_in(message->payload)),
+                       time_of(channel, message)) ||
+           sim_files_claim(sim, index, guard, message);
+}
+
+static void apply_send(struct sim *sim, raft_index index, const struct command *command)
+{
+    struct sim_check *check = sim->check;
     struct channel *channel = &check->channels[number_in(command->channel_id)];
     sim_operation operation = sim_operation_in(command->payload);
     struct effect *effect = effect_of(check, operation);
@@ -409,6 +421,8 @@ static void apply_send(struct sim_check *check, raft_index index, const struct c
     }
     if (command->message_kind == MESSAGE_DELETE) {
         erase(channel, index, command->target_sequence);
+        sim_files_erase(sim, index, (unsigned)number_in(command->channel_id),
+                        command->target_sequence);
     }
     if (channel->retention.dedupe_window_ms != 0) {
         apply_note_time(&channel->ids, now_ms);
@@ -418,8 +432,9 @@ static void apply_send(struct sim_check *check, raft_index index, const struct c
     message->kind = (enum message_kind)command->message_kind;
     message->target_sequence = command->target_sequence;
     message->timestamp_ms = now_ms;
-    message->bytes =
-        command->author_id.size + command->client_message_id.size + command->payload.size;
+    message->bytes = command->author_id.size + command->client_message_id.size +
+                     command->payload.size +
+                     sim_files_attach(sim, index, command->file_ids, channel->messages.count);
     channel->bytes += message->bytes;
     check->message_count++;
     channel->ids.last_sequence = channel->messages.count;
@@ -434,18 +449,20 @@ static bool is_channel_there(const struct sim_check *check, struct bytes id)
 }
 
 /* All messages or none. */
-static void apply_batch(struct sim_check *check, raft_index index, const struct command *command)
+static void apply_batch(struct sim *sim, raft_index index, const struct command *command)
 {
+    struct sim_check *check = sim->check;
     struct command_messages messages = command_messages_of(command);
     struct command message;
     bool is_whole = true;
     while (command_messages_next(&messages, &message)) {
-        is_whole = is_whole && is_channel_there(check, message.channel_id);
+        is_whole = is_whole && is_channel_there(check, message.channel_id) &&
+                   finds_files(sim, index, &command->guard, &message);
     }
     messages = command_messages_of(command);
     while (command_messages_next(&messages, &message)) {
         if (is_whole) {
-            apply_send(check, index, &message);
+            apply_send(sim, index, &message);
         } else {
             struct effect *effect = effect_of(check, sim_operation_in(message.payload));
             effect->count++;
@@ -471,10 +488,15 @@ static void apply_command(struct sim *sim, raft_index index, struct bytes data)
         apply_create(check, index, &command);
         break;
     case COMMAND_SEND_MESSAGE:
-        apply_send(check, index, &command);
+        if (finds_files(sim, index, &command.guard, &command)) {
+            apply_send(sim, index, &command);
+        }
         break;
     case COMMAND_SEND_MESSAGES:
-        apply_batch(check, index, &command);
+        apply_batch(sim, index, &command);
+        break;
+    case COMMAND_FILE:
+        sim_files_apply(sim, index, &command);
         break;
     case COMMAND_KV_SET: {
         struct effect *effect = effect_of(check, number_in(command.value));
@@ -637,6 +659,8 @@ static void check_entry(struct sim_node *node, raft_index index)
     seen->holders[node->id] = incarnation;
     if (entry.type == RAFT_ENTRY_CONFIG_CHANGE) {
         note_proposed(node, index, &entry);
+    } else {
+        sim_files_note_entry(node->sim, index, entry.term, entry.data);
     }
 }
 
@@ -1058,6 +1082,7 @@ void sim_check_turn(struct sim_node *node)
     check_leader(node, own, &status.raft);
     check_commits(node, own, &status);
     check_applied(node, &status);
+    sim_files_check_flight(node, &status);
     if (sim->check->complete.incarnations[node->id] == own->incarnation && status.raft.is_whole) {
         node->is_damaged = false;
     }
@@ -1146,6 +1171,12 @@ raft_index sim_check_channel_created(const struct sim *sim, unsigned channel)
 bool sim_check_is_there(const struct sim *sim, unsigned channel)
 {
     return is_there(&sim->check->channels[channel]);
+}
+
+raft_index sim_check_life(const struct sim *sim, unsigned channel)
+{
+    const struct channel *own = &sim->check->channels[channel];
+    return is_there(own) ? own->lives[own->life_count - 1].created : 0;
 }
 
 raft_index sim_check_channel_index(const struct sim *sim, unsigned channel, bool has_channel,
@@ -1337,6 +1368,7 @@ void sim_check_equal(struct sim *sim)
         }
         sim_accounts_compare(node, true);
         sim_private_compare(node);
+        sim_files_compare(node);
         first = digest;
         sim_note(sim, digest);
     }

@@ -5,6 +5,9 @@
 
 #include <string.h>
 
+/* Lower seeds have no uploads: the kept ones, and those that catch rare mutants, are among them. */
+#define FILES_SEED_MIN 1000000000
+
 static void choose_speeds(struct sim *sim, struct sim_levels *levels)
 {
     levels->election_timeout_ns = sim_between(sim, 100 * MS, 500 * MS);
@@ -57,6 +60,11 @@ bool sim_levels_has_changes(uint64_t seed)
     return seed % 11 >= 8;
 }
 
+bool sim_levels_has_files(uint64_t seed)
+{
+    return seed >= FILES_SEED_MIN && seed % 23 < 8;
+}
+
 void sim_levels_choose(struct sim *sim, struct sim_levels *levels)
 {
     memset(levels, 0, sizeof(*levels));
@@ -78,6 +86,10 @@ void sim_levels_choose(struct sim *sim, struct sim_levels *levels)
         levels->fault_weight_sum += 4;
     }
     levels->published = sim->seed % 7 < 2 ? 40 : 0;
+    if (sim_levels_has_files(sim->seed)) {
+        levels->file_quota_bytes =
+            FILE_CHUNK_BYTES * (sim_one_in(sim, 2) ? 1000 : 4 + sim_below(sim, 20));
+    }
     levels->founder_count = levels->node_count;
     levels->has_changes = sim_levels_has_changes(sim->seed);
     if (levels->has_changes) {

@@ -198,11 +198,13 @@ void sim_node_pause(struct sim_node *node, uint64_t duration_ns)
 
 /* ---- the store's thread ---- */
 
-/* Returns when the leader next looks for what has grown old, in world time. */
+/* Returns when the leader next looks for old messages or obsolete files, in world time. */
 static uint64_t age(struct sim_node *node, uint64_t local_ns)
 {
-    return node->sim->levels.has_lives ? world_ns(node, ageing_step(&node->ageing, local_ns))
-                                       : SIM_NEVER;
+    uint64_t ageing_ns =
+        node->sim->levels.has_lives ? ageing_step(&node->ageing, local_ns) : UINT64_MAX;
+    uint64_t files_ns = file_sweeper_step(&node->file_sweeper, local_ns);
+    return world_ns(node, ageing_ns < files_ns ? ageing_ns : files_ns);
 }
 enum { LEARN_ROWS = 16 }; /* client ids, after each flush */
 
@@ -473,6 +475,7 @@ static int create_node(struct sim_node *node, char *error, size_t error_size)
         .snapshot_interval_ns = levels->snapshot_interval_ns,
         .snapshot_threshold = levels->snapshot_threshold,
         .trailing_logs = levels->trailing_logs,
+        .file_quota_bytes = levels->file_quota_bytes + (uint64_t)node->id,
         .flush_store = wake_store,
         .flush_store_context = node,
         .submit_job = submit_job,
@@ -564,6 +567,7 @@ void sim_node_start(struct sim_node *node)
     if (sim->levels.has_lives) {
         CHECK(ageing_init(&node->ageing, node->node, node->boot.chat) == 0);
     }
+    file_sweeper_init(&node->file_sweeper, node->node, node->boot.chat);
     hub_listener_init(chat_hub(node->boot.chat), &node->listener, notify_reader);
     chat_set_flush_wanted(node->boot.chat, wake_store, node);
     sim_network_start(node);
@@ -587,6 +591,7 @@ void sim_node_die(struct sim_node *node, bool is_power_cut, bool is_silent)
     sim_clients_node_down(node);
     node_fail_all(node->node);
     ageing_finish(&node->ageing);
+    file_sweeper_finish(&node->file_sweeper);
     struct list *link;
     while ((link = list_pop_front(&node->jobs)) != NULL) {
         node_job_destroy(LIST_ENTRY(link, struct node_job, link));
