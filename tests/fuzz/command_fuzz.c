@@ -2,6 +2,7 @@
  * to the same bytes again, or to an error. */
 #include "base/check.h"
 #include "chat/command.h"
+#include "chat/file.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -16,6 +17,28 @@ static void fuzz_account_change(struct bytes payload)
     buf_finish(&encoded);
 }
 
+static void fuzz_file_change(struct bytes value)
+{
+    struct file_change change;
+    struct buf encoded = {0};
+    if (file_change_decode(value, &change) == 0) {
+        file_change_encode(&change, &encoded);
+        CHECK(bytes_equal(buf_bytes(&encoded), value));
+    }
+    buf_finish(&encoded);
+}
+
+/* The leader's stamp changes the quota of a FILE, and nothing else. */
+static void fuzz_quota(struct buf *encoded, struct bytes value)
+{
+    struct command stamped;
+    struct file_change change;
+    command_stamp_quota(encoded->data, encoded->size, 7);
+    CHECK(command_decode(buf_bytes(encoded), &stamped) == 0);
+    CHECK(stamped.value.size == value.size);
+    CHECK(file_change_decode(stamped.value, &change) != 0 || change.quota_bytes == 7);
+}
+
 static void fuzz_command(struct bytes input, struct buf *encoded)
 {
     struct command command;
@@ -24,11 +47,15 @@ static void fuzz_command(struct bytes input, struct buf *encoded)
     }
     (void)command_check(&command, COMMAND_PAYLOAD_BYTES_MAX);
     fuzz_account_change(command.payload);
+    fuzz_file_change(command.value);
     command_encode(&command, encoded);
     CHECK(bytes_equal(buf_bytes(encoded), input));
     CHECK(command_stamp(encoded->data, encoded->size, 1) == 0);
     CHECK(command_decode(buf_bytes(encoded), &command) == 0);
     CHECK(command.timestamp_ms == 1);
+    if (command.kind == COMMAND_FILE) {
+        fuzz_quota(encoded, command.value);
+    }
 }
 
 static void fuzz_result(struct bytes input, struct buf *encoded)

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "chat/command.h"
+#include "chat/file.h"
 #include "fuzz/input.h"
 #include "store/row.h"
 
@@ -56,6 +57,23 @@ static void fuzz_message(struct bytes body)
     CHECK(bytes_equal((struct bytes){out, body.size}, body));
     free(out);
     message_unref(message);
+}
+
+static void fuzz_file_records(struct bytes value)
+{
+    struct file file;
+    struct file_usage usage;
+    struct buf encoded = {0};
+    if (file_decode(value, &file) == 0) {
+        file_encode(&file, &encoded);
+        CHECK(bytes_equal(buf_bytes(&encoded), value));
+    }
+    buf_reset(&encoded);
+    if (value.size > 0 && file_usage_decode(value, &usage) == 0) {
+        file_usage_encode(&usage, &encoded);
+        CHECK(bytes_equal(buf_bytes(&encoded), value));
+    }
+    buf_finish(&encoded);
 }
 
 static void fuzz_items(struct bytes key)
@@ -116,6 +134,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     fuzz_ordered(in);
     fuzz_channel(in);
     fuzz_message(in);
+    fuzz_file_records(in);
     fuzz_items(in);
     fuzz_seal((struct input){data, size});
     struct input input = {data, size};

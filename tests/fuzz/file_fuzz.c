@@ -1,0 +1,191 @@
+/* A series of commands about files, applied by two state machines. One keeps everything in memory,
+ * and the other restarts from its store before each entry. Their results must be equal, the usage
+ * must be the sum of the files, a complete file must be readable, and nothing else may be stored.
+ *
+ * An entry takes 4 bytes, which choose from small sets so that entries meet. Unlike the simulator's
+ * clients, it may send chunks and sizes that contradict each other. */
+#include "base/check.h"
+#include "base/errors.h"
+#include "chat/file_queries.h"
+#include "input.h"
+#include "lib/store_memory.h"
+
+#define ENTRIES_MAX 64
+#define FILES 4
+#define QUOTA_BYTES (4 * FILE_CHUNK_BYTES)
+#define PICK(array, byte) (array)[(size_t)(byte) % (sizeof(array) / sizeof((array)[0]))]
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static const uint8_t ids[FILES][FILE_ID_BYTES] = {{1}, {2}, {3}, {4}};
+static const uint8_t zeros[FILE_CHUNK_BYTES];
+static const char *const channels[] = {"a", "b"};
+static const uint32_t sizes[] = {
+    0, 1, FILE_CHUNK_BYTES, FILE_CHUNK_BYTES + 1, 2 * FILE_CHUNK_BYTES, FILE_BYTES_MAX};
+static const uint32_t chunk_sizes[] = {0, 1, FILE_CHUNK_BYTES, FILE_CHUNK_BYTES - 1};
+static const int64_t pauses_ms[] = {0, 1, FILE_SILENT_MS, FILE_UNATTACHED_MS};
+/* The first five are the operations of a FILE. */
+static const enum command_kind kinds[] = {
+    COMMAND_FILE,           COMMAND_FILE,          COMMAND_FILE,          COMMAND_FILE,
+    COMMAND_FILE,           COMMAND_SEND_MESSAGE,  COMMAND_SEND_MESSAGES, COMMAND_CREATE_CHANNEL,
+    COMMAND_UPDATE_CHANNEL, COMMAND_PURGE_CHANNEL, COMMAND_DELETE_CHANNEL};
+
+static void encode_change(struct command *command, uint8_t what, struct bytes files, uint8_t detail,
+                          struct buf *out)
+{
+    struct buf value = {0};
+    struct file_change change = {
+        .quota_bytes = QUOTA_BYTES,
+        .operation = FILE_BEGIN + what % 16 % (sizeof(kinds) / sizeof(kinds[0])),
+        .ids = files,
+        .number = PICK(sizes, detail),
+        .uploader = {command->guard.subject, ACCOUNT_KEY_BYTES},
+        .name = bytes_of_text("name"),
+        .content_type = bytes_of_text("type"),
+        .sha256 = {zeros, FILE_HASH_BYTES},
+    };
+    if (change.operation == FILE_WRITE) {
+        change.number = detail % 4;
+        command->payload = (struct bytes){zeros, PICK(chunk_sizes, detail / 4)};
+    }
+    file_change_encode(&change, &value);
+    command->value = buf_bytes(&value);
+    command_encode(command, out);
+    buf_finish(&value);
+}
+
+static void encode_messages(struct command *message, uint8_t detail, struct buf *out)
+{
+    struct command_batch batch;
+    message->client_message_id = bytes_of_text(detail >= 128 ? "id" : "");
+    if (message->kind == COMMAND_SEND_MESSAGE) {
+        message->message_kind = detail % 4;
+        message->target_sequence = detail / 4 % 8;
+        message->file_ids.size *= message->message_kind != MESSAGE_DELETE;
+        command_encode(message, out);
+        return;
+    }
+    message->kind = COMMAND_SEND_MESSAGE;
+    command_batch_begin(&batch, out);
+    command_batch_add(&batch, message);
+    message->file_ids = (struct bytes){PICK(ids, detail), FILE_ID_BYTES};
+    command_batch_add(&batch, message);
+    command_batch_end(&batch, &message->guard);
+}
+
+static void take_entry(struct input *input, int64_t *now_ms, struct buf *out)
+{
+    uint8_t what = take_u8(input);
+    uint8_t which = take_u8(input);
+    uint8_t who = take_u8(input);
+    uint8_t detail = take_u8(input);
+    size_t first = which % FILES;
+    const struct bytes files = {(const uint8_t *)ids + first * FILE_ID_BYTES,
+                                (1 + which / FILES % (FILES - first)) * FILE_ID_BYTES};
+    *now_ms += PICK(pauses_ms, who / 2);
+    struct command command = {
+        .kind = PICK(kinds, what % 16),
+        .timestamp_ms = *now_ms,
+        .channel_id = bytes_of_text(PICK(channels, what / 16)),
+        .guard.subject = {who % 2},
+    };
+    if (command.kind == COMMAND_FILE) {
+        encode_change(&command, what, files, detail, out);
+    } else if (command.kind == COMMAND_SEND_MESSAGE || command.kind == COMMAND_SEND_MESSAGES) {
+        command.file_ids = files;
+        encode_messages(&command, detail, out);
+    } else {
+        command.sequence = detail % 8;
+        command.has_retention = detail >= 32;
+        command.retention.max_messages = detail / 32;
+        command_encode(&command, out);
+    }
+}
+
+static int count_record(void *context, struct bytes key, struct bytes value)
+{
+    (void)key;
+    (void)value;
+    ++*(size_t *)context;
+    return 0;
+}
+
+static size_t count_records(struct chat *chat, struct bytes prefix)
+{
+    size_t count = 0;
+    CHECK(chat_walk_values(chat, (struct bytes){0}, prefix, ENTRIES_MAX, count_record, &count) ==
+          0);
+    return count;
+}
+
+static void check_file(struct chat *chat, const uint8_t *id, struct file_usage *sum, size_t *count)
+{
+    struct buf memory = {0};
+    struct buf contents = {0};
+    struct file file = {0};
+    int rc = chat_find_file(chat, id, &memory, &file);
+    CHECK(rc == 0 || rc == ERR_NOT_FOUND);
+    struct account_key chunks = file_key_of_chunk(id, 0);
+    chunks.size -= sizeof(uint32_t);
+    CHECK(count_records(chat, account_key_bytes(&chunks)) <= file.chunk_count);
+    for (uint64_t i = 0; file.state >= FILE_UNATTACHED && contents.size < file.size_bytes; i++) {
+        CHECK(chat_read_file_chunk(chat, id, &file, i, &contents) == 0);
+    }
+    *count += rc == 0;
+    sum->count += file.state > FILE_DISCARDED;
+    sum->bytes += file.size_bytes;
+    buf_finish(&contents);
+    buf_finish(&memory);
+}
+
+static void check_files(struct chat *chat)
+{
+    struct file_usage sum = {0};
+    struct file_usage usage;
+    size_t count = 0;
+    for (size_t i = 0; i < FILES; i++) {
+        check_file(chat, ids[i], &sum, &count);
+    }
+    CHECK(chat_get_file_usage(chat, &usage) == 0);
+    CHECK(usage.count == sum.count && usage.bytes == sum.bytes && usage.bytes <= QUOTA_BYTES);
+    struct account_key index = file_key_of_state(FILE_ATTACHED);
+    index.size--;
+    CHECK(count_records(chat, account_key_bytes(&index)) == count);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct input input = {data, size};
+    struct store *stores[2];
+    struct chat *chats[2];
+    struct buf entry = {0};
+    int64_t now_ms = 1;
+    for (int i = 0; i < 2; i++) {
+        CHECK(store_memory_create(&stores[i]) == 0);
+        CHECK(chat_create(stores[i], &chats[i]) == 0);
+    }
+    for (uint64_t index = 1; index <= ENTRIES_MAX && input.left > 0; index++) {
+        struct store_meta metas[2];
+        buf_reset(&entry);
+        take_entry(&input, &now_ms, &entry);
+        for (int i = 0; i < 2; i++) {
+            struct command_result result;
+            chat_apply_begin(chats[i]);
+            CHECK(chat_apply(chats[i], index, 1, buf_bytes(&entry), &result) == 0);
+            chat_apply_end(chats[i]);
+            chat_get_meta(chats[i], &metas[i]);
+            check_files(chats[i]);
+        }
+        CHECK(metas[0].result_hash == metas[1].result_hash);
+        CHECK(metas[0].content_hash == metas[1].content_hash);
+        CHECK(chat_flush(chats[1], CHAT_FLUSH_NOW, 0) == 0);
+        chat_destroy(chats[1]);
+        CHECK(chat_create(stores[1], &chats[1]) == 0);
+    }
+    for (int i = 0; i < 2; i++) {
+        chat_destroy(chats[i]);
+        stores[i]->ops->close(stores[i]);
+    }
+    buf_finish(&entry);
+    return 0;
+}
