@@ -48,14 +48,20 @@ static void search_log(struct node *node)
     }
 }
 
+unsigned node_used_format(const struct node *node)
+{
+    unsigned stored = chat_has_files(node->chat)           ? COMMAND_FILE_FORMAT
+                      : chat_has_conversations(node->chat) ? COMMAND_PRIVATE_FORMAT
+                      : chat_has_accounts(node->chat)      ? COMMAND_ACCOUNT_FORMAT
+                                                           : COMMAND_FORMAT_OLDEST;
+    return stored > node->formats.log ? stored : node->formats.log;
+}
+
 /* Sets `lagging` to a member that is not known to understand the format. */
 static bool members_understand(struct node *node, unsigned format, raft_member *lagging)
 {
     raft_member found = RAFT_NO_MEMBER;
-    if (format <= COMMAND_FORMAT_OLDEST || format <= node->formats.log ||
-        (format <= COMMAND_ACCOUNT_FORMAT && chat_has_accounts(node->chat)) ||
-        (format <= COMMAND_PRIVATE_FORMAT && chat_has_conversations(node->chat)) ||
-        (format <= COMMAND_FILE_FORMAT && chat_has_files(node->chat))) {
+    if (format <= node_used_format(node)) {
         return true;
     }
     /* A learner that does not know the format refuses the log, and never votes. */

@@ -19,6 +19,8 @@ void node_note_member_format(struct node *node, raft_member member, uint32_t for
 void node_forget_member_format(struct node *node, raft_member member);
 /* Notes that the log has this command: all members understand its format. */
 void node_note_format(struct node *node, struct bytes command);
+/* Returns the newest format of which this node has seen a command, or has records in its state. */
+unsigned node_used_format(const struct node *node);
 /* Returns whether all members are known to understand commands of the format. */
 bool node_members_understand(struct node *node, unsigned format);
 /* Ends a command that not all members are known to understand. Returns whether it did. */

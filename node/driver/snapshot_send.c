@@ -42,7 +42,7 @@ static bool is_served_useful(const struct node *node)
 /* Commands of a newer format leave rows in the store that only their release can read. */
 static uint32_t required_format(const struct node *node)
 {
-    unsigned used = node->formats.log;
+    unsigned used = node_used_format(node);
     return used > NODE_SNAPSHOT_PEER_FORMAT ? used : NODE_SNAPSHOT_PEER_FORMAT;
 }
 
