@@ -1,6 +1,7 @@
 /* backup: saves one from a cluster, and reads files without one. */
 #include "backup/backup.h"
 #include "backup/contents.h"
+#include "backup_files.h"
 #include "backup_save.h"
 #include "base/errors.h"
 #include "complain.h"
@@ -12,10 +13,12 @@
 #include "text.h"
 #include "json/json.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /* ---- what a backup is ---- */
 
@@ -113,6 +116,10 @@ static int check(struct backup_file *backup, char *error, size_t error_size)
 
 struct exporting {
     struct buf before; /* members of each message's object */
+    struct store *store;
+    struct store_read *read;
+    int files_directory; /* -1: the contents of files are not wanted */
+    int write_errno;     /* of that directory */
 };
 
 static int end_if_output_is_gone(void)
@@ -171,7 +178,14 @@ static int export_message(void *context, const struct store_channel *channel,
     char *author = text_of(message_author_id(message));
     char *client_id = text_of(message_client_id(message));
     int rc = author == NULL || client_id == NULL ? ERR_NOMEM : 0;
+    if (rc == 0 && exporting->files_directory >= 0) {
+        rc = backup_files_write(exporting->store, exporting->read, message_files(message),
+                                exporting->files_directory, &exporting->write_errno);
+    }
     if (rc == 0) {
+        struct backup_file_rows files;
+        row.n_files = backup_files_describe(message_files(message), &files);
+        row.files = files.messages;
         row.sequence = message->sequence;
         row.author_id = author;
         row.payload = field_of_bytes(message_payload(message));
@@ -204,10 +218,36 @@ static int export_value(void *context, struct bytes key, struct bytes value)
     return rc;
 }
 
-static int export(struct backup_file *backup, char *error, size_t error_size)
+static int export_store(struct exporting *exporting, const char *files_path)
+{
+    struct store *store = exporting->store;
+    if (files_path != NULL) {
+        exporting->files_directory = backup_files_open_directory(files_path);
+        if (exporting->files_directory < 0) {
+            exporting->write_errno = errno;
+            return ERR_IO;
+        }
+    }
+    const struct contents_visitor visitor = {.channel = export_channel,
+                                             .message = export_message,
+                                             .value = export_value,
+                                             .context = exporting};
+    int rc = store->ops->read_begin(store, &exporting->read);
+    if (rc == 0) {
+        rc = contents_walk(store, exporting->read, &visitor);
+        store->ops->read_end(exporting->read);
+    }
+    if (files_path != NULL) {
+        (void)close(exporting->files_directory);
+    }
+    return rc;
+}
+
+/* `files_path` may be NULL. */
+static int export(struct backup_file *backup, const char *files_path, char *error,
+                  size_t error_size)
 {
     struct store *store;
-    struct store_read *read;
     int rc = backup_check_chunks(backup, NULL, error, error_size);
     if (rc == 0) {
         rc = backup_open_store(backup, &store, error, error_size);
@@ -215,19 +255,14 @@ static int export(struct backup_file *backup, char *error, size_t error_size)
     if (rc != 0) {
         return rc;
     }
-    struct exporting exporting = {0};
-    const struct contents_visitor visitor = {.channel = export_channel,
-                                             .message = export_message,
-                                             .value = export_value,
-                                             .context = &exporting};
-    rc = store->ops->read_begin(store, &read);
-    if (rc == 0) {
-        rc = contents_walk(store, read, &visitor);
-        store->ops->read_end(read);
-    }
+    struct exporting exporting = {.store = store, .files_directory = -1};
+    rc = export_store(&exporting, files_path);
     store->ops->close(store);
     buf_finish(&exporting.before);
-    if (rc != 0) {
+    if (exporting.write_errno != 0) {
+        snprintf(error, error_size, "cannot write files to %.900s: %s", files_path,
+                 strerror(exporting.write_errno));
+    } else if (rc != 0) {
         snprintf(error, error_size, "%s: %s", backup->path,
                  rc == ERR_CORRUPT ? "damaged: the export is not complete" : error_text(rc));
     }
@@ -236,7 +271,7 @@ static int export(struct backup_file *backup, char *error, size_t error_size)
 
 /* ---- the verb ---- */
 
-static int run_file(const char *what, const char *path, bool is_json)
+static int run_file(const char *what, const char *path, const char *files_path, bool is_json)
 {
     char error[BACKUP_ERROR_BYTES_MAX] = "";
     struct backup_file backup;
@@ -248,7 +283,7 @@ static int run_file(const char *what, const char *path, bool is_json)
     if (strcmp(what, "verify") == 0) {
         rc = check(&backup, error, sizeof(error));
     } else if (strcmp(what, "export") == 0) {
-        rc = export(&backup, error, sizeof(error));
+        rc = export(&backup, files_path, error, sizeof(error));
     }
     if (rc != 0) {
         complain("%s", error);
@@ -263,7 +298,16 @@ static int run_backup(struct cluster *cluster, const struct arguments *arguments
 {
     const char *what = arguments->operands[0];
     char path[PATH_MAX];
+    char files_path[PATH_MAX];
+    bool has_files = arguments->files_dir != NULL;
+    if (has_files && strcmp(what, "export") != 0) {
+        complain("-files goes with backup export only; see raftogramctl backup -h");
+        return EXIT_USAGE;
+    }
     int code = arguments_expand_path(arguments->operands[1], path);
+    if (code == 0 && has_files) {
+        code = arguments_expand_path(arguments->files_dir, files_path);
+    }
     if (code != 0) {
         return code;
     }
@@ -271,7 +315,7 @@ static int run_backup(struct cluster *cluster, const struct arguments *arguments
         return backup_save(cluster, arguments, path);
     }
     if (strcmp(what, "info") == 0 || strcmp(what, "verify") == 0 || strcmp(what, "export") == 0) {
-        return run_file(what, path, arguments->is_json);
+        return run_file(what, path, has_files ? files_path : NULL, arguments->is_json);
     }
     complain("backup is followed by save, info, verify or export, not by \"%s\"; see raftogramctl "
              "backup -h",
@@ -281,7 +325,7 @@ static int run_backup(struct cluster *cluster, const struct arguments *arguments
 
 const struct verb verb_backup = {
     .name = "backup",
-    .synopsis = "save FILE|- | info FILE | verify FILE | export FILE",
+    .synopsis = "save FILE|- | info FILE | verify FILE | export FILE [-files DIR]",
     .summary = "Saves all that a cluster holds, or reads such a file",
     .help =
         "save asks the first given address that answers, leader or not. The backup has everything\n"
@@ -291,12 +335,16 @@ const struct verb verb_backup = {
         "byte is missing or wrong. export prints one JSON object a line, with the type channel,\n"
         "message or key. These three need no cluster.\n"
         "\n"
+        "  -files DIR  export also writes the files of the messages to DIR, each named by its id\n"
+        "\n"
         "Examples:\n"
         "  raftogramctl backup save monday.backup\n"
         "  raftogramctl backup verify monday.backup\n"
-        "  raftogramctl backup export monday.backup | jq -c 'select(.type==\"key\")'\n",
+        "  raftogramctl backup export monday.backup | jq -c 'select(.type==\"key\")'\n"
+        "  raftogramctl backup export monday.backup -files attachments > monday.jsonl\n",
     .operands_min = 2,
     .operands_max = 2,
+    .options = OPTION_FILES,
     .first_operand = "save|info|verify|export",
     .run = run_backup,
 };

@@ -1,15 +1,19 @@
 // Backups: from a running cluster into a file, and from there into a new one. And whether nodes agree.
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { WITH_FILES, assertServes } from './lib/attachments.mjs';
 import { BUILD, Cluster, Process, delay, runDaemon, until } from './lib/cluster.mjs';
+import { upload } from './lib/files.mjs';
 import { Senders, fill } from './lib/load.mjs';
 import { errorDetails, grpc } from './lib/messenger.mjs';
 
 const CTL = process.env.RAFTOGRAMCTL ?? join(BUILD, 'raftogramctl');
+const FILES = new Map([['../größer "1".bin', randomBytes(200000)], ['empty', Buffer.alloc(0)]]);
 
 function start(...args) {
   const child = spawn(CTL, args, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, RAFTOGRAM_ADDR: '' } });
@@ -71,6 +75,8 @@ describe('a cluster with a backup', () => {
   let file;
   let saved;
   let contents;
+  const attached = []; // FILES, as they are stored
+  let unattached;
   const others = []; // clusters that were restored
   const make = async (size) => {
     const made = await Cluster.create({ size });
@@ -82,13 +88,16 @@ describe('a cluster with a backup', () => {
     dir = mkdtempSync(join(tmpdir(), 'backup-'));
     file = join(dir, 'first.backup');
     // A wiped node needs a snapshot.
-    cluster = await Cluster.start({ extra: 'raft: {snapshot_interval: 1s, snapshot_threshold: 100, trailing_logs: 50}' });
+    cluster = await Cluster.start({ extra: `raft: {snapshot_interval: 1s, snapshot_threshold: 100, trailing_logs: 50}\n${WITH_FILES}` });
     const client = cluster.client(await cluster.leader());
     await client.createChannel({ channelId: 'empty', name: 'Nobody wrote' });
     await client.createChannel({ channelId: 'großes "Café"', name: 'names\nof any kind' });
     await fill(cluster, { channelId: 'many', count: 2500, bytes: 700 });
+    for (const [name, bytes] of FILES) attached.push(await upload(cluster.nodes[0], 'großes "Café"', bytes, { name }));
+    unattached = await upload(cluster.nodes[0], 'empty', randomBytes(100));
     for (let i = 0; i < 100; i += 1) {
-      await client.send({ channelId: 'großes "Café"', authorId: `author ${i}`, payload: Buffer.from([i, 0, 255]), clientMessageId: i % 2 ? `id-${i}` : '' });
+      const fileIds = i === 7 ? attached.map(({ fileId }) => fileId) : [];
+      await client.send({ channelId: 'großes "Café"', authorId: `author ${i}`, payload: Buffer.from([i, 0, 255]), clientMessageId: i % 2 ? `id-${i}` : '', fileIds });
     }
     await client.createChannel({ channelId: 'trimmed', retention: { maxMessages: '5' } });
     for (let i = 0; i < 9; i += 1) await client.send({ channelId: 'trimmed', payload: Buffer.from('x'), clientMessageId: `t-${i}` });
@@ -136,6 +145,27 @@ describe('a cluster with a backup', () => {
     });
   });
 
+  test('has its files exported by their ids, and only into the directory', async () => {
+    const out = join(dir, 'files');
+    const assertExports = async () => {
+      const text = (await succeed('backup', 'export', file, '-files', out)).toString();
+      assert.deepEqual(text.split('\n').slice(0, -1).flatMap((line) => JSON.parse(line).files ?? []), attached);
+      assert.deepEqual(entries(out).sort(), attached.map(({ fileId }) => fileId).sort());
+      for (const { fileId, name } of attached) assert.ok(readFileSync(join(out, fileId)).equals(FILES.get(name)), name);
+    };
+    await assertExports();
+    assert.deepEqual([out, join(out, attached[0].fileId)].map((path) => statSync(path).mode & 0o777), [0o700, 0o600]);
+    rmSync(join(out, attached[0].fileId));
+    for (const suffix of ['', '.partial']) symlinkSync(join(dir, 'outside'), join(out, attached[0].fileId + suffix));
+    await assertExports();
+    assert.ok(!existsSync(join(dir, 'outside')));
+
+    const { code, stdout, stderr } = await ctl('backup', 'export', file, '-files', file);
+    assert.deepEqual([code, stdout.length], [1, 0]);
+    assert.match(stderr, /cannot write files to .*first\.backup: Not a directory/);
+    assert.equal((await ctl('backup', 'verify', file, '-files', out)).code, 2);
+  });
+
   // tests/unit/backup tries many more places.
   test('finds it cut, longer, or with a flipped byte', async () => {
     await succeed('backup', 'verify', file);
@@ -146,7 +176,7 @@ describe('a cluster with a backup', () => {
       assert.equal(code, 1, what);
       assert.match(stderr, /^raftogramctl: .*bad\.backup: .+\n$/);
     };
-    for (const place of [17, whole.length >> 1, whole.length - 40]) {
+    for (const place of [17, whole.length >> 1, whole.length - 40, whole.indexOf(FILES.get(attached[0].name).subarray(0, 64))]) {
       const copy = Buffer.from(whole);
       copy[place] ^= 1 << (place % 8);
       writeFileSync(bad, copy);
@@ -247,6 +277,7 @@ describe('a cluster with a backup', () => {
       const leader = await made.leader({ timeout: 60000 });
       const client = made.client(leader);
       for (const node of made.nodes) assert.deepEqual(await contentsOf(made, node), contents, node.id);
+      for (const node of made.nodes) await assertServes(node, [...attached, unattached]);
       assert.notEqual((await made.status(leader)).clusterId, saved.clusterId);
       const channelId = 'großes "Café"';
       const subscription = client.subscribe({ channelId, afterSequence: '5', clusterId: saved.clusterId });
@@ -267,6 +298,7 @@ describe('a cluster with a backup', () => {
       made.startNode(node.index);
       await made.ready(node, { timeout: 60000 });
       assert.deepEqual(await contentsOf(made, node), now);
+      await assertServes(node, attached);
       await made.destroy();
       others.splice(others.indexOf(made), 1);
     });

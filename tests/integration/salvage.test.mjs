@@ -1,12 +1,14 @@
 // -salvage: a backup from the data_dir of a stopped node, which stays as it is.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { WITH_FILES, assertServes } from './lib/attachments.mjs';
 import { BUILD, Cluster, Process, runDaemon, until } from './lib/cluster.mjs';
+import { upload } from './lib/files.mjs';
 import { LeadingClient } from './lib/leading.mjs';
 import { canMount, mountDisk, needs, remountDisk, unmountDisk } from './lib/needs.mjs';
 
@@ -26,6 +28,7 @@ describe('the survivor of three nodes', () => {
   let early; // the store in that
   let expected; // what a backup of the healthy cluster says
   let messages;
+  const files = []; // one in each half
   let count = 0;
 
   const newDir = () => {
@@ -75,11 +78,16 @@ describe('the survivor of three nodes', () => {
 
   before(async () => {
     dir = mkdtempSync(join(tmpdir(), 'raftogram-salvage-'));
-    cluster = await Cluster.start();
+    cluster = await Cluster.start({ extra: WITH_FILES });
     [survivor] = cluster.nodes;
     const client = new LeadingClient(cluster, await cluster.leader());
-    const send = (from) => client.sendAll(Array.from({ length: 200 }, (_, i) =>
-      ({ channelId: 'general', authorId: 'ann', payload: Buffer.from(`text ${from + i};`), clientMessageId: `id-${from + i}` })));
+    const send = async (from) => {
+      files.push(await upload(await cluster.leader(), 'general', randomBytes(100000)));
+      await client.sendAll(Array.from({ length: 200 }, (_, i) => ({
+        channelId: 'general', authorId: 'ann', payload: Buffer.from(`text ${from + i};`), clientMessageId: `id-${from + i}`,
+        fileIds: i === 0 ? [files.at(-1).fileId] : [],
+      })));
+    };
     await client.createChannel({ channelId: 'general' });
     await send(0);
     ctl('backup', 'save', join(dir, 'early'), '-addr', survivor.grpc); // which flushes the store
@@ -119,6 +127,7 @@ describe('the survivor of three nodes', () => {
     const client = new LeadingClient(next, await next.leader());
     assert.equal(messages.length, 400);
     for (const node of next.nodes) assert.deepEqual(await next.client(node).all('general'), messages);
+    for (const node of next.nodes) await assertServes(node, files);
     const again = { channelId: 'general', authorId: 'ann', payload: Buffer.from('text 399;'), clientMessageId: 'id-399' };
     assert.deepEqual(await client.send(again), { sequence: '400', deduplicated: true });
     assert.equal((await client.send({ ...again, clientMessageId: 'new' })).sequence, '401');
@@ -182,7 +191,8 @@ describe('the survivor of three nodes', () => {
 
   test('is refused with a damaged log, and salvaged after a start has quarantined that', async () => {
     const copy = copyOfSurvivor();
-    editLog(copy, (bytes) => { bytes[bytes.indexOf('text 300;')] ^= 1; });
+    // A sector's mark may split one of the texts.
+    editLog(copy, (bytes) => { bytes[Math.max(bytes.indexOf('text 300;'), bytes.indexOf('text 301;'))] ^= 1; });
     writeFileSync(join(copy, 'store/data.mdb'), early);
     assert.doesNotMatch(await assertRefused(copy, /damaged/), /\.tmp-/);
     const process = new Process('copy', ['-config', survivor.configPath], { env: { RAFTOGRAM_CLUSTER__DATA_DIR: copy } });

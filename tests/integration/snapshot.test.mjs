@@ -1,14 +1,18 @@
 // Compaction, snapshots and healing.
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { closeSync, existsSync, openSync, readFileSync, readSync, readdirSync, rmSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
+import { WITH_FILES, assertServes, attach } from './lib/attachments.mjs';
 import { Cluster, delay, until } from './lib/cluster.mjs';
+import { beginDownload } from './lib/files.mjs';
 import { Follower, Senders, fill } from './lib/load.mjs';
 import { events } from './lib/log.mjs';
 
 // Small enough that a test sees many compactions; the log is cut in segments of 4 MiB.
-const extra = `raft: {snapshot_interval: 1s, snapshot_threshold: 100, trailing_logs: 50}`;
+const extra = `raft: {snapshot_interval: 1s, snapshot_threshold: 100, trailing_logs: 50}\n${WITH_FILES}`;
+const FILE = randomBytes(1 << 20);
 
 const number = async (cluster, node, field) => Number((await cluster.status(node))[field]);
 
@@ -52,6 +56,11 @@ async function compare(cluster, channelId, count) {
   }
 }
 
+async function attachFile(cluster) {
+  await cluster.client(await cluster.leader()).createChannel({ channelId: 'files' });
+  return attach(cluster, 'files', FILE);
+}
+
 describe('compaction', () => {
   let cluster;
   before(async () => { cluster = await Cluster.start({ extra }); });
@@ -89,6 +98,7 @@ describe('snapshots', () => {
   test('a follower that missed 15,000 messages catches up while writes go on, with flat memory', async (t) => {
     const node = await follower(cluster);
     await cluster.kill(node.index);
+    const file = await attachFile(cluster);
     await fill(cluster, { channelId: 'missed', count: 15000, bytes: 1200 });
     await cutBehind(cluster, 10000);
     await startLoad();
@@ -103,10 +113,12 @@ describe('snapshots', () => {
     await senders.stop();
     await senders.verify();
     await compare(cluster, 'missed', 15000);
+    await assertServes(node, [file]);
   });
 
   test('a wiped node comes back by a snapshot, and counts again', async () => {
     const node = await follower(cluster);
+    const file = await attachFile(cluster);
     await fill(cluster, { channelId: 'wiped', count: 3000, bytes: 4096 });
     await cutBehind(cluster, 1000);
     await cluster.kill(node.index);
@@ -125,6 +137,7 @@ describe('snapshots', () => {
     await cluster.ready(other);
     await compare(cluster, 'wiped', 3000);
     await compare(cluster, 'counts', 10);
+    await assertServes(node, [file]);
   });
 
   test('a subscription on a node that installs a snapshot goes on without a gap', async () => {
@@ -210,8 +223,10 @@ describe('snapshots under kills', () => {
 
 describe('damage', () => {
   let cluster;
+  let file;
   before(async () => {
     cluster = await Cluster.start({ extra });
+    file = await attachFile(cluster);
     await fill(cluster, { channelId: 'kept', count: 5000, bytes: 1024 });
     await cutBehind(cluster, 1000);
   });
@@ -249,6 +264,7 @@ describe('damage', () => {
     }, { timeout: 120000, every: 100 });
     await caughtUp(cluster, node);
     await compare(cluster, 'kept', 5000);
+    await assertServes(node, [file]);
   };
 
   const segments = (node) => readdirSync(join(node.dataDir, 'log')).filter((name) => name.startsWith('log-')).sort();
@@ -281,6 +297,29 @@ describe('damage', () => {
   test('a log that is gone', () => heals('no log', SET_ASIDE, (node) => {
     rmSync(join(node.dataDir, 'log'), { recursive: true });
   }));
+
+  test('a damaged chunk of a file is never served, and the restart heals', async () => {
+    const node = await follower(cluster);
+    await cluster.ready(node);
+    const path = join(node.dataDir, 'store', 'data.mdb');
+    const hurtAt = FILE.length - 100000;
+    const place = readFileSync(path).indexOf(FILE.subarray(hurtAt, hurtAt + 64));
+    assert.ok(place > 0);
+    node.process.isAskedToEnd = true;
+    flip(path, place);
+    const pieces = [];
+    // The scrub may find it first, and end the node.
+    await beginDownload(node, file.fileId).then(async (response) => {
+      if (response.statusCode === 200) for await (const piece of response) pieces.push(piece);
+    }).catch(() => {});
+    const served = Buffer.concat(pieces);
+    assert.ok(served.length <= hurtAt && served.equals(FILE.subarray(0, served.length)), `${served.length} bytes were served`);
+    await until('the node to end', () => !node.process.isRunning, { timeout: 120000 });
+    assertEndedOfDamage(node);
+    cluster.startNode(node.index);
+    await caughtUp(cluster, node);
+    await assertServes(node, [file]);
+  });
 
   // The rows that apply looks into, and nobody else: the client ids.
   test('a damaged row that apply meets ends the process, and its restart heals', async () => {

@@ -1,0 +1,34 @@
+/* The files of a backup's messages, for `backup export`: as rows, and as files in a directory. */
+#ifndef RAFTOGRAM_CTL_BACKUP_FILES_H
+#define RAFTOGRAM_CTL_BACKUP_FILES_H
+
+#include "chat/file.h"
+#include "raftogram/v1/messaging.pb-c.h"
+#include "store/store.h"
+
+struct backup_file_row {
+    Raftogram__V1__File message;
+    char id[FILE_ID_HEX_BYTES + 1];
+    char sha256[2 * FILE_HASH_BYTES + 1];
+    char name[FILE_TEXT_BYTES_MAX + 1];
+    char content_type[FILE_TEXT_BYTES_MAX + 1];
+};
+
+struct backup_file_rows {
+    Raftogram__V1__File *messages[MESSAGE_FILES_MAX];
+    struct backup_file_row rows[MESSAGE_FILES_MAX];
+};
+
+/* Fills `out` from a message's list of files. Returns how many there are. */
+size_t backup_files_describe(struct bytes list, struct backup_file_rows *out);
+
+/* Creates the directory unless it exists. Returns its descriptor, or -1 with errno. */
+int backup_files_open_directory(const char *path);
+
+/* Writes each file of the list, named by its id. A file gets that name when it is complete and its
+ * hash is right. Errors: ERR_CORRUPT, ERR_NOMEM, those of the store, and ERR_IO with `*write_errno`
+ * set if the directory is at fault. */
+int backup_files_write(struct store *store, struct store_read *read, struct bytes list,
+                       int directory, int *write_errno);
+
+#endif
