@@ -4,6 +4,7 @@ import { DAY_MS } from '../integration/lib/clock.mjs';
 import { delay } from '../integration/lib/cluster.mjs';
 import { Client, errorDetails, grpc } from '../integration/lib/messenger.mjs';
 import { WsClient } from '../integration/lib/websocket.mjs';
+import { startFiles } from './files.mjs';
 import { startKinds } from './kinds.mjs';
 import { startPrivate } from './private.mjs';
 
@@ -533,6 +534,7 @@ export class World {
     this.subscribe(this.cluster.nodes[1], this.channels.get('chat-0'), { isSocket: true, isLive: true });
     await this.startShort(toLeader);
     await startKinds(this);
+    await startFiles(this);
     if (this.cluster.metadata) await startPrivate(this);
   }
 

@@ -7,6 +7,7 @@ import { checkTrimmedChannel } from './checker/trimmed.mjs';
 import { seen } from './clients.mjs';
 import { delay, until } from './cluster.mjs';
 import { possible } from './faults.mjs';
+import { checkFiles, checkQuota } from './files.mjs';
 import { checkPrivateChannels } from './private.mjs';
 
 const CALM_MS = 60000;
@@ -230,6 +231,7 @@ export async function verify({ cluster, world, stats, report }) {
     'the short channel': () => checkShort(world, stats),
     'replies, edits, deletions and reactions': () => checkSocial(world, stats),
     'private channels': () => checkPrivateChannels(world, CALM_MS),
+    'files': () => checkFiles(world, CALM_MS),
     'list of channels': () => checkMade(world),
     'keys': () => readKeys(world),
     'replicas': () => compareReplicas(world),
@@ -245,4 +247,9 @@ export async function verify({ cluster, world, stats, report }) {
   }
   checkKeys(world, stats);
   world.round += 1;
+}
+
+// After the last round. It may have to wait for the leader to give up an upload.
+export async function verifyEnd({ world, report }) {
+  await checkQuota(world, CALM_MS).catch((error) => report('quota', error.message.split('\n').slice(0, 2).join(' ')));
 }

@@ -7,9 +7,10 @@ import { parseArgs } from 'node:util';
 import { canMount } from '../integration/lib/needs.mjs';
 import { World } from './clients.mjs';
 import { ChaosCluster, delay } from './cluster.mjs';
+import { FILES_SECTION } from './files.mjs';
 import { loginOf, loginSection } from './logins.mjs';
 import { Random } from './random.mjs';
-import { plan, strike, verify } from './round.mjs';
+import { plan, strike, verify, verifyEnd } from './round.mjs';
 
 const USAGE = `usage: ./do chaos [--minutes M] [--seed N] [--cluster K] [--out DIR] [--json FILE] [--quiet] [--members] [--lying-disk]
 
@@ -103,7 +104,8 @@ async function runCluster(drawn, random) {
   const dir = join(out, `cluster-${index}`);
   mkdirSync(dir, { recursive: true });
   log(`cluster ${index}: ${size} nodes, ${drawn.disk}, ${extra || 'default raft'}, payloads to ${drawn.payloadBytes}${drawn.hasLogins ? ', logins' : ''}`);
-  const settings = drawn.hasLogins ? { extra: `${extra}\n${loginSection(dir)}`, metadata: loginOf('ops') } : { extra };
+  const sections = `${extra}\n${FILES_SECTION}`;
+  const settings = drawn.hasLogins ? { extra: `${sections}\n${loginSection(dir)}`, metadata: loginOf('ops') } : { extra: sections };
   const cluster = await ChaosCluster.create({ size, ...settings, dir, hasChanges: drawn.hasChanges, isTmpfs: drawn.disk === 'tmpfs', report, log, isDiskLying: options['lying-disk'] });
   current = cluster;
   const world = new World({
@@ -127,6 +129,7 @@ async function runCluster(drawn, random) {
       await verify(context);
       stats.rounds += 1;
     }
+    if (violations.length === 0 && !isInterrupted) await verifyEnd(context);
     await world.stop();
   } catch (error) {
     report('runner', error.stack);
