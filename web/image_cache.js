@@ -86,10 +86,11 @@ export class ImageCache {
     const controller = new AbortController();
     const { signal } = controller;
     const loaded = this.#queue.run(signal, async () => {
-      entry.url = await imageUrl(await this.#download(fileId, signal), contentType);
-      if (signal.aborted) URL.revokeObjectURL(entry.url);
+      const url = await imageUrl(await this.#download(fileId, signal), contentType);
+      if (signal.aborted) URL.revokeObjectURL(url);
       signal.throwIfAborted();
-      return entry.url;
+      entry.url = url;
+      return url;
     });
     loaded.catch((error) => { if (!signal.aborted && !(error instanceof NotShowable)) this.#entries.delete(fileId); });
     /** @type {Entry} */
