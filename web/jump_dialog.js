@@ -5,8 +5,9 @@ import { make } from './dom.js';
 const dateValue = (date) => new Date(date.getTime() - date.getTimezoneOffset() * 60000).toISOString().slice(0, 10);
 
 /** @param {import('./timeline.js').Timeline} timeline */
-export function askWhereToJump(timeline) {
+export function showJumpDialog(timeline) {
   const { channelId } = timeline;
+  if (document.querySelector('#jump-dialog')) return;
   const today = dateValue(new Date());
   const field = make('input', { type: 'date', id: 'jump-date', required: '', max: today, value: today, autofocus: '' });
   /** @type {Record<string, (() => void) | null>} */

@@ -1,18 +1,23 @@
 // What can be done with a message, in the timeline and in a thread: the buttons in it, a long press, and keys
 // while the message has the focus.
-import { chooseAction, onLongPress, toast } from './action_sheet.js';
 import { isOfInputMethod } from './composition.js';
 import { confirmed } from './confirm.js';
 import { byId, make } from './dom.js';
 import { pickEmoji } from './emoji_picker.js';
-import { askWhereToJump } from './jump_dialog.js';
+import { onLongPress } from './long_press.js';
 import { messageHash, threadHash } from './message_rows.js';
 import { wordsOf } from './message_view.js';
 import { nameText } from './names.js';
-import { VersionsDialog } from './versions_dialog.js';
+import { onDemand } from './on_demand.js';
 
 const COPIED_MS = 1500;
 const KEYS = { e: 'edit', r: 'reply', t: 'thread', u: 'unread', '+': 'react', c: 'copy', Delete: 'delete' };
+
+const withSheet = onDemand(() => import('./action_sheet.js'));
+const withJumpDialog = onDemand(() => import('./jump_dialog.js'));
+const withVersionsDialog = onDemand(() => import('./versions_dialog.js'));
+
+export const askWhereToJump = (timeline) => withJumpDialog(({ showJumpDialog }) => showJumpDialog(timeline));
 
 async function copyText(text) {
   try {
@@ -71,11 +76,10 @@ export class MessageActions {
     this.#rows = timeline.rows;
     this.#composer = composer;
     this.#change = change;
-    this.#versions = new VersionsDialog(timeline);
     const app = byId('app');
     app.addEventListener('click', (event) => this.#clicked(event));
     app.addEventListener('keydown', (event) => this.#pressed(event));
-    onLongPress(app, (target) => this.#rows.rowOf(target), (row) => this.#offer(row));
+    onLongPress(app, (target) => this.#rows.rowOf(target), (row) => withSheet((sheet) => this.#offer(row, sheet)));
     // Only the message with the focus has its buttons in the order of the Tab key.
     for (const [type, tabIndex] of [['focusin', 0], ['focusout', -1]]) {
       app.addEventListener(type, ({ target }) => {
@@ -131,17 +135,15 @@ export class MessageActions {
     const { sequence, transcript } = row;
     const { message } = viewOf(row);
     const { authorId, text = '' } = message;
-    const copy = async (copied) => (button ? copyBy(button, copied) : toast(await copyText(copied) ? 'Copied' : 'Not copied'));
     if (action === 'edit') this.#composer.edit({ sequence, text, hasFiles: message.files?.length > 0 });
     else if (action === 'reply') this.#composer.reply({ sequence, authorId, text });
     else if (action === 'thread') window.location.hash = threadHash(transcript.channelId, this.#threadOf(row));
     else if (action === 'react') this.#pick(row, button ?? row.element);
     else if (action === 'delete') this.#delete(row);
-    else if (action === 'copy') copy(linkTo(row));
-    else if (action === 'copy-text') copy(text);
+    else if (action === 'copy') copyBy(button, linkTo(row));
     else if (action === 'unread') this.#timeline.markUnread(row);
     else if (action === 'jump') askWhereToJump(this.#timeline);
-    else if (action === 'versions') this.#versions.show(sequence);
+    else if (action === 'versions') this.#showVersions(row);
     else if (action === 'restore') this.#composer.insert(this.#rows.erasedText(row));
   }
 
@@ -162,11 +164,20 @@ export class MessageActions {
     return this.#isCurrent(row) ? result : null;
   }
 
-  async #offer(row) {
-    if (!row.element.querySelector('.actions')) return;
+  #showVersions(row) {
+    withVersionsDialog(({ VersionsDialog }) => {
+      this.#versions ??= new VersionsDialog(this.#timeline);
+      if (this.#isCurrent(row)) this.#versions.show(row.sequence);
+    });
+  }
+
+  async #offer(row, { chooseAction, toast }) {
+    if (!this.#isCurrent(row) || !row.element.querySelector('.actions')) return;
     const { message } = viewOf(row);
     const choice = await this.#asking(row, 'action-sheet', chooseAction(row, message));
-    if (choice?.reaction) this.#react(row, choice.reaction);
+    const copied = { copy: linkTo(row), 'copy-text': message.text }[choice?.action];
+    if (copied) toast(await copyText(copied) ? 'Copied' : 'Not copied');
+    else if (choice?.reaction) this.#react(row, choice.reaction);
     else if (choice?.action) this.#run(choice.action, row);
   }
 

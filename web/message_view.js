@@ -127,12 +127,13 @@ function editedContent({ message, versions, editorId }, me) {
   return content;
 }
 
+const shortTime = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numeric', hour: 'numeric', minute: '2-digit' });
+
 function threadLinkOf({ count, hasMore, authorIds, lastUnixMs }, href) {
-  const last = new Date(lastUnixMs);
   return make('a', { class: 'thread-link', href },
     ...authorIds.map((authorId) => avatar(authorId)),
     make('span', { class: 'thread-count' }, hasMore ? `${count.toLocaleString()}+ replies` : plural(count, 'reply', 'replies')),
-    hasMore ? null : make('span', { class: 'thread-last' }, ` Last ${dayNumber(last) === dayNumber(new Date()) ? `at ${clockTime(last)}` : `on ${last.toLocaleDateString()}`}`));
+    hasMore ? null : make('span', { class: 'thread-last' }, ` Last on ${shortTime.format(lastUnixMs)}`));
 }
 
 const action = (name, label, key, attributes = {}) => make('button',

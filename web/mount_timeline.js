@@ -1,13 +1,26 @@
 // Mounts the features of the messages and threads.
-import { byId, icon, make } from './dom.js';
-import { askWhereToJump } from './jump_dialog.js';
+import { icon, make, part } from './dom.js';
+import { askWhereToJump } from './message_actions.js';
+import { threadInAddress } from './message_rows.js';
+import { onDemand } from './on_demand.js';
 import { onPage, page } from './page.js';
-import { ThreadPanel, panelsCover } from './thread_panel.js';
+
+/** Where a side panel lies over the conversation; style.css has the same width. */
+const panelsCover = window.matchMedia('(max-width: 1100px)');
+const withThreadPanel = onDemand(() => import('./thread_panel.js'));
+
+/** @type {import('./thread_panel.js').ThreadPanel | undefined} */
+let threadPanel;
+
+/** From then on the panel follows the address by itself. */
+function loadThreadPanel() {
+  if (!threadPanel && threadInAddress()) withThreadPanel(({ ThreadPanel }) => { threadPanel ??= new ThreadPanel(panelsCover); });
+}
 
 export function mountTimeline() {
   const { timeline, composer } = page;
-  const panels = /** @type {HTMLElement} */ (byId('side-panels'));
-  new ThreadPanel();
+  const panels = part('side-panels');
+  onPage('change', loadThreadPanel);
   timeline.isCovered = () => panelsCover.matches && panels.querySelector(':scope > :not([hidden])') !== null;
   new MutationObserver(timeline.scheduleSettle).observe(panels, { subtree: true, attributeFilter: ['hidden'] });
   timeline.addEventListener('change', () => composer.refresh());
@@ -17,5 +30,5 @@ export function mountTimeline() {
   const jump = make('button',
     { type: 'button', class: 'icon-button', id: 'jump-date-button', 'aria-haspopup': 'dialog', 'aria-label': label, title: label }, icon('calendar'));
   jump.addEventListener('click', () => askWhereToJump(timeline));
-  byId('head-tools')?.append(jump);
+  part('head-tools').append(jump);
 }

@@ -1,7 +1,7 @@
 // The panel of the thread that the address names, as in #general/123/thread. While it is open it holds the message
 // box, and the messages on their way.
 import { isOfInputMethod } from './composition.js';
-import { byId, icon, make, setText } from './dom.js';
+import { icon, make, part, setText } from './dom.js';
 import { explain, plural } from './format.js';
 import { METHOD_NOT_FOUND } from './history.js';
 import { threadInAddress } from './message_rows.js';
@@ -9,11 +9,6 @@ import { onPage, page } from './page.js';
 import { Thread } from './thread.js';
 
 const BOTTOM_PX = 48; // distance that counts as the end
-
-/** Where a side panel lies over the conversation; style.css has the same width. */
-export const panelsCover = window.matchMedia('(max-width: 1100px)');
-
-const part = (/** @type {string} */ id) => /** @type {HTMLElement} */ (byId(id));
 
 /**
  * @param {object} attributes
@@ -30,6 +25,7 @@ function button(attributes, content, action) {
 export class ThreadPanel {
   /** @type {Thread | null} */
   #thread = null;
+  #covers;
   #isAtBottom = false;
   #outbox = part('outbox');
   #count = make('p', { id: 'thread-count', role: 'status' });
@@ -46,19 +42,22 @@ export class ThreadPanel {
       button({ class: 'icon-button', id: 'thread-close', 'aria-label': 'Close the thread', title: 'Close (Esc)' }, icon('close'), () => this.#leave())),
     this.#scroller, this.#box);
 
-  constructor() {
+  /** @param {MediaQueryList} covers whether the panel lies over the conversation */
+  constructor(covers) {
+    this.#covers = covers;
     const { timeline } = page;
     part('side-panels').append(this.#panel);
     timeline.addEventListener('change', () => this.#follow());
     timeline.addEventListener('redraw', () => this.#thread?.redraw());
     timeline.addEventListener('messages', (event) => this.#thread?.receive(/** @type {CustomEvent} */ (event).detail));
     onPage('change', () => this.#follow());
-    panelsCover.addEventListener('change', () => this.#cover());
+    covers.addEventListener('change', () => this.#cover());
     // Another panel has taken its place.
     new MutationObserver(() => { if (this.#thread && this.#panel.hidden) this.#leave(); }).observe(this.#panel, { attributeFilter: ['hidden'] });
     new ResizeObserver(() => this.#stayAtBottom()).observe(this.#content);
     this.#scroller.addEventListener('scroll', () => this.#measure(), { passive: true });
     this.#panel.addEventListener('keydown', (/** @type {KeyboardEvent} */ event) => this.#pressed(event));
+    this.#follow();
   }
 
   /** @param {KeyboardEvent} event */
@@ -131,7 +130,7 @@ export class ThreadPanel {
     if (hadFocus) (first instanceof HTMLElement ? first : part('timeline')).focus({ preventScroll: true });
   }
 
-  #cover() { part('conversation').inert = this.#thread !== null && panelsCover.matches; }
+  #cover() { part('conversation').inert = this.#thread !== null && this.#covers.matches; }
 
   #draw() {
     const thread = this.#thread;

@@ -89,7 +89,7 @@ export class Timeline extends EventTarget {
     const settle = perFrame(() => this.#settle());
     this.scheduleSettle = settle;
     this.#region.addEventListener('scroll', () => this.#scrolled(), { passive: true });
-    new ResizeObserver(() => this.#resized()).observe(this.#region);
+    new ResizeObserver(settle).observe(this.#region);
     new ResizeObserver(settle).observe(byId('outbox'));
     this.#jump.addEventListener('click', () => this.showLatest());
     byId('timeline-retry').addEventListener('click', () => {
@@ -115,7 +115,7 @@ export class Timeline extends EventTarget {
   get hasUnread() { return this.#reading?.hasDivider ?? false; }
 
   // `sequence`: of the message to begin with, as a link names it.
-  open(channelId, _readUpTo, sequence = 0) {
+  open(channelId, sequence = 0) {
     this.close();
     this.#channelId = channelId;
     this.#linked = sequence;
@@ -149,7 +149,7 @@ export class Timeline extends EventTarget {
         const linked = this.#linked;
         if (isMissing || isDenied) this.#empty(channelId);
         this.#isMissing = isDenied ? isPrivateId(channelId) : isMissing; // a holder of `manage` may be no member
-        this.#fail('newer', error, () => this.open(channelId, undefined, linked));
+        this.#fail('newer', error, () => this.open(channelId, linked));
         this.#onEnded();
       },
     });
@@ -249,12 +249,6 @@ export class Timeline extends EventTarget {
     again?.();
   }
 
-  // How a message reads now, if it is shown: a View of transcript.js.
-  viewOf(sequence) {
-    const item = this.#items.find((other) => other.sequence === sequence);
-    return item && this.#transcript.viewOf(item.message);
-  }
-
   // How any message reads now. It is loaded if necessary. Returns a Quote of transcript.js.
   quoteOf(sequence) { return this.#hasBegun ? this.#transcript.quoteOf(sequence) : { isGone: false }; }
 
@@ -271,7 +265,7 @@ export class Timeline extends EventTarget {
   // After a change of the user's name: another person is here, and has other messages.
   personChanged() {
     this.rows.forgetErased(() => true);
-    if (this.#channelId !== null) this.open(this.#channelId, undefined, this.#hasBegun ? 0 : this.#linked);
+    if (this.#channelId !== null) this.open(this.#channelId, this.#hasBegun ? 0 : this.#linked);
   }
 
   // Moves the focus from the whole region to the lowest message in view.
@@ -567,12 +561,11 @@ export class Timeline extends EventTarget {
   }
 
   // Another width, as beside a panel, wraps the texts differently.
-  #resized() {
+  #keepPlaceOnResize() {
     const { element, offset, width } = this.#anchor ?? {};
     if (element?.isConnected && width !== this.#region.clientWidth && !this.#isAtBottom) {
       this.#region.scrollTop += this.#offsetOf(element) - offset;
     }
-    this.scheduleSettle();
   }
 
   // Who is at the end stays there until he scrolls up: the event may come after more messages, and before the
@@ -587,6 +580,7 @@ export class Timeline extends EventTarget {
   // After any change: stays at the end, reads the next page, marks visible messages as read, stores
   // the position.
   #settle() {
+    this.#keepPlaceOnResize();
     if (this.#transcript) this.#update();
     this.dispatchEvent(new Event('change'));
     if (!this.#isReady) return;

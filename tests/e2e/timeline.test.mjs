@@ -194,6 +194,7 @@ test('quotes, the reply bar and the edit history follow edits, deletions and pur
   await row(204).locator('.quote', { hasText: 'no longer available' }).waitFor();
   assert.equal(await page.locator('#messages > li').count(), 2);
   await button('Earlier versions', row(205)).click();
+  await page.locator('#versions-dialog').getByText('deux').waitFor();
   await client.call('DeleteChannel', { channelId: 'quotes' });
   await page.waitForFunction(() => !/deux/.test(document.body.textContent));
 });
@@ -205,6 +206,20 @@ test('a link to a removed message marks no other one', async () => {
   await page.getByText('That message is not available.').waitFor();
   assert.equal(await page.locator('.is-marked').count(), 0);
   assert.equal(await page.locator('#messages > li').count(), 3);
+});
+
+test('a message may consist of files, which an edit keeps and a deletion removes', async () => {
+  await store('attached', [{ text: 'first' }]);
+  const { fileId } = await client.upload({ channelId: 'attached', name: 'plan.txt', data: 'a plan' });
+  await store('attached', [{ text: '', fileIds: [fileId] }, { text: 'thanks', targetSequence: 2 }]);
+  await open('attached');
+  await row(3).locator('.quote', { hasText: 'plan.txt' }).waitFor();
+  assert.equal(await row(2).locator('.text').count(), 0);
+  await store('attached', [{ kind: 'EDIT', targetSequence: 2, text: 'a caption' }]);
+  await row(2).getByText('a caption').waitFor();
+  assert.equal(await row(2).locator('.attachments').count(), 1);
+  await store('attached', [{ kind: 'DELETE', targetSequence: 2 }]);
+  await page.waitForFunction(() => !document.querySelector('#messages').textContent.includes('plan'));
 });
 
 test('an edit by a moderator is shown as theirs', async (t) => {
@@ -219,6 +234,7 @@ test('an edit by a moderator is shown as theirs', async (t) => {
   assert.equal(await row(1).locator('.edited').textContent(), 'edited by mod, a moderator');
   assert.match(await row(3).locator('.quote').textContent(), /edited by mod.*not mine/);
   await button('Earlier versions', row(1)).click();
+  await page.locator('#versions-dialog').waitFor();
   assert.deepEqual(await page.locator('#versions-list .edited').allTextContents(), [' · edited by mod, a moderator']);
 });
 
