@@ -133,8 +133,9 @@ test('hidden tabs notify once, of the new message, as each channel is set', asyn
   await see(page, '#channel-title', 'General');
   await click(page, 'Notifications here: all messages');
   await page.getByRole('radio', { name: 'Nothing' }).check();
-  const tabs = [page, await visit(browser, `${team.url}#general`, { context: page.context() })];
+  const tabs = [page, await visit(browser, `${team.url}#ops`, { context: page.context() })];
   await see(tabs[1], '#direct-list', 'Bob Baker');
+  await waitForText(tabs[1], 'ordinary');
   for (const tab of tabs) await tab.evaluate(() => { window.told = []; window.hide(); });
 
   await bob.send({ channelId: 'general', text: '@ann muted' });
@@ -244,6 +245,6 @@ test('while its node is down the page starts, and has the files that it loads on
   await team.cluster.kill(0);
   await page.reload();
   await see(page, '#banner', 'The connection is lost');
-  await page.keyboard.press('Control+k');
-  await page.locator('#switcher-text').waitFor();
+  await page.click('#name-button');
+  await page.getByRole('button', { name: 'Log out', exact: true }).waitFor();
 });

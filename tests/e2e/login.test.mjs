@@ -191,12 +191,12 @@ ${more}`,
     const page = await visit();
     await page.getByLabel('Token').fill(issuer.token('ann', ['admin']));
     await page.getByRole('button', { name: 'Log in' }).click();
-    await page.locator('#cluster-button').click();
-    await page.getByText('3 of 3 nodes answer').waitFor();
-    await page.keyboard.press('Escape');
-    await cluster.kill(0);
+    await page.locator('#composer-text').waitFor();
+    await cluster.kill(0); // before the browser has met any other node
     await say(page, 'after its death');
     await until('the message on another node', async () => (await cluster.client(cluster.nodes[1]).all('general')).length === 1);
+    await page.locator('#cluster-button').click();
+    await page.getByText('2 of 3 nodes answer').waitFor();
   });
 
   test('a token that the node tells where to get is renewed before it ends', async () => {
@@ -208,5 +208,12 @@ ${more}`,
     await page.locator('#my-name', { hasText: 'bo' }).waitFor();
     await page.locator('#new-channel-button').waitFor(); // what the second token allows
     assert.equal(await page.locator('#login-dialog').isVisible(), false);
+  });
+
+  test('fetched tokens that the node refuses lead to the login screen, which says so', async () => {
+    tokens = ['nonsense'];
+    const page = await visit();
+    await page.getByText('The tokens that this page fetches are refused').waitFor();
+    assert.doesNotMatch(await page.content(), /connection is lost/);
   });
 });

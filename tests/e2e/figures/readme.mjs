@@ -1,23 +1,21 @@
 // Takes the screenshot in README.md. The browser needs an emoji font (fonts-noto-color-emoji).
 //
 //   node tests/e2e/figures/readme.mjs docs/screenshot.png
-import { WebSocket } from 'ws';
-import { connect } from '../../../web/raftogram.js';
-import { Cluster } from '../../integration/lib/cluster.mjs';
 import { launch, visit } from '../lib/browser.mjs';
+import { SETUP_CODE, Team } from '../lib/team.mjs';
 
-const CHANNELS = { alerts: 'Alerts', general: 'General', ops: 'Ops', random: 'Random' };
+const RETRY = { retry: true };
+const PEOPLE = { ann: 'Ann Archer', bo: 'Bo Lindgren', dana: 'Dana Okonkwo' };
 const MESSAGES = [
-  ['ops', 'Bo', 'I am replacing the disk of **node3** today. Anything to prepare?'],
-  ['ops', 'Ann', 'Take a backup first:\n```sh\nraftogramctl backup save before.backup\n```'],
-  ['ops', 'Bo', '👍', { kind: 'REACTION', targetSequence: 2 }],
-  ['ops', 'Dana', '👍', { kind: 'REACTION', targetSequence: 2 }],
-  ['ops', 'Dana', 'Start it with an empty `data_dir` and it copies the rest.', { targetSequence: 1 }],
-  ['ops', 'Bo', '@Ann done, node3 has caught up.'],
-  ['ops', 'Ann', '🎉', { kind: 'REACTION', targetSequence: 6 }],
-  ['alerts', 'monitor', 'node3 is recovering'],
-  ['alerts', 'monitor', 'node3 is ready'],
-  ['general', 'Dana', '@Ann lunch?'],
+  ['ops', 'bo', 'I am replacing the disk of **node3** today. Anything to prepare?'],
+  ['ops', 'ann', 'Check the others first:\n```sh\nraftogramctl status # all up?\n```', { targetSequence: 1 }],
+  ['ops', 'bo', '👍', { kind: 'REACTION', targetSequence: 2 }],
+  ['ops', 'dana', '👍', { kind: 'REACTION', targetSequence: 2 }],
+  ['ops', 'dana', 'Start it with an empty `data_dir` and it copies the rest.', { targetSequence: 1 }],
+  ['ops', 'bo', '@ann done, node3 has caught up. Nobody noticed a thing.'],
+  ['ops', 'ann', '🎉', { kind: 'REACTION', targetSequence: 6 }],
+  ['general', 'dana', 'The release notes are ready.'],
+  ['general', 'bo', 'Thank you!'],
 ];
 
 const [path] = process.argv.slice(2);
@@ -26,25 +24,33 @@ if (path === undefined) {
   process.exit(2);
 }
 
-const cluster = await Cluster.start();
-const client = connect(cluster.nodes.map((node) => `http://${node.http}`), { WebSocket });
-const browser = await launch();
+const [browser, team] = await Promise.all([launch(), Team.start(1)]);
 try {
-  for (const [channelId, name] of Object.entries(CHANNELS)) {
-    await client.call('CreateChannel', { channelId, name }, { retry: true });
-    await client.call('MarkRead', { channelId, readerId: 'Ann', sequence: 0 }, { retry: true });
-  }
-  const page = await visit(browser, `http://${cluster.nodes[0].http}/#ops`, {
-    name: 'Ann', colorScheme: 'light', viewport: { width: 960, height: 580 },
+  const root = await team.register(SETUP_CODE, 'root');
+  const { code } = await root.call('CreateInvite', { roles: ['member'], maxUses: 3 }, RETRY);
+  const clients = {};
+  for (const [userId, name] of Object.entries(PEOPLE)) clients[userId] = await team.register(code, userId, name);
+  for (const channelId of ['design', 'general', 'ops', 'random']) await root.call('CreateChannel', { channelId }, RETRY);
+  await root.call('SetTopic', { channelId: 'ops', topic: 'Deploys, disks and on-call' }, RETRY);
+  await clients.ann.call('CreatePrivateChannel', { name: 'launch', memberIds: ['bo'] }, RETRY);
+  for (const [channelId, userId, text, rest] of MESSAGES) await clients[userId].send({ channelId, text, ...rest });
+  await clients.ann.call('MarkRead', { channelId: 'ops', sequence: 7 }, RETRY);
+  await clients.ann.call('OpenDirect', { userIds: ['bo'] }, RETRY);
+  const { channel } = await clients.dana.call('OpenDirect', { userIds: ['ann'] }, RETRY);
+  await clients.dana.send({ channelId: channel.channelId, text: 'Lunch?' });
+
+  const value = JSON.stringify({ ...clients.ann.session, userId: 'ann' });
+  const page = await visit(browser, `${team.url}#ops/1/thread`, {
+    colorScheme: 'light',
+    viewport: { width: 1240, height: 700 },
+    storageState: { cookies: [], origins: [{ origin: new URL(team.url).origin, localStorage: [{ name: 'raftogram.session', value }] }] },
   });
-  await page.getByLabel('Message', { exact: true }).waitFor();
-  for (const [channelId, authorId, text, rest] of MESSAGES) await client.send({ channelId, authorId, text, ...rest });
-  await page.locator('#messages').getByText('🎉').first().waitFor();
-  await page.waitForTimeout(1000); // unread counts follow within a second
+  for (const selector of ['#messages .hljs-comment', '.side-panel .hljs-comment', '#unread-list :text("Dana Okonkwo")', '#people-button']) {
+    await page.locator(selector).waitFor();
+  }
   await page.screenshot({ path });
 } finally {
-  client.close();
   await browser.close();
-  await cluster.destroy();
+  await team.stop();
 }
 process.exit(0);
