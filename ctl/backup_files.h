@@ -2,9 +2,9 @@
 #ifndef RAFTOGRAM_CTL_BACKUP_FILES_H
 #define RAFTOGRAM_CTL_BACKUP_FILES_H
 
+#include "backup/contents.h"
 #include "chat/file.h"
 #include "raftogram/v1/messaging.pb-c.h"
-#include "store/store.h"
 
 struct backup_file_row {
     Raftogram__V1__File message;
