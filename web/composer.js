@@ -74,6 +74,7 @@ export class Composer {
     this.#moveHome();
     this.#channelId = channelId;
     this.#drafts = channelId === null ? null : new Drafts(this.#memory, channelId);
+    if (channelId === null) this.allow({ isAllowed: this.isAllowed, label: '' }); // the name may be private
     this.#heldFiles = 0;
     this.#status.notify('');
     this.#uploads.show(channelId);
