@@ -58,7 +58,7 @@ test('a refused reaction or edit holds back no message, and a refused reply keep
   const page = await ann();
   scene.cluster.refuseSends = { code: 9, reason: 'TOO_MANY_REACTIONS' };
   await message(page, 1).press('+');
-  await page.keyboard.press('Enter');
+  await page.getByLabel('Search emoji').press('Enter');
   await page.getByText('The reaction was not stored').waitFor();
   scene.cluster.refuseSends = { code: 7, reason: 'NOT_AUTHOR' };
   await message(page, 2).press('e');
@@ -75,7 +75,7 @@ test('a refused reaction or edit holds back no message, and a refused reply keep
   await page.locator('#outbox .is-failed', { hasText: 'too late' }).waitFor();
   scene.cluster.refuseSends = null;
   await message(page, 1).press('+');
-  await page.keyboard.press('Enter');
+  await page.getByLabel('Search emoji').press('Enter');
   await stored(5);
   await page.locator('#outbox').getByRole('button', { name: 'Edit' }).click();
   await box(page).press('Enter');
@@ -95,7 +95,7 @@ test('emoji and formats are written by keyboard, and code is coloured', async ()
   await page.keyboard.type('yes');
   await page.keyboard.press('Control+b');
   await page.keyboard.press('Control+.');
-  await page.keyboard.type('cat face');
+  await page.getByLabel('Search emoji').fill('cat face');
   await page.keyboard.press('ArrowRight');
   await page.keyboard.press('ArrowLeft');
   assert.deepEqual(await findings(page, '#emoji-dialog'), []);

@@ -381,7 +381,7 @@ async function personWithChanges() {
   await page.locator('[data-sequence="1"]').press('e');
   await say(page, 'better');
   await page.locator('[data-sequence="1"]').press('+');
-  await page.keyboard.press('Enter');
+  await page.getByLabel('Search emoji').press('Enter');
   await page.locator('[data-sequence="2"]').press('Delete');
   await page.locator('#confirm-dialog').getByRole('button', { name: 'Delete' }).click();
   await until('three changes to be kept', async () => (await kept(page)).length === 3);
