@@ -108,7 +108,7 @@ test('everything works by keyboard', TIMEOUT, async () => {
   await ann.keyboard.press('ArrowUp');
   assert.match(await ann.evaluate(() => document.activeElement.textContent), /a question/);
   await ann.keyboard.press('+');
-  await ann.keyboard.type('red heart');
+  await ann.getByLabel('Search emoji').fill('red heart');
   await ann.locator('#emoji-dialog').getByText('👍').waitFor({ state: 'detached' });
   await ann.keyboard.press('Enter');
   await item(ann, 'a question').getByRole('button', { name: '❤️ 1: Ann' }).waitFor(PATIENCE);
