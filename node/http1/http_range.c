@@ -27,9 +27,10 @@ static int select_range(struct bytes value, uint64_t size, struct http_range *ou
     uint64_t first;
     uint64_t last;
     bool has_first = take_position(&at, end, &first);
-    if (at == end || *at++ != '-') {
+    if (at == end || *at != '-') {
         return 200;
     }
+    at++;
     bool has_last = take_position(&at, end, &last);
     if (at != end || (!has_first && !has_last) || (has_last && last < first)) {
         return 200;
