@@ -43,9 +43,10 @@ async function send(world, random, fields) {
       return Number(sequence);
     } catch (error) {
       const { outcome, reason } = world.verdict(error, what);
-      world.count(what, outcome);
+      const isFinal = reason === 'FILE_NOT_FOUND' || reason === 'TARGET_NOT_FOUND';
+      world.count(what, isFinal ? 'refused' : outcome);
       if (reason === 'FILE_NOT_FOUND') world.report('lost', `the upload ${fields.fileIds} cannot be attached`);
-      if (reason === 'FILE_NOT_FOUND' || reason === 'TARGET_NOT_FOUND') break;
+      if (isFinal) break;
       await delay(random.between(1, 40));
     }
   }
