@@ -377,7 +377,9 @@ export class Outbox {
     } catch (error) {
       entry.controller = null;
       if (!this.#entries.includes(entry) || entry.state !== 'sending') return true;
-      if (needsWriter(error)) this.#onRefused(entry, error);
+      // The report of a change that is dropped does not replace that of one with the same error that needs a decision.
+      const isRepeat = isMoot(entry, error) && this.#own.some((other) => other.kind && other.channelId === channelId && other.reason === error.reason);
+      if (needsWriter(error) && !isRepeat) this.#onRefused(entry, error);
       if (isMoot(entry, error)) this.#drop(entry);
       else if (needsWriter(error)) this.#fail(entry, error);
       else entry.problem = explain(error);

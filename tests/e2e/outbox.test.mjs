@@ -404,6 +404,7 @@ test('of changes whose target is gone, only an edit waits for its writer', async
   const page = await personWithChanges();
   scene.cluster.refuseSends = { code: 5, reason: 'TARGET_NOT_FOUND' };
   scene.cluster.setQuorum(true);
+  await until('only the edit to be kept', async () => (await kept(page)).length === 1);
   await page.getByText('The edit was not stored').waitFor();
   await page.locator('#outbox > li', { hasText: 'better' }).getByRole('button', { name: 'Discard' }).click();
   await until('nothing to be kept', async () => (await kept(page)).length === 0);
