@@ -391,8 +391,6 @@ void work_finish_with_outcome(struct work *work);
 void work_finish_with_error(struct work *work, int error);
 /* Ends the call as if apply had refused its command. Returns false. */
 bool work_refuse(struct work *work, enum command_outcome outcome);
-/* Ends the call with FILE_NOT_FOUND, or with FILES_DISABLED. Returns false. */
-bool work_refuse_missing_file(struct work *work);
 /* For a request about messages of a channel. False: the call has been ended. */
 bool work_check_targets(struct work *work, const char *channel_id, size_t target_count);
 /* Ends the call with INVALID_ARGUMENT. Returns false, for prepare() to return. */

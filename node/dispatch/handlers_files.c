@@ -113,8 +113,12 @@ static void download_read(struct work *work)
         const struct message_file described = file_describe(id, &file);
         response.file = file_row_fill(&row, &described);
         dispatch_finish_work(work, &response.base);
+    } else if (rc == ERR_NOT_FOUND && !dispatch_may_have_files(work->dispatch)) {
+        (void)work_refuse(work, COMMAND_FILES_DISABLED);
     } else if (rc == ERR_NOT_FOUND) {
-        (void)work_refuse_missing_file(work);
+        dispatch_status_set(&work->call->status, DISPATCH_NOT_FOUND, "FILE_NOT_FOUND",
+                            "no such file, or you may not read it");
+        dispatch_finish_work(work, NULL);
     } else {
         work_finish_with_error(work, rc);
     }

@@ -56,7 +56,7 @@ static bool complete_message(struct work *work, const Raftogram__V1__SendMessage
         return true;
     }
     if (!dispatch_may_have_files(work->dispatch)) {
-        return work_refuse_missing_file(work);
+        return work_refuse(work, COMMAND_FILES_DISABLED);
     }
     /* Apply refuses an id that no file has, after it has looked for the client_message_id. */
     for (size_t i = 0; i < request->n_file_ids; i++) {

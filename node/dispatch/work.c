@@ -97,12 +97,6 @@ bool dispatch_may_have_files(const struct dispatch *dispatch)
     return dispatch->options.file_quota_bytes != 0 || chat_has_files(dispatch->chat);
 }
 
-bool work_refuse_missing_file(struct work *work)
-{
-    return work_refuse(work, dispatch_may_have_files(work->dispatch) ? COMMAND_FILE_NOT_FOUND
-                                                                     : COMMAND_FILES_DISABLED);
-}
-
 bool reach_work(struct work *work, const char *channel_id, struct channel_info *out)
 {
     struct dispatch_call *call = work->call;

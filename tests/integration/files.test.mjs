@@ -261,6 +261,7 @@ print(connection.getresponse().status)`;
       const file = await put(SMALL);
       const unknown = await download(node, '0'.repeat(32), bob);
       assert.equal(verdictOf(unknown), NOT_FOUND);
+      assert.equal(unknown.json.message, 'no such file, or you may not read it');
       assert.equal((await download(node, file.fileId, bob)).text, unknown.text);
       await attach([file]);
       await assertServed(file, SMALL, team.as('rita', 'reader'));
