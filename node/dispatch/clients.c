@@ -44,7 +44,13 @@ struct clients {
     struct list idle; /* without counts, kept until they may make a whole burst again */
 };
 
-static const char *const share_names[CLIENT_SHARES] = {"connections", "calls", "subscriptions"};
+static const char *const share_names[CLIENT_SHARES] = {"connections", "calls", "subscriptions",
+                                                       "searches", "uploads"};
+
+static bool is_fixed(enum client_share share)
+{
+    return share == CLIENT_SEARCH || share == CLIENT_UPLOAD;
+}
 
 int clients_create(const struct dispatch_client_limits *limits, struct clients **out)
 {
@@ -55,6 +61,8 @@ int clients_create(const struct dispatch_client_limits *limits, struct clients *
     clients->limits[CLIENT_CONNECTION] = limits->connections;
     clients->limits[CLIENT_CALL] = limits->calls;
     clients->limits[CLIENT_SUBSCRIPTION] = limits->subscriptions;
+    clients->limits[CLIENT_SEARCH] = CLIENT_SEARCHES_MAX;
+    clients->limits[CLIENT_UPLOAD] = CLIENT_UPLOADS_MAX;
     clients->requests_per_second = limits->requests_per_second;
     clients->burst = limits->burst > 0 ? limits->burst : limits->requests_per_second;
     clients->is_counting = limits->connections > 0 || limits->calls > 0 ||
@@ -199,6 +207,12 @@ static void refuse_rate(const struct clients *clients, struct dispatch_status *s
 static void refuse_share(const struct clients *clients, enum client_share share,
                          struct dispatch_status *status)
 {
+    if (is_fixed(share)) {
+        dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
+                            "this client has %u %s under way on this node: try again later",
+                            clients->limits[share], share_names[share]);
+        return;
+    }
     dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
                         "this client has %u %s already (limits.per_client.%s): end one, or try "
                         "again later",
@@ -209,7 +223,7 @@ bool clients_enter(struct clients *clients, const struct dispatch_caller *caller
                    enum client_share share, struct client **out, struct dispatch_status *status)
 {
     *out = NULL;
-    if (!clients->is_counting) {
+    if (is_fixed(share) ? caller->principal == NULL : !clients->is_counting) {
         return true;
     }
     uint64_t now_ns = clock_monotonic_ns(clock_system());
@@ -217,8 +231,8 @@ bool clients_enter(struct clients *clients, const struct dispatch_caller *caller
     struct client *client = find_or_add(clients, caller, now_ns);
     bool has_room = client != NULL &&
                     (clients->limits[share] == 0 || client->counts[share] < clients->limits[share]);
-    bool is_allowed =
-        has_room && (share == CLIENT_CONNECTION || take_request(clients, client, now_ns));
+    bool is_allowed = has_room && (share == CLIENT_CONNECTION || is_fixed(share) ||
+                                   take_request(clients, client, now_ns));
     if (is_allowed) {
         list_remove(&client->idle_link);
         client->counts[share]++;

@@ -1,5 +1,5 @@
 /* What one client may have at once: limits.per_client. A client is the subject of a credential, or
- * the address of a caller without one. Without limits nothing is counted, at no cost. */
+ * the address of a caller without one. Without limits only searches and uploads are counted. */
 #ifndef RAFTOGRAM_DISPATCH_CLIENTS_H
 #define RAFTOGRAM_DISPATCH_CLIENTS_H
 
@@ -13,7 +13,19 @@ int clients_create(const struct dispatch_client_limits *limits, struct clients *
 /* Everything that was counted must have been given back. Accepts NULL. */
 void clients_destroy(struct clients *clients);
 
-enum client_share { CLIENT_CONNECTION, CLIENT_CALL, CLIENT_SUBSCRIPTION, CLIENT_SHARES };
+#define CLIENT_SEARCHES_MAX 64
+#define CLIENT_UPLOADS_MAX 64
+
+enum client_share {
+    CLIENT_CONNECTION,
+    CLIENT_CALL,
+    CLIENT_SUBSCRIPTION,
+    /* A node has few places for these calls, so their limits are fixed. They apply only to
+     * subjects, since an address may be a proxy's. */
+    CLIENT_SEARCH,
+    CLIENT_UPLOAD,
+    CLIENT_SHARES,
+};
 
 /* Counts one more. `*out` is for clients_leave(); NULL if nothing is counted. False: the client has
  * too many of them, or too many requests in this second (calls and subscriptions), and `status` is

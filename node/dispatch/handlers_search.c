@@ -10,7 +10,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#define SEARCHES_MAX 128 /* at a time */
+#define SEARCHES_MAX (2 * CLIENT_SEARCHES_MAX) /* at a time */
 #define SEARCH_PRIORITY 5
 #define SEARCH_WAIT_NS (2 * NS_PER_S) /* for the index */
 #define SEARCH_NS_MAX (10 * NS_PER_S)
@@ -165,6 +165,12 @@ static void respond(struct work *work, const struct search_result *result)
 
 /* ---- the search ---- */
 
+/* What a search's thread owns. */
+struct search_job {
+    struct work *work;
+    struct client *client;
+};
+
 struct searcher {
     struct chat *chat;
     struct reach_lister lister;
@@ -194,8 +200,9 @@ static bool reach_named(struct work *work, const char *channel_id, struct channe
     return false;
 }
 
-static int find(struct work *work, struct bytes stored_id, struct search_result *out)
+static int find(const struct search_job *job, struct bytes stored_id, struct search_result *out)
 {
+    struct work *work = job->work;
     const Raftogram__V1__SearchMessagesRequest *request = (const void *)work->call->request;
     const struct dispatch_caller *caller = &work->call->caller;
     struct searcher searcher = {.chat = work->dispatch->chat};
@@ -213,6 +220,7 @@ static int find(struct work *work, struct bytes stored_id, struct search_result 
         /* A short deadline leaves time for a partial response. */
         .wait_until_ns = now_ns + (call_ns / 2 < SEARCH_WAIT_NS ? call_ns / 2 : SEARCH_WAIT_NS),
         .deadline_ns = now_ns + (call_ns < SEARCH_NS_MAX ? call_ns : SEARCH_NS_MAX),
+        .client = job->client,
         .find_channel = find_channel,
         .context = &searcher,
     };
@@ -226,15 +234,16 @@ static int find(struct work *work, struct bytes stored_id, struct search_result 
     return rc;
 }
 
-static void serve(struct work *work)
+static void serve(const struct search_job *job)
 {
+    struct work *work = job->work;
     const Raftogram__V1__SearchMessagesRequest *request = (const void *)work->call->request;
     struct channel_info channel = {0};
     if (request->channel_id[0] != '\0' && !reach_named(work, request->channel_id, &channel)) {
         return;
     }
     struct search_result result;
-    int rc = find(work, bytes_of_text(channel.id), &result);
+    int rc = find(job, bytes_of_text(channel.id), &result);
     if (rc == 0) {
         respond(work, &result);
     } else if (rc == ERR_TIMEOUT) {
@@ -249,21 +258,43 @@ static void serve(struct work *work)
 
 static void run_search(void *context)
 {
-    struct work *work = context;
-    struct dispatch *dispatch = work->dispatch;
+    struct search_job *job = context;
+    struct dispatch *dispatch = job->work->dispatch;
     (void)pthread_setname_np(pthread_self(), "search");
     (void)setpriority(PRIO_PROCESS, (id_t)gettid(), SEARCH_PRIORITY);
-    serve(work);
+    serve(job);
     atomic_fetch_sub(&dispatch->search_count, 1);
+    clients_leave(dispatch->clients, job->client, CLIENT_SEARCH);
+    free(job);
+}
+
+static bool start_thread(struct work *work, struct client *client)
+{
+    struct dispatch *dispatch = work->dispatch;
+    struct search_job *job = malloc(sizeof(*job));
+    if (job == NULL) {
+        return false;
+    }
+    *job = (struct search_job){work, client};
+    if (atomic_fetch_add(&dispatch->search_count, 1) >= SEARCHES_MAX ||
+        dispatch_run_apart(dispatch, run_search, job) != 0) {
+        atomic_fetch_sub(&dispatch->search_count, 1);
+        free(job);
+        return false;
+    }
+    return true;
 }
 
 static void search_read(struct work *work)
 {
-    struct dispatch *dispatch = work->dispatch;
-    if (atomic_fetch_add(&dispatch->search_count, 1) >= SEARCHES_MAX ||
-        dispatch_run_apart(dispatch, run_search, work) != 0) {
-        atomic_fetch_sub(&dispatch->search_count, 1);
-        dispatch_status_set(&work->call->status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
+    struct clients *clients = work->dispatch->clients;
+    struct dispatch_call *call = work->call;
+    struct client *client = NULL;
+    if (!clients_enter(clients, &call->caller, CLIENT_SEARCH, &client, &call->status)) {
+        dispatch_finish_work(work, NULL);
+    } else if (!start_thread(work, client)) {
+        clients_leave(clients, client, CLIENT_SEARCH);
+        dispatch_status_set(&call->status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
                             "too many searches are running: try again later");
         dispatch_finish_work(work, NULL);
     }

@@ -83,9 +83,13 @@ int dispatch_upload_open(struct dispatch *dispatch, const struct dispatch_caller
                          struct dispatch_status *status)
 {
     struct client *client = NULL;
+    struct client *uploader = NULL;
     if (!check_head(dispatch, caller, head, status) ||
         !clients_enter(dispatch->clients, caller, CLIENT_CALL, &client, status)) {
         goto refuse;
+    }
+    if (!clients_enter(dispatch->clients, caller, CLIENT_UPLOAD, &uploader, status)) {
+        goto leave;
     }
     struct dispatch_upload *upload = create(dispatch, head);
     if (upload == NULL) {
@@ -93,6 +97,7 @@ int dispatch_upload_open(struct dispatch *dispatch, const struct dispatch_caller
         goto leave;
     }
     upload->client = client;
+    upload->uploader = uploader;
     upload->events = *events;
     access_keep_caller(&upload->caller, caller);
     if (uploads_add(dispatch->uploads, upload, status)) {
@@ -101,6 +106,7 @@ int dispatch_upload_open(struct dispatch *dispatch, const struct dispatch_caller
     }
     upload_destroy(upload);
 leave:
+    clients_leave(dispatch->clients, uploader, CLIENT_UPLOAD);
     clients_leave(dispatch->clients, client, CLIENT_CALL);
 refuse:
     dispatch_count_call(dispatch, DISPATCH_UPLOAD_FILE, status->code);
@@ -213,6 +219,7 @@ void dispatch_upload_close(struct dispatch_upload *upload)
     if (upload->is_delivered || upload->state == DISPATCH_UPLOAD_FAILED) {
         dispatch_count_call(uploads->dispatch, DISPATCH_UPLOAD_FILE, upload->status.code);
     }
+    clients_leave(uploads->dispatch->clients, upload->uploader, CLIENT_UPLOAD);
     clients_leave(uploads->dispatch->clients, upload->client, CLIENT_CALL);
     pthread_cond_signal(&uploads->changed);
     pthread_mutex_unlock(&uploads->lock);

@@ -52,7 +52,8 @@ struct dispatch_upload {
     struct uploads *uploads;
     /* Constant. */
     struct kept_caller caller;
-    struct client *client;
+    struct client *client;   /* whose call it is; may be NULL */
+    struct client *uploader; /* whose upload it is; may be NULL */
     struct dispatch_upload_events events;
     char channel_id[COMMAND_ID_BYTES_MAX + 1];
     uint8_t id[FILE_ID_BYTES];

@@ -12,6 +12,11 @@
 #include <stdlib.h>
 
 #define ROUND_GROWTH 4
+/* A search that has skipped so many unreadable documents looks up every channel, which then costs
+ * about as much again. If few are readable, it asks the index for these alone. */
+#define SKIPPED_BEFORE_SURVEY 16384
+#define SKIPPED_PER_CHANNEL 8
+#define NAMED_CHANNELS_MAX 128
 
 /* A channel as the caller sees it. */
 struct view {
@@ -33,7 +38,8 @@ struct finding {
     struct search_result *result;
     struct view *views; /* by ordinal */
     size_t view_count;
-    int read_error; /* of the chat, during a scan */
+    int read_error;    /* of the chat, during a scan */
+    bool is_narrowing; /* the scan was stopped, to be repeated for the readable channels */
 
     /* The round. */
     struct candidate *candidates; /* has space for twice as many as are wanted */
@@ -104,6 +110,52 @@ static int load_view(struct finding *finding, uint64_t ordinal, struct view *vie
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
+static bool is_readable(const struct view *view)
+{
+    return view->first_sequence != UINT64_MAX;
+}
+
+/* Returns true if the caller may read few channels. Then all views are known. */
+static bool has_few_channels(struct finding *finding)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < finding->view_count && count <= NAMED_CHANNELS_MAX; i++) {
+        struct view *view = &finding->views[i];
+        finding->read_error = view->is_known ? 0 : load_view(finding, i, view);
+        if (finding->read_error != 0) {
+            return false;
+        }
+        count += is_readable(view);
+    }
+    return count <= NAMED_CHANNELS_MAX;
+}
+
+/* Errors: ERR_FULL (is_narrowing is set), read_error. */
+static int skip_unreadable(struct finding *finding)
+{
+    uint64_t survey_at = SKIPPED_BEFORE_SURVEY + SKIPPED_PER_CHANNEL * finding->view_count;
+    finding->is_narrowing = ++finding->result->skipped_count == survey_at &&
+                            finding->read_error == 0 && has_few_channels(finding);
+    return finding->is_narrowing ? ERR_FULL : finding->read_error;
+}
+
+/* Limits the expression to the readable channels. Errors: ERR_NOT_FOUND (there is none),
+ * ERR_NOMEM. */
+static int narrow_expression(struct finding *finding)
+{
+    struct buf *expression = &finding->query.expression;
+    size_t count = 0;
+    for (size_t i = 0; i < finding->view_count; i++) {
+        if (is_readable(&finding->views[i])) {
+            buf_append_text(expression, count++ == 0 ? "AND (" : "OR ");
+            document_add_channel_term(expression, i);
+        }
+    }
+    buf_append_byte(expression, ')');
+    finding->scan.expression = buf_text(expression);
+    return buf_failed(expression) ? ERR_NOMEM : count == 0 ? ERR_NOT_FOUND : 0;
+}
+
 static int add_candidate(struct scan *scan, const struct document *document)
 {
     struct finding *finding = CONTAINER_OF(scan, struct finding, scan);
@@ -113,6 +165,9 @@ static int add_candidate(struct scan *scan, const struct document *document)
     struct view *view = &finding->views[document->channel];
     if (!view->is_known) {
         finding->read_error = load_view(finding, document->channel, view);
+    }
+    if (!is_readable(view)) {
+        return skip_unreadable(finding);
     }
     const struct search_place place = {document->timestamp_ms, view->key.number,
                                        document->sequence};
@@ -154,6 +209,11 @@ static int scan_round(struct finding *finding, struct scanner *scanner)
         span->newest_ms = request->before_ms - 1;
     }
     int rc = scanner_run(scanner, &finding->scan);
+    if (finding->is_narrowing) {
+        finding->is_narrowing = false;
+        rc = narrow_expression(finding);
+        rc = rc == 0 ? scanner_run(scanner, &finding->scan) : rc;
+    }
     select_candidates(finding);
     return rc;
 }
@@ -251,32 +311,48 @@ static int run_rounds(struct finding *finding, struct scanner *scanner)
 
 /* ---- scanners ---- */
 
+/* Under the lock. */
+static bool has_scanner_for(const struct search *search, const void *client)
+{
+    size_t own_count = 0;
+    for (size_t i = 0; i < search->scanning_count; i++) {
+        own_count += client != NULL && search->scanning_clients[i] == client;
+    }
+    return search->scanning_count < SCANNERS_MAX && own_count < CLIENT_SCANNERS_MAX;
+}
+
 /* `*out` is NULL if none is open yet. Errors: ERR_CLOSED (there is no index of this generation),
  * ERR_TIMEOUT. */
-static int take_scanner(struct search *search, uint64_t generation, uint64_t deadline_ns,
-                        struct scanner **out)
+static int take_scanner(struct search *search, uint64_t generation,
+                        const struct search_request *request, struct scanner **out)
 {
     int rc = 0;
     pthread_mutex_lock(&search->channels.lock);
-    while (rc == 0 && search->is_readable && search->scanning_count == SCANNERS_MAX) {
-        rc = thread_wait_until(&search->changed, &search->channels.lock, deadline_ns) ? 0
-                                                                                      : ERR_TIMEOUT;
+    while (rc == 0 && search->is_readable && !has_scanner_for(search, request->client)) {
+        rc = thread_wait_until(&search->changed, &search->channels.lock, request->deadline_ns)
+                 ? 0
+                 : ERR_TIMEOUT;
     }
     if (rc == 0 && (!search->is_readable || search->generation != generation)) {
         rc = ERR_CLOSED;
     }
     if (rc == 0) {
-        search->scanning_count++;
+        search->scanning_clients[search->scanning_count++] = request->client;
         *out = search->idle_count > 0 ? search->idle_scanners[--search->idle_count] : NULL;
     }
     pthread_mutex_unlock(&search->channels.lock);
     return rc;
 }
 
-static void return_scanner(struct search *search, struct scanner *scanner, bool is_damaged)
+static void return_scanner(struct search *search, const void *client, struct scanner *scanner,
+                           bool is_damaged)
 {
     pthread_mutex_lock(&search->channels.lock);
-    search->scanning_count--;
+    size_t at = 0;
+    while (search->scanning_clients[at] != client) {
+        at++;
+    }
+    search->scanning_clients[at] = search->scanning_clients[--search->scanning_count];
     if (scanner != NULL) {
         search->idle_scanners[search->idle_count++] = scanner;
     }
@@ -293,7 +369,7 @@ static int scan_index(struct finding *finding, uint64_t generation)
 {
     struct search *search = finding->search;
     struct scanner *scanner = NULL;
-    int rc = take_scanner(search, generation, finding->request->deadline_ns, &scanner);
+    int rc = take_scanner(search, generation, finding->request, &scanner);
     if (rc != 0) {
         return rc;
     }
@@ -302,7 +378,7 @@ static int scan_index(struct finding *finding, uint64_t generation)
     /* Also an I/O error: the disk cannot read it, or its files were removed. */
     bool is_damaged = rc == ERR_CORRUPT ||
                       (rc == ERR_IO && (scanner != NULL || database_bytes(search->dir) == 0));
-    return_scanner(search, scanner, is_damaged);
+    return_scanner(search, finding->request->client, scanner, is_damaged);
     return is_damaged ? ERR_CLOSED : rc != 0 ? rc : finding->read_error;
 }
 

@@ -64,6 +64,7 @@ struct search_request {
     size_t limit;
     uint64_t wait_until_ns; /* for the index to cover what the chat has applied; monotonic */
     uint64_t deadline_ns;
+    const void *client; /* searches with the same one never take all scanners; may be NULL */
     /* Finds a channel as the caller sees it. Errors: ERR_NOT_FOUND (it may not read it), those of
      * the store. */
     int (*find_channel)(void *context, struct bytes stored_id, struct channel_info *out);
@@ -81,6 +82,7 @@ struct search_result {
     bool has_more;
     struct search_place end; /* with has_more: the next request's `after` */
     bool is_partial;         /* the index is behind, or the budget has ended */
+    uint64_t skipped_count;  /* documents of unreadable channels that the index returned */
 };
 
 /* Searches on the calling thread, which may wait. Finish the result in every case.

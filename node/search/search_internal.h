@@ -9,6 +9,7 @@
 #include <limits.h>
 
 #define SCANNERS_MAX 4 /* searches that read the index at a time */
+#define CLIENT_SCANNERS_MAX (SCANNERS_MAX - 1)
 
 /* The indexing thread's own. */
 struct indexer {
@@ -42,6 +43,7 @@ struct search {
     struct scanner *idle_scanners[SCANNERS_MAX];
     size_t idle_count;
     size_t scanning_count;
+    const void *scanning_clients[SCANNERS_MAX]; /* the first `scanning_count` */
 
     atomic_bool is_paused;
     atomic_uint_fast64_t index_bytes;

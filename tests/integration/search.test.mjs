@@ -1,11 +1,13 @@
 // SearchMessages on three nodes with logins. tests/unit/search has the query syntax and long histories.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { existsSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { outcomeOf } from './lib/accounts.mjs';
 import { until } from './lib/cluster.mjs';
 import { Conversations, base64, textOf } from './lib/conversations.mjs';
+import { beginGrpcUpload } from './lib/files.mjs';
 import { exchange } from './lib/http.mjs';
 import { parseMetrics, valueOf } from './lib/prometheus.mjs';
 
@@ -23,7 +25,7 @@ const say = (channelId, text, more = {}) =>
 const search = (request, { node = follower, caller = reader, protocol = 'connect' } = {}) =>
   until('a complete response', async () => {
     const response = await team[protocol](node, caller, 'SearchMessages', request).catch((error) => ({ error }));
-    return !response.isPartial && response.error?.reason !== 'NO_QUORUM' && response;
+    return !response.isPartial && response.error?.outcome !== 'UNAVAILABLE NO_QUORUM' && response;
   }).then((response) => (response.error ? Promise.reject(response.error) : response));
 
 const texts = async (...args) => (await search(...args)).hits.map(({ text }) => text);
@@ -182,6 +184,38 @@ describe('search', () => {
     assert.deepEqual(filesWith(follower.dataDir, 'ylophonist'), []);
     assert.deepEqual(await texts({ query: 'survivor' }), ['survivor']);
     assert.deepEqual(filesWith(follower.dataDir, 'ylophonist'), []);
+  });
+
+  test('one client cannot take all searches', async () => {
+    const dir = join(follower.dataDir, 'search');
+    await say('general', 'awaited');
+    await restart(follower, () => { // without an index, every search keeps its place for 2 s
+      rmSync(dir, { recursive: true });
+      writeFileSync(dir, '');
+    });
+    const ask = (caller) => team.grpc(follower, caller, 'SearchMessages', { query: 'awaited' });
+    const greedy = team.as('greedy', 'reader');
+    const flood = Array.from({ length: 130 }, () => ask(greedy));
+    await assert.rejects(Promise.all(flood), /OVERLOADED: this client has 64 searches/);
+    assert.equal((await ask(reader)).isPartial, true);
+    await Promise.allSettled(flood);
+    rmSync(dir);
+  });
+
+  // This cluster has memory for more uploads than that of files.test.mjs.
+  test('one client cannot take all uploads', async () => {
+    const begin = (subject) => {
+      const upload = beginGrpcUpload(team.client(leader), team.as(subject, 'almighty'));
+      upload.stream.write({ channelId: 'general', name: 'slow' });
+      return upload;
+    };
+    const complete = ({ stream, file }) => stream.end() && file;
+    const flood = Array.from({ length: 64 }, () => begin('greedy'));
+    await Promise.all(flood.map(({ stream }) => once(stream, 'metadata')));
+    await assert.rejects(complete(begin('greedy')), /OVERLOADED: this client has 64 uploads/);
+    await complete(begin('modest'));
+    for (const { stream } of flood) stream.cancel();
+    await until('a place for another upload', () => complete(begin('greedy')).catch(() => false));
   });
 
   test('a changed list of channels takes effect at a restart', async () => {

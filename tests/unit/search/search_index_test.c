@@ -2,6 +2,7 @@
 #include "search_fixture.h"
 
 #include "search/database.h"
+#include "search/search_internal.h"
 
 #include <sys/stat.h>
 
@@ -74,6 +75,81 @@ static void test_unreadable_messages_use_no_budget(void **state)
     assert_int_equal(count_hits(&s, "tea"), 2);
     AWAIT(metric_of(&s, "lag_messages") == 0);
     assert_int_equal(count_hits(&s, "tea"), 2);
+    searching_close(&s);
+}
+
+static void test_a_reader_of_few_channels_does_not_pay_for_the_others(void **state)
+{
+    enum { UNREADABLE = 2 * SEARCH_READS_MAX };
+    struct searching s;
+    open_with_channels(&s, 0);
+    send_copies(&s, "a", "green tea", 2);
+    struct command create = create_command("b", "");
+    create.timestamp_ms = 1;
+    apply(&s.chat, create);
+    send_copies(&s, "b", "green tea", 1);
+    send_copies(&s, "b", "coffee", 1);
+    send_copies(&s, "x", "green tea", UNREADABLE);
+    send_copies(&s, "a", "green tea", 1);
+    assert_int_equal(count_hits(&s, "coffee"), 1);
+    AWAIT(metric_of(&s, "lag_messages") == 0);
+    const struct search_request request = request_for(&s, "green te*");
+    struct search_result result;
+    assert_int_equal(search_find(s.search, &request, &result), 0);
+    assert_true(!result.is_partial && !result.has_more);
+    assert_int_equal(result.count, 4);
+    assert_in_range(result.skipped_count, 1, UNREADABLE / 2);
+    search_result_finish(&result);
+
+    apply(&s.chat,
+          (struct command){.kind = COMMAND_DELETE_CHANNEL, .channel_id = bytes_of_text("a")});
+    apply(&s.chat,
+          (struct command){.kind = COMMAND_DELETE_CHANNEL, .channel_id = bytes_of_text("b")});
+    assert_int_equal(count_hits(&s, "tea"), 0);
+    searching_close(&s);
+}
+
+/* Searches of one client that each begin the next while they hold a scanner. */
+struct nest {
+    struct searching *searching;
+    size_t depth;
+};
+
+static int search_nested(struct nest *nest);
+
+static int find_and_nest(void *context, struct bytes id, struct channel_info *out)
+{
+    struct nest *nest = context;
+    assert_true(++nest->depth <= CLIENT_SCANNERS_MAX);
+    bool is_last = nest->depth == CLIENT_SCANNERS_MAX;
+    assert_int_equal(search_nested(nest), is_last ? ERR_TIMEOUT : 0);
+    assert_int_equal(count_hits(nest->searching, "tea"), 1);
+    return find_readable(nest->searching, id, out);
+}
+
+static int search_nested(struct nest *nest)
+{
+    struct search_request request = request_for(nest->searching, "tea");
+    struct search_result result;
+    request.client = request.context = nest;
+    request.find_channel = find_and_nest;
+    if (nest->depth == CLIENT_SCANNERS_MAX) {
+        request.deadline_ns = clock_monotonic_ns(clock_system()) + 100 * NS_PER_MS;
+    }
+    int rc = search_find(nest->searching->search, &request, &result);
+    search_result_finish(&result);
+    return rc;
+}
+
+static void test_one_client_leaves_a_scanner_to_others(void **state)
+{
+    struct searching s;
+    open_with_channels(&s, 0);
+    send_copies(&s, "a", "tea", 1);
+    assert_int_equal(count_hits(&s, "tea"), 1);
+    struct nest nest = {.searching = &s};
+    assert_int_equal(search_nested(&nest), 0);
+    assert_int_equal(nest.depth, CLIENT_SCANNERS_MAX);
     searching_close(&s);
 }
 
@@ -253,6 +329,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_budget_ends_a_search_and_its_token_goes_on),
         cmocka_unit_test(test_unreadable_messages_use_no_budget),
+        cmocka_unit_test(test_a_reader_of_few_channels_does_not_pay_for_the_others),
+        cmocka_unit_test(test_one_client_leaves_a_scanner_to_others),
         cmocka_unit_test(test_a_page_of_long_messages_is_cut),
         cmocka_unit_test(test_the_index_yields_its_space_and_only_readable_lag_counts),
         cmocka_unit_test(test_trimmed_messages_leave_the_index),
