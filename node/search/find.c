@@ -33,6 +33,7 @@ struct candidate {
 struct finding {
     struct scan scan;
     struct search *search;
+    uint64_t generation; /* of the index that is scanned */
     const struct search_request *request;
     struct query query;
     struct search_result *result;
@@ -53,6 +54,15 @@ struct finding {
     size_t hit_bytes;
     struct buf folded;
 };
+
+/* True if the index that coverage_await() spoke of is still the current one. */
+static bool is_current(struct search *search, uint64_t generation)
+{
+    pthread_mutex_lock(&search->channels.lock);
+    bool is_same = search->generation == generation && !search->is_damaged;
+    pthread_mutex_unlock(&search->channels.lock);
+    return is_same;
+}
 
 /* ---- candidates ---- */
 
@@ -182,9 +192,13 @@ static int add_candidate(struct scan *scan, const struct document *document)
     return finding->read_error;
 }
 
+/* A full disk, an erasure and a shutdown all wait for the scans of the index that they close. */
 static int enter_zone(struct scan *scan)
 {
     struct finding *finding = CONTAINER_OF(scan, struct finding, scan);
+    if (!is_current(finding->search, finding->generation)) {
+        return ERR_CLOSED;
+    }
     if (finding->count >= finding->wanted && finding->sorted_count < finding->wanted &&
         finding->count > finding->sorted_count) {
         select_candidates(finding);
@@ -365,11 +379,11 @@ static void return_scanner(struct search *search, const void *client, struct sca
 }
 
 /* Errors: also ERR_CLOSED (the index is being replaced). */
-static int scan_index(struct finding *finding, uint64_t generation)
+static int scan_index(struct finding *finding)
 {
     struct search *search = finding->search;
     struct scanner *scanner = NULL;
-    int rc = take_scanner(search, generation, finding->request, &scanner);
+    int rc = take_scanner(search, finding->generation, finding->request, &scanner);
     if (rc != 0) {
         return rc;
     }
@@ -424,27 +438,19 @@ static int find_once(struct search *search, const struct search_request *request
     struct finding finding = {
         .scan = {.found = add_candidate, .enters_zone = enter_zone},
         .search = search,
+        .generation = generation,
         .request = request,
         .result = out,
         .position = request->after != NULL ? *request->after
                                            : (struct search_place){INT64_MAX, UINT64_MAX, 0},
     };
     int rc = prepare(&finding);
-    rc = rc == 0 ? scan_index(&finding, generation) : rc;
+    rc = rc == 0 ? scan_index(&finding) : rc;
     query_finish(&finding.query);
     buf_finish(&finding.folded);
     free(finding.candidates);
     free(finding.views);
     return rc == ERR_NOT_FOUND ? 0 : rc;
-}
-
-/* True if the index that coverage_await() spoke of is still the current one. */
-static bool is_current(struct search *search, uint64_t generation)
-{
-    pthread_mutex_lock(&search->channels.lock);
-    bool is_same = search->generation == generation && !search->is_damaged;
-    pthread_mutex_unlock(&search->channels.lock);
-    return is_same;
 }
 
 int search_find(struct search *search, const struct search_request *request,

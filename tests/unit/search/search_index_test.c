@@ -153,6 +153,40 @@ static void test_one_client_leaves_a_scanner_to_others(void **state)
     searching_close(&s);
 }
 
+static bool is_index_open(struct search *search)
+{
+    pthread_mutex_lock(&search->channels.lock);
+    bool is_open = search->is_readable;
+    search_wake(search);
+    pthread_mutex_unlock(&search->channels.lock);
+    return is_open;
+}
+
+static int find_and_fill_the_disk(void *context, struct bytes id, struct channel_info *out)
+{
+    struct searching *s = context;
+    s->spare_bytes = 0;
+    AWAIT(!is_index_open(s->search));
+    return find_readable(s, id, out);
+}
+
+static void test_a_scan_ends_when_the_index_must_go(void **state)
+{
+    struct searching s;
+    open_with_channels(&s, 0);
+    send_copies(&s, "a", "tea", ZONE_DOCUMENTS + 1);
+    assert_int_equal(count_hits(&s, "coffee"), 0);
+    struct search_request request = request_for(&s, "tea");
+    struct search_result result;
+    request.find_channel = find_and_fill_the_disk;
+    request.wait_until_ns = 0;
+    assert_int_equal(search_find(s.search, &request, &result), 0);
+    assert_true(result.is_partial);
+    assert_int_equal(result.count, 0);
+    search_result_finish(&result);
+    searching_close(&s);
+}
+
 static void test_a_page_of_long_messages_is_cut(void **state)
 {
     static char text[PAGE_BYTES_MAX / 5];
@@ -331,6 +365,7 @@ int main(void)
         cmocka_unit_test(test_unreadable_messages_use_no_budget),
         cmocka_unit_test(test_a_reader_of_few_channels_does_not_pay_for_the_others),
         cmocka_unit_test(test_one_client_leaves_a_scanner_to_others),
+        cmocka_unit_test(test_a_scan_ends_when_the_index_must_go),
         cmocka_unit_test(test_a_page_of_long_messages_is_cut),
         cmocka_unit_test(test_the_index_yields_its_space_and_only_readable_lag_counts),
         cmocka_unit_test(test_trimmed_messages_leave_the_index),
