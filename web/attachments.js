@@ -4,12 +4,16 @@ import { cancelSaves, saveButton } from './file_saves.js';
 import { fileNameElement, plainName } from './file_words.js';
 import { byteCount } from './format.js';
 import { ImageCache, isImage, isPreviewed, NotShowable } from './image_cache.js';
-import { closeViewer, openViewer } from './image_viewer.js';
+import { onDemand } from './on_demand.js';
 import { page } from './page.js';
 
 /** @typedef {import('./raftogram.js').StoredFile} StoredFile */
 
 const images = new ImageCache((fileId, signal) => page.client.download(fileId, { signal }));
+
+const withViewer = onDemand(() => import('./image_viewer.js'));
+/** @type {typeof import('./image_viewer.js') | null} once it has been used */
+let viewer = null;
 
 const inView = new IntersectionObserver((changes) => {
   for (const { target, isIntersecting } of changes) {
@@ -34,7 +38,10 @@ class ImageBox extends HTMLElement {
     button.addEventListener('click', () => {
       this.retry();
       const siblings = [...this.parentElement?.children ?? []].flatMap((box) => (box instanceof ImageBox ? box.#file : []));
-      openViewer(images, siblings, siblings.indexOf(file));
+      withViewer((module) => {
+        viewer = module;
+        if (this.isConnected) viewer.openViewer(images, siblings, siblings.indexOf(file));
+      });
     });
     this.append(button);
     if (!isPreviewed(file)) setText(this.#frame, 'Large image: open it to load it');
@@ -116,7 +123,7 @@ export function retryImages() {
 
 /** @param {(fileId: string) => boolean} isMeant */
 function forget(isMeant) {
-  closeViewer(isMeant);
+  viewer?.closeViewer(isMeant);
   cancelSaves(isMeant);
   images.drop(isMeant);
 }

@@ -1,17 +1,20 @@
 // Mounts the features of files and search.
 import { forgetHiddenFiles, retryImages } from './attachments.js';
 import { byId, icon, make } from './dom.js';
+import { onDemand } from './on_demand.js';
 import { onPage, page } from './page.js';
 
 /** @type {import('./search_panel.js').SearchPanel | undefined} */
 let panel;
 
+const withPanel = onDemand(() => import('./search_panel.js'));
+
 /** @param {string} [words] */
-async function openSearch(words) {
-  const { SearchPanel } = await import('./search_panel.js');
-  if (byId('app')?.hidden) return;
-  panel ??= new SearchPanel();
-  panel.open(words);
+function openSearch(words) {
+  return withPanel(({ SearchPanel }) => {
+    panel ??= new SearchPanel();
+    panel.open(words);
+  });
 }
 
 function mountSearch() {
