@@ -8,6 +8,7 @@
 #include "chat/apply_base.h"
 #include "chat/apply_channels.h"
 #include "chat/apply_files.h"
+#include "chat/apply_hooks.h"
 #include "chat/apply_kinds.h"
 #include "chat/apply_members.h"
 #include "chat/apply_message.h"
@@ -108,6 +109,31 @@ static void confine(struct command *message, bool is_owner, uint64_t floor)
     }
 }
 
+static int send_one(struct chat *chat, struct overlay_channel *channel,
+                    const struct command *command, struct command_result *out)
+{
+    struct command_item item;
+    struct client_id_digest client_id;
+    digest_client_id(chat, command, &client_id);
+    channel->pins++;
+    int rc = store_message(chat, channel, command->guard.subject, command, &client_id, &item,
+                           &out->outcome);
+    channel->pins--;
+    if (rc == 0 && out->outcome == COMMAND_OK) {
+        out->sequence = item.sequence;
+        out->deduplicated = item.deduplicated;
+    }
+    return rc;
+}
+
+static int apply_hook_command(struct chat *chat, const struct command *command,
+                              struct command_result *out)
+{
+    struct hook_post post;
+    int rc = apply_hook(chat, command, &post, &out->outcome);
+    return rc == 0 && post.channel != NULL ? send_one(chat, post.channel, &post.message, out) : rc;
+}
+
 static int apply_send_message(struct chat *chat, const struct command *command,
                               struct command_result *out)
 {
@@ -124,18 +150,7 @@ static int apply_send_message(struct chat *chat, const struct command *command,
         confine(&confined, reached.is_owner, reached.floor);
         command = &confined;
     }
-    struct command_item item;
-    struct client_id_digest client_id;
-    digest_client_id(chat, command, &client_id);
-    channel->pins++;
-    rc = store_message(chat, channel, command->guard.subject, command, &client_id, &item,
-                       &out->outcome);
-    channel->pins--;
-    if (rc == 0 && out->outcome == COMMAND_OK) {
-        out->sequence = item.sequence;
-        out->deduplicated = item.deduplicated;
-    }
-    return rc;
+    return send_one(chat, channel, command, out);
 }
 
 /* ---- SEND_MESSAGES: the channels first, since all messages are stored or none ---- */
@@ -296,6 +311,8 @@ static int apply_command(struct chat *chat, uint64_t index, const struct command
     switch (command->kind) {
     case COMMAND_ACCOUNT:
         return apply_account(chat, index, command, out);
+    case COMMAND_HOOK:
+        return apply_hook_command(chat, command, out);
     case COMMAND_FILE:
         return apply_file(chat, command, out);
     case COMMAND_CREATE_CHANNEL:

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "chat/apply_base.h"
+#include "chat/apply_hooks.h"
 #include "chat/apply_kinds.h"
 #include "chat/apply_message.h"
 #include "chat/apply_roster.h"
@@ -274,6 +275,9 @@ int apply_remove_channel(struct chat *chat, struct overlay_channel *channel)
     };
     const struct bytes no_name = {0};
     int rc = apply_forget_conversation(chat, channel);
+    if (rc == 0) {
+        rc = apply_forget_hooks(chat, channel);
+    }
     if (rc == 0) {
         rc = apply_note_end(chat, channel);
     }

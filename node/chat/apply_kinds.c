@@ -252,6 +252,8 @@ static enum command_outcome check_target(const struct command *command,
         return COMMAND_TARGET_NOT_FOUND;
     }
     bool is_author = bytes_equal(command->author_id, message_author_id(target));
+    /* Whoever takes a hook's name must not put words under its label. */
+    is_author = is_author && !(target->is_from_hook && command->message_kind == MESSAGE_EDIT);
     return needs_author && !is_author && !command->is_moderator ? COMMAND_NOT_AUTHOR : COMMAND_OK;
 }
 

@@ -14,7 +14,7 @@ static void hash_message(struct store_meta *working, uint64_t channel_number,
     apply_hash_bytes(working, message->data, message_data_bytes(message));
     if (message->kind != 0 || message->target_sequence != 0 || message->is_id_of_author) {
         apply_hash_numbers(working, message->kind, message->target_sequence,
-                           message->is_id_of_author, 0);
+                           message->is_id_of_author, message->is_from_hook);
     }
 }
 
@@ -28,6 +28,7 @@ static struct message *create_message(const struct command *command, struct byte
         message->kind = command->message_kind;
         message->target_sequence = command->target_sequence;
         message->is_id_of_author = command->is_id_of_author;
+        message->is_from_hook = command->is_from_hook;
     }
     return message;
 }

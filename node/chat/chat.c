@@ -5,6 +5,7 @@
 #include "base/errors.h"
 #include "chat/chat_internal.h"
 #include "chat/file.h"
+#include "chat/hook.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -18,6 +19,7 @@ struct markers {
     bool has_accounts;
     bool has_conversations;
     bool has_files;
+    bool has_hooks;
 };
 
 static int read_marker(struct store *store, struct store_read *read, struct account_key key,
@@ -35,6 +37,8 @@ static void take_markers(struct chat *chat, uint64_t index, const struct markers
     atomic_store(&chat->removal_index, index);
     atomic_store(&chat->has_conversations, markers->has_conversations);
     atomic_store(&chat->has_files, markers->has_files);
+    atomic_store(&chat->has_hooks, markers->has_hooks);
+    atomic_store(&chat->hooks_index, index);
 }
 
 static int read_stored_meta(struct store *store, struct store_meta *out, struct markers *markers)
@@ -53,6 +57,9 @@ static int read_stored_meta(struct store *store, struct store_meta *out, struct 
     }
     if (rc == 0) {
         rc = read_marker(store, read, file_key_of_usage(), &markers->has_files);
+    }
+    if (rc == 0) {
+        rc = read_marker(store, read, hook_key_of_counts(), &markers->has_hooks);
     }
     store->ops->read_end(read);
     return rc == 0 && out->config_size > STORE_CONFIG_BYTES_MAX ? ERR_CORRUPT : rc;

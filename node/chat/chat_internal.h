@@ -110,6 +110,8 @@ struct chat {
     struct account_changes account_changes;
     atomic_bool has_conversations;
     atomic_bool has_files;
+    atomic_bool has_hooks;
+    atomic_uint_fast64_t hooks_index;
     atomic_uint_fast64_t removal_index; /* no member was removed after it */
     atomic_bool is_damaged;
     atomic_uint_fast64_t applied;

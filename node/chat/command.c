@@ -7,6 +7,7 @@
 #include "base/table_hash.h"
 #include "base/text.h"
 #include "chat/file.h"
+#include "chat/hook.h"
 #include "store/fields.h"
 
 #include <assert.h>
@@ -19,7 +20,7 @@ enum {
     OFFSET_TIMESTAMP = 2,
     COMMAND_HEADER_BYTES = 10,
     FIELDS_MAX = 4,
-    RESULT_FORMAT_VERSION = 7,
+    RESULT_FORMAT_VERSION = 8,
     GUARD_BYTES = 2 * ACCOUNT_KEY_BYTES + 8,
     OPTIONS_FORMAT_VERSION = 3,
     RESULT_HEADER_BYTES = 12,
@@ -114,6 +115,10 @@ static const struct kind kinds[] = {
                       COMMAND_FILE_FORMAT,
                       {FIELD(value, FILE_CHANGE_BYTES_MAX), FIELD(channel_id, COMMAND_ID_BYTES_MAX),
                        FIELD(payload, FILE_CHUNK_BYTES)}},
+    [COMMAND_HOOK] = {"hook",
+                      COMMAND_HOOK_FORMAT,
+                      {FIELD(value, HOOK_CHANGE_BYTES_MAX), FIELD(channel_id, COMMAND_ID_BYTES_MAX),
+                       FIELD(payload, COMMAND_PAYLOAD_BYTES_MAX)}},
 };
 
 /* ---- options ---- */
@@ -438,6 +443,7 @@ enum command_fault command_check(const struct command *command, uint32_t payload
     case COMMAND_SET_TOPIC:
         return check_conversation(command);
     case COMMAND_FILE:
+    case COMMAND_HOOK:
         return is_text(command->channel_id, COMMAND_ID_BYTES_MAX) ? COMMAND_FINE
                                                                   : COMMAND_FAULT_CHANNEL_ID;
     case COMMAND_ACCOUNT:
@@ -849,6 +855,22 @@ static void describe_file(const struct command *command, struct buf *out)
     }
 }
 
+/* Leaves out the secret and the URL. */
+static void describe_hook(const struct command *command, struct buf *out)
+{
+    static const char *const names[] = {[HOOK_CREATE] = "create",
+                                        [HOOK_DELETE] = "delete",
+                                        [HOOK_POST] = "post",
+                                        [HOOK_PROGRESS] = "progress"};
+    struct hook_change change;
+    if (hook_change_decode(command->value, &change) == 0) {
+        char id[2 * HOOK_ID_BYTES + 1];
+        file_to_hex(change.id, id);
+        buf_printf(out, " operation=%s hook_id=%s payload_bytes=%zu", names[change.operation], id,
+                   command->payload.size);
+    }
+}
+
 void command_describe(struct bytes data, struct buf *out)
 {
     if (data.size == 0) {
@@ -868,6 +890,10 @@ void command_describe(struct bytes data, struct buf *out)
     }
     if (command.kind == COMMAND_ACCOUNT) {
         describe_account(command.payload, out);
+        return;
+    }
+    if (command.kind == COMMAND_HOOK) {
+        describe_hook(&command, out);
         return;
     }
     if (command.kind == COMMAND_FILE) {
@@ -911,7 +937,8 @@ bool command_result_has_stored(const struct command_result *result)
         return false;
     }
     if (result->kind != COMMAND_SEND_MESSAGES) {
-        return result->kind == COMMAND_SEND_MESSAGE && !result->deduplicated;
+        bool is_post = result->kind == COMMAND_HOOK && result->sequence != 0;
+        return (result->kind == COMMAND_SEND_MESSAGE || is_post) && !result->deduplicated;
     }
     for (size_t i = 0; i < command_result_item_count(result); i++) {
         if (!command_result_item(result, i).deduplicated) {

@@ -24,7 +24,9 @@
  * the sender, if it has one, also with an `as_of` of 0.
  *
  * Version 7 adds the kind FILE, and the option that counts a message's files. Their ids follow its
- * options. */
+ * options.
+ *
+ * Version 8 adds the kind HOOK. */
 #ifndef RAFTOGRAM_CHAT_COMMAND_H
 #define RAFTOGRAM_CHAT_COMMAND_H
 
@@ -35,13 +37,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define COMMAND_FORMAT_VERSION 7   /* the newest that this program understands */
+#define COMMAND_FORMAT_VERSION 8   /* the newest that this program understands */
 #define COMMAND_FORMAT_OLDEST 1    /* every node understands it */
 #define COMMAND_RETENTION_FORMAT 3 /* of a command with a retention */
 #define COMMAND_TIME_FORMAT 4      /* of a command with expire_newest or resets_time */
 #define COMMAND_ACCOUNT_FORMAT 5   /* of an ACCOUNT, and of a command with a guard */
 #define COMMAND_PRIVATE_FORMAT 6   /* of topics, and of whatever may reach a private channel */
 #define COMMAND_FILE_FORMAT 7      /* of a FILE, and of a message with files */
+#define COMMAND_HOOK_FORMAT 8
 #define COMMAND_ID_BYTES_MAX STORE_ID_BYTES_MAX
 #define COMMAND_NAME_BYTES_MAX STORE_NAME_BYTES_MAX
 #define COMMAND_PAYLOAD_BYTES_MAX \
@@ -81,6 +84,7 @@ enum command_kind {
     /* 15 belongs to channels too, 16 and more to what people do in them. */
     COMMAND_ACCOUNT = 32, /* payload: a struct account_change */
     COMMAND_FILE = 33,    /* value (a struct file_change), channel_id, payload */
+    COMMAND_HOOK = 34,    /* value (a struct hook_change), channel_id, payload */
 };
 
 /* Who a command is from, and when its node last knew that their credential and roles were valid.
@@ -114,7 +118,8 @@ struct command {
     struct bytes record_keys; /* the same */
     struct bytes messages;    /* encoded; read by command_messages_next() */
     size_t message_count;
-    bool has_options; /* of a decoded SEND_MESSAGES: at least one message has options */
+    bool has_options;  /* of a decoded SEND_MESSAGES: at least one message has options */
+    bool is_from_hook; /* of the SEND_MESSAGE that apply makes of a post; not encoded */
     struct command_guard guard;
 
     /* Options; 0: absent. */
@@ -241,8 +246,11 @@ enum command_outcome {
     COMMAND_TOO_MANY_UPLOADS,
     COMMAND_FILE_NOT_FOUND,
     COMMAND_UPLOAD_LOST,
+    /* HOOK only. */
+    COMMAND_HOOK_NOT_FOUND,
+    COMMAND_TOO_MANY_HOOKS,
 };
-#define COMMAND_OUTCOME_LAST COMMAND_UPLOAD_LOST
+#define COMMAND_OUTCOME_LAST COMMAND_TOO_MANY_HOOKS
 
 /* A channel after an UPDATE_CHANNEL or a PURGE_CHANNEL. */
 struct command_channel {

@@ -4,6 +4,7 @@
 #include "chat/account_queries.h"
 #include "chat/conversation_queries.h"
 #include "chat/file_queries.h"
+#include "chat/hook_queries.h"
 #include "driver/node_internal.h"
 
 static unsigned format_of(const struct node_request *request)
@@ -50,7 +51,8 @@ static void search_log(struct node *node)
 
 unsigned node_used_format(const struct node *node)
 {
-    unsigned stored = chat_has_files(node->chat)           ? COMMAND_FILE_FORMAT
+    unsigned stored = chat_has_hooks(node->chat)           ? COMMAND_HOOK_FORMAT
+                      : chat_has_files(node->chat)         ? COMMAND_FILE_FORMAT
                       : chat_has_conversations(node->chat) ? COMMAND_PRIVATE_FORMAT
                       : chat_has_accounts(node->chat)      ? COMMAND_ACCOUNT_FORMAT
                                                            : COMMAND_FORMAT_OLDEST;

@@ -1,6 +1,7 @@
 /* Keeps a reserve in the store and on its volume. */
 #include "base/log.h"
 #include "chat/file.h"
+#include "chat/hook.h"
 #include "driver/node_internal.h"
 
 #define STORE_RESERVE_BYTES_MAX (INT64_C(64) << 20)
@@ -341,6 +342,15 @@ static struct footprint footprint_of(struct bytes encoded)
                          !account_change_can_wait(&change);
         footprint.effect = is_urgent ? DELETES_MESSAGES : GROWS;
         footprint.rows = footprint.scattered_rows = ACCOUNT_FOLDED_BYTES_MAX;
+        break;
+    }
+    case COMMAND_HOOK: {
+        /* A leaked secret cannot wait, and a position that is not written means repeats. */
+        struct hook_change change;
+        bool is_urgent = hook_change_decode(command.value, &change) == 0 &&
+                         (change.operation == HOOK_DELETE || change.operation == HOOK_PROGRESS);
+        footprint.effect = is_urgent ? DELETES_MESSAGES : GROWS;
+        footprint.rows = footprint.scattered_rows = 4;
         break;
     }
     case COMMAND_FILE: {

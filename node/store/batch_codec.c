@@ -25,7 +25,8 @@ static void put_message(struct buf *out, const struct store_message *row)
     buf_append_u64(out, head.target_sequence);
     buf_append_u32(out, head.erased_bytes);
     buf_append_u32(out, head.kind | (uint32_t)head.is_deleted << 8 |
-                            (uint32_t)head.is_id_of_author << 9);
+                            (uint32_t)head.is_id_of_author << 9 |
+                            (uint32_t)head.is_from_hook << 10);
     put_bytes(out, message_author_id(message));
     put_bytes(out, message_client_id(message));
     put_bytes(out, message_payload(message));
@@ -120,6 +121,7 @@ static int take_message(struct bytes_reader *reader, struct store_message *out)
     message->kind = (uint8_t)flags;
     message->is_deleted = (flags >> 8 & 1) != 0;
     message->is_id_of_author = (flags >> 9 & 1) != 0;
+    message->is_from_hook = (flags >> 10 & 1) != 0;
     out->message = message;
     return 0;
 }

@@ -81,6 +81,7 @@ struct message *message_erased(const struct message *message)
         erased->kind = message->kind;
         erased->is_deleted = true;
         erased->is_id_of_author = message->is_id_of_author;
+        erased->is_from_hook = message->is_from_hook;
     }
     return erased;
 }
@@ -147,7 +148,8 @@ uint64_t message_hash(const struct message *message)
     store_u64(numbers + 16, message->target_sequence);
     store_u64(numbers + 24, (uint64_t)message->author_size << 32 | message->client_id_size);
     store_u64(numbers + 32, (uint64_t)message->payload_size << 32 | message->erased_bytes);
-    store_u64(numbers + 40, (uint64_t)message->kind << 16 | (uint64_t)message->is_deleted << 8 |
+    store_u64(numbers + 40, (uint64_t)message->is_from_hook << 24 | (uint64_t)message->kind << 16 |
+                                (uint64_t)message->is_deleted << 8 |
                                 (uint64_t)message->is_id_of_author);
     return checksum64_seed(checksum64(numbers, sizeof(numbers)), message->data,
                            message_data_bytes(message));

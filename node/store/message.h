@@ -32,7 +32,8 @@ struct message {
     uint8_t kind;          /* enum message_kind */
     bool is_deleted;       /* its payload was erased */
     bool is_id_of_author;  /* the client id counts for this author only */
-    uint8_t data[];        /* author id, client message id, payload, list of files */
+    bool is_from_hook;
+    uint8_t data[]; /* author id, client message id, payload, list of files */
 };
 
 /* Creates a plain message with one reference; its creator may set the other fields before any other

@@ -239,13 +239,14 @@ enum {
     MESSAGE_ERASED_BYTES = 4,
     MESSAGE_IS_ID_OF_AUTHOR = 5,
     MESSAGE_FILES_SIZE = 6, /* of the list that ends the row */
-    MESSAGE_FIELDS = 6,
+    MESSAGE_IS_FROM_HOOK = 7,
+    MESSAGE_FIELDS = 7,
 };
 
 static bool has_fields(const struct message *message)
 {
     return message->kind != 0 || message->target_sequence != 0 || message->is_deleted ||
-           message->is_id_of_author || message->files_size != 0;
+           message->is_id_of_author || message->files_size != 0 || message->is_from_hook;
 }
 
 static size_t put_message_fields(uint8_t *out, const struct message *message)
@@ -255,7 +256,8 @@ static size_t put_message_fields(uint8_t *out, const struct message *message)
     size += fields_put(out + size, MESSAGE_IS_DELETED, message->is_deleted);
     size += fields_put(out + size, MESSAGE_ERASED_BYTES, message->erased_bytes);
     size += fields_put(out + size, MESSAGE_IS_ID_OF_AUTHOR, message->is_id_of_author);
-    return size + fields_put(out + size, MESSAGE_FILES_SIZE, message->files_size);
+    size += fields_put(out + size, MESSAGE_FILES_SIZE, message->files_size);
+    return size + fields_put(out + size, MESSAGE_IS_FROM_HOOK, message->is_from_hook);
 }
 
 size_t row_message_body_size(uint64_t channel_number, const struct message *message)
@@ -310,6 +312,8 @@ static int take_message_fields(struct bytes_reader *reader, struct row_message *
             out->is_id_of_author = true;
         } else if (number == MESSAGE_FILES_SIZE && value <= MESSAGE_FILES_BYTES_MAX) {
             out->files.size = value;
+        } else if (number == MESSAGE_IS_FROM_HOOK && value == 1) {
+            out->is_from_hook = true;
         } else {
             return ERR_VERSION;
         }
@@ -358,6 +362,7 @@ struct message *row_message_create(const struct row_message *row)
         message->kind = row->kind;
         message->is_deleted = row->is_deleted;
         message->is_id_of_author = row->is_id_of_author;
+        message->is_from_hook = row->is_from_hook;
     }
     return message;
 }

@@ -120,6 +120,7 @@ struct row_message {
     uint8_t kind;
     bool is_deleted;
     bool is_id_of_author;
+    bool is_from_hook;
 };
 /* Errors: ERR_CORRUPT, ERR_VERSION. */
 int row_message_decode(struct bytes body, struct row_message *out);
