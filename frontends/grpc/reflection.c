@@ -16,6 +16,7 @@ static const char *const served[] = {
     "grpc.reflection.v1alpha.ServerReflection",
     "phalanx.KV",
     "raftogram.v1.Accounts",
+    "raftogram.v1.Hooks",
     "raftogram.v1.Cluster",
     "raftogram.v1.Messenger",
 };

@@ -152,6 +152,12 @@ static const struct config_key search_keys[] = {
 };
 static const struct config_section search_section = SECTION_OF(search_keys);
 
+static const struct config_key webhooks_keys[] = {
+    NUMBER("posts_per_second", struct config_webhooks, posts_per_second, CONFIG_COUNT, 0, 1000000),
+    NUMBER("burst", struct config_webhooks, burst, CONFIG_COUNT, 0, 1000000),
+};
+static const struct config_section webhooks_section = SECTION_OF(webhooks_keys);
+
 static const struct config_key grpc_keys[] = {
     {.name = "reflection", .kind = CONFIG_BOOL, .offset = offsetof(struct config, grpc_reflection)},
 };
@@ -260,6 +266,7 @@ static const struct config_key root_keys[] = {
     SECTION_AT("defaults", 0, defaults_section, false),
     SECTION_AT("files", offsetof(struct config, files), files_section, false),
     SECTION_AT("search", offsetof(struct config, search), search_section, false),
+    SECTION_AT("webhooks", offsetof(struct config, webhooks), webhooks_section, false),
     SECTION_AT("grpc", 0, grpc_section, false),
     SECTION_AT("http", 0, http_section, false),
     SECTION_AT("websocket", offsetof(struct config, websocket), websocket_section, false),
@@ -299,6 +306,8 @@ static void set_defaults(struct config *config)
     config->files.max_bytes = 25 * MIB;
     config->search.channels[0][0] = '*';
     config->search.channel_count = 1;
+    config->webhooks.posts_per_second = 100;
+    config->webhooks.burst = 1000;
     config->grpc_reflection = true;
     config->http_max_header_bytes = 32 * KIB;
     config->http_idle_timeout_ns = 120 * NS_PER_S;

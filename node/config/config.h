@@ -104,6 +104,11 @@ struct config_search {
     size_t channel_count;
 };
 
+struct config_webhooks {
+    uint64_t posts_per_second; /* of one incoming hook; 0: no limit */
+    uint64_t burst;
+};
+
 struct config_websocket {
     char allowed_origins[CONFIG_ORIGINS_MAX][CONFIG_ORIGIN_BYTES_MAX + 1];
     size_t allowed_origin_count;
@@ -141,6 +146,7 @@ struct config {
     struct config_retention default_retention;
     struct config_files files;
     struct config_search search;
+    struct config_webhooks webhooks;
     bool grpc_reflection;
     char http_web_root[CONFIG_PATH_BYTES_MAX + 1]; /* "" for the embedded page */
     char http_allowed_hosts[CONFIG_HOSTS_MAX][CONFIG_HOST_BYTES_MAX + 1];

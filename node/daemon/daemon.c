@@ -256,6 +256,8 @@ static int create_dispatch(struct daemon *daemon)
                 .burst = (uint32_t)config->limits.per_client.burst,
             },
         .max_payload_bytes = (uint32_t)config->limits.max_payload_bytes,
+        .per_hook = {.requests_per_second = (uint32_t)config->webhooks.posts_per_second,
+                     .burst = (uint32_t)config->webhooks.burst},
         .file_bytes_max = config->files.max_bytes,
         .file_quota_bytes = config->files.quota_bytes,
         .reader_count = READER_THREADS,

@@ -370,6 +370,10 @@ void dispatch_status_of_refusal(enum command_outcome outcome, struct dispatch_st
         [COMMAND_UPLOAD_LOST] = {DISPATCH_ABORTED, "UPLOAD_LOST",
                                  "the upload was interrupted, and nothing of it is kept: upload "
                                  "the file again"},
+        [COMMAND_HOOK_NOT_FOUND] = {DISPATCH_NOT_FOUND, "HOOK_NOT_FOUND", "no such hook"},
+        [COMMAND_TOO_MANY_HOOKS] = {DISPATCH_RESOURCE_EXHAUSTED, "TOO_MANY_HOOKS",
+                                    "a channel has at most 1000 hooks, and a cluster 100000, of "
+                                    "which 2000 may be outgoing: delete some"},
     };
     if (refusals[outcome].reason == NULL) {
         dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",

@@ -53,6 +53,9 @@ int dispatch_create(const struct dispatch_options *options, struct dispatch **ou
         rc = uploads_create(dispatch, &dispatch->uploads);
     }
     if (rc == 0) {
+        rc = clients_create(&options->per_hook, &dispatch->hook_rates);
+    }
+    if (rc == 0) {
         rc = dispatch_presences_start(dispatch);
     }
     if (rc != 0) {
@@ -66,6 +69,7 @@ int dispatch_create(const struct dispatch_options *options, struct dispatch **ou
     *out = dispatch;
     return 0;
 destroy_logins:
+    clients_destroy(dispatch->hook_rates);
     uploads_destroy(dispatch->uploads);
     destroy_logins(dispatch);
     unread_destroy(dispatch->unread);
@@ -96,6 +100,7 @@ void dispatch_destroy(struct dispatch *dispatch)
     dispatch_presences_stop(dispatch);
     destroy_logins(dispatch);
     clients_destroy(dispatch->clients);
+    clients_destroy(dispatch->hook_rates);
     dispatch_verify_finish(dispatch);
     unread_destroy(dispatch->unread);
     CHECK(list_is_empty(&dispatch->watchers));

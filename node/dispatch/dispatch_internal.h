@@ -133,6 +133,7 @@ struct dispatch {
     struct catch_ups *catch_ups;
     atomic_uint_fast64_t accounts_version; /* written by the first reader */
     struct clients *clients;
+    struct clients *hook_rates; /* counts the posts of each incoming hook */
     atomic_uint_fast64_t refusals[DISPATCH_REFUSALS];
     atomic_bool is_ending; /* subscriptions and publishes end with DRAINING */
     struct dispatch_presences presences;
@@ -180,6 +181,7 @@ struct work {
      * ready. Ends the call, or calls work_submit(), on any thread. */
     void (*start)(struct work *work);
     struct account_work *account; /* of a method of Accounts; may be NULL */
+    void *secrets;                /* of a new hook, until its response; may be NULL */
     uint64_t *chain_as_of;        /* see dispatch_submit_in_chain(); may be NULL */
     unsigned tries;               /* earlier ones, which the caller's account may have failed */
     struct catch_up catch_up;     /* before the next try */
@@ -270,6 +272,11 @@ extern const struct method_handler dispatch_handle_read_replies;
 extern const struct method_handler dispatch_handle_search_messages;
 extern const struct method_handler dispatch_handle_upload_file;
 extern const struct method_handler dispatch_handle_download_file;
+extern const struct method_handler dispatch_handle_create_incoming_hook;
+extern const struct method_handler dispatch_handle_create_outgoing_hook;
+extern const struct method_handler dispatch_handle_list_hooks;
+extern const struct method_handler dispatch_handle_delete_hook;
+extern const struct method_handler dispatch_handle_post_to_hook;
 
 /* The members as a response has them. */
 struct member_rows {

@@ -56,4 +56,9 @@ const struct method_handler *const dispatch_method_handlers[DISPATCH_METHOD_COUN
     [DISPATCH_SEARCH_MESSAGES] = &dispatch_handle_search_messages,
     [DISPATCH_UPLOAD_FILE] = &dispatch_handle_upload_file,
     [DISPATCH_DOWNLOAD_FILE] = &dispatch_handle_download_file,
+    [DISPATCH_CREATE_INCOMING_HOOK] = &dispatch_handle_create_incoming_hook,
+    [DISPATCH_CREATE_OUTGOING_HOOK] = &dispatch_handle_create_outgoing_hook,
+    [DISPATCH_LIST_HOOKS] = &dispatch_handle_list_hooks,
+    [DISPATCH_DELETE_HOOK] = &dispatch_handle_delete_hook,
+    [DISPATCH_POST_TO_HOOK] = &dispatch_handle_post_to_hook,
 };

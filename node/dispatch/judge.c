@@ -165,6 +165,9 @@ static enum node_outcome judge(struct dispatch *dispatch, struct auth_rules *rul
         command_decode(encoded, &command) != 0) {
         return NODE_FORBIDDEN;
     }
+    if (trial.method->id == DISPATCH_POST_TO_HOOK) { /* its caller is the hook's creator */
+        trial.method = dispatch_method(DISPATCH_CREATE_INCOMING_HOOK);
+    }
     trial.principal = read_caller(rules, caller);
     enum node_outcome outcome = NODE_FORBIDDEN;
     if (trial.principal != NULL && lacks_guard(dispatch, rules, trial.principal, &command)) {

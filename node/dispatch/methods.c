@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "dispatch/dispatch_internal.h"
 #include "phalanx/kv.pb-c.h"
+#include "raftogram/v1/hooks.pb-c.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -36,6 +37,7 @@ static void make_methods(void)
     const ProtobufCServiceDescriptor *cluster = &raftogram__v1__cluster__descriptor;
     const ProtobufCServiceDescriptor *kv = &phalanx__kv__descriptor;
     const ProtobufCServiceDescriptor *accounts = &raftogram__v1__accounts__descriptor;
+    const ProtobufCServiceDescriptor *hooks = &raftogram__v1__hooks__descriptor;
     const struct method_row rows[] = {
         {DISPATCH_CREATE_CHANNEL, messenger, "CreateChannel", UNARY, true, AUTH_CREATE},
         {DISPATCH_SEND_MESSAGE, messenger, "SendMessage", UNARY, true, AUTH_SEND},
@@ -95,6 +97,11 @@ static void make_methods(void)
          AUTH_READ | LISTING | OTHERS},
         {DISPATCH_UPLOAD_FILE, messenger, "UploadFile", BOTH, true, AUTH_SEND},
         {DISPATCH_DOWNLOAD_FILE, messenger, "DownloadFile", ANSWERS, false, AUTH_READ | LISTING},
+        {DISPATCH_CREATE_INCOMING_HOOK, hooks, "CreateIncomingHook", UNARY, true, AUTH_MANAGE},
+        {DISPATCH_CREATE_OUTGOING_HOOK, hooks, "CreateOutgoingHook", UNARY, true, AUTH_MANAGE},
+        {DISPATCH_LIST_HOOKS, hooks, "ListHooks", UNARY, false, AUTH_MANAGE},
+        {DISPATCH_DELETE_HOOK, hooks, "DeleteHook", UNARY, true, AUTH_MANAGE | LISTING},
+        {DISPATCH_POST_TO_HOOK, hooks, "PostToHook", UNARY, true, OPEN},
     };
     static_assert(sizeof(rows) / sizeof(rows[0]) == DISPATCH_METHOD_COUNT, "a row for each method");
     for (size_t i = 0; i < DISPATCH_METHOD_COUNT; i++) {

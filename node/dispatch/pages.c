@@ -75,6 +75,10 @@ struct stored_messages *stored_messages_create(const struct message_page *page)
         row->kind = (Raftogram__V1__MessageKind)message->kind;
         row->target_sequence = message->target_sequence;
         row->is_deleted = message->is_deleted;
+        if (message->is_from_hook) {
+            row->source_case = RAFTOGRAM__V1__STORED_MESSAGE__SOURCE_IS_FROM_HOOK;
+            row->is_from_hook = true;
+        }
         row->payload.data = unconst(payload.data);
         row->payload.len = payload.size;
         row->author_id = at;
@@ -121,7 +125,7 @@ static void append_text_message(const Raftogram__V1__StoredMessage *message, str
         buf_append_text(out, i > 0 ? "," : "");
         json_encode(&message->files[i]->base, JSON_NAMES_CAMEL, out);
     }
-    buf_append_text(out, "]}");
+    buf_append_text(out, message->is_from_hook ? "],\"isFromHook\":true}" : "]}");
 }
 
 /* Appends the array, at most `bytes_max` bytes but at least one message. Returns the number of

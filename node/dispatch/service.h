@@ -47,6 +47,7 @@ struct dispatch_options {
     /* For the links of invites. */
     const char *public_url; /* NULL or "": the node's own http_addr */
     bool has_tls;
+    struct dispatch_client_limits per_hook; /* only its rate counts */
     uint32_t max_payload_bytes;
     uint64_t file_bytes_max;
     uint64_t file_quota_bytes; /* 0: no uploads */

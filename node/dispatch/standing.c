@@ -210,6 +210,38 @@ enum auth_result standing_recheck(struct dispatch *dispatch, struct auth_rules *
     return result;
 }
 
+enum auth_result standing_find_subject(struct dispatch *dispatch, struct auth_rules *rules,
+                                       struct bytes subject, bool has_account, struct bytes roles,
+                                       struct principal **out)
+{
+    uint64_t as_of = begin_look_up(dispatch);
+    struct buf memory = {0};
+    struct account account = {.roles = roles};
+    struct bytes names[AUTH_ROLES_MAX];
+    struct principal *principal = NULL;
+    size_t count = 0;
+    int rc = has_account ? chat_find_account(dispatch->chat, subject, &memory, &account) : 0;
+    while (rc == 0 && count < AUTH_ROLES_MAX && account_list_next(&account.roles, &names[count])) {
+        count++;
+    }
+    if (rc == 0) {
+        rc = auth_from_forward(rules, subject, names, count, &principal);
+    }
+    buf_finish(&memory);
+    if (rc != 0) {
+        return rc == ERR_INVALID ? AUTH_TOKEN_INVALID : result_of(rc);
+    }
+    principal->standing.has_account = has_account;
+    enum auth_result result = (account.flags & ACCOUNT_IS_DISABLED) != 0
+                                  ? AUTH_USER_DISABLED
+                                  : standing_recheck(dispatch, rules, principal, out);
+    if (result == AUTH_OK && checked_at(*out) != 0) {
+        atomic_store(&(*out)->standing.as_of, as_of); /* the roles are no newer */
+    }
+    principal_drop(principal);
+    return result;
+}
+
 /* ---- people of the OpenID provider ---- */
 
 void standing_hash_person(const struct principal *person, uint8_t out[ACCOUNT_HASH_BYTES])

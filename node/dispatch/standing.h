@@ -28,6 +28,11 @@ enum auth_result standing_find_token(struct dispatch *dispatch, struct auth_rule
 enum auth_result standing_find_password(struct dispatch *dispatch, struct auth_rules *rules,
                                         struct bytes user_id, struct bytes hash,
                                         struct principal **out);
+/* For what acts on behalf of a subject without its credential: with the current roles of its
+ * account, or else with `roles`, a list. The principal does not follow later changes of roles. */
+enum auth_result standing_find_subject(struct dispatch *dispatch, struct auth_rules *rules,
+                                       struct bytes subject, bool has_account, struct bytes roles,
+                                       struct principal **out);
 /* Exchanges the principal of a JWT from the OpenID provider for one of the person's account.
  * AUTH_TOKEN_MISSING: there is no such account yet. */
 enum auth_result standing_find_person(struct dispatch *dispatch, struct auth_rules *rules,

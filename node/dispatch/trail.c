@@ -53,7 +53,7 @@ void trail_note_refusal(struct dispatch *dispatch, const struct dispatch_caller 
 static struct bytes find_target(const ProtobufCMessage *message)
 {
     static const char *const names[] = {"channel_id",  "key",      "node_id", "target_node_id",
-                                        "old_node_id", "token_id", "file_id"};
+                                        "old_node_id", "token_id", "file_id", "hook_id"};
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         char **text = fields_find_text(message, names[i]);
         if (text != NULL && (*text)[0] != '\0') {
@@ -119,9 +119,10 @@ void trail_note_sign_on(struct dispatch *dispatch, const char *address, const ch
 static bool is_kept(const struct work *work)
 {
     enum dispatch_method_id id = work->call->method->id;
-    return (work->call->method->right & KEPT_RIGHTS) != 0 || work->is_privileged ||
-           id == DISPATCH_CREATE_PRIVATE_CHANNEL || id == DISPATCH_ADD_CHANNEL_MEMBERS ||
-           id == DISPATCH_REMOVE_CHANNEL_MEMBER || id == DISPATCH_SET_CHANNEL_OWNER;
+    return ((work->call->method->right & KEPT_RIGHTS) != 0 && id != DISPATCH_LIST_HOOKS) ||
+           work->is_privileged || id == DISPATCH_CREATE_PRIVATE_CHANNEL ||
+           id == DISPATCH_ADD_CHANNEL_MEMBERS || id == DISPATCH_REMOVE_CHANNEL_MEMBER ||
+           id == DISPATCH_SET_CHANNEL_OWNER;
 }
 
 void trail_note_privilege(struct dispatch *dispatch, const struct dispatch_caller *caller,

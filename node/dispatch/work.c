@@ -51,6 +51,7 @@ void dispatch_finish_work(struct work *work, const ProtobufCMessage *response)
     principal_drop(principal);
     protobuf_c_message_free_unpacked(request, NULL);
     accounts_destroy_work(work->account);
+    free(work->secrets);
     buf_finish(&work->command);
     buf_finish(&work->caller);
     clients_leave(work->dispatch->clients, work->client, CLIENT_CALL);

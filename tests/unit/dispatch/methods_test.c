@@ -2,6 +2,7 @@
 #include "dispatch_testing.h"
 
 #include "raftogram/v1/accounts.pb-c.h"
+#include "raftogram/v1/hooks.pb-c.h"
 
 static void test_every_method_of_our_services_is_in_the_table(void **state)
 {
@@ -9,6 +10,7 @@ static void test_every_method_of_our_services_is_in_the_table(void **state)
         &raftogram__v1__messenger__descriptor,
         &raftogram__v1__cluster__descriptor,
         &raftogram__v1__accounts__descriptor,
+        &raftogram__v1__hooks__descriptor,
         &phalanx__kv__descriptor,
     };
     size_t count = 0;

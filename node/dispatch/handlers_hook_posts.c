@@ -1,0 +1,151 @@
+/* Hooks.PostToHook. The secret stands in for the credential of the hook's creator. */
+#include "base/errors.h"
+#include "chat/file.h"
+#include "dispatch/hook_calls.h"
+
+#include <string.h>
+
+#define CUT_NOTE "\n… (cut: the text was too long)"
+
+static void refuse_paused(struct work *work)
+{
+    dispatch_status_set(&work->call->status, DISPATCH_PERMISSION_DENIED, "HOOK_PAUSED",
+                        "the hook is paused: its creator is disabled, or may no longer manage the "
+                        "channel and send to it");
+    dispatch_finish_work(work, NULL);
+}
+
+static bool is_within_rate(struct work *work, const uint8_t id[HOOK_ID_BYTES])
+{
+    char name[FILE_ID_HEX_BYTES + 1];
+    file_to_hex((struct bytes){id, HOOK_ID_BYTES}, name);
+    if (clients_request(work->dispatch->hook_rates, &(struct dispatch_caller){.address = name},
+                        &work->call->status)) {
+        return true;
+    }
+    dispatch_status_set(&work->call->status, DISPATCH_RESOURCE_EXHAUSTED, "RATE_LIMITED",
+                        "this hook has had too many posts (webhooks.posts_per_second): try again "
+                        "in a second");
+    dispatch_finish_work(work, NULL);
+    return false;
+}
+
+/* Cuts the text in place, at a character. A limit that is too small for the note gets none. */
+static struct bytes fit_text(char *text, size_t bytes_max)
+{
+    size_t size = strlen(text);
+    if (size <= bytes_max) {
+        return (struct bytes){text, size};
+    }
+    size_t note = bytes_max > 2 * strlen(CUT_NOTE) ? strlen(CUT_NOTE) : 0;
+    size = bytes_max - note;
+    while (size > 0 && ((uint8_t)text[size] & 0xc0) == 0x80) {
+        size--;
+    }
+    memcpy(text + size, CUT_NOTE, note);
+    text[size + note] = '\0';
+    return (struct bytes){text, size + note};
+}
+
+/* Readers see a client message id, and two hooks may have the same name. */
+static void make_key(const uint8_t id[HOOK_ID_BYTES], const char *idempotency_key,
+                     char out[FILE_ID_HEX_BYTES + 1])
+{
+    uint8_t parts[HOOK_ID_BYTES + AUTH_DIGEST_BYTES];
+    uint8_t digest[AUTH_DIGEST_BYTES];
+    memcpy(parts, id, HOOK_ID_BYTES);
+    auth_digest(bytes_of_text(idempotency_key), parts + HOOK_ID_BYTES);
+    auth_digest((struct bytes){parts, sizeof(parts)}, digest);
+    file_to_hex((struct bytes){digest, HOOK_ID_BYTES}, out);
+}
+
+static bool is_own_cluster(const struct dispatch *dispatch, const char *cluster_id)
+{
+    char own[CLUSTER_ID_HEX_BYTES + 1];
+    if (cluster_id[0] == '\0') {
+        return false;
+    }
+    dispatch_get_cluster_id(dispatch, own);
+    return strcmp(own, cluster_id) == 0;
+}
+
+static void post(struct work *work, const uint8_t id[HOOK_ID_BYTES],
+                 const struct channel_info *channel)
+{
+    const Raftogram__V1__PostToHookRequest *request = (const void *)work->call->request;
+    if (is_own_cluster(work->dispatch, request->cluster_id)) {
+        Raftogram__V1__PostToHookResponse response = RAFTOGRAM__V1__POST_TO_HOOK_RESPONSE__INIT;
+        dispatch_finish_work(work, &response.base);
+    } else if (request->content[0] == '\0') {
+        (void)work_refuse_field(work, "INVALID_FIELD", "the post has no text");
+    } else if (is_within_rate(work, id)) {
+        char key[FILE_ID_HEX_BYTES + 1] = "";
+        if (request->idempotency_key[0] != '\0') {
+            make_key(id, request->idempotency_key, key);
+            work->request.may_repeat = true;
+        }
+        const struct hook_change change = {HOOK_POST, {id, HOOK_ID_BYTES}, bytes_of_text(key)};
+        hook_call_submit(work, &change, channel,
+                         fit_text(request->content, work->dispatch->options.max_payload_bytes));
+    }
+}
+
+static void post_start(struct work *work)
+{
+    const Raftogram__V1__PostToHookRequest *request = (const void *)work->call->request;
+    struct dispatch *dispatch = work->dispatch;
+    uint8_t hash[AUTH_DIGEST_BYTES];
+    uint8_t id[HOOK_ID_BYTES];
+    struct buf memory = {0};
+    struct hook hook;
+    struct channel_info channel;
+    auth_digest(bytes_of_text(request->secret), hash);
+    int rc = chat_find_hook_id(dispatch->chat, hash, id);
+    if (rc == 0) {
+        rc = chat_find_hook(dispatch->chat, id, &memory, &hook);
+    }
+    if (rc == 0) {
+        rc = hook_check(dispatch, &hook, &channel, &work->call->caller.principal);
+    }
+    buf_finish(&memory);
+    if (rc == 0) {
+        post(work, id, &channel);
+    } else if (hook_call_look_again(work, rc)) {
+        return;
+    } else if (rc == ERR_NOT_FOUND) {
+        (void)work_refuse(work, COMMAND_HOOK_NOT_FOUND);
+    } else if (rc == ERR_ACCESS) {
+        refuse_paused(work);
+    } else {
+        work_finish_with_error(work, rc);
+    }
+}
+
+static bool post_prepare(struct work *work)
+{
+    work->start = post_start;
+    return true;
+}
+
+/* A channel that apply does not find is deleted, or has lost the hook's creator. */
+static void post_applied(struct work *work)
+{
+    const struct node_request *request = &work->request;
+    enum command_outcome outcome =
+        request->outcome == NODE_OK ? request->result.outcome : COMMAND_OK;
+    if (outcome == COMMAND_FORBIDDEN || request->outcome == NODE_FORBIDDEN ||
+        request->outcome == NODE_HIDDEN) {
+        refuse_paused(work);
+    } else if (outcome == COMMAND_CHANNEL_NOT_FOUND) {
+        if (!hook_call_look_again(work, ERR_NOT_FOUND)) {
+            (void)work_refuse(work, COMMAND_HOOK_NOT_FOUND);
+        }
+    } else if (!work_refuse_result(work)) {
+        Raftogram__V1__PostToHookResponse response = RAFTOGRAM__V1__POST_TO_HOOK_RESPONSE__INIT;
+        response.sequence = request->result.sequence;
+        response.deduplicated = request->result.deduplicated;
+        dispatch_finish_work(work, &response.base);
+    }
+}
+
+const struct method_handler dispatch_handle_post_to_hook = {post_prepare, post_applied, NULL};

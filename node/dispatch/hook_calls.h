@@ -1,0 +1,17 @@
+/* What the handlers of raftogram.v1.Hooks share. */
+#ifndef RAFTOGRAM_DISPATCH_HOOK_CALLS_H
+#define RAFTOGRAM_DISPATCH_HOOK_CALLS_H
+
+#include "dispatch/dispatch_internal.h"
+#include "dispatch/hook_access.h"
+#include "raftogram/v1/hooks.pb-c.h"
+
+/* For a look-up in work->start that has failed: this node may lag. Runs start() again when it has
+ * caught up. False: that was done before, and the result stands. */
+bool hook_call_look_again(struct work *work, int error);
+/* Submits the change, by the call's principal, for a channel that hook_reach_channel() has found.
+ */
+void hook_call_submit(struct work *work, const struct hook_change *change,
+                      const struct channel_info *channel, struct bytes payload);
+
+#endif
