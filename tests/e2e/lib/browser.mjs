@@ -68,6 +68,14 @@ export async function say(page, text) {
   await page.keyboard.press('Enter');
 }
 
+// Tells the features of a page that its login has expired. A logout also reloads the page, which hides what they miss.
+export function lock(page) {
+  return page.evaluate(async () => {
+    document.getElementById('app').hidden = true;
+    (await import('./page.js')).emitPage('lock');
+  });
+}
+
 // The texts of the messages that the cluster has, in order.
 export function texts(page) {
   return page.locator('#messages .text').allTextContents();
