@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { until } from '../integration/lib/cluster.mjs';
-import { assertNoComplaints, launch, say, shot, texts, visit } from './lib/browser.mjs';
+import { assertNoComplaints, launch, say, shot, texts, visit, WITHOUT_WORKER } from './lib/browser.mjs';
 import { FakeCluster } from './lib/fake_cluster.mjs';
 
 const WINDOW_MAX = 300;
@@ -23,7 +23,7 @@ afterEach(async () => {
 });
 
 async function person(node, options = {}) {
-  const page = await visit(browser, `http://${cluster.nodes[node].http}/${options.hash ?? ''}`, options);
+  const page = await visit(browser, `http://${cluster.nodes[node].http}/${options.hash ?? ''}`, { ...WITHOUT_WORKER, ...options });
   pages.push(page);
   return page;
 }
