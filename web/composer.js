@@ -183,7 +183,7 @@ export class Composer {
     this.#changed();
   }
 
-  submit() {
+  submit({ takesFocus = true } = {}) {
     if (this.#button.disabled || !this.#drafts) return;
     const written = this.#field.value.trimEnd();
     const message = { channelId: this.#channelId, text: withEmoji(written) };
@@ -201,14 +201,14 @@ export class Composer {
       this.#uploads.take();
     }
     this.#status.notify('');
-    this.#render();
+    this.#render({ takesFocus });
   }
 
   #pressed(event) {
     if (isOfInputMethod(event) || !this.#drafts) return;
     const isAbout = this.#drafts.edit || this.#drafts.replyTo;
     const isUp = event.key === 'ArrowUp' && !event.altKey && !event.shiftKey && this.#field.value === '';
-    const own = isUp && !isAbout && !this.#drafts.thread ? this.#lastOwn() : null;
+    const own = isUp && !isAbout ? this.#lastOwn() : null;
     if (event.key === 'Escape' && isAbout) this.cancel();
     else if (own) this.edit(own);
     // On a touch screen Enter inserts a line break, as users expect there; the button sends.
@@ -264,7 +264,7 @@ export class Composer {
     this.#changed();
     if (this.#heldFiles === 0 || !this.#uploads.isReady) return;
     this.#release();
-    this.submit();
+    this.submit({ takesFocus: false }); // the user may be typing elsewhere by now
   }
 
   // ---- drawing ------------------------------------------------------------------------------------
