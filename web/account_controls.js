@@ -3,8 +3,8 @@ import { confirmed } from './confirm.js';
 import { plural } from './format.js';
 import { onDemand } from './on_demand.js';
 
-const withAccountDialog = onDemand(() => import('./account_dialog.js'));
-const withAdminDialog = onDemand(() => import('./admin_dialog.js'));
+const withAccountDialog = onDemand(() => import('./account_dialog.js'), { sheet: './dialogs.css' });
+const withAdminDialog = onDemand(() => import('./admin_dialog.js'), { sheet: './dialogs.css' });
 
 /** @type {[string, 'People' | 'Invite'][]} */
 const ADMIN_BUTTONS = [['admin-button', 'People'], ['invite-button', 'Invite'], ['welcome-invite-button', 'Invite'], ['invite-hint-button', 'Invite']];

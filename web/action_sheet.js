@@ -1,6 +1,6 @@
 // The actions of a message on a touch screen: a long press opens them as a sheet at the bottom of the screen.
 import { icon, make } from './dom.js';
-import { wordsOf } from './message_view.js';
+import { attributedWords } from './message_view.js';
 import { nameElement } from './names.js';
 
 /** @typedef {{action?: string, reaction?: string}} Choice */
@@ -11,10 +11,11 @@ const QUICK_REACTIONS = ['👍', '❤️', '😂', '🎉', '👀'];
 /**
  * Offers what the row's own buttons do, with their names.
  * @param {import('./message_rows.js').Row} row
- * @param {import('./raftogram.js').StoredMessage} message as it reads now
+ * @param {import('./transcript.js').View} view
  * @returns {Promise<Choice | null>}
  */
-export function chooseAction({ element, thread }, message) {
+export function chooseAction({ element, thread }, view) {
+  const { message } = view;
   const dialog = make('dialog', { id: 'action-sheet', class: 'action-sheet', 'aria-label': 'Message actions', tabindex: '-1' });
   /** @type {Choice | null} */
   let chosen = null;
@@ -31,7 +32,7 @@ export function chooseAction({ element, thread }, message) {
   const mayReact = offered.delete('react');
   const mayDelete = offered.delete('delete');
   dialog.append(make('div', { class: 'sheet-body' },
-    make('p', { class: 'sheet-subject' }, nameElement(message.authorId), ' ', make('bdi', {}, wordsOf(message))),
+    make('p', { class: 'sheet-subject' }, nameElement(message.authorId), ' ', make('bdi', {}, attributedWords(view))),
     mayReact ? make('div', { class: 'sheet-reactions' }, ...QUICK_REACTIONS.map((reaction) => button({ reaction }, {}, reaction)),
       button({ action: 'react' }, { 'aria-label': 'React with another emoji' }, icon('react'))) : null,
     ...[...offered].map(([action, label]) => item(action, label)),

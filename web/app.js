@@ -7,11 +7,9 @@
 // account_controls.js opens the dialogs of accounts. conversations.js has private channels, direct messages and topics.
 import { Status, connect } from './raftogram.js';
 import { AccountControls } from './account_controls.js';
-import { ChannelDialog } from './channel_dialog.js';
 import { ChannelList } from './channel_list.js';
 import { labelOf } from './channel_names.js';
 import { Channels } from './channels.js';
-import { ClusterPanel } from './cluster_panel.js';
 import { ClusterState } from './cluster_state.js';
 import { Composer } from './composer.js';
 import { isOfInputMethod } from './composition.js';
@@ -27,9 +25,8 @@ import { linkChannels } from './message_view.js';
 import { mountCompose } from './mount_compose.js';
 import { mountFiles } from './mount_files.js';
 import { mountTimeline } from './mount_timeline.js';
-import { NoticeSettings } from './notice_settings.js';
-import { Notices } from './notices.js';
-import { loadAllWhenActive, onDemand } from './on_demand.js';
+import { NoticeSettings, areNoticesOn } from './notice_settings.js';
+import { loadAll, loadAllWhenActive, onDemand } from './on_demand.js';
 import { Outbox } from './outbox.js';
 import { OutboxView } from './outbox_view.js';
 import { emitPage, page } from './page.js';
@@ -38,7 +35,6 @@ import { Person } from './person.js';
 import { ReadMarks } from './read_marks.js';
 import { references } from './references.js';
 import { isMemberChange } from './story.js';
-import { Suggestions } from './suggestions.js';
 import { refreshSwitcher, toggleSwitcher } from './switcher.js';
 import { Timeline } from './timeline.js';
 import { UnreadSection } from './unread_section.js';
@@ -63,8 +59,9 @@ const people = new People({
   client, person, onMention: (name) => composer.mention(name), onDirect: (name) => conversations.startDirect([name]),
 });
 const marks = new ReadMarks({ client, person });
-const notices = new Notices({ client, memory, person });
-const noticeSettings = new NoticeSettings({ notices, onChange: () => channelsChanged() });
+const withNotices = onDemand(() => import('./notices.js'), { isOptional: true });
+let notices = null; // until they are turned on
+const noticeSettings = new NoticeSettings({ onChange: () => channelsChanged() });
 
 const timeline = new Timeline({
   client,
@@ -88,9 +85,10 @@ const timeline = new Timeline({
     outbox.delivered(own);
     if (messages.length > 0) channels.saw(timeline.channelId, Number(messages.at(-1).sequence));
   },
-  onEnded: () => {
+  onEnded: (isUnreadable) => {
     const { channelId, isMissing } = timeline;
     if (isMissing && !channels.get(channelId) && channels.isPrivate(channelId)) forget((other) => other === channelId);
+    if (isUnreadable) withdraw((other) => other === channelId);
     if (isMissing) channels.remove(channelId);
     client.refreshIdentity(); // the permissions may have changed
     channelsChanged();
@@ -117,6 +115,7 @@ const channels = new Channels({
   onChange: () => channelsChanged(),
   onUpdate: (channelId) => conversations.updated(channelId),
   onLost: forget,
+  onGone: withdraw,
 });
 const conversations = new Conversations({
   client,
@@ -133,14 +132,15 @@ references.hasChannel = (channelId) => channels.get(channelId) !== undefined;
 const channelList = new ChannelList({ channels, memory });
 const unreadSection = new UnreadSection({ goTo, onMore: toggleSwitcher });
 const welcome = new Welcome({ client, login, channels });
-const channelDialog = new ChannelDialog({
+const withChannelDialog = onDemand(() => import('./channel_dialog.js'));
+let channelDialog = null;
+const channelDialogOptions = {
   client,
   onCreated: (channel) => {
     channels.add(channel);
     goTo(channel.channelId);
   },
-});
-new Suggestions({ channels, person }); // eslint-disable-line no-new
+};
 const withSettings = onDemand(() => import('./channel_settings.js'));
 let channelSettings = null;
 const settingsOptions = {
@@ -168,7 +168,8 @@ const composer = new Composer({
   lastOwn: () => timeline.lastOwn,
 });
 new MessageActions({ timeline, composer, change }); // eslint-disable-line no-new
-const panel = new ClusterPanel({ client, getToken: login.getPeerToken });
+const withPanel = onDemand(() => import('./cluster_panel.js'), { sheet: './cluster_panel.css' });
+let panel = null;
 Object.assign(page, { client, login, channels, conversations, timeline, composer, outbox, marks, person, people, goTo, send, change });
 mountTimeline();
 mountCompose();
@@ -213,7 +214,7 @@ function lock() {
   conversations.show(null, false);
   channelSettings?.clear();
   people.clear();
-  notices.forget(() => true);
+  notices?.forget(() => true);
   emitPage('lock');
   document.title = 'raftogram';
 }
@@ -224,13 +225,19 @@ function forget(isLost) {
   timeline.lose(isLost);
   memory.forgetChannels(isLost);
   outbox.discardIn(isLost);
-  notices.forget(isLost);
-  emitPage('forget', isLost);
-  refreshSwitcher();
+  withdraw(isLost);
   if (timeline.channelId === null || !isLost(timeline.channelId)) return;
   composer.show(timeline.channelId);
   channelSettings?.clear();
   byId('confirm-dialog')?.close();
+}
+
+// Takes what is shown of channels outside the timeline off the screen. This is also for public ones that were deleted
+// or may no longer be read, whose drafts stay.
+function withdraw(isGone) {
+  notices?.forget(isGone);
+  emitPage('forget', isGone);
+  refreshSwitcher();
 }
 
 function rightsInOpenChannel() {
@@ -341,7 +348,12 @@ function channelsChanged() {
   welcome.show(isOpen);
   unreadSection.show(channels.sorted, channelId);
   noticeSettings.show(isThere ? channels.get(channelId) : undefined);
-  notices.look(channels.sorted, channelId);
+  if (notices || areNoticesOn()) {
+    withNotices(({ Notices }) => {
+      notices ??= new Notices({ client, memory, person });
+      notices.look(channels.sorted, timeline.channelId);
+    });
+  }
   linkChannels();
   byId('read-all-button').hidden = !channels.hasUnread;
   showTitle(isOpen ? `${label} · ` : '');
@@ -415,7 +427,12 @@ byId('news-button').addEventListener('click', () => { byId('news').hidden = true
 window.addEventListener('online', () => client.wake());
 document.addEventListener('visibilitychange', () => { if (!document.hidden) client.wake(); });
 byId('banner-button').addEventListener('click', () => client.wake());
-for (const id of ['cluster-button', 'cluster-chip']) byId(id).addEventListener('click', () => panel.open());
+for (const id of ['cluster-button', 'cluster-chip']) {
+  byId(id).addEventListener('click', () => withPanel(({ ClusterPanel }) => {
+    panel ??= new ClusterPanel({ client, getToken: login.getPeerToken });
+    panel.open();
+  }));
+}
 
 // ---- writing ------------------------------------------------------------------------------------
 
@@ -484,7 +501,10 @@ byId('change-error-button').addEventListener('click', () => { byId('change-error
 // ---- the rest -----------------------------------------------------------------------------------
 
 for (const id of ['new-channel-button', 'welcome-button']) {
-  byId(id).addEventListener('click', () => channelDialog.open());
+  byId(id).addEventListener('click', () => withChannelDialog(({ ChannelDialog }) => {
+    channelDialog ??= new ChannelDialog(channelDialogOptions);
+    channelDialog.open();
+  }));
 }
 
 const systemIsDark = window.matchMedia('(prefers-color-scheme: dark)');
@@ -559,7 +579,6 @@ const firstHello = new Promise((done) => { client.on('hello', done); });
 async function keepFiles() {
   await finishLogout();
   await firstHello; // not for a visitor who never logs in
-  if (!navigator.serviceWorker) return;
   try {
     await navigator.serviceWorker.register('service_worker.js');
     const { active } = await navigator.serviceWorker.ready;
@@ -568,7 +587,7 @@ async function keepFiles() {
     active.postMessage(['./', ...files]);
     setTimeout(() => active.postMessage({ namedBy: files }), COMPLETE_AFTER_MS);
   } catch {
-    // forbidden, as in a private window: the page works without
+    setTimeout(loadAll, COMPLETE_AFTER_MS); // there is no service worker over plain http, or it is forbidden
   }
 }
 

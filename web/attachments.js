@@ -11,7 +11,7 @@ import { page } from './page.js';
 
 const images = new ImageCache((fileId, signal) => page.client.download(fileId, { signal }));
 
-const withViewer = onDemand(() => import('./image_viewer.js'));
+const withViewer = onDemand(() => import('./image_viewer.js'), { sheet: './image_viewer.css' });
 /** @type {typeof import('./image_viewer.js') | null} once it has been used */
 let viewer = null;
 

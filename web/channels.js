@@ -49,11 +49,12 @@ export class Channels {
   #isListed = false; // the watch has listed every channel since it last connected
 
   // onUpdate(channelId): the cluster reported a change of it. onLost(isLost): the private channels for whose id
-  // isLost() is true can no longer be read.
-  constructor({ client, memory, marks, person, isSendingIn, onChange, onUpdate, onLost }) {
+  // isLost() is true can no longer be read. onGone(isGone): the same for public ones.
+  constructor({ client, memory, marks, person, isSendingIn, onChange, onUpdate, onLost, onGone }) {
     this.#person = person;
     this.onUpdate = onUpdate;
     this.onLost = onLost;
+    this.onGone = onGone;
     this.#marks = marks;
     this.#client = client;
     this.#memory = memory;
@@ -127,6 +128,8 @@ export class Channels {
     this.#sorted = this.#sorted.filter(({ channelId }) => this.#byId.has(channelId));
     const lost = new Set(gone.filter(({ isPrivate }) => isPrivate).map(({ channelId }) => channelId));
     if (lost.size > 0) this.onLost((channelId) => lost.has(channelId));
+    const others = new Set(gone.filter(isPublic).map(({ channelId }) => channelId));
+    if (others.size > 0) this.onGone((channelId) => others.has(channelId));
   }
 
   select(channelId) {

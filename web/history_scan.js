@@ -4,7 +4,12 @@ import { plural } from './format.js';
 import { isPlain } from './story.js';
 
 /** @typedef {import('./raftogram.js').StoredMessage} Message */
-/** @typedef {{messages: Message[], isWhole: boolean}} Scan */
+/**
+ * @typedef {object} Scan
+ * @property {(Message & {editorId: string})[]} messages `editorId` wrote the current text, if the author did not
+ * @property {Set<number>} changed the messages that the range edits or deletes, also earlier ones
+ * @property {boolean} isWhole
+ */
 
 const PAGE = 1000; // the limit of ReadHistory
 const PAGES_MAX = 5;
@@ -19,22 +24,25 @@ const PAGES_MAX = 5;
  * @returns {Promise<Scan>}
  */
 export async function scanHistory(client, channelId, after, last) {
-  /** @type {Message[]} */
+  /** @type {Scan['messages']} */
   const messages = [];
-  /** @type {Map<string | undefined, string | undefined>} */
+  /** @type {Map<string | undefined, Message>} */
   const edits = new Map();
+  const changed = new Set();
   let end = last;
   for (let pages = 0; end > after && pages < PAGES_MAX; pages += 1) {
     const params = { channelId, encoding: /** @type {const} */ ('text'), beforeSequence: String(end + 1), limit: Math.min(PAGE, end - after) };
     const page = await client.call('ReadHistory', params, { retry: true });
     end = page.hasMore && page.messages.length > 0 ? Number(page.messages[0].sequence) - 1 : after;
     for (const message of page.messages.reverse()) {
-      if (message.kind === 'EDIT' && !edits.has(message.targetSequence)) edits.set(message.targetSequence, message.text);
+      if (message.kind === 'EDIT' && !edits.has(message.targetSequence)) edits.set(message.targetSequence, message);
+      if (message.kind === 'EDIT' || message.kind === 'DELETE') changed.add(Number(message.targetSequence));
       if (!isPlain(message) || message.isDeleted || Number(message.sequence) <= after) continue;
-      messages.push({ ...message, text: edits.get(message.sequence) ?? message.text });
+      const { text, authorId } = edits.get(message.sequence) ?? message;
+      messages.push({ ...message, text, editorId: authorId === message.authorId ? '' : authorId });
     }
   }
-  return { messages, isWhole: end <= after };
+  return { messages, changed, isWhole: end <= after };
 }
 
 /**

@@ -212,9 +212,11 @@ export class Login {
     dialog.addEventListener('close', () => {
       dialog.remove();
       if (dialog.returnValue !== 'leave') return;
-      keep('');
-      memory.forgetSubject();
-      window.location.reload();
+      this.#end(() => {
+        keep('');
+        memory.forgetSubject();
+        window.location.reload();
+      });
     });
     document.body.append(dialog);
     dialog.showModal();

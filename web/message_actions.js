@@ -6,14 +6,14 @@ import { byId, make } from './dom.js';
 import { pickEmoji } from './emoji_picker.js';
 import { onLongPress } from './long_press.js';
 import { messageHash, threadHash } from './message_rows.js';
-import { wordsOf } from './message_view.js';
+import { attributedWords } from './message_view.js';
 import { nameText } from './names.js';
 import { onDemand } from './on_demand.js';
 
 const COPIED_MS = 1500;
 const KEYS = { e: 'edit', r: 'reply', t: 'thread', u: 'unread', '+': 'react', c: 'copy', Delete: 'delete' };
 
-const withSheet = onDemand(() => import('./action_sheet.js'));
+const withSheet = onDemand(() => import('./action_sheet.js'), { sheet: './action_sheet.css' });
 const withJumpDialog = onDemand(() => import('./jump_dialog.js'));
 const withVersionsDialog = onDemand(() => import('./versions_dialog.js'));
 
@@ -174,7 +174,7 @@ export class MessageActions {
   async #offer(row, { chooseAction, toast }) {
     if (!this.#isCurrent(row) || !row.element.querySelector('.actions')) return;
     const { message } = viewOf(row);
-    const choice = await this.#asking(row, 'action-sheet', chooseAction(row, message));
+    const choice = await this.#asking(row, 'action-sheet', chooseAction(row, viewOf(row)));
     const copied = { copy: linkTo(row), 'copy-text': message.text }[choice?.action];
     if (copied) toast(await copyText(copied) ? 'Copied' : 'Not copied');
     else if (choice?.reaction) this.#react(row, choice.reaction);
@@ -189,7 +189,7 @@ export class MessageActions {
     const isConfirmed = await this.#asking(row, 'confirm-dialog', confirmed({
       title: isOwn ? 'Delete your message?' : `Delete the message of ${nameText(message.authorId)}?`,
       text: `It is deleted for everybody${files}. This cannot be undone.`,
-      quote: wordsOf(message),
+      quote: attributedWords(viewOf(row)),
       action: 'Delete',
     }));
     if (!isConfirmed) return;

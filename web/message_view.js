@@ -102,11 +102,16 @@ export function wordsOf(message, charactersMax = QUOTED_MAX) {
   return text === '' && message.files?.length > 0 ? withoutControls(filesExcerpt(message.files)) : excerptOf(text, charactersMax);
 }
 
+// The same for a place that names the author: it also names a moderator who has edited the text.
+export function attributedWords({ message, editorId }, charactersMax = QUOTED_MAX) {
+  return `${editorId ? `(edited by ${nameText(editorId)}) ` : ''}${wordsOf(message, charactersMax)}`;
+}
+
 // The same of a Quote of transcript.js.
 export function quoteWords({ view, isGone }) {
   if (!view) return isGone ? 'a message that is no longer available' : 'an earlier message';
   if (view.isDeleted) return 'a deleted message';
-  return `${view.editorId ? `(edited by ${nameText(view.editorId)}) ` : ''}${wordsOf(view.message)}`;
+  return attributedWords(view);
 }
 
 // What a reply is about: a link to it, with its beginning.
@@ -115,12 +120,14 @@ function quoteOf({ link, view }, words) {
     view ? nameElement(view.message.authorId, { className: 'quote-author' }) : null, ' ', make('bdi', {}, words));
 }
 
+export const moderatorNote = (editorId) => [' by ', nameElement(editorId), ', a moderator'];
+
 // The current text. An edit by somebody else is not presented as the author's words.
 function editedContent({ message, versions, editorId }, me) {
   const content = message.files?.length > 0 && textOf(message) === '' ? make('div', { class: 'text' }) : contentOf(message, me);
   if (versions.length === 0) return content.hasChildNodes() ? content : null;
   const note = make('span', { class: 'edited', title: fullTime(new Date(Number(versions.at(-1).timestampUnixMs))) }, 'edited');
-  if (editorId) note.append(' by ', nameElement(editorId), ', a moderator');
+  if (editorId) note.append(...moderatorNote(editorId));
   // A line of its own is beyond the reach of the text's direction controls.
   note.classList.toggle('is-apart', editorId !== '' || hasDirectionControls(message.text ?? ''));
   content.append(' ', note);

@@ -7,7 +7,7 @@ import { onPage, page } from './page.js';
 /** @type {import('./search_panel.js').SearchPanel | undefined} */
 let panel;
 
-const withPanel = onDemand(() => import('./search_panel.js'));
+const withPanel = onDemand(() => import('./search_panel.js'), { sheet: './search_panel.css' });
 
 /** @param {string} [words] */
 function openSearch(words) {

@@ -7,7 +7,7 @@ import { onPage, page } from './page.js';
 
 /** Where a side panel lies over the conversation; style.css has the same width. */
 const panelsCover = window.matchMedia('(max-width: 1100px)');
-const withThreadPanel = onDemand(() => import('./thread_panel.js'));
+const withThreadPanel = onDemand(() => import('./thread_panel.js'), { sheet: './thread_panel.css' });
 
 /** @type {import('./thread_panel.js').ThreadPanel | undefined} */
 let threadPanel;

@@ -3,9 +3,10 @@
 import { labelOf } from './channel_names.js';
 import { directory } from './directory.js';
 import { scanHistory } from './history_scan.js';
-import { wordsOf } from './message_view.js';
+import { attributedWords } from './message_view.js';
 import { nameText } from './names.js';
 import { NoticeClaims } from './notice_claims.js';
+import { areNoticesOn } from './notice_settings.js';
 import { isAddressed } from './references.js';
 
 const TEXT_MAX = 200; // characters
@@ -17,15 +18,13 @@ export class Notices {
   #person;
   #claims = new NoticeClaims();
   #progress = new Map(); // channelId -> {seen, last, notBeforeMs, isBusy}: messages up to `seen` are dealt with
-  #shown = new Map(); // channelId -> Notification
+  #shown = new Map(); // channelId -> {notice, sequence, checked, isChecking}: up to `checked` nothing changes that message
 
   constructor({ client, memory, person }) {
     this.#client = client;
     this.#memory = memory;
     this.#person = person;
   }
-
-  get isOn() { return this.#memory.wantsNotices && window.Notification?.permission === 'granted'; }
 
   // Withdraws the notifications of the channels for whose id `isLost` is true.
   forget(isLost) {
@@ -36,7 +35,7 @@ export class Notices {
 
   // Looks for channels with new messages.
   look(channels, openChannelId) {
-    const isOn = this.isOn;
+    const isOn = areNoticesOn();
     const isHere = !document.hidden && document.hasFocus();
     for (const channel of channels) {
       const { channelId, marks, unread } = channel;
@@ -44,7 +43,7 @@ export class Notices {
       if (!this.#progress.has(channelId)) {
         this.#progress.set(channelId, channel.isNew ? { seen: 0, last: 0, notBeforeMs: Date.now() - RECENT_MS } : { seen: last, last });
       }
-      if (unread === 0 && this.#shown.has(channelId)) this.#close((other) => other === channelId);
+      this.#review(channel);
       const progress = this.#progress.get(channelId);
       if (last <= progress.last) continue;
       progress.last = last;
@@ -57,6 +56,24 @@ export class Notices {
     }
   }
 
+  // Closes a channel's notification once its message is read, edited, deleted or purged.
+  async #review(channel) {
+    const { channelId, unread, firstSequence, lastSequence } = channel;
+    const shown = this.#shown.get(channelId);
+    if (!shown) return;
+    if (unread === 0 || shown.sequence < firstSequence) {
+      this.#close((other) => other === channelId);
+    } else if (!shown.isChecking && shown.checked < lastSequence) {
+      shown.isChecking = true;
+      const scan = await scanHistory(this.#client, channelId, shown.checked, lastSequence).catch(() => null);
+      shown.isChecking = false;
+      if (!scan || this.#shown.get(channelId) !== shown) return; // the channel's next change tries again
+      shown.checked = lastSequence;
+      if (scan.changed.has(shown.sequence)) this.#close((other) => other === channelId);
+      else this.#review(channel);
+    }
+  }
+
   async #catchUp(channel, progress) {
     if (progress.isBusy) return;
     progress.isBusy = true;
@@ -66,7 +83,7 @@ export class Notices {
         const after = Math.max(seen, this.#readUpTo(channel));
         const { messages } = await scanHistory(this.#client, channel.channelId, after, last);
         progress.seen = last;
-        await this.#tell(channel, progress, messages);
+        await this.#tell(channel, progress, messages, last);
       }
     } catch {
       // The channel's next change tries again.
@@ -77,7 +94,7 @@ export class Notices {
   #readUpTo({ channelId, marks }) { return Math.max(marks?.read ?? 0, this.#memory.markIn(channelId)); }
 
   // Of the new messages, newest first, shows the newest one that addresses the user, or else the newest one.
-  async #tell(channel, progress, messages) {
+  async #tell(channel, progress, messages, checked) {
     const { channelId, isDirect } = channel;
     const me = this.#person.name;
     const news = messages.filter((message) =>
@@ -99,28 +116,30 @@ export class Notices {
     let title = labelOf({ ...channel, name: channel.name || channelId });
     if (isDirect) title = `${author} writes to you${channel.memberIds.length > 2 ? ' and others' : ''}`;
     else if (chosen === mention) title = `${author} mentions you in ${title}`;
-    const words = wordsOf(chosen, TEXT_MAX);
-    this.#notify(title, { body: `${author}: ${words || 'a new message'}`, tag: channelId, renotify: true });
+    const words = attributedWords({ message: chosen, editorId: chosen.editorId }, TEXT_MAX);
+    const notice = this.#notify(title, { body: `${author}: ${words || 'a new message'}`, tag: channelId, renotify: true });
+    this.#shown.set(channelId, { notice, sequence: Number(chosen.sequence), checked, isChecking: false });
+    this.#review(channel);
   }
 
   #notify(title, options) {
     try {
       const notice = new Notification(title, options);
-      this.#shown.set(options.tag, notice);
       notice.onclick = () => {
         window.focus();
         window.location.hash = encodeURIComponent(options.tag);
       };
+      return notice;
     } catch {
       // Phones want it from the service worker.
-      this.#shown.set(options.tag, null);
       navigator.serviceWorker?.ready.then((registration) => registration.showNotification(title, options)).catch(() => {});
+      return null;
     }
   }
 
   async #close(isMeant) {
     for (const channelId of [...this.#shown.keys()].filter(isMeant)) {
-      this.#shown.get(channelId)?.close?.();
+      this.#shown.get(channelId).notice?.close?.();
       this.#shown.delete(channelId);
     }
     const registration = await navigator.serviceWorker?.getRegistration().catch(() => {});

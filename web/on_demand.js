@@ -1,29 +1,55 @@
-// Modules that the first screen does not need. Each loads when it is used, and all of them once the user is active:
-// they come from the page's own node, which may have failed by the time that they are needed.
-import { part } from './dom.js';
+// Modules and style sheets that the first screen does not need. Each loads when it is used, and all of them once the
+// user is active: they come from the page's own node, which may have failed by the time that they are needed.
+import { make, part } from './dom.js';
 
 /** @type {(() => Promise<unknown>)[]} */
 const loaders = [];
+/** @type {Map<string, Promise<unknown>>} */
+const sheets = new Map();
+
+/** @param {string} href */
+function loadSheet(href) {
+  const loading = sheets.get(href) ?? new Promise((done, fail) => {
+    const link = make('link', { rel: 'stylesheet', href });
+    link.onload = done;
+    link.onerror = () => {
+      link.remove();
+      sheets.delete(href);
+      fail(new Error(`${href} was not loaded`));
+    };
+    document.head.append(link);
+  });
+  sheets.set(href, loading);
+  return loading;
+}
 
 /**
+ * Paths must be literal and relative, so that the service worker finds them.
  * @template Module
- * @param {() => Promise<Module>} load imports the module by a literal path, by which the service worker finds it
- * @returns {(use: (module: Module) => unknown) => Promise<void>} calls `use`, unless the login has ended meanwhile
+ * @param {() => Promise<Module>} load imports the module
+ * @param {{sheet?: string, isOptional?: boolean}} [options] the failure of an optional module is not reported
+ * @returns {(use: (module: Module) => unknown) => Promise<void>} calls `use`, unless the login has ended. Once the
+ *   module is there it does so at once, so that a dialog has the focus before the next key arrives.
  */
-export function onDemand(load) {
-  loaders.push(load);
+export function onDemand(load, { sheet, isOptional = false } = {}) {
+  /** @type {Module | undefined} */
+  let module;
+  const complete = () => Promise.all([load(), sheet && loadSheet(sheet)]).then(([loaded]) => { module = loaded; }, () => {});
+  loaders.push(complete);
   return async (use) => {
-    const module = await load().catch(() => null);
-    part('load-error').hidden = module !== null;
+    if (!module) await complete();
+    if (!isOptional) part('load-error').hidden = module !== undefined;
     if (module && !part('app').hidden) use(module);
   };
 }
 
+export function loadAll() { for (const load of loaders) load(); }
+
 export function loadAllWhenActive() {
   const done = new AbortController();
-  const loadAll = () => {
+  const begin = () => {
     done.abort();
-    for (const load of loaders) load().catch(() => {}); // reported when it is needed
+    loadAll();
   };
-  for (const event of ['pointermove', 'pointerdown', 'keydown']) document.addEventListener(event, loadAll, { capture: true, signal: done.signal });
+  for (const event of ['pointermove', 'pointerdown', 'keydown']) document.addEventListener(event, begin, { capture: true, signal: done.signal });
 }

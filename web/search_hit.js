@@ -2,6 +2,7 @@
 import { icon, make } from './dom.js';
 import { plainName } from './file_words.js';
 import { fullTime } from './format.js';
+import { moderatorNote } from './message_view.js';
 import { nameElement } from './names.js';
 import { page } from './page.js';
 import { matchesIn } from './search_marks.js';
@@ -41,11 +42,11 @@ function markedNodes(text, phrases) {
 }
 
 /**
- * @param {import('./raftogram.js').SearchHit} hit
+ * @param {import('./search_editors.js').Hit} hit
  * @param {Phrase[]} phrases
  * @returns {HTMLElement}
  */
-export function hitElement({ channelId, message, text }, phrases) {
+export function hitElement({ channelId, message, text, editorId }, phrases) {
   const { channels } = page;
   const date = new Date(Number(message.timestampUnixMs));
   const line = text.replace(/```|\*\*|~~/g, '').replace(/\s+/gu, ' ').trim();
@@ -56,5 +57,6 @@ export function hitElement({ channelId, message, text }, phrases) {
     make('span', { class: 'hit-place' }, make('span', { class: 'hit-channel' }, sign, make('bdi', {}, channels.nameOf(channelId))), ' ',
       make('time', { datetime: date.toISOString(), title: fullTime(date) }, dayAndTime.format(date))), ' ',
     nameElement(message.authorId, { className: 'hit-author' }), ' ',
+    editorId ? make('span', { class: 'edited' }, 'edited', ...moderatorNote(editorId)) : null,
     line ? make('span', { class: 'hit-text', dir: 'auto' }, ...markedNodes(line, phrases)) : null, ...files));
 }

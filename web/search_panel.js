@@ -69,6 +69,7 @@ export class SearchPanel {
   /** @param {string} [words] are searched for at once */
   open(words) {
     if (!this.#panel.contains(document.activeElement)) this.#opener = document.activeElement;
+    if (this.#panel.hidden) this.#results?.recheckNow();
     for (const panel of this.#panel.parentElement.children) panel.hidden = panel !== this.#panel;
     this.#offerScopes();
     if (words) {
@@ -76,7 +77,6 @@ export class SearchPanel {
       this.#text.value = words;
       this.#search();
     }
-    this.#results?.recheckSoon();
     const opened = words ? null : this.#body.querySelector('[aria-current]');
     if (opened && this.#coversTimeline) {
       opened.focus(); // back from a hit, without a phone's keyboard

@@ -2,10 +2,12 @@
 import { make, setText } from './dom.js';
 import { explain, plural } from './format.js';
 import { page } from './page.js';
+import { withEditors } from './search_editors.js';
 import { hitElement } from './search_hit.js';
 import { phrasesOf } from './search_marks.js';
 
 /** @typedef {import('./raftogram.js').SearchHit} SearchHit */
+/** @typedef {import('./search_editors.js').Hit} Hit */
 /** @typedef {import('./raftogram.js').SearchPage} SearchPage */
 
 const PAGE = 20;
@@ -31,7 +33,7 @@ export class SearchResults {
   #phrases;
   #status;
   #closing = new AbortController();
-  /** @type {Map<string, {hit: SearchHit, element: HTMLElement}>} newest first */
+  /** @type {Map<string, {hit: Hit, element: HTMLElement}>} newest first */
   #rows = new Map();
   #pageToken = '';
   #isPartial = false;
@@ -74,6 +76,15 @@ export class SearchResults {
     }, RECHECK_PAUSE_MS);
   }
 
+  /** Nothing was checked while the panel was closed, so the hits stay hidden until they are. */
+  async recheckNow() {
+    if (this.#rows.size === 0 || this.#channelsState === this.#checked) return;
+    this.#list.classList.add('is-unchecked');
+    await this.#recheck();
+    this.#list.classList.remove('is-unchecked');
+    this.recheckSoon();
+  }
+
   get #channelsState() {
     const channelIds = new Set([...this.#rows.values()].map(({ hit }) => hit.channelId));
     return [...channelIds].map((id) => `${page.channels.get(id)?.firstSequence}-${page.channels.get(id)?.lastSequence}`).join();
@@ -97,7 +108,10 @@ export class SearchResults {
     const count = this.#rows.size;
     try {
       for (let pages = 1; pages <= EMPTY_PAGES_MAX; pages += 1) {
-        this.#append(await this.#search({ limit: PAGE, pageToken: this.#pageToken }));
+        const found = await this.#search({ limit: PAGE, pageToken: this.#pageToken });
+        const hits = await withEditors(page.client, found.hits);
+        this.#closing.signal.throwIfAborted();
+        this.#append(found, hits);
         if (this.#rows.size > count || !this.#pageToken) break;
       }
       if (count === 0) this.#checked = this.#channelsState;
@@ -113,8 +127,11 @@ export class SearchResults {
     }
   }
 
-  /** @param {SearchPage} found */
-  #append({ hits, nextPageToken, isPartial }) {
+  /**
+   * @param {SearchPage} found
+   * @param {Hit[]} hits
+   */
+  #append({ nextPageToken, isPartial }, hits) {
     this.#pageToken = nextPageToken;
     this.#isPartial ||= isPartial;
     for (const hit of hits.filter((other) => !this.#rows.has(keyOf(other)))) {
@@ -140,6 +157,7 @@ export class SearchResults {
 
   // Searches the same span of time again. It adds no hits, which would move the list under the pointer.
   async #recheck() {
+    this.#remove(({ channelId, message }) => Number(message.sequence) < page.channels.get(channelId)?.firstSequence);
     const state = this.#channelsState;
     const shown = new Set([...this.#rows.values()].map(({ hit }) => hit));
     if (shown.size === 0) return;
@@ -149,17 +167,19 @@ export class SearchResults {
     if (!found || found.isPartial) return;
     const current = new Map(found.hits.map((hit) => [keyOf(hit), hit]));
     const coveredMs = found.nextPageToken ? Math.min(...found.hits.map(timeOf)) : 0;
-    this.#checked = state;
     this.#remove((hit) => shown.has(hit) && !current.has(keyOf(hit)) && timeOf(hit) > coveredMs);
-    for (const [key, row] of this.#rows) {
-      const hit = current.get(key);
-      if (!hit || hit.text === row.hit.text) continue;
+    const reworded = found.hits.filter((hit) => this.#rows.has(keyOf(hit)) && hit.text !== this.#rows.get(keyOf(hit))?.hit.text);
+    const hits = await withEditors(page.client, reworded).catch(() => null);
+    if (hits) this.#checked = state;
+    for (const hit of hits ?? []) {
+      const row = this.#rows.get(keyOf(hit));
+      if (!row) continue;
       row.hit = hit;
       row.element.firstElementChild?.replaceChildren(...hitElement(hit, this.#phrases).firstElementChild?.childNodes ?? []);
     }
   }
 
-  /** @param {(hit: SearchHit) => boolean} isGone */
+  /** @param {(hit: Hit) => boolean} isGone */
   #remove(isGone) {
     const gone = [...this.#rows].filter(([, { hit }]) => isGone(hit));
     for (const [key, { element }] of gone) {

@@ -26,7 +26,9 @@ async function answer(request) {
   const kept = await caches.match(keyOf(request), { ignoreVary: true });
   if (!kept) return fetched(request);
   const late = new Promise((done) => { setTimeout(() => done(kept), PATIENCE_MS); });
-  return Promise.race([fetched(request).catch(() => kept), late]);
+  // A proxy answers with an error in the place of a node that is down.
+  const fresh = fetched(request).then((response) => (response.status >= 500 ? kept : response), () => kept);
+  return Promise.race([fresh, late]);
 }
 
 self.addEventListener('fetch', (event) => {

@@ -6,8 +6,9 @@ import { directory } from './directory.js';
 import { byId, make } from './dom.js';
 import { begunShortCode, catalog, shortCodeAt } from './emoji.js';
 import { replaceIn } from './formatting.js';
+import { Mentionable } from './mentionable.js';
 import { avatar, nameElement } from './names.js';
-import { EVERYONE, begunReference, references } from './references.js';
+import { EVERYONE, begunReference } from './references.js';
 
 const SHOWN_MAX = 8;
 const HERE = { text: 'here', note: 'everyone in this channel' };
@@ -23,7 +24,7 @@ export class Suggestions {
   #field = byId('composer-text');
   #list = byId('suggestions');
   #channels;
-  #mentionable = null; // loaded with the first mention
+  #mentionable = new Mentionable(() => this.#refresh());
   #person;
   #begun = null; // {sign, text, at}
   #items = []; // {text, note, emoji}
@@ -47,25 +48,18 @@ export class Suggestions {
       const row = event.target.closest('li');
       if (row) this.#take([...this.#list.children].indexOf(row));
     });
+    if (document.activeElement === this.#field) this.#update(); // it is created after the first input
   }
 
   #update() {
     const { value, selectionStart, selectionEnd } = this.#field;
     const before = selectionStart === selectionEnd ? value.slice(0, selectionStart) : '';
     this.#begun = begunShortCode(before) ?? begunReference(before);
-    if (this.#begun?.sign !== '@') this.#mentionable?.reset();
-    else if (!this.#mentionable) this.#loadMentionable();
+    if (this.#begun?.sign !== '@') this.#mentionable.reset();
     if (this.#begun?.sign === ':' && catalog.groups.size === 0) catalog.load().then(() => this.#refresh());
     this.#items = this.#begun ? this.#find(this.#begun) : [];
     this.#chosen = 0;
     this.#render();
-  }
-
-  async #loadMentionable() {
-    const { Mentionable } = await import('./mentionable.js').catch(() => ({})); // else only the people shown are offered
-    if (!Mentionable || this.#mentionable) return;
-    this.#mentionable = new Mentionable(() => this.#refresh());
-    this.#refresh();
   }
 
   // More has become known. The chosen one stays, since Enter may be on its way.
@@ -102,7 +96,7 @@ export class Suggestions {
   }
 
   #people(begun) {
-    const names = [...new Set([...this.#mentionable?.list(begun.trimEnd()) ?? references.names, HERE.text])];
+    const names = [...new Set([...this.#mentionable.list(begun.trimEnd()), HERE.text])];
     const wholes = [begun.trimEnd(), withoutEnd(begun)].map(fold);
     if ([...names, ...EVERYONE].some((name) => wholes.includes(fold(name)))) return [];
     const words = wordsOf(begun);
@@ -134,7 +128,7 @@ export class Suggestions {
 
   #close() {
     this.#begun = null;
-    this.#mentionable?.reset();
+    this.#mentionable.reset();
     this.#items = [];
     this.#render();
   }

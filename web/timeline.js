@@ -59,6 +59,7 @@ export class Timeline extends EventTarget {
   #linked = 0; // the same, until the channel has opened
   #latest = 0; // the channel's last sequence, as far as known
   #divided; // the row below the line "New"
+  #keptDivider = 0; // its sequence before a reload: a line elsewhere would move the messages
   #today = 0; // the day from which the dividers are named
   #isReloaded = performance.getEntriesByType('navigation')[0]?.type === 'reload'; // until a channel has opened
   #hasBegun = false; // the channel's end and the read mark are known
@@ -150,7 +151,7 @@ export class Timeline extends EventTarget {
         if (isMissing || isDenied) this.#empty(channelId);
         this.#isMissing = isDenied ? isPrivateId(channelId) : isMissing; // a holder of `manage` may be no member
         this.#fail('newer', error, () => this.open(channelId, linked));
-        this.#onEnded();
+        this.#onEnded(isMissing || isDenied);
       },
     });
   }
@@ -166,6 +167,7 @@ export class Timeline extends EventTarget {
     this.#isMissing = false;
     this.#latest = 0;
     this.#marked = 0;
+    this.#keptDivider = 0;
     this.#people.show(null);
     this.#hasBegun = false;
     this.#isAtBottom = true;
@@ -216,6 +218,7 @@ export class Timeline extends EventTarget {
   }
 
   toUnread() {
+    this.#keptDivider = 0;
     const sequence = this.#hasBegun ? this.#reading.divide(this.#latest) : 0;
     if (sequence > 0) this.#load({ sequence, offset: UNREAD_OFFSET_PX, isUnread: true, takesFocus: true });
   }
@@ -232,6 +235,7 @@ export class Timeline extends EventTarget {
   }
 
   async markUnread(row) {
+    this.#keptDivider = 0;
     const counting = this.#reading.markUnread(row, this.#latest);
     this.scheduleSettle();
     await counting.catch((error) => this.#notice.show(`The unread messages could not be counted: ${explain(error)}.`));
@@ -310,6 +314,7 @@ export class Timeline extends EventTarget {
     const place = this.#memory.unreadMarkIn(this.#channelId) ? undefined : this.#memory.placeIn(this.#channelId);
     const hasNews = unread > 0 && place?.latest < this.#latest && !this.#isReloaded;
     const isPlaceKnown = place?.sequence >= 1 && place.sequence <= this.#latest && !hasNews;
+    if (this.#isReloaded && isPlaceKnown) this.#keptDivider = place.divider ?? 0;
     this.#isReloaded = false;
     if (this.#linked > 0) this.#load(this.#linkTarget(this.#linked));
     else if (isPlaceKnown) this.#load(place);
@@ -459,7 +464,8 @@ export class Timeline extends EventTarget {
   #divide() {
     const before = this.#divided;
     const isNewDay = this.#today !== dayNumber(new Date());
-    this.#divided = this.#reading.dividedRow({ rows: this.#items, first: this.#range.first, firstKept: this.firstKept });
+    this.#divided = this.#keptDivider > 0 ? this.#items.find(({ sequence }) => sequence === this.#keptDivider)
+      : this.#reading.dividedRow({ rows: this.#items, first: this.#range.first, firstKept: this.firstKept });
     this.#today = dayNumber(new Date());
     if (before === this.#divided && !isNewDay) return;
     this.#keepingPlace(() => this.#items.forEach((item, i) => {
@@ -629,7 +635,7 @@ export class Timeline extends EventTarget {
     if (!this.#isReady || this.#channelId === null) return;
     const item = this.#items[this.#indexAt(this.#region.scrollTop)];
     const place = this.#isAtBottom || !item ? undefined
-      : { sequence: item.sequence, offset: this.#offsetOf(item.element), latest: this.#latest };
+      : { sequence: item.sequence, offset: this.#offsetOf(item.element), latest: this.#latest, divider: this.#divided?.sequence };
     this.#memory.setPlaceIn(this.#channelId, place);
   }
 }

@@ -228,6 +228,30 @@ test('a login screen has nothing private behind it, and tells a refused token fr
   await tab.context().close();
 });
 
+test('without a service worker, a page that nobody touches loads its dialogs while its node is up', async () => {
+  const context = await browser.newContext({ storageState: await page.context().storageState() });
+  await context.addInitScript(() => { delete Navigator.prototype.serviceWorker; }); // as over plain http
+  await context.clock.install();
+  const tab = await visit(browser, `${team.url}#general`, { context });
+  await waitForText(tab, 'muted');
+  const loaded = Promise.all(['cluster_panel.js', 'cluster_panel.css'].map((name) => tab.waitForResponse(team.url + name)));
+  await context.clock.fastForward('00:10');
+  await loaded;
+  await context.close();
+});
+
+test('the page starts while a proxy answers for its node with an error', async () => {
+  await until('the page is kept', () => page.evaluate(async () => navigator.serviceWorker.controller !== null && Boolean(await caches.match('./'))));
+  const [worker] = page.context().serviceWorkers();
+  await worker.evaluate(() => {
+    self.realFetch = fetch;
+    self.fetch = async () => new Response('Bad Gateway', { status: 502 });
+  });
+  await page.reload();
+  await waitForText(page, 'muted');
+  await worker.evaluate(() => { self.fetch = self.realFetch; });
+});
+
 test('while its node is down the page starts, and has the files that it loads on demand', async () => {
   const kept = () => page.evaluate(async () => (await (await caches.open('raftogram')).keys()).map(({ url }) => new URL(url).pathname));
   await page.evaluate(async () => { // what app.js does after a pause
