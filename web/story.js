@@ -14,6 +14,12 @@ const totalOf = (messages) => [...messages.values()].reduce((sum, message) => su
 
 export const isPlain = (message) => !message.kind || message.kind === 'MESSAGE';
 
+// Precedes the name of a webhook. No author's id has it, because a lone surrogate is not valid UTF-8.
+export const HOOK_MARK = '\udc00';
+
+// Who wrote a message: a user's id, or a key that no user can have. names.js shows both.
+export const authorOf = ({ authorId = '', isFromHook = false }) => (isFromHook ? authorId.replace(/^(hook:)?/, HOOK_MARK) : authorId);
+
 export const isMemberChange = ({ kind }) => kind === 'JOINED' || kind === 'LEFT';
 
 export const hasRow = (message) => isPlain(message) || isMemberChange(message);
@@ -47,7 +53,7 @@ export class Story {
       const isFull = about.replies.size >= REPLIES_MAX && !about.replies.has(sequence);
       about.hasMoreReplies ||= isFull;
       if (isFull) return;
-      about.replies.set(sequence, { authorId: message.authorId, timestampUnixMs: message.timestampUnixMs });
+      about.replies.set(sequence, { authorId: authorOf(message), timestampUnixMs: message.timestampUnixMs });
       this.#targets.set(sequence, target);
     } else if (message.kind === 'EDIT' && !about.isDeleted) {
       about.edits.set(sequence, message);
@@ -116,7 +122,7 @@ export class Story {
     return {
       message: changes ? { ...message, ...changes } : message,
       versions: edits.length > 0 ? [message, ...edits] : [],
-      editorId: last && last.authorId !== message.authorId ? last.authorId : '',
+      editorId: last && last.authorId !== authorOf(message) ? last.authorId : '',
       isDeleted,
       reactions: [...reactions].map(([text, people]) => ({ text, people })),
       replies: repliesOf(about),
