@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "chat/command.h"
 #include "chat/file.h"
+#include "chat/hook.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -28,6 +29,30 @@ static void fuzz_file_change(struct bytes value)
     buf_finish(&encoded);
 }
 
+static void fuzz_hook_change(struct bytes value, struct bytes reports)
+{
+    struct hook_change change = {0};
+    struct hook hook;
+    struct hook_report report;
+    struct buf encoded = {0};
+    if (hook_change_decode(value, &change) == 0) {
+        hook_change_encode(&change, &encoded);
+        CHECK(bytes_equal(buf_bytes(&encoded), value));
+    }
+    buf_reset(&encoded);
+    if (hook_decode(change.data, &hook) == 0) {
+        hook_encode(&hook, &encoded);
+        CHECK(bytes_equal(buf_bytes(&encoded), change.data));
+    }
+    buf_reset(&encoded);
+    struct bytes rest = reports;
+    while (hook_reports_next(&rest, &report)) {
+        hook_reports_add(&encoded, &report);
+    }
+    CHECK(encoded.size + rest.size == reports.size);
+    buf_finish(&encoded);
+}
+
 /* The leader's stamp changes the quota of a FILE, and nothing else. */
 static void fuzz_quota(struct buf *encoded, struct bytes value)
 {
@@ -48,6 +73,7 @@ static void fuzz_command(struct bytes input, struct buf *encoded)
     (void)command_check(&command, COMMAND_PAYLOAD_BYTES_MAX);
     fuzz_account_change(command.payload);
     fuzz_file_change(command.value);
+    fuzz_hook_change(command.value, command.payload);
     command_encode(&command, encoded);
     CHECK(bytes_equal(buf_bytes(encoded), input));
     CHECK(command_stamp(encoded->data, encoded->size, 1) == 0);
