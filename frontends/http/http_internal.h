@@ -4,8 +4,8 @@
  * Reading order: http.c (start, stop), session.c (begin and end of a connection), identity.c (who
  * sent a request), requests.c (from a request to its answer), routes.c (what serves which path),
  * answer.c (sends an answer), upgrade.c (to a WebSocket), status.c, metrics.c, page.c and
- * static_files.c, then calls (connect/connect.h), event streams (events/events.h) and files
- * (files.h). */
+ * static_files.c, then calls (connect/connect.h), event streams (events/events.h), files
+ * (files.h) and incoming webhooks (hooks/hooks.h). */
 #ifndef RAFTOGRAM_HTTP_INTERNAL_H
 #define RAFTOGRAM_HTTP_INTERNAL_H
 

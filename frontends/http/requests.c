@@ -2,6 +2,7 @@
 #include "connect/connect.h"
 #include "events/events.h"
 #include "files.h"
+#include "hooks/hooks.h"
 #include "http_internal.h"
 
 #define PACKED_HERE_BYTES_MAX (256u << 10)
@@ -27,7 +28,9 @@ static void answer_refusal(struct session *session, struct answer *answer)
     } else if (session->http.filter.is_gathered ||
                (is_temporary && connect_has_path(request.path))) {
         const char *message = head->message;
-        if (head->status == 413) {
+        if (head->status == 413 && hooks_has_path(request.path)) {
+            message = HOOK_TOO_LARGE;
+        } else if (head->status == 413) {
             message = connect_is_health_path(request.path)
                           ? "too large: a health check holds only the name of a service"
                       : is_open_call(&request) ? "too large: a login has at most 16 KiB"
@@ -118,6 +121,9 @@ static bool serve_request(struct session *session, const struct request *request
     }
     if (files_has_path(request->path)) {
         return files_serve(request, answer);
+    }
+    if (hooks_has_path(request->path)) {
+        return hooks_serve(request, answer);
     }
     if (route == NULL && strcmp(request->path, EVENTS_PATH) != 0 &&
         connect_looks_like_call(request)) {
@@ -258,8 +264,8 @@ void requests_serve_known(struct session *session, const struct dispatch_status 
     serve(session, status);
 }
 
-/* Only calls and uploads have bodies that are read. What is refused is refused before its body
- * comes. */
+/* Only calls, uploads and posts to hooks have bodies that are read. What is refused is refused
+ * before its body comes. */
 static size_t on_head(struct http1 *http)
 {
     struct session *session = CONTAINER_OF(http, struct session, http);
@@ -278,6 +284,8 @@ static size_t on_head(struct http1 *http)
         bool is_open = is_open_call(&request);
         if (strcmp(request.path, FILES_PATH) == 0) {
             bytes_max = HTTP1_STREAMED;
+        } else if (hooks_has_path(request.path)) {
+            bytes_max = request.is_over ? 0 : HOOK_BODY_BYTES_MAX;
         } else if (connect_has_path(request.path) && has_room_for_call(&request) &&
                    (is_open || !identity_is_missing(session)) &&
                    connect_accept(session->frontend, &request, &call, &answer)) {

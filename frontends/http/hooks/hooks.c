@@ -1,0 +1,185 @@
+/* A post to an incoming webhook, from its body to its response. */
+#include "hooks.h"
+
+#include "../connect/connect.h"
+#include "base/errors.h"
+#include "convert.h"
+#include "raftogram/v1/hooks.pb-c.h"
+
+#include <stdlib.h>
+
+#define LATE_NS (2 * NS_PER_S) /* after the deadline of the call: the node's thread may hang */
+
+struct hook_work {
+    struct client_call call; /* first */
+    struct http1_responder responder;
+    struct session *session;
+    const char *refusal; /* of the body; reported only if the hook exists */
+    struct answer answer;
+};
+
+bool hooks_has_path(const char *path)
+{
+    return strncmp(path, HOOKS_PATH, strlen(HOOKS_PATH)) == 0;
+}
+
+/* ---- responses ---- */
+
+/* Senders give up at most 4xx, so whatever may pass is a 429 or a 503. */
+static void refuse(const struct dispatch_status *status, struct answer *answer)
+{
+    connect_answer_status(status, answer);
+    if (status->code != DISPATCH_INVALID_ARGUMENT && status->code != DISPATCH_NOT_FOUND &&
+        status->code != DISPATCH_PERMISSION_DENIED) {
+        answer->status = status->code == DISPATCH_RESOURCE_EXHAUSTED ? 429 : 503;
+        buf_append_text(&answer->fields, "retry-after: 1\r\n");
+    }
+}
+
+static void refuse_overloaded(const char *message, struct answer *answer)
+{
+    struct dispatch_status status;
+    client_set_overloaded(&status, message);
+    refuse(&status, answer);
+    answer->status = 503;
+}
+
+static void encode_answer(struct client_call *call)
+{
+    struct hook_work *work = CONTAINER_OF(call, struct hook_work, call);
+    struct dispatch_status *status = &call->dispatch.status;
+    if (status->code == DISPATCH_INVALID_ARGUMENT && work->refusal != NULL) {
+        dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD", "%s",
+                            work->refusal);
+    }
+    if (status->code != DISPATCH_OK) {
+        refuse(status, &work->answer);
+        return;
+    }
+    /* Slack's clients compare the body with this. */
+    work->answer = (struct answer){
+        .status = 200, .content_type = "text/plain; charset=utf-8", .shared = bytes_of_text("ok")};
+}
+
+static void send_answer(struct client_call *call)
+{
+    struct hook_work *work = CONTAINER_OF(call, struct hook_work, call);
+    if (work->session->http.responder == &work->responder) {
+        session_answer(work->session, &work->answer);
+    }
+    answer_finish(&work->answer);
+}
+
+/* The work ends when dispatch is done with it. */
+static void answer_late(struct http1_responder *responder)
+{
+    struct answer answer = {0};
+    struct dispatch_status status;
+    dispatch_status_set(&status, DISPATCH_DEADLINE_EXCEEDED, NULL,
+                        "the deadline passed; whether the post was stored is unknown");
+    refuse(&status, &answer);
+    session_answer(CONTAINER_OF(responder, struct hook_work, responder)->session, &answer);
+}
+
+static struct pool works = POOL(struct hook_work);
+static const struct client_call_kind call_kind = {
+    .pool = &works, .encode = encode_answer, .finish = send_answer};
+
+/* ---- requests ---- */
+
+static struct bytes find_idempotency_key(const struct http_head *head)
+{
+    static const char *const names[] = {"idempotency-key", "webhook-id", "x-github-delivery"};
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        struct bytes fields = head->fields;
+        struct bytes value;
+        if (http_head_next_value(&fields, names[i], &value) && value.size > 0) {
+            return value;
+        }
+    }
+    return (struct bytes){0};
+}
+
+static int convert_body(struct session *session, struct hook_post *out)
+{
+    struct client_host *host = &session->frontend->host;
+    struct bytes body = buf_bytes(&session->http.filter.content);
+    size_t bytes = client_tree_bytes(host, body.size);
+    if (!budget_take(host->memory, bytes)) {
+        return ERR_NOMEM;
+    }
+    int rc = hook_convert(body, session->frontend->options.max_payload_bytes, out);
+    budget_give(host->memory, bytes);
+    return rc;
+}
+
+/* An empty text leaves the field's default. */
+static bool set_field(char **field, struct bytes text)
+{
+    if (text.size > 0) {
+        *field = strndup(text.data, text.size);
+    }
+    return *field != NULL;
+}
+
+/* Returns NULL without memory. */
+static ProtobufCMessage *make_message(const struct request *request, const struct hook_post *post)
+{
+    Raftogram__V1__PostToHookRequest *message = malloc(sizeof(*message));
+    if (message == NULL) {
+        return NULL;
+    }
+    raftogram__v1__post_to_hook_request__init(message);
+    if (set_field(&message->secret, bytes_of_text(request->path + strlen(HOOKS_PATH))) &&
+        set_field(&message->content, buf_bytes(&post->text)) &&
+        set_field(&message->idempotency_key, find_idempotency_key(request->head)) &&
+        set_field(&message->cluster_id, bytes_of_text(post->cluster_id))) {
+        return &message->base;
+    }
+    protobuf_c_message_free_unpacked(&message->base, NULL);
+    return NULL;
+}
+
+/* A body that is refused is submitted without a text, so that an unknown path is 404 first. */
+static bool submit(const struct request *request, struct answer *answer)
+{
+    struct session *session = request->session;
+    struct hook_post post = {0};
+    ProtobufCMessage *message =
+        convert_body(session, &post) == 0 ? make_message(request, &post) : NULL;
+    buf_finish(&post.text);
+    http1_drop_body(&session->http);
+    if (message == NULL) {
+        refuse_overloaded("this node has no memory left for the post: try again later", answer);
+        return false;
+    }
+    struct client_call *call = client_call_create(
+        &session->client, &call_kind, dispatch_method(DISPATCH_POST_TO_HOOK), message, false);
+    if (call == NULL) {
+        refuse_overloaded("too many calls are in flight: try again later", answer);
+        return false;
+    }
+    struct hook_work *work = CONTAINER_OF(call, struct hook_work, call);
+    work->session = session;
+    work->refusal = post.refusal;
+    work->responder.late = answer_late;
+    call->dispatch.deadline_ns = session_now_ns(session) + DISPATCH_DEADLINE_MAX_MS * NS_PER_MS;
+    dispatch_call_set_trace(&call->dispatch, request->head->traceparent);
+    http1_defer(&session->http, &work->responder, call->dispatch.deadline_ns + LATE_NS);
+    dispatch_submit(session->frontend->dispatch, &call->dispatch);
+    return true;
+}
+
+bool hooks_serve(const struct request *request, struct answer *answer)
+{
+    if (request->head->method != HTTP_METHOD_POST) {
+        connect_refuse(405, DISPATCH_UNIMPLEMENTED, "a hook accepts only POST", answer);
+        answer->allow = "POST";
+        return false;
+    }
+    if (request->is_over) {
+        refuse_overloaded("too many connections: try again later", answer);
+        return false;
+    }
+    return submit(request, answer);
+}

@@ -1,0 +1,16 @@
+/* Incoming webhooks: POST /hooks/SECRET converts its body (convert.h) and calls Hooks.PostToHook.
+ * The path is a credential, so it must reach no log line and no response. */
+#ifndef RAFTOGRAM_HTTP_HOOKS_HOOKS_H
+#define RAFTOGRAM_HTTP_HOOKS_HOOKS_H
+
+#include "../http_internal.h"
+
+#define HOOKS_PATH "/hooks/"
+#define HOOK_BODY_BYTES_MAX (1u << 20)
+#define HOOK_TOO_LARGE "too large: a post to a hook has at most 1 MiB"
+
+bool hooks_has_path(const char *path);
+/* Returns true if the response comes later. */
+bool hooks_serve(const struct request *request, struct answer *answer);
+
+#endif

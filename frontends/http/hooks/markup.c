@@ -1,0 +1,146 @@
+/* JSON values as text, and the pieces of the web UI's markup. */
+#include "markup.h"
+
+#include "base/text_file.h"
+
+#include <string.h>
+#include <strings.h>
+
+#define LABEL_BYTES_MAX 300 /* web/links.js makes no link of a longer label */
+
+void markup_value(const json_t *value, struct buf *out)
+{
+    if (json_is_integer(value) || json_is_boolean(value) ||
+        (json_is_string(value) && json_is_written_number(value))) {
+        json_append_scalar(out, value);
+        return;
+    }
+    if (!json_is_string(value)) {
+        return;
+    }
+    struct bytes text =
+        text_trim((struct bytes){json_string_value(value), json_string_length(value)});
+    const char *data = text.data;
+    size_t copied = 0;
+    for (size_t at = 0; at < text.size; at++) {
+        if (data[at] == '\0' || data[at] == '\r') {
+            /* A string ends with a NUL, so the next byte exists. */
+            const char *substitute = data[at] == '\0' ? "\uFFFD" : data[at + 1] == '\n' ? "" : "\n";
+            buf_append(out, data + copied, at - copied);
+            buf_append_text(out, substitute);
+            copied = at + 1;
+        }
+    }
+    buf_append(out, data + copied, text.size - copied);
+}
+
+void markup_join_lines(size_t start, struct buf *out)
+{
+    for (size_t at = start; at < out->size; at++) {
+        out->data[at] = out->data[at] == '\n' ? ' ' : out->data[at];
+    }
+}
+
+void markup_phrase(const json_t *value, struct buf *out)
+{
+    size_t start = out->size;
+    markup_value(value, out);
+    markup_join_lines(start, out);
+}
+
+bool markup_is(const json_t *value, const char *text)
+{
+    return json_is_string(value) && strcmp(json_string_value(value), text) == 0;
+}
+
+void markup_end_line(struct buf *out)
+{
+    if (out->size > 0 && out->data[out->size - 1] != '\n') {
+        buf_append_byte(out, '\n');
+    }
+}
+
+void markup_wrap(size_t start, const char *before, const char *after, struct buf *out)
+{
+    size_t size = out->size - start;
+    size_t gap = strlen(before);
+    if (size == 0 || buf_extend(out, gap) == NULL) {
+        return;
+    }
+    memmove(out->data + start + gap, out->data + start, size);
+    for (size_t i = 0; i < gap; i++) {
+        out->data[start + i] = (uint8_t)before[i];
+    }
+    buf_append_text(out, after);
+}
+
+static bool is_web_address(struct bytes url)
+{
+    return (url.size > 7 && strncasecmp(url.data, "http://", 7) == 0) ||
+           (url.size > 8 && strncasecmp(url.data, "https://", 8) == 0);
+}
+
+/* Escapes what would end the address early. */
+static void append_address(struct bytes url, struct buf *out)
+{
+    const uint8_t *data = url.data;
+    for (size_t at = 0; at < url.size; at++) {
+        if (data[at] <= ' ' || strchr("()<>\"`", data[at]) != NULL) {
+            buf_printf(out, "%%%02X", data[at]);
+        } else {
+            buf_append_byte(out, data[at]);
+        }
+    }
+}
+
+static bool can_be_label(struct bytes text)
+{
+    return text.size <= LABEL_BYTES_MAX && memchr(text.data, '[', text.size) == NULL &&
+           memchr(text.data, ']', text.size) == NULL;
+}
+
+void markup_link(size_t start, struct bytes url, const char *emphasis, struct buf *out)
+{
+    if (out->size == start) {
+        append_address(url, out);
+        return;
+    }
+    markup_join_lines(start, out);
+    if (is_web_address(url) && can_be_label((struct bytes){out->data + start, out->size - start})) {
+        markup_wrap(start, "[", "](", out);
+        append_address(url, out);
+        buf_append_byte(out, ')');
+        markup_wrap(start, emphasis, emphasis, out);
+        return;
+    }
+    /* The markup has no escapes, so a title such as "[FIRING:1] …" gets its link beside it. */
+    markup_wrap(start, emphasis, emphasis, out);
+    if (url.size > 0) {
+        buf_append_text(out, is_web_address(url) ? " [open](" : " (");
+        append_address(url, out);
+        buf_append_byte(out, ')');
+    }
+}
+
+void markup_link_to_value(size_t start, const json_t *url, const char *emphasis, struct buf *out)
+{
+    struct buf text = {0};
+    markup_value(url, &text);
+    markup_link(start, buf_bytes(&text), emphasis, out);
+    out->failed |= buf_failed(&text);
+    buf_finish(&text);
+}
+
+void markup_credit(const json_t *author, struct buf *out)
+{
+    struct buf name = {0};
+    markup_phrase(author, &name);
+    if (name.size > 0 && out->size > 0) {
+        /* Quotes, lists, tables and code blocks begin only at the start of a line. */
+        bool may_be_block = out->data[0] == '>' || memchr(out->data, '\n', out->size) != NULL;
+        markup_wrap(0, "**", may_be_block ? ":**\n" : ":** ", &name);
+        markup_wrap(0, buf_text(&name), "", out);
+    }
+    out->failed |= buf_failed(&name);
+    buf_finish(&name);
+}

@@ -1,0 +1,209 @@
+/* Slack's markup ("mrkdwn") as the web UI's. A search for the end of a mark stops at the next mark
+ * of its kind, so the time is linear in the length of the text. */
+#include "markup.h"
+
+#include "base/text_file.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#define FENCE "```"
+#define FENCE_BYTES 3
+#define LANGUAGE_BYTES_MAX 30
+
+/* The part of a text that is being read. */
+struct span {
+    const char *begin;
+    const char *end;
+};
+
+static struct bytes bytes_of(const char *begin, const char *end)
+{
+    return (struct bytes){begin, (size_t)(end - begin)};
+}
+
+static bool begins_with(const char *at, const char *end, const char *prefix)
+{
+    return bytes_has_prefix(bytes_of(at, end), bytes_of_text(prefix));
+}
+
+/* Returns the first of `signs`, or `end`. */
+static const char *find(const char *at, const char *end, const char *signs)
+{
+    while (at < end && strchr(signs, *at) == NULL) {
+        at++;
+    }
+    return at;
+}
+
+static void append_unescaped(struct bytes text, struct buf *out)
+{
+    static const struct {
+        const char *escape;
+        char sign;
+    } escapes[] = {{"&amp;", '&'}, {"&lt;", '<'}, {"&gt;", '>'}, {"&", '&'}};
+    const char *at = text.data;
+    const char *end = at + text.size;
+    while (at < end) {
+        const char *next = find(at, end, "&");
+        buf_append(out, at, (size_t)(next - at));
+        at = next;
+        for (size_t i = 0; i < sizeof(escapes) / sizeof(escapes[0]); i++) {
+            if (begins_with(at, end, escapes[i].escape)) {
+                buf_append_byte(out, (uint8_t)escapes[i].sign);
+                at += strlen(escapes[i].escape);
+                break;
+            }
+        }
+    }
+}
+
+/* ---- <target|label> ---- */
+
+static void append_link(struct bytes target, struct bytes label, struct buf *out)
+{
+    struct buf url = {0};
+    size_t start = out->size;
+    append_unescaped(target, &url);
+    if (!bytes_equal(target, label)) {
+        append_unescaped(label, out);
+    }
+    markup_link(start, buf_bytes(&url), "", out);
+    out->failed |= buf_failed(&url);
+    buf_finish(&url);
+}
+
+static void append_named(char sign, struct bytes name, struct buf *out)
+{
+    if (name.size == 0 || *(const char *)name.data != sign) {
+        buf_append_byte(out, (uint8_t)sign);
+    }
+    append_unescaped(name, out);
+}
+
+/* Each take_ function returns the end of what it has converted; NULL: the sign is only text. */
+static const char *take_reference(const char *at, const char *end, struct buf *out)
+{
+    const char *close = find(at + 1, end, "<>\n");
+    if (close == end || *close != '>') {
+        return NULL;
+    }
+    const char *bar = find(++at, close, "|");
+    struct bytes target = text_trim(bytes_of(at, bar));
+    struct bytes label = text_trim(bytes_of(bar < close ? bar + 1 : close, close));
+    const char *colon = find(at, bar, ": ");
+    if (bytes_equal(target, bytes_of_text("!here"))) {
+        buf_append_text(out, "@here");
+    } else if (bytes_equal(target, bytes_of_text("!channel")) ||
+               bytes_equal(target, bytes_of_text("!everyone"))) {
+        buf_append_text(out, "@channel");
+    } else if (*at == '!' && label.size > 0) { /* a date or a group */
+        append_unescaped(label, out);
+    } else if (*at == '@' || *at == '#') {
+        append_named(*at, label.size > 0 ? label : target, out);
+    } else if (begins_with(at, bar, "mailto:")) {
+        append_link(text_trim(bytes_of(colon + 1, bar)), label, out);
+    } else if (colon > at && begins_with(colon, bar, "://")) {
+        append_link(target, label, out);
+    } else {
+        return NULL;
+    }
+    return close + 1;
+}
+
+/* ---- code ---- */
+
+static const char *skip_language(const char *at, const char *end)
+{
+    const char *next = at;
+    while (next < end && next - at < LANGUAGE_BYTES_MAX && isalnum((unsigned char)*next)) {
+        next++;
+    }
+    return next + 1 < end && *next == '\n' ? next : at;
+}
+
+/* Slack's fences may stand anywhere in a line, and the web UI's need lines of their own. */
+static const char *take_code_block(const char *at, const char *end, struct buf *out)
+{
+    at += FENCE_BYTES;
+    const char *close = memmem(at, (size_t)(end - at), FENCE, FENCE_BYTES);
+    if (close == NULL) {
+        return NULL;
+    }
+    const char *code = skip_language(at, close);
+    markup_end_line(out);
+    buf_printf(out, FENCE "%.*s\n", (int)(code - at), at);
+    append_unescaped(bytes_of(*code == '\n' ? code + 1 : code, close), out);
+    markup_end_line(out);
+    buf_append_text(out, FENCE "\n");
+    close += FENCE_BYTES;
+    return close < end && (*close == '\n' || *close == ' ') ? close + 1 : close;
+}
+
+static const char *take_code(const char *at, const char *end, struct buf *out)
+{
+    if (begins_with(at, end, FENCE)) {
+        return take_code_block(at, end, out);
+    }
+    const char *close = find(at + 1, end, "`\n");
+    if (close == end || *close != '`') {
+        return NULL;
+    }
+    append_unescaped(bytes_of(at, close + 1), out);
+    return close + 1;
+}
+
+/* ---- emphasis ---- */
+
+static void append_span(struct span span, bool has_marks, struct buf *out);
+
+/* Doubles the marks of *bold* and ~struck~. Those that are double already stay as they are. The
+ * inner text has no such mark, so the recursion ends at the second level. */
+static const char *take_emphasis(struct span span, const char *at, struct buf *out)
+{
+    const char mark = *at;
+    const char *close = find(at + 1, span.end, mark == '*' ? "*\n" : "~\n");
+    unsigned char before = at > span.begin ? (unsigned char)at[-1] : ' ';
+    if (close == span.end || *close != mark || close == at + 1 || at[1] == ' ' ||
+        close[-1] == ' ' || isalnum(before) || before == '/' || before == (unsigned char)mark) {
+        return NULL;
+    }
+    if (close + 1 < span.end && (isalnum((unsigned char)close[1]) || close[1] == mark)) {
+        return NULL;
+    }
+    const char *doubled = mark == '*' ? "**" : "~~";
+    buf_append_text(out, doubled);
+    append_span((struct span){at + 1, close}, true, out);
+    buf_append_text(out, doubled);
+    return close + 1;
+}
+
+static void append_span(struct span span, bool has_marks, struct buf *out)
+{
+    for (const char *at = span.begin; at < span.end;) {
+        const char *sign = find(at, span.end, has_marks ? "<`*~" : "<");
+        append_unescaped(bytes_of(at, sign), out);
+        if (sign == span.end) {
+            break;
+        }
+        at = *sign == '<'   ? take_reference(sign, span.end, out)
+             : *sign == '`' ? take_code(sign, span.end, out)
+                            : take_emphasis(span, sign, out);
+        if (at == NULL) {
+            buf_append_byte(out, (uint8_t)*sign);
+            at = sign + 1;
+        }
+    }
+}
+
+void mrkdwn_append(const json_t *value, bool has_marks, struct buf *out)
+{
+    struct buf source = {0};
+    markup_value(value, &source);
+    if (source.size > 0) {
+        const char *text = (const char *)source.data;
+        append_span((struct span){text, text + source.size}, has_marks, out);
+    }
+    out->failed |= buf_failed(&source);
+    buf_finish(&source);
+}

@@ -1,0 +1,216 @@
+/* Tests of hooks/convert.h. In the bodies, an apostrophe stands for a quotation mark. */
+#include "http/hooks/convert.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define TEXT_BYTES_MAX 4096
+#define CLUSTER "0123456789abcdef0123456789abcdef"
+
+static struct hook_post convert(const char *body, size_t bytes_max)
+{
+    struct buf quoted = {0};
+    struct hook_post post = {0};
+    for (; *body != '\0'; body++) {
+        buf_append_byte(&quoted, *body == '\'' ? '"' : (uint8_t)*body);
+    }
+    assert_int_equal(hook_convert(buf_bytes(&quoted), bytes_max, &post), 0);
+    buf_finish(&quoted);
+    return post;
+}
+
+static void assert_text(const char *body, const char *expected)
+{
+    struct hook_post post = convert(body, TEXT_BYTES_MAX);
+    assert_string_equal(buf_text(&post.text), expected);
+    assert_null(post.refusal);
+    buf_finish(&post.text);
+}
+
+static void assert_mrkdwn(const char *text, const char *expected)
+{
+    struct buf body = {0};
+    buf_printf(&body, "{'text':'%s'}", text);
+    assert_text(buf_text(&body), expected);
+    buf_finish(&body);
+}
+
+static void assert_refused(const char *body, const char *cause)
+{
+    struct hook_post post = convert(body, TEXT_BYTES_MAX);
+    assert_int_equal(post.text.size, 0);
+    assert_non_null(post.refusal);
+    assert_non_null(strstr(post.refusal, cause));
+    buf_finish(&post.text);
+}
+
+static void test_plain_text_is_never_decoded(void **state)
+{
+    static const char *const texts[] = {
+        "a+b=c&d 100% %41", "*a* <http://a|b> &amp;", "42",    "null",       "[INFO] up", "{broken",
+        "payload=large",    " two\r\nlines\n",        "--- a", "payload=%zz"};
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        assert_text(texts[i], texts[i]);
+    }
+}
+
+static void test_a_byte_order_mark_is_dropped(void **state)
+{
+    assert_text("\xef\xbb\xbfhi", "hi");
+    assert_text("\xef\xbb\xbf\r\n {'text':'hi'}\r\n", "hi");
+}
+
+static void test_the_form_field_payload_holds_json(void **state)
+{
+    assert_text("a=1&payload=%7B%22text%22%3A+%22a+%2B+%C3%A9%22%7D&b=2", "a + é");
+    assert_text("payload={'text': '100% & more'}", "100% & more");
+    assert_text(
+        "--x\r\nContent-Disposition: form-data; name='payload'\r\n\r\n{'text':'hi'}\r\n--x--",
+        "hi");
+    assert_refused("payload=%7B%22text%22%3A%22%E9%22%7D", "not UTF-8");
+}
+
+static void test_a_refusal_names_its_cause(void **state)
+{
+    assert_refused("", "empty");
+    assert_refused("\xef\xbb\xbf \r\n", "empty");
+    assert_refused("caf\xe9", "not UTF-8");
+    assert_refused("\xff\xfeh", "UTF-16");
+    assert_refused("\x1f\x8b\x08", "gzip");
+    assert_refused("{}", "no text");
+    assert_refused("[]", "no text");
+    assert_refused("{'text':' ','username':'ann'}", "no text");
+    assert_refused("{'text':null,'attachments':[{},7,{'fields':[[]]}],'blocks':[{}]}", "no text");
+    struct hook_post post = {0};
+    assert_int_equal(hook_convert((struct bytes){"h\0i\0", 4}, TEXT_BYTES_MAX, &post), 0);
+    assert_non_null(strstr(post.refusal, "NUL"));
+}
+
+static void test_scalars_stand_in_for_strings(void **state)
+{
+    assert_text("{'text':1.50}", "1.50");
+    assert_text("{'content':123456789012345678901234567890}", "123456789012345678901234567890");
+    assert_text("{'attachments':[{'title':7,'fields':[{'title':true,'value':-2}]}]}",
+                "**7**\n**true:** -2");
+    assert_mrkdwn("a\\u0000b\\r\\nc", "a\uFFFDb\nc");
+}
+
+static void test_emphasis_is_doubled_outside_code(void **state)
+{
+    assert_mrkdwn("*a* _b_ ~c~ *d ~e~*", "**a** _b_ ~~c~~ **d ~~e~~**");
+    assert_mrkdwn("**a** ~~b~~ 2*3*4 * c * *d\\ne*", "**a** ~~b~~ 2*3*4 * c * *d\ne*");
+    assert_mrkdwn("`*a* &lt;` *b*", "`*a* <` **b**");
+    assert_mrkdwn("see ```*a* &amp;\\nb``` done", "see \n```\n*a* &\nb\n```\ndone");
+    assert_mrkdwn("```sh\\nls\\n```", "```sh\nls\n```");
+    assert_text("{'text':'*a*','mrkdwn':false}", "*a*");
+}
+
+static void test_links_and_escapes_become_markup(void **state)
+{
+    assert_mrkdwn("<https://a/?b=1&amp;c=(2)|x &amp; y>", "[x & y](https://a/?b=1&c=%282%29)");
+    assert_mrkdwn("*<http://a/b>* <http://a/*b*>", "**http://a/b** http://a/*b*");
+    assert_mrkdwn("<http://a|[1] b>", "[1] b [open](http://a)");
+    assert_mrkdwn("<mailto:a@b.c|Ann> <ssh://a|b>", "Ann (a@b.c) b (ssh://a)");
+    assert_mrkdwn("<!here> <!everyone> <@U1|ann> <#C1|ops> <!date^1^{date}|May 1>",
+                  "@here @channel @ann #ops May 1");
+    assert_mrkdwn("&lt;!here&gt; &amp;lt; a < b > c <nil> &x", "<!here> &lt; a < b > c <nil> &x");
+}
+
+static void test_attachments_become_cards(void **state)
+{
+    assert_text("{'text':'t','attachments':[{'pretext':'p','title':'T','title_link':'http://a',"
+                "'color':'good','text':'*x*','fields':[{'title':'k','value':'v'}],"
+                "'fallback':'unused'},{'fallback':'f'}]}",
+                "t\n\np\n🟢 **[T](http://a)**\n**x**\n**k:** v\n\nf");
+    assert_text("{'attachments':[{'title':'a','color':'#daa038'},{'title':'b','color':'#3aa3e3'}]}",
+                "🟡 **a**\n\n**b**");
+}
+
+static void test_blocks_replace_their_fallback(void **state)
+{
+    assert_text("{'text':'unused','blocks':[{'type':'header','text':{'type':'plain_text','text':"
+                "'H'}},{'type':'divider'},{'type':'section','text':{'type':'mrkdwn','text':'*s*'}},"
+                "{'type':'context','elements':[{'type':'image'},{'text':'a'},{'text':'b'}]}]}",
+                "**H**\n**s**\na · b");
+    assert_text("{'text':'used','blocks':[{'type':'rich_text'}]}", "used");
+}
+
+static void test_each_alert_has_one_line(void **state)
+{
+    assert_text("{'status':'firing','truncatedAlerts':2,'alerts':[{'labels':{'alertname':'A','job':"
+                "'a\\nb'},'annotations':{'summary':'s\\nt','description':'d'},'generatorURL':"
+                "'http://p'},{'status':'resolved','labels':{'alertname':'B'}}]}",
+                "🔴 **[FIRING] A** s t — d `job=a b` · [source](http://p)\n"
+                "🟢 **[RESOLVED] B**\n… and 2 more");
+}
+
+static void test_a_mirrored_message_names_its_author(void **state)
+{
+    assert_text("{'text':'a &lt; b','username':'ann'}", "**ann:** a < b");
+    assert_text("{'text':'&gt; a','username':'ann'}", "**ann:**\n> a");
+    assert_text("{'text':'a','username':'tool','channel':'#ops'}", "a");
+    assert_text("{'type':'message','clusterId':'c','message':{'authorId':'ann','text':'*a*'}}",
+                "**ann:** *a*");
+    assert_text("{'type':'message','clusterId':'c','message':{'authorId':'ann','kind':'DELETE'}}",
+                "**ann:** _deleted a message_");
+    struct hook_post post = convert("{'text':'a','clusterId':'" CLUSTER "'}", TEXT_BYTES_MAX);
+    assert_string_equal(post.cluster_id, CLUSTER);
+    buf_finish(&post.text);
+}
+
+static void test_other_json_stays_in_its_code_block(void **state)
+{
+    assert_text("{'a\\n```':[1.0,'\\n```\\n\\u00e9',{}],'attachments':[]}",
+                "```json\n{\n  \"a\\n```\": [\n    1.0,\n    \"\\n```\\né\",\n    {}\n  ],\n"
+                "  \"attachments\": []\n}\n```");
+    assert_text("{'text':['a']}", "```json\n{\n  \"text\": [\n    \"a\"\n  ]\n}\n```");
+    struct hook_post post = convert("['éééééééééééééééééééééééééééééééééééééééé']", 55);
+    assert_string_equal(buf_text(&post.text),
+                        "```json\n[\n  \"éé\n```\n… (cut: the text was too long)");
+    buf_finish(&post.text);
+}
+
+static void test_deep_nesting_stays_within_the_limit(void **state)
+{
+    for (size_t depth = 2040; depth < 200000; depth *= 4) {
+        struct buf body = {0};
+        memset(buf_extend(&body, depth), '[', depth);
+        memset(buf_extend(&body, depth), ']', depth);
+        struct hook_post post = convert(buf_text(&body), TEXT_BYTES_MAX);
+        assert_in_range(post.text.size, TEXT_BYTES_MAX, TEXT_BYTES_MAX + 1);
+        buf_finish(&post.text);
+        buf_finish(&body);
+    }
+}
+
+static void test_a_long_text_keeps_one_character_too_many(void **state)
+{
+    struct hook_post post = convert("ééééé", 4);
+    assert_string_equal(buf_text(&post.text), "ééé");
+    buf_finish(&post.text);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_plain_text_is_never_decoded),
+        cmocka_unit_test(test_a_byte_order_mark_is_dropped),
+        cmocka_unit_test(test_the_form_field_payload_holds_json),
+        cmocka_unit_test(test_a_refusal_names_its_cause),
+        cmocka_unit_test(test_scalars_stand_in_for_strings),
+        cmocka_unit_test(test_emphasis_is_doubled_outside_code),
+        cmocka_unit_test(test_links_and_escapes_become_markup),
+        cmocka_unit_test(test_attachments_become_cards),
+        cmocka_unit_test(test_blocks_replace_their_fallback),
+        cmocka_unit_test(test_each_alert_has_one_line),
+        cmocka_unit_test(test_a_mirrored_message_names_its_author),
+        cmocka_unit_test(test_other_json_stays_in_its_code_block),
+        cmocka_unit_test(test_deep_nesting_stays_within_the_limit),
+        cmocka_unit_test(test_a_long_text_keeps_one_character_too_many),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
