@@ -5,14 +5,11 @@
 #include "base/errors.h"
 #include "base/list.h"
 #include "base/thread.h"
-#include "base/unconst.h"
-#include "fetch/url.h"
+#include "fetch/easy.h"
 
-#include <curl/curl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define IDLE_CONNECTIONS_MAX 8L
 
@@ -55,51 +52,10 @@ static void destroy_transfer(struct transfer *transfer)
     free(transfer);
 }
 
-static int add_headers(struct transfer *transfer, const struct fetch_request *request)
+static bool set_options(CURL *easy, struct transfer *transfer)
 {
-    for (size_t i = 0; i < FETCH_HEADERS_MAX && request->headers[i] != NULL; i++) {
-        if (strpbrk(request->headers[i], "\r\n") != NULL) {
-            return ERR_INVALID;
-        }
-        struct curl_slist *longer = curl_slist_append(transfer->headers, request->headers[i]);
-        if (longer == NULL) {
-            return ERR_NOMEM;
-        }
-        transfer->headers = longer;
-    }
-    return 0;
-}
-
-static bool set_options(struct transfer *transfer, const struct fetch_request *request)
-{
-#define SET(option, value) (curl_easy_setopt(transfer->easy, option, value) == CURLE_OK)
-    bool is_set =
-        SET(CURLOPT_URL, request->url) && SET(CURLOPT_PROTOCOLS_STR, "http,https") &&
-        SET(CURLOPT_PRIVATE, transfer) && SET(CURLOPT_ERRORBUFFER, transfer->error) &&
-        SET(CURLOPT_WRITEFUNCTION, on_body) && SET(CURLOPT_WRITEDATA, transfer) &&
-        SET(CURLOPT_HTTPHEADER, transfer->headers) &&
-        SET(CURLOPT_USERAGENT, "raftogram/" RAFTOGRAM_VERSION) &&
-        SET(CURLOPT_TIMEOUT_MS, (long)request->timeout_ms) && SET(CURLOPT_NOSIGNAL, 1L) &&
-        SET(CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) &&
-        /* With HTTP/2, requests would share a connection, and one could stall the others. */
-        SET(CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) &&
-        /* Otherwise a request that times out blocks the thread until its DNS lookup returns. */
-        SET(CURLOPT_QUICK_EXIT, 1L) &&
-        /* The system's CAs are then read from their bundle alone, which libcurl caches. */
-        SET(CURLOPT_CAPATH, NULL);
-    if (is_set && url_is_loopback(request->url)) {
-        is_set = SET(CURLOPT_PROXY, "");
-    }
-    if (is_set && request->ca.size > 0) {
-        struct curl_blob ca = {unconst(request->ca.data), request->ca.size, CURL_BLOB_COPY};
-        is_set = SET(CURLOPT_CAINFO, NULL) && SET(CURLOPT_CAINFO_BLOB, &ca);
-    }
-    if (is_set && request->body.data != NULL) {
-        is_set = SET(CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)request->body.size) &&
-                 SET(CURLOPT_COPYPOSTFIELDS, request->body.data);
-    }
-    return is_set;
-#undef SET
+    return EASY_SET(CURLOPT_PRIVATE, transfer) && EASY_SET(CURLOPT_ERRORBUFFER, transfer->error) &&
+           EASY_SET(CURLOPT_WRITEFUNCTION, on_body) && EASY_SET(CURLOPT_WRITEDATA, transfer);
 }
 
 static int create_transfer(const struct fetch_request *request, struct transfer **out)
@@ -110,8 +66,9 @@ static int create_transfer(const struct fetch_request *request, struct transfer 
     }
     buf_init(&transfer->body, request->response_bytes_max);
     transfer->easy = curl_easy_init();
-    int rc = transfer->easy != NULL ? add_headers(transfer, request) : ERR_NOMEM;
-    if (rc == 0 && !set_options(transfer, request)) {
+    int rc = transfer->easy != NULL ? easy_prepare(transfer->easy, request, &transfer->headers)
+                                    : ERR_NOMEM;
+    if (rc == 0 && !set_options(transfer->easy, transfer)) {
         rc = ERR_NOMEM;
     }
     if (rc != 0) {

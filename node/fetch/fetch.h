@@ -7,11 +7,13 @@
 #ifndef RAFTOGRAM_FETCH_FETCH_H
 #define RAFTOGRAM_FETCH_FETCH_H
 
+#include "base/address.h"
 #include "base/buf.h"
 
 #define FETCH_REQUESTS_MAX 64
 #define FETCH_HEADERS_MAX 8
 #define FETCH_URL_BYTES_MAX 2048
+#define FETCH_ORIGIN_BYTES_MAX (ADDRESS_BYTES_MAX + sizeof("https://[]"))
 
 struct fetch;
 
@@ -55,6 +57,15 @@ int fetch_start(struct fetch *fetch, const struct fetch_request *request, fetch_
 /* Returns NULL if the URL may be fetched. Otherwise a static phrase that continues a sentence about
  * the URL, such as "must begin with https://". */
 const char *fetch_check_url(const char *url);
+
+struct fetch_origin {
+    struct address address; /* where a request goes */
+    bool is_tls;
+    char text[FETCH_ORIGIN_BYTES_MAX]; /* scheme and host, and the port unless it is the default */
+};
+/* As fetch_check_url(), but accepts plain HTTP to any host, and fills `out` if it returns NULL. */
+const char *fetch_find_origin(const char *url, struct fetch_origin *out);
+
 /* Appends `text` with everything but the unreserved characters of RFC 3986 percent-encoded. */
 void fetch_append_escaped(struct buf *out, struct bytes text);
 

@@ -1,0 +1,16 @@
+/* The options that every request has, for the files of this module. */
+#ifndef RAFTOGRAM_FETCH_EASY_H
+#define RAFTOGRAM_FETCH_EASY_H
+
+#include "fetch/fetch.h"
+
+#include <curl/curl.h>
+
+/* For functions that have a handle named `easy`. */
+#define EASY_SET(option, value) (curl_easy_setopt(easy, option, value) == CURLE_OK)
+
+/* Sets all but what concerns the response. The caller frees `*headers` after the handle, also on
+ * error. Errors: ERR_INVALID (a header has a line break), ERR_NOMEM. */
+int easy_prepare(CURL *easy, const struct fetch_request *request, struct curl_slist **headers);
+
+#endif
