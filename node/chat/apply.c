@@ -506,6 +506,7 @@ static void publish(struct chat *chat)
 void chat_apply_end(struct chat *chat)
 {
     struct applier *applier = &chat->applier;
+    bool have_hooks_changed = atomic_load(&chat->hooks_index) > atomic_load(&chat->applied);
     apply_end_read(chat);
     pthread_mutex_lock(&chat->lock);
     CHECK(chat->is_batch_open);
@@ -527,6 +528,9 @@ void chat_apply_end(struct chat *chat)
         if (applier->touched[i].is_deleted) {
             hub_wake_channel(chat->hub, applier->touched[i].number);
         }
+    }
+    if (have_hooks_changed) {
+        hub_wake_channel(chat->hub, HUB_HOOKS);
     }
     applier->touched_count = 0;
     if (is_newly_due && applier->flush_wanted != NULL) {

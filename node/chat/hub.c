@@ -42,7 +42,7 @@ void hub_destroy(struct hub *hub)
     if (hub == NULL) {
         return;
     }
-    CHECK(hub->count == 0);
+    CHECK(hub->channels == NULL);
     pthread_mutex_destroy(&hub->lock);
     free(hub);
 }
@@ -124,7 +124,7 @@ int hub_add(struct hub_listener *listener, struct hub_subscription *subscription
         list_init(&subscription->ready_link);
         list_push_back(&listener->busy, &subscription->channel_link);
         channel->count++;
-        hub->count++;
+        hub->count += !listener->is_internal;
     }
     pthread_mutex_unlock(&hub->lock);
     return channel != NULL ? 0 : ERR_NOMEM;
@@ -135,8 +135,10 @@ void hub_remove(struct hub_subscription *subscription)
     struct hub *hub = subscription->listener->hub;
     pthread_mutex_lock(&hub->lock);
     CHECK(subscription->channel != NULL);
-    CHECK(hub->count > 0);
-    hub->count--;
+    if (!subscription->listener->is_internal) {
+        CHECK(hub->count > 0);
+        hub->count--;
+    }
     list_remove(&subscription->ready_link);
     list_remove(&subscription->channel_link);
     if (--subscription->channel->count == 0) {

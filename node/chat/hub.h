@@ -15,6 +15,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* In place of a channel's number: its subscriptions are woken when a hook is created or removed. */
+#define HUB_HOOKS UINT64_MAX
+
 struct hub;
 
 struct hub_listener {
@@ -25,6 +28,7 @@ struct hub_listener {
      * left some. Called under the hub's lock, so it must only signal. */
     void (*notify)(struct hub_listener *listener);
     bool is_notified;
+    bool is_internal; /* set before hub_add(): it serves no clients */
 };
 
 struct hub_channel;
@@ -64,7 +68,7 @@ size_t hub_take_ready(struct hub_listener *listener, struct list *out, size_t co
 /* Returns the most messages that a subscription of the listener has yet to read. Those that wait
  * have none, and are not visited. For the thread that moves the cursors. */
 uint64_t hub_lag_max(struct hub_listener *listener);
-/* Subscriptions registered. */
+/* Subscriptions registered, except those of internal listeners. */
 size_t hub_count(const struct hub *hub);
 
 /* For chat.c alone. */

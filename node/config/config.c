@@ -152,7 +152,22 @@ static const struct config_key search_keys[] = {
 };
 static const struct config_section search_section = SECTION_OF(search_keys);
 
+static const struct config_key hook_host_item = {
+    .kind = CONFIG_STRING,
+    .text_size = ADDRESS_BYTES_MAX + 1,
+    .min = 1,
+};
 static const struct config_key webhooks_keys[] = {
+    {
+        .name = "allowed_hosts",
+        .kind = CONFIG_LIST,
+        .offset = offsetof(struct config_webhooks, allowed_hosts),
+        .item = &hook_host_item,
+        .item_size = ADDRESS_BYTES_MAX + 1,
+        .count_offset = offsetof(struct config_webhooks, allowed_host_count),
+        .count_max = CONFIG_HOOK_HOSTS_MAX,
+    },
+    PATH_AT("ca_file", struct config_webhooks, ca_file, false),
     NUMBER("posts_per_second", struct config_webhooks, posts_per_second, CONFIG_COUNT, 0, 1000000),
     NUMBER("burst", struct config_webhooks, burst, CONFIG_COUNT, 0, 1000000),
 };
@@ -659,6 +674,9 @@ static int check_config(struct config_reader *reader, struct config *config)
     }
     if (rc == 0) {
         rc = check_search(reader, &config->search);
+    }
+    if (rc == 0) {
+        rc = config_check_webhooks(reader, &config->webhooks);
     }
     if (rc == 0) {
         rc = config_check_public_url(reader, config);

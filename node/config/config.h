@@ -17,6 +17,7 @@
 
 #define CONFIG_ORIGINS_MAX 64
 #define CONFIG_HOSTS_MAX 32
+#define CONFIG_HOOK_HOSTS_MAX 256
 #define CONFIG_JOIN_MAX 16
 #define CONFIG_HOST_BYTES_MAX 253 /* RFC 1035 */
 #define CONFIG_ORIGIN_BYTES_MAX 256
@@ -107,6 +108,10 @@ struct config_search {
 struct config_webhooks {
     uint64_t posts_per_second; /* of one incoming hook; 0: no limit */
     uint64_t burst;
+    char allowed_hosts[CONFIG_HOOK_HOSTS_MAX][ADDRESS_BYTES_MAX + 1];
+    size_t allowed_host_count;
+    struct address allowed_addresses[CONFIG_HOOK_HOSTS_MAX]; /* the same; port 0: none is given */
+    char ca_file[CONFIG_PATH_BYTES_MAX + 1];                 /* "": the system's CAs */
 };
 
 struct config_websocket {

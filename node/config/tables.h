@@ -51,6 +51,11 @@ int config_check_role(struct config_reader *reader, const struct auth_settings *
  * Errors: ERR_INVALID, with the error written. */
 int config_check_login(struct config_reader *reader, const struct config *config);
 
+/* ---- webhooks.c ---- */
+
+/* Fills allowed_addresses. Errors: ERR_INVALID, with the error written. */
+int config_check_webhooks(struct config_reader *reader, struct config_webhooks *webhooks);
+
 /* ---- public_url.c ---- */
 
 /* Returns what is wrong with the host[:port] of a URL, or NULL. */

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/guard.h"
+#include "dispatch/hook_targets.h"
 #include "provider/provider.h"
 #include "storage/fs_dry_run.h"
 
@@ -152,6 +153,11 @@ int daemon_check_files(const struct config *config, char *error, size_t error_si
     int rc = check_certificates(config, error, error_size);
     if (rc == 0) {
         rc = check_auth(config, error, error_size);
+    }
+    if (rc == 0) {
+        struct hook_targets *targets = NULL;
+        rc = daemon_read_hook_targets(config, &targets, error, error_size);
+        hook_targets_release(targets);
     }
     if (rc == 0 && config->audit_file[0] != '\0') {
         rc = check_audit_file(config->audit_file, error, error_size);

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/random.h"
 #include "daemon/daemon_internal.h"
+#include "dispatch/hook_targets.h"
 #include "fetch/fetch.h"
 #include "provider/provider.h"
 #include "search/search.h"
@@ -280,6 +281,24 @@ static int create_dispatch(struct daemon *daemon)
     return rc;
 }
 
+int daemon_read_hook_targets(const struct config *config, struct hook_targets **out, char *error,
+                             size_t error_size)
+{
+    const struct config_webhooks *webhooks = &config->webhooks;
+    return hook_targets_create(webhooks->allowed_addresses, webhooks->allowed_host_count,
+                               webhooks->ca_file, out, error, error_size);
+}
+
+static int allow_hook_targets(struct daemon *daemon, char *error, size_t error_size)
+{
+    struct hook_targets *targets;
+    int rc = daemon_read_hook_targets(daemon->config, &targets, error, error_size);
+    if (rc == 0) {
+        dispatch_set_hook_targets(daemon->dispatch, targets);
+    }
+    return rc;
+}
+
 void daemon_list_allowed(const struct config *config, struct daemon_allowed *out)
 {
     size_t origins = 0;
@@ -420,6 +439,9 @@ static int open_modules(struct daemon *daemon, char *error, size_t error_size)
     }
     if (rc == 0) {
         rc = create_dispatch(daemon);
+    }
+    if (rc == 0) {
+        rc = allow_hook_targets(daemon, error, error_size);
     }
     if (rc == 0) {
         rc = provider_start(daemon->provider);
@@ -673,6 +695,7 @@ static int serve(struct daemon *daemon, int signals, char *error, size_t error_s
             daemon_begin_stop(daemon, now_ns);
         }
         daemon_watch_node(daemon, now_ns);
+        dispatch_start_hooks_if_needed(daemon->dispatch);
         daemon_go_on_stopping(daemon, now_ns);
     }
 }

@@ -247,6 +247,9 @@ bool daemon_stop_reloads(struct daemon *daemon);
 /* daemon.c: what the configuration names. */
 struct tls_files daemon_tls_files(const struct config *config);
 struct tls_files daemon_peer_tls_files(const struct config *config);
+/* Reads webhooks.allowed_hosts and ca_file, as hook_targets_create(). */
+int daemon_read_hook_targets(const struct config *config, struct hook_targets **out, char *error,
+                             size_t error_size);
 
 /* signals.c */
 

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/guard.h"
+#include "dispatch/hook_targets.h"
 #include "provider/provider.h"
 
 #include <stdio.h>
@@ -58,6 +59,7 @@ uint64_t daemon_stamp_files(const struct daemon *daemon)
         config->peer_tls.cert_file,
         config->peer_tls.key_file,
         config->peer_tls.ca_file,
+        config->webhooks.ca_file,
     };
     uint64_t sum = 0;
     for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
@@ -123,6 +125,7 @@ struct candidate {
     struct tls_node_identity *nodes;
     struct auth_rules *rules;
     struct provider_config *provider;
+    struct hook_targets *hook_targets;
     int audit_fd; /* -1: no audit file */
 };
 
@@ -163,6 +166,9 @@ static int prepare(struct daemon *daemon, bool is_asked, struct candidate *out, 
     if (rc == 0) {
         rc = provider_config_read(&out->config->auth, &out->provider, error, error_size);
     }
+    if (rc == 0) {
+        rc = daemon_read_hook_targets(out->config, &out->hook_targets, error, error_size);
+    }
     return rc;
 }
 
@@ -172,6 +178,7 @@ static void discard(struct candidate *candidate)
     tls_nodes_discard(candidate->nodes);
     auth_release(candidate->rules);
     provider_config_release(candidate->provider);
+    hook_targets_release(candidate->hook_targets);
     if (candidate->audit_fd >= 0) {
         close(candidate->audit_fd);
     }
@@ -203,6 +210,7 @@ static void commit(struct daemon *daemon, struct candidate *candidate)
     }
     daemon_commit_guard(daemon, candidate->rules, candidate->audit_fd);
     provider_reconfigure(daemon->provider, candidate->provider);
+    dispatch_set_hook_targets(daemon->dispatch, candidate->hook_targets);
     commit_config(daemon, candidate->config);
 }
 
@@ -222,6 +230,8 @@ static void report_ignored(const struct config *running, const struct config *re
         SECTION("raft", raft),
         SECTION("limits", limits),
         SECTION("search", search),
+        SECTION("webhooks.posts_per_second", webhooks.posts_per_second),
+        SECTION("webhooks.burst", webhooks.burst),
         SECTION("grpc", grpc_reflection),
         SECTION("http.web_root", http_web_root),
         SECTION("http.probe_bind_addr", http_probe_bind_addr),

@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/hook_sender.h"
 
 #include <stdlib.h>
 
@@ -56,6 +57,9 @@ int dispatch_create(const struct dispatch_options *options, struct dispatch **ou
         rc = clients_create(&options->per_hook, &dispatch->hook_rates);
     }
     if (rc == 0) {
+        rc = hook_sender_create(dispatch, &dispatch->hook_sender);
+    }
+    if (rc == 0) {
         rc = dispatch_presences_start(dispatch);
     }
     if (rc != 0) {
@@ -69,6 +73,7 @@ int dispatch_create(const struct dispatch_options *options, struct dispatch **ou
     *out = dispatch;
     return 0;
 destroy_logins:
+    hook_sender_destroy(dispatch->hook_sender);
     clients_destroy(dispatch->hook_rates);
     uploads_destroy(dispatch->uploads);
     destroy_logins(dispatch);
@@ -94,6 +99,7 @@ void dispatch_destroy(struct dispatch *dispatch)
     if (dispatch == NULL) {
         return;
     }
+    hook_sender_destroy(dispatch->hook_sender);
     uploads_destroy(dispatch->uploads);
     dispatch_streams_finish(dispatch);
     readers_stop(dispatch);

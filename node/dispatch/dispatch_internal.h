@@ -134,6 +134,7 @@ struct dispatch {
     atomic_uint_fast64_t accounts_version; /* written by the first reader */
     struct clients *clients;
     struct clients *hook_rates; /* counts the posts of each incoming hook */
+    struct hook_sender *hook_sender;
     atomic_uint_fast64_t refusals[DISPATCH_REFUSALS];
     atomic_bool is_ending; /* subscriptions and publishes end with DRAINING */
     struct dispatch_presences presences;

@@ -9,6 +9,7 @@
 struct audit;
 struct auth;
 struct chat;
+struct hook_targets;
 struct provider;
 struct search;
 struct store;
@@ -95,6 +96,14 @@ enum node_outcome dispatch_judge(void *dispatch, struct bytes caller, struct byt
 /* Calls the watchers when the status becomes too old and when it is recent again. Must be called
  * several times per election timeout, by a thread that waits for no disk. */
 void dispatch_look_at_age(struct dispatch *dispatch);
+/* Replaces the hosts and CAs of outgoing hooks (hook_targets.h), and takes the reference. Until the
+ * first call no host is allowed. Any thread. */
+void dispatch_set_hook_targets(struct dispatch *dispatch, struct hook_targets *targets);
+/* Starts the thread of outgoing hooks once there is a hook. Called several times a second. */
+void dispatch_start_hooks_if_needed(struct dispatch *dispatch);
+/* Ends the deliveries of outgoing hooks. Waits a moment until their positions are submitted, so
+ * that the next leader repeats little: call it before node_drain(). */
+void dispatch_close_hooks(struct dispatch *dispatch);
 /* Ends all subscriptions and publishes with UNAVAILABLE, DRAINING. */
 void dispatch_end_streams(struct dispatch *dispatch);
 /* Stops the readers and frees dispatch. All subscriptions, publishes and unary calls must have

@@ -37,7 +37,7 @@ MAY_INCLUDE = {
     "fetch": {"base"},
     "provider": {"base", "auth", "fetch", "storage"},
     "dispatch": {"auth", "base", "json", "proto", "chat", "driver", "presence", "provider",
-                 "search"},
+                 "search", "fetch"},
     "health": {"proto"},
     "frontend_grpc": {"base", "json", "h2", "proto", "dispatch", "health", "frontend_common"},
     "frontend_common": {"base", "json", "net", "proto", "dispatch"},

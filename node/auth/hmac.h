@@ -1,0 +1,12 @@
+/* HMAC-SHA256, for modules that do not know OpenSSL. Any thread. */
+#ifndef RAFTOGRAM_AUTH_HMAC_H
+#define RAFTOGRAM_AUTH_HMAC_H
+
+#include "base/buf.h"
+
+#define HMAC_SHA256_BYTES 32
+
+/* Errors: ERR_NOMEM. */
+int hmac_sha256(struct bytes key, struct bytes content, uint8_t out[HMAC_SHA256_BYTES]);
+
+#endif

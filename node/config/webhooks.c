@@ -1,0 +1,37 @@
+/* Validates and parses webhooks.allowed_hosts. */
+#include "config/tables.h"
+#include "config/value.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static bool parse_host(const char *text, struct address *out)
+{
+    char with_port[ADDRESS_BYTES_MAX + sizeof(":80")];
+    bool has_port = text[strlen(text) - 1] != ']' && strchr(text, ':') != NULL;
+    snprintf(with_port, sizeof(with_port), "%s%s", text, has_port ? "" : ":80");
+    if (address_split(with_port, out, NULL) != 0 || address_is_any(out) ||
+        (!out->is_ipv6 && !config_is_host_name(out->host))) {
+        return false;
+    }
+    out->port = has_port ? out->port : 0;
+    return true;
+}
+
+int config_check_webhooks(struct config_reader *reader, struct config_webhooks *webhooks)
+{
+    for (size_t i = 0; i < webhooks->allowed_host_count; i++) {
+        const char *text = webhooks->allowed_hosts[i];
+        if (parse_host(text, &webhooks->allowed_addresses[i])) {
+            continue;
+        }
+        char key[64];
+        snprintf(key, sizeof(key), "webhooks.allowed_hosts[%zu]", i);
+        /* A pasted URL may hold a secret. */
+        return config_reader_fail(reader, config_reader_line(reader, text), key,
+                                  "\"%s\" is not HOST or HOST:PORT; write it without scheme, path "
+                                  "or wildcard, such as hooks.example.com or 10.0.0.5:8080",
+                                  strpbrk(text, "/@") != NULL ? "..." : text);
+    }
+    return 0;
+}
