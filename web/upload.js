@@ -75,6 +75,11 @@ export class Upload {
     URL.revokeObjectURL(this.#previewUrl);
   }
 
+  // Otherwise the file would count among the user's unattached uploads for an hour.
+  discard() {
+    if (this.stored) this.#client.call('DiscardUpload', { channelId: this.channelId, fileId: this.stored.fileId }).catch(() => {});
+  }
+
   async #preview() {
     this.#previewUrl = await imageUrl(this.#file, this.#file.type).catch(() => '');
     if (this.#closing.signal.aborted) URL.revokeObjectURL(this.#previewUrl);

@@ -122,7 +122,10 @@ export class UploadTray {
         client: this.#client,
         channelId,
         file,
-        onRemove: () => this.#remove((other) => other === upload),
+        onRemove: () => {
+          upload.discard();
+          this.#remove((other) => other === upload);
+        },
         onChange: (news) => {
           if (channelId === this.#channelId && this.isReady) this.#say('');
           setText(this.#announcer, news);

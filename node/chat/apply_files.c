@@ -182,6 +182,16 @@ static enum command_outcome continue_upload(struct ledger *ledger, const struct 
 {
     const uint8_t *id = change->ids.data;
     struct file before;
+    /* Dispatch has left the decision about this channel to apply, as for any other command. */
+    if (change->operation == FILE_ABORT && command->reach != 0) {
+        struct reached reached;
+        enum command_outcome outcome;
+        ledger->rc = apply_reach(ledger->chat, command->guard.subject, command, REACH_FOR_MEMBER,
+                                 &reached, &outcome);
+        if (reached.channel == NULL) {
+            return outcome;
+        }
+    }
     if (!get_file(ledger, id, &before) || !is_owner(&before, command->guard.subject)) {
         return COMMAND_UPLOAD_LOST;
     }

@@ -76,6 +76,7 @@ enum dispatch_method_id {
     DISPATCH_SET_TOPIC,
     DISPATCH_WATCH_CHANNELS, /* streaming: dispatch_subscribe() */
     DISPATCH_READ_REPLIES,
+    DISPATCH_DISCARD_UPLOAD,
     DISPATCH_SEARCH_MESSAGES,
     DISPATCH_UPLOAD_FILE,   /* streaming: files.h */
     DISPATCH_DOWNLOAD_FILE, /* streaming: files.h */

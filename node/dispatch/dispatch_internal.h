@@ -272,6 +272,7 @@ extern const struct method_handler dispatch_handle_set_topic;
 extern const struct method_handler dispatch_handle_read_replies;
 extern const struct method_handler dispatch_handle_search_messages;
 extern const struct method_handler dispatch_handle_upload_file;
+extern const struct method_handler dispatch_handle_discard_upload;
 extern const struct method_handler dispatch_handle_download_file;
 extern const struct method_handler dispatch_handle_create_incoming_hook;
 extern const struct method_handler dispatch_handle_create_outgoing_hook;

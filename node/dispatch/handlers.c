@@ -53,6 +53,7 @@ const struct method_handler *const dispatch_method_handlers[DISPATCH_METHOD_COUN
     [DISPATCH_SET_TOPIC] = &dispatch_handle_set_topic,
     [DISPATCH_WATCH_CHANNELS] = &dispatch_handle_subscribe,
     [DISPATCH_READ_REPLIES] = &dispatch_handle_read_replies,
+    [DISPATCH_DISCARD_UPLOAD] = &dispatch_handle_discard_upload,
     [DISPATCH_SEARCH_MESSAGES] = &dispatch_handle_search_messages,
     [DISPATCH_UPLOAD_FILE] = &dispatch_handle_upload_file,
     [DISPATCH_DOWNLOAD_FILE] = &dispatch_handle_download_file,

@@ -1,4 +1,5 @@
-/* UploadFile and DownloadFile, as the unary calls that each of them is made of (files.h). */
+/* UploadFile and DownloadFile, as the unary calls that each of them is made of (files.h), and
+ * DiscardUpload. */
 #include "base/errors.h"
 #include "chat/file_queries.h"
 #include "chat/records.h"
@@ -25,6 +26,44 @@ static void upload_applied(struct work *work)
     Raftogram__V1__File none = RAFTOGRAM__V1__FILE__INIT;
     if (!work_refuse_result(work)) {
         dispatch_finish_work(work, &none.base);
+    }
+}
+
+/* ---- DiscardUpload ---- */
+
+static bool discard_prepare(struct work *work)
+{
+    const Raftogram__V1__DiscardUploadRequest *request = (const void *)work->call->request;
+    uint8_t id[FILE_ID_BYTES];
+    const char *fault = dispatch_channel_id_fault(request->channel_id);
+    if (fault != NULL || !file_id_from_hex(request->file_id, id)) {
+        return work_refuse_field(work, "INVALID_FIELD",
+                                 fault != NULL ? fault : "file_id must be 32 hex digits");
+    }
+    if (!dispatch_may_have_files(work->dispatch)) {
+        return work_refuse(work, COMMAND_FILES_DISABLED);
+    }
+    struct buf value = {0};
+    file_change_encode(&(struct file_change){.operation = FILE_ABORT, .ids = {id, sizeof(id)}},
+                       &value);
+    struct command command = {.kind = COMMAND_FILE,
+                              .channel_id = bytes_of_text(request->channel_id),
+                              .value = buf_bytes(&value)};
+    work_name_sender(work, &command);
+    work->request.may_repeat = true;
+    work->command.failed = buf_failed(&value);
+    bool is_prepared = work_prepare_command(work, &command);
+    buf_finish(&value);
+    return is_prepared;
+}
+
+static void discard_applied(struct work *work)
+{
+    Raftogram__V1__DiscardUploadResponse response = RAFTOGRAM__V1__DISCARD_UPLOAD_RESPONSE__INIT;
+    bool is_gone =
+        work->request.outcome == NODE_OK && work->request.result.outcome == COMMAND_UPLOAD_LOST;
+    if (is_gone || !work_refuse_result(work)) {
+        dispatch_finish_work(work, &response.base);
     }
 }
 
@@ -126,5 +165,7 @@ static void download_read(struct work *work)
 }
 
 const struct method_handler dispatch_handle_upload_file = {upload_prepare, upload_applied, NULL};
+const struct method_handler dispatch_handle_discard_upload = {discard_prepare, discard_applied,
+                                                              NULL};
 const struct method_handler dispatch_handle_download_file = {
     download_prepare, work_finish_with_outcome, download_read};

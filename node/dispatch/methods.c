@@ -93,6 +93,7 @@ static void make_methods(void)
         {DISPATCH_SET_TOPIC, messenger, "SetTopic", UNARY, true, AUTH_SEND},
         {DISPATCH_WATCH_CHANNELS, messenger, "WatchChannels", ANSWERS, false, AUTH_READ | LISTING},
         {DISPATCH_READ_REPLIES, messenger, "ReadReplies", UNARY, false, AUTH_READ},
+        {DISPATCH_DISCARD_UPLOAD, messenger, "DiscardUpload", UNARY, true, AUTH_SEND},
         {DISPATCH_SEARCH_MESSAGES, messenger, "SearchMessages", UNARY, false,
          AUTH_READ | LISTING | OTHERS},
         {DISPATCH_UPLOAD_FILE, messenger, "UploadFile", BOTH, true, AUTH_SEND},

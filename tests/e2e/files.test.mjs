@@ -118,6 +118,11 @@ test('an upload shows its progress, can be cancelled and retried, and its errors
   assert.deepEqual(await findings(page, '#conversation'), []);
   await button('Remove huge.iso').click();
   intercept = (route) => route.continue();
+  const [response] = await Promise.all([page.waitForResponse(UPLOADS), give('drop', [['wrong.txt', 'text/plain', 'x']])]);
+  const { fileId } = await response.json();
+  await row('stored', 'wrong.txt').waitFor();
+  await button('Remove wrong.txt').click();
+  await until('the upload to be discarded', () => client.download(fileId).then(() => false, ({ reason }) => reason === 'FILE_NOT_FOUND'));
   await button('Retry notes.txt').click();
   await row('stored', 'notes.txt').waitFor();
 

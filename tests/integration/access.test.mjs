@@ -36,6 +36,7 @@ const TABLE = {
     ReadReplies: { right: 'read', request: { channelId: 'a', targetSequences: [1] }, on: unary },
     SearchMessages: { right: 'read', request: { channelId: 'a', query: 'x' }, on: unary },
     UploadFile: { right: 'send', request: { channelId: 'a', name: 'x' }, on: [] },
+    DiscardUpload: { right: 'send', request: { channelId: 'a', fileId: '0'.repeat(32) }, on: unary },
     // Of a file that does not exist. files.test.mjs has who may download one.
     DownloadFile: { right: null, request: { fileId: '0'.repeat(32) }, on: [] },
     UpdateChannel: { right: 'manage', request: { channelId: 'a' }, on: unary },

@@ -209,6 +209,10 @@ print(connection.getresponse().status)`;
       await share(SMALL);
       await attach(files.slice(0, 1), { by });
       await put(SMALL, { by });
+      const discard = (caller, { fileId }) => team.call(caller, 'DiscardUpload', { channelId: 'a', fileId });
+      await Promise.all([discard(by, files[0]), discard(bob, files[1]), discard(by, files[2]), discard(by, files[2])]);
+      assert.deepEqual(await Promise.all(files.slice(0, 3).map(async (file) => (await download(node, file.fileId, by)).status)), [200, 200, 404]);
+      await put(SMALL, { by });
     });
 
     test('only known pages may upload, and the pages of other nodes may read the responses', async () => {

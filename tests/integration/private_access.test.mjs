@@ -55,6 +55,7 @@ const ON_CHANNEL = {
   ReadReplies: [[on({ targetSequences: [1] }), OK, FORBIDDEN, OK]],
   SearchMessages: [[on({ query: 'said' }), OK, FORBIDDEN, OK], [on({ query: 'all', authorId: 'ann' }), OK, FORBIDDEN, OK]],
   UploadFile: [[on({ name: 'x' }), OK, FORBIDDEN, OK]],
+  DiscardUpload: [[on({ fileId: '0'.repeat(32) }), OK, FORBIDDEN, OK]],
   MarkRead: [[on({ sequence: 5 }), OK, FORBIDDEN, OK], [on({ sequence: 5, readerId: 'ann' }), MISMATCH, FORBIDDEN, OK]],
   GetPresence: [[on(), OK, FORBIDDEN, OK]],
   SendSignal: [[on({ kind: 'typing' }), OK, FORBIDDEN, OK], [on({ kind: 'typing', userId: 'ann' }), MISMATCH, FORBIDDEN, OK]],

@@ -91,6 +91,8 @@ static const struct method_case {
     {DISPATCH_SET_TOPIC, "{\"channelId\":\"a\"}", AUTH_SEND},
     {DISPATCH_WATCH_CHANNELS, "", 0},
     {DISPATCH_READ_REPLIES, "{\"channelId\":\"a\",\"targetSequences\":[1]}", AUTH_READ},
+    {DISPATCH_DISCARD_UPLOAD,
+     "{\"channelId\":\"a\",\"fileId\":\"00000000000000000000000000000000\"}", AUTH_SEND},
     /* These need an index or a stream: tests/integration/access.test.mjs. */
     {DISPATCH_SEARCH_MESSAGES, "", AUTH_READ},
     {DISPATCH_UPLOAD_FILE, "", AUTH_SEND},
