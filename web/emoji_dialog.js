@@ -5,7 +5,7 @@ import { catalog } from './emoji.js';
 
 /** @typedef {import('./emoji.js').Emoji} Emoji */
 
-const COLUMNS = 8; // as in compose.css
+const COLUMNS = 8; // as in emoji_dialog.css
 const RECENT_MAX = 16;
 const MARGIN_PX = 8;
 const USUAL = ['👍', '❤️', '😂', '🎉', '😮', '😢', '👀', '✅'];
@@ -51,14 +51,14 @@ function fontTest() {
 
 export class Picker {
   #field = make('input', {
-    type: 'text', role: 'combobox', 'aria-label': 'Search emoji', placeholder: 'Search emoji', 'aria-expanded': 'true',
+    type: 'text', 'aria-label': 'Search emoji', placeholder: 'Search emoji',
     'aria-controls': 'emoji-list', autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false', maxlength: '60',
   });
   #tone = make('select', { 'aria-label': 'Skin tone', title: 'Skin tone' },
     ...TONES.map((text, i) => make('option', { 'aria-label': TONE_NAMES[i] }, text)));
   #close = make('button', { type: 'button', class: 'icon-button', 'aria-label': 'Close' }, icon('close'));
   #tabs = make('div', { class: 'emoji-tabs', role: 'group', 'aria-label': 'Categories' });
-  #list = make('div', { class: 'emoji-list', id: 'emoji-list', role: 'listbox', 'aria-label': 'Emoji', tabindex: '-1' });
+  #list = make('div', { class: 'emoji-list', id: 'emoji-list', role: 'group', 'aria-label': 'Emoji', tabindex: '0' });
   #note = make('p', { class: 'emoji-note' });
   #status = make('p', { class: 'emoji-status', role: 'status' });
   /** @type {HTMLDialogElement} */
@@ -79,7 +79,7 @@ export class Picker {
     this.#onDone = onDone;
     this.#tone.selectedIndex = readChoices().tone;
     this.#field.addEventListener('input', () => this.#render());
-    this.#field.addEventListener('keydown', (/** @type {KeyboardEvent} */ event) => this.#pressed(event));
+    for (const part of [this.#field, this.#list]) part.addEventListener('keydown', (/** @type {KeyboardEvent} */ event) => this.#pressed(event));
     this.#tone.addEventListener('change', () => {
       keepChoices({ tone: this.#tone.selectedIndex });
       this.#render();
@@ -105,8 +105,26 @@ export class Picker {
     this.#render();
     if (catalog.groups.size > 0) return;
     setText(this.#status, 'Loading…');
-    if (await catalog.load()) this.#render();
-    else setText(this.#status, 'The other emoji could not be loaded. Try again later.');
+    if (!await catalog.load()) {
+      setText(this.#status, 'The other emoji could not be loaded. Try again later.');
+      return;
+    }
+    const id = this.#chosen?.id; // the arrows may have moved meanwhile
+    this.#render();
+    this.#choose(this.#rows.flat().find((option) => option.id === id) ?? this.#chosen);
+  }
+
+  /** @param {KeyboardEvent[]} keys that were pressed before the picker was there */
+  replay(keys) {
+    for (const event of keys) {
+      if (!this.#dialog.open) return;
+      if (event.key === 'Escape') this.#end(null);
+      else if (event.key.length > 1) this.#pressed(event);
+      else {
+        this.#field.value += event.key;
+        this.#render();
+      }
+    }
   }
 
   /** @returns {[name: string, texts: string[]][]} */
@@ -123,7 +141,10 @@ export class Picker {
     const sections = this.#sections().filter(([, texts]) => texts.length > 0);
     this.#rows = [];
     this.#list.replaceChildren(...sections.map(([name, texts], section) => {
-      const options = texts.map((text, i) => make('div', { role: 'option', id: `emoji-${section}-${i}`, 'aria-label': catalog.get(text)?.label }, text));
+      // The first section repeats emoji of the others, so its buttons have other names: the emoji themselves.
+      const naming = section === 0 ? 'title' : 'aria-label';
+      const options = texts.map((text, i) =>
+        make('button', { type: 'button', tabindex: '-1', id: `emoji-${section}-${i}`, [naming]: catalog.get(text)?.label }, text));
       for (let i = 0; i < options.length; i += COLUMNS) this.#rows.push(options.slice(i, i + COLUMNS));
       const group = make('div', { role: 'group', 'aria-label': name }, ...options);
       group.style.setProperty('--rows', String(Math.ceil(options.length / COLUMNS)));
@@ -131,7 +152,6 @@ export class Picker {
     }));
     this.#tabs.replaceChildren(...sections.length < 2 ? [] : sections.map(([name, [first]], i) => this.#tab(name, i === 0 ? icon('clock') : first, i)));
     this.#list.hidden = sections.length === 0;
-    this.#field.setAttribute('aria-expanded', String(sections.length > 0));
     this.#list.scrollTop = 0;
     if (catalog.groups.size > 0) setText(this.#status, sections.length === 0 ? 'No emoji matches.' : '');
     this.#choose(this.#rows[0]?.[0]);
@@ -156,11 +176,13 @@ export class Picker {
   /** @param {HTMLElement | undefined} option */
   #choose(option) {
     if (option === this.#chosen) return;
-    this.#chosen?.removeAttribute('aria-selected');
+    this.#chosen?.removeAttribute('aria-current');
     this.#chosen = option;
-    option?.setAttribute('aria-selected', 'true');
-    if (option) this.#field.setAttribute('aria-activedescendant', option.id);
-    else this.#field.removeAttribute('aria-activedescendant');
+    option?.setAttribute('aria-current', 'true');
+    for (const part of [this.#field, this.#list]) {
+      if (option) part.setAttribute('aria-activedescendant', option.id);
+      else part.removeAttribute('aria-activedescendant');
+    }
     const emoji = catalog.get(option?.textContent ?? '');
     this.#note.replaceChildren(...emoji ? [make('b', {}, emoji.label), ` :${emoji.codes[0]}:`] : []);
   }
@@ -208,4 +230,4 @@ export class Picker {
  * @param {Event} event
  * @returns {HTMLElement | null}
  */
-const optionOf = ({ target }) => /** @type {Element} */ (target).closest('[role="option"]');
+const optionOf = ({ target }) => /** @type {Element} */ (target).closest('button');

@@ -99,7 +99,7 @@ test('emoji and formats are written by keyboard, and code is coloured', async ()
   await page.keyboard.press('ArrowRight');
   await page.keyboard.press('ArrowLeft');
   assert.deepEqual(await findings(page, '#emoji-dialog'), []);
-  const cat = await page.locator('#emoji-list [aria-selected]').textContent();
+  const cat = await page.locator('#emoji-list [aria-current]').textContent();
   await page.keyboard.press('Enter');
   assert.equal(await box(page).inputValue(), `🎉 👍 **yes**${cat}`);
 
@@ -183,4 +183,23 @@ test('on a real node, mentions offer those who can read them, and the libraries 
   await page.evaluate((id) => { window.location.hash = encodeURIComponent(id); }, channel.channelId);
   await page.locator('#composer-text[placeholder*="Plans"]').fill('@sil');
   await offered('@bob');
+});
+
+test('keys pressed while the emoji picker loads are its own, and its emoji are buttons', async () => {
+  scene.fill('general', 2);
+  const page = await scene.person(0, { name: 'ann', hash: '#general' });
+  await waitForText(page, 'message 2');
+  let release;
+  const released = new Promise((done) => { release = done; });
+  await page.route('**/emoji_dialog.js', (route) => released.then(() => route.continue()));
+  await message(page, 1).press('+');
+  await page.keyboard.press('ArrowRight');
+  await page.keyboard.press('Enter');
+  release();
+  await stored(3);
+  await message(page, 2).press('+');
+  await page.getByRole('button', { name: 'grinning face', exact: true }).waitFor();
+  await page.getByRole('button', { name: '👍' }).click();
+  await stored(4);
+  assert.deepEqual(sent(2).map(([, target, text]) => `${target} ${text}`), ['1 ❤️', '2 👍']);
 });

@@ -65,7 +65,7 @@ test('two people reply, edit, react and delete, also after the death of the lead
   await box(ann).press('Enter');
   for (const page of [ann, bo]) await item(page, 'hello').first().getByText('edited').waitFor(PATIENCE);
   await item(bo, 'hello').first().getByRole('button', { name: 'React' }).click();
-  await bo.locator('#emoji-dialog').getByText('👍').first().click();
+  await bo.getByRole('button', { name: '👍' }).click();
   await item(ann, 'hello').first().getByRole('button', { name: '👍 1: Bo' }).click(PATIENCE);
   await item(bo, 'hello').first().getByRole('button', { name: '👍 2: Bo, Ann' }).waitFor(PATIENCE);
 
@@ -108,8 +108,7 @@ test('everything works by keyboard', TIMEOUT, async () => {
   await ann.keyboard.press('ArrowUp');
   assert.match(await ann.evaluate(() => document.activeElement.textContent), /a question/);
   await ann.keyboard.press('+');
-  await ann.getByLabel('Search emoji').fill('red heart');
-  await ann.locator('#emoji-dialog').getByText('👍').waitFor({ state: 'detached' });
+  await ann.keyboard.press('ArrowRight');
   await ann.keyboard.press('Enter');
   await item(ann, 'a question').getByRole('button', { name: '❤️ 1: Ann' }).waitFor(PATIENCE);
   await ann.keyboard.press('r');
