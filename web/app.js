@@ -141,7 +141,7 @@ const channelDialogOptions = {
     goTo(channel.channelId);
   },
 };
-const withSettings = onDemand(() => import('./channel_settings.js'));
+const withSettings = onDemand(() => import('./channel_settings.js'), { sheet: './dialogs.css' });
 let channelSettings = null;
 const settingsOptions = {
   client,
@@ -375,11 +375,11 @@ const BANNERS = {
 };
 
 function clusterChanged() {
-  const { level, line, detail } = clusterState.description;
+  const { level, sign, line, detail } = clusterState.description;
   for (const id of ['cluster-dot', 'cluster-chip-dot']) byId(id).dataset.level = level;
-  for (const id of ['cluster-line', 'cluster-chip-line']) setText(byId(id), line);
+  for (const id of ['cluster-sign', 'cluster-chip-line']) setText(byId(id), sign);
+  setText(byId('cluster-line'), line);
   setText(byId('cluster-detail'), detail);
-  for (const id of ['cluster-button', 'cluster-chip']) byId(id).title = detail ? `${line} (${detail})` : line;
   bannerChanged();
   outboxView.render();
 }

@@ -33,18 +33,23 @@ export class ClusterState {
 
   get isOutage() { return this.#shown === 'quorum' || this.#shown === 'lost'; }
 
-  // Returns {level, line, detail}. The line is for everybody, and the detail for operators.
+  // Returns {level, sign, line, detail}. The sign is for everybody; the line and the detail are its tooltip.
   get description() {
+    const facts = this.#facts();
+    return { sign: facts.line, ...facts };
+  }
+
+  #facts() {
     const { hello, leader } = this.#client;
     if (this.#shown === 'starting') return { level: 'wait', line: 'Connecting…', detail: '' };
     if (this.#shown === 'login') return { level: 'wait', line: 'Not logged in', detail: this.#isRejected ? 'the token was rejected' : '' };
     if (this.#shown === 'lost') {
       return { level: 'bad', line: hello ? 'Reconnecting…' : 'Connecting…', detail: 'no node answers' };
     }
-    if (this.#shown === 'quorum') return { level: 'wait', line: 'Sending paused', detail: 'no quorum' };
+    if (this.#shown === 'quorum') return { level: 'wait', sign: 'Sending paused', line: 'No quorum', detail: 'asking one node after the other' };
     if (this.#now() === 'good' || !this.#good) {
       const who = leader.leaderId === hello.nodeId ? 'this node' : `through ${hello.nodeId}`;
-      this.#good = { level: 'good', line: 'Connected', detail: who };
+      this.#good = { level: 'good', sign: 'Connected', line: `${leader.leaderId} leads`, detail: `quorum · ${who}` };
     }
     return this.#good;
   }

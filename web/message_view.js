@@ -9,7 +9,7 @@ import { markedNodes, plainText } from './markdown.js';
 import { avatar, nameElement, nameText } from './names.js';
 import { showReactions } from './reactions_view.js';
 import { EVERYONE, isAddressed, isMentioned, references } from './references.js';
-import { isMemberChange } from './story.js';
+import { authorOf, isMemberChange } from './story.js';
 import { cut } from './text.js';
 
 const GROUP_MS = 5 * 60 * 1000; // consecutive messages of one author within this time are grouped
@@ -117,7 +117,7 @@ export function quoteWords({ view, isGone }) {
 // What a reply is about: a link to it, with its beginning.
 function quoteOf({ link, view }, words) {
   return make('a', { class: 'quote', href: link },
-    view ? nameElement(view.message.authorId, { className: 'quote-author' }) : null, ' ', make('bdi', {}, words));
+    view ? nameElement(authorOf(view.message), { className: 'quote-author' }) : null, ' ', make('bdi', {}, words));
 }
 
 export const moderatorNote = (editorId) => [' by ', nameElement(editorId), ', a moderator'];
@@ -140,7 +140,7 @@ function threadLinkOf({ count, hasMore, authorIds, lastUnixMs }, href) {
   return make('a', { class: 'thread-link', href },
     ...authorIds.map((authorId) => avatar(authorId)),
     make('span', { class: 'thread-count' }, hasMore ? `${count.toLocaleString()}+ replies` : plural(count, 'reply', 'replies')),
-    hasMore ? null : make('span', { class: 'thread-last' }, ` Last on ${shortTime.format(lastUnixMs)}`));
+    hasMore ? null : make('span', { class: 'thread-last' }, ` Last reply ${shortTime.format(lastUnixMs)}`));
 }
 
 const action = (name, label, key, attributes = {}) => make('button',
@@ -165,7 +165,7 @@ function makeActions(may, hasVersions) {
 }
 
 export function messageElement(message) {
-  const { authorId = '' } = message;
+  const authorId = authorOf(message);
   const date = new Date(Number(message.timestampUnixMs));
   const time = make('time', { datetime: date.toISOString(), title: fullTime(date) }, clockTime(date));
   const element = make('li', { class: 'message' },
@@ -242,7 +242,7 @@ export function arrange(element, message, previous, { isUnreadStart = false, isI
   const date = new Date(Number(message.timestampUnixMs));
   const previousDate = previous ? new Date(Number(previous.timestampUnixMs)) : null;
   const isNewDay = !previousDate || dayNumber(date) !== dayNumber(previousDate);
-  const isContinued = !isNewDay && !isUnreadStart && previous.authorId === message.authorId &&
+  const isContinued = !isNewDay && !isUnreadStart && authorOf(previous) === authorOf(message) &&
     date - previousDate < GROUP_MS && isMemberChange(previous) === isMemberChange(message);
   element.classList.toggle('is-continued', isContinued);
   for (const divider of element.querySelectorAll(':scope > .divider')) divider.remove();

@@ -1,4 +1,4 @@
-// The switch that turns notifications on in this browser, and the button with the level of the open channel.
+// The switch that turns notifications on in this browser, and the buttons that mute the open channel or set its level.
 import { part, setText } from './dom.js';
 import { memory } from './memory.js';
 import { onDemand } from './on_demand.js';
@@ -34,7 +34,8 @@ export class NoticeSettings {
     this.#onChange = onChange;
     part('notify-button').hidden = !('Notification' in window);
     part('notify-button').addEventListener('click', () => this.#turn(!areNoticesOn()));
-    part('mute-button').addEventListener('click', () => withDialog(({ openNoticeDialog }) => {
+    part('mute-button').addEventListener('click', () => this.#toggleMute());
+    part('level-button').addEventListener('click', () => withDialog(({ openNoticeDialog }) => {
       if (this.#channel) openNoticeDialog(this.#channel, { turnOn: () => this.#turn(true), onChange });
     }));
   }
@@ -43,13 +44,24 @@ export class NoticeSettings {
   show(channel) {
     this.#channel = channel;
     part('notify-button').setAttribute('aria-pressed', String(areNoticesOn()));
-    const opener = part('mute-button');
+    const [mute, opener] = [part('mute-button'), part('level-button')];
+    mute.hidden = !channel;
     opener.hidden = !channel;
     if (!channel) return;
     const { label, icon } = LEVELS[levelIn(channel)];
     opener.title = `Notifications here: ${label.toLowerCase()}`;
     opener.setAttribute('aria-label', opener.title);
-    opener.querySelector('use')?.setAttribute('href', `#icon-${icon}`);
+    const isMuted = memory.isMuted(channel.channelId);
+    mute.title = isMuted ? 'Unmute this channel' : 'Mute this channel';
+    mute.setAttribute('aria-pressed', String(isMuted));
+    mute.querySelector('use')?.setAttribute('href', `#icon-${icon}`);
+  }
+
+  #toggleMute() {
+    if (!this.#channel) return;
+    const { channelId } = this.#channel;
+    memory.setNoticeLevelIn(channelId, memory.isMuted(channelId) ? undefined : 'none');
+    this.#onChange();
   }
 
   /** @param {boolean} wants */

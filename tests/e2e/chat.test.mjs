@@ -87,7 +87,7 @@ test('two browsers chat through the death of the leader; nothing is lost or doub
   for (const who of ['Ann', 'Bo']) {
     assert.deepEqual(truth.filter((text) => text.startsWith(who)), [1, 2, 3, 4, 5, 6, 7].map((n) => `${who} ${n}`));
   }
-  assert.equal(await ann.locator('#cluster-line').textContent(), 'Connected');
+  assert.match(await ann.locator('#cluster-line').textContent(), /^node\d leads$/);
 
   // The dead node comes back and serves a page again, with all that was said meanwhile.
   cluster.startNode(leader.index);

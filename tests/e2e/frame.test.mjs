@@ -93,7 +93,7 @@ test('a new admin is shown how to invite people, also once there is a channel', 
 });
 
 test('the frame speaks of neither nodes nor ids', async () => {
-  await see(page, '#cluster-line', 'Connected');
+  await see(page, '#cluster-sign', 'Connected');
   await see(page, '#channel-title', 'General');
   assert.doesNotMatch(await page.locator('.sidebar').innerText(), /node|quorum|leads/);
   assert.equal(await page.textContent('#channel-subtitle'), '');
@@ -131,8 +131,12 @@ test('hidden tabs notify once, of the new message, as each channel is set', asyn
   assert.deepEqual(await findings(page, '#notices-dialog'), []);
   await page.goto(`${team.url}#general`);
   await see(page, '#channel-title', 'General');
-  await click(page, 'Notifications here: all messages');
-  await page.getByRole('radio', { name: 'Nothing' }).check();
+  for (const isMuted of [true, false, true]) {
+    await page.click('#mute-button');
+    assert.equal(await page.getAttribute('#mute-button', 'aria-pressed'), String(isMuted));
+  }
+  await click(page, 'Notifications here: nothing');
+  assert.ok(await page.getByRole('radio', { name: 'Nothing' }).isChecked());
   const tabs = [page, await visit(browser, `${team.url}#ops`, { context: page.context() })];
   await see(tabs[1], '#direct-list', 'Bob Baker');
   await waitForText(tabs[1], 'ordinary');

@@ -67,7 +67,7 @@ test('two people on two nodes read each other at once', async () => {
   assert.equal(await ann.locator('#outbox > li').count(), 0);
 });
 
-const waitForLeader = (page) => page.locator('#cluster-line', { hasText: 'Connected' }).waitFor();
+const waitForLeader = (page) => page.locator('#cluster-line', { hasText: 'leads' }).waitFor();
 
 test('what people write is text, whatever it looks like', async () => {
   cluster.create('general', '<b>General</b>');
@@ -197,7 +197,7 @@ test('history that its node has damaged is read from another', async () => {
   cluster.damaged.add('node1');
   const page = await person(0);
   await waitForText(page, 'message 60');
-  await page.locator('#cluster-detail', { hasText: /through node[23]|this node/ }).waitFor({ state: 'attached' });
+  await page.locator('#cluster-detail', { hasText: /through node[23]|this node/ }).waitFor();
   await page.waitForFunction(() => !document.querySelector('#cluster-detail').textContent.includes('node1'));
   assert.equal(await page.locator('#timeline-error').isVisible(), false);
 });
@@ -403,7 +403,7 @@ test('when its node dies the page goes on through another', async () => {
   await waitForText(page, 'message 5');
   await cluster.nodes[0].stop();
   cluster.nodes[0].stop = async () => {};
-  await page.locator('#cluster-detail', { hasText: /through node[23]|this node/ }).waitFor({ state: 'attached' });
+  await page.locator('#cluster-detail', { hasText: /through node[23]|this node/ }).waitFor();
   await page.waitForFunction(() => !document.querySelector('#cluster-detail').textContent.includes('node1'));
   cluster.store({ channelId: 'general', authorId: 'bo', text: 'still here?' });
   await waitForText(page, 'still here?');

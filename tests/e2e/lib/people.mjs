@@ -40,5 +40,5 @@ export function people() {
   return scene;
 }
 
-export const waitForLeader = (page) => page.locator('#cluster-line', { hasText: /leads|Connected/ }).waitFor();
+export const waitForLeader = (page) => page.locator('#cluster-line', { hasText: 'leads' }).waitFor();
 export const waitForText = (page, text) => page.locator('#messages .text', { hasText: text }).last().waitFor();
