@@ -5,7 +5,7 @@ import { WebSocket } from 'ws';
 import { until } from '../integration/lib/cluster.mjs';
 import { connect } from '../../web/raftogram.js';
 import { findings } from './lib/axe.mjs';
-import { assertNoComplaints, launch, say, shot, visit } from './lib/browser.mjs';
+import { assertNoComplaints, launch, say, shot, visit, WITHOUT_WORKER } from './lib/browser.mjs';
 import { FakeCluster } from './lib/fake_cluster.mjs';
 import { waitForText } from './lib/people.mjs';
 import { Shipped } from './lib/shipped.mjs';
@@ -47,7 +47,7 @@ const reactions = (length, targetSequence, from = 0) =>
   times(length, (i) => ({ kind: 'REACTION', targetSequence, text: '👍', authorId: `fan${from + i}` }));
 
 async function open(place, { node = cluster.nodes[0], ...options } = {}) {
-  page = await visit(browser, `http://${node.http}/#${place}`, { name: 'ann', ...options });
+  page = await visit(browser, `http://${node.http}/#${place}`, { name: 'ann', ...WITHOUT_WORKER, ...options });
   await page.locator('#timeline[aria-busy="false"]').waitFor();
 }
 

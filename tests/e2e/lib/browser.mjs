@@ -33,8 +33,8 @@ export function launch(...more) {
   });
 }
 
-// For the many tests on a FakeCluster. The service worker copies all files of the web UI in each new context, which
-// takes a third of such a test's CPU time. The tests on real clusters have it.
+// For files with many short tests of what the web UI shows. The service worker copies all files in each new context,
+// which takes a third of such a test's CPU time. Tests of logins, reloads and failover on real clusters keep it.
 export const WITHOUT_WORKER = { serviceWorkers: 'block' };
 
 // A person at a node's page: a context of its own, so its own storage, or a tab more of `context`.
