@@ -187,6 +187,11 @@ static int take_option(struct arguments *arguments, enum flag_id id, const char 
         return arguments->is_since_join || strcmp(value, "all") == 0
                    ? 0
                    : usage_error(arguments, "-history is all or since-join, not ", value);
+    case FLAG_FORMAT:
+        arguments->is_slack_format = strcmp(value, "slack") == 0;
+        return arguments->is_slack_format || strcmp(value, "json") == 0
+                   ? 0
+                   : usage_error(arguments, "-format is json or slack, not ", value);
     case FLAG_FILE:
         if (arguments->file_count == ARGUMENTS_FILES_MAX) {
             return usage_error(arguments, "a message has at most 10 files: no place for ", value);

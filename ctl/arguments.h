@@ -64,6 +64,7 @@ struct arguments {
     const char *members;       /* with commas between them; NULL: not given */
     const char *topic;         /* NULL: not given */
     bool is_since_join;
+    bool is_slack_format;
     const char *files[ARGUMENTS_FILES_MAX]; /* paths, as given */
     size_t file_count;
     bool has_operand_after_file; /* the second operand follows a -file */

@@ -171,6 +171,10 @@ const struct flag flags[FLAGS_COUNT] = {
                     .value = "DIR",
                     .summary = "also write the messages' files into this directory",
                     .option = OPTION_FILES},
+    [FLAG_FORMAT] = {.name = "format",
+                     .value = "json|slack",
+                     .summary = "what an outgoing hook posts",
+                     .option = OPTION_FORMAT},
 };
 
 const struct flag *flag_of_options(uint64_t options)

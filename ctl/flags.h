@@ -46,6 +46,7 @@
 #define OPTION_BEFORE (UINT64_C(1) << 37)
 #define OPTION_PAGE (UINT64_C(1) << 38)
 #define OPTION_FILES (UINT64_C(1) << 39)
+#define OPTION_FORMAT (UINT64_C(1) << 40)
 
 /* Indexes of the table. */
 enum flag_id {
@@ -99,11 +100,12 @@ enum flag_id {
     FLAG_BEFORE,
     FLAG_PAGE,
     FLAG_FILES,
+    FLAG_FORMAT,
     FLAGS_COUNT,
 };
 /* An abbreviation that fits a flag before one of these never means a later one, so that new flags
  * do not break scripts. */
-#define FLAGS_FIRST_LATE FLAG_INVITE, FLAG_FILE
+#define FLAGS_FIRST_LATE FLAG_INVITE, FLAG_FILE, FLAG_FORMAT
 
 struct flag {
     const char *name;    /* without dashes */

@@ -12,6 +12,8 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
+#include <wchar.h>
+#include <wctype.h>
 
 /* ---- tables ---- */
 
@@ -208,6 +210,42 @@ static void add_text_and_files(struct table *table, const Raftogram__V1__StoredM
     buf_finish(&cell);
 }
 
+#define HOOK_AUTHOR_PREFIX "hook:"
+
+/* True if the author begins with a bracket, with what may look like one, or with a blank. */
+static bool may_pass_for_label(struct bytes author)
+{
+    size_t size = author.size > 0 ? bytes_utf8_character(author) : 0;
+    if (size == 0) {
+        return false;
+    }
+    uint32_t point = text_code_point((struct bytes){author.data, size});
+    if (size == 1) {
+        return point == '[' || point == ' ';
+    }
+    /* The Hangul fillers are blank letters. */
+    bool is_blank =
+        wcwidth((wchar_t)point) <= 0 || point == 0x115f || point == 0x3164 || point == 0xffa0;
+    return !text_is_control(point) && (is_blank || !iswalnum(point));
+}
+
+/* Only a hook's cell begins with the label. Any author that could imitate it is quoted. */
+static void add_author(struct table *table, const Raftogram__V1__StoredMessage *message)
+{
+    const char *author = message->author_id;
+    size_t prefix = strlen(HOOK_AUTHOR_PREFIX);
+    struct buf cell = {0};
+    if (message->is_from_hook) {
+        buf_printf(&cell, "[webhook] %s",
+                   strncmp(author, HOOK_AUTHOR_PREFIX, prefix) == 0 ? author + prefix : author);
+    } else {
+        const char *quote = may_pass_for_label(bytes_of_text(author)) ? "\"" : "";
+        buf_printf(&cell, "%s%s%s", quote, author, quote);
+    }
+    table_add(table, buf_bytes(&cell));
+    buf_finish(&cell);
+}
+
 void message_add_cells(struct table *table, const Raftogram__V1__StoredMessage *message,
                        struct bytes text)
 {
@@ -220,7 +258,7 @@ void message_add_cells(struct table *table, const Raftogram__V1__StoredMessage *
         add_member_change(table, message);
         return;
     }
-    table_add_text(table, message->author_id);
+    add_author(table, message);
     add_text_and_files(table, message, text);
 }
 

@@ -46,6 +46,7 @@ extern const struct verb verb_history;
 extern const struct verb verb_tail;
 extern const struct verb verb_search;
 extern const struct verb verb_file;
+extern const struct verb verb_hook;
 extern const struct verb verb_get;
 extern const struct verb verb_put;
 extern const struct verb verb_del;
