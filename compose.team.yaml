@@ -32,6 +32,8 @@ services:
   node3: *node
   # These do not start, because Prometheus would need a token: see docs/metrics.md.
   prometheus: {profiles: [monitoring]}
+  alerts-hook: {profiles: [monitoring]}
+  alertmanager: {profiles: [monitoring]}
   grafana: {profiles: [monitoring]}
 
 volumes: {team: }

@@ -1,9 +1,10 @@
-# Three nodes on this machine with Prometheus and Grafana:
+# Three nodes on this machine with Prometheus, Alertmanager and Grafana:
 #
 #   podman compose up      (or docker compose up)
 #
 # Chat at http://127.0.0.1:8080/ (8081, 8082: the other nodes), Grafana at http://127.0.0.1:3000/.
 # Clients are told the published ports, so raftogramctl and gRPC clients on this machine find the leader.
+# The cluster's own alerts go to the channel "alerts".
 # There are no logins; compose.team.yaml adds accounts and TLS.
 x-node: &node
   build: {context: ., dockerfile: Containerfile}
@@ -11,6 +12,7 @@ x-node: &node
   read_only: true
   restart: on-failure
   stop_grace_period: 30s
+  networks: {default: {aliases: [nodes]}} # one name for all, so that an alert about a node arrives through another
   healthcheck: # the image's own, which images in OCI's format lose
     test: [CMD-SHELL, "raftogramctl status -timeout 4s >/dev/null || [ $$? -eq 3 ]"]
     interval: 10s
@@ -21,7 +23,7 @@ x-peers: &peers
     [{node_id: node1, raft_addr: "node1:7000", grpc_addr: "127.0.0.1:9000", http_addr: "127.0.0.1:8080"},
      {node_id: node2, raft_addr: "node2:7000", grpc_addr: "127.0.0.1:9001", http_addr: "127.0.0.1:8081"},
      {node_id: node3, raft_addr: "node3:7000", grpc_addr: "127.0.0.1:9002", http_addr: "127.0.0.1:8082"}]
-  RAFTOGRAM_HTTP__ALLOWED_HOSTS: "[node1, node2, node3]" # for Prometheus
+  RAFTOGRAM_HTTP__ALLOWED_HOSTS: "[node1, node2, node3, nodes]" # for Prometheus and Alertmanager
 
 services:
   node1:
@@ -45,6 +47,25 @@ services:
       - ./conf/container/prometheus.yml:/etc/prometheus/prometheus.yml:ro
       - ./conf/prometheus-alerts.yml:/etc/prometheus/alerts.yml:ro
     ports: ["127.0.0.1:9090:9090"]
+  alerts-hook: # runs to its end
+    build: {context: ., dockerfile: Containerfile}
+    image: raftogram
+    read_only: true
+    restart: on-failure
+    depends_on: [node1, node2, node3]
+    healthcheck: {disable: true}
+    environment: {RAFTOGRAM_ADDR: "node1:9000,node2:9000,node3:9000"}
+    entrypoint: [sh, /alerts-hook.sh, "http://nodes:8080", /var/lib/raftogram/alertmanager.yml]
+    volumes:
+      - ./conf/container/alerts-hook.sh:/alerts-hook.sh:ro
+      - hook:/var/lib/raftogram
+  alertmanager:
+    image: docker.io/prom/alertmanager
+    user: "10001" # the owner of the volume, which is mounted first by alerts-hook
+    command: [--config.file=/hook/alertmanager.yml, --storage.path=/hook/data, --cluster.listen-address=]
+    depends_on: {alerts-hook: {condition: service_completed_successfully}}
+    volumes: ["hook:/hook"]
+    ports: ["127.0.0.1:9093:9093"]
   grafana:
     image: docker.io/grafana/grafana
     environment: {GF_AUTH_ANONYMOUS_ENABLED: "true", GF_AUTH_ANONYMOUS_ORG_ROLE: Admin}
@@ -54,4 +75,4 @@ services:
       - ./conf/grafana-dashboard.json:/var/lib/grafana/dashboards/raftogram.json:ro
     ports: ["127.0.0.1:3000:3000"]
 
-volumes: {node1: , node2: , node3: }
+volumes: {node1: , node2: , node3: , hook: }

@@ -188,3 +188,30 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has stopped indexing for search"
           description: Its disk is nearly full, or the index has an error. The node's log says which.
+
+      - alert: RaftogramHooksFailing
+        expr: max by (job) (raftogram_hooks_failing) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.job }}: {{ $value }} outgoing webhooks cannot deliver"
+          description: The leader's log names them, and `raftogramctl hook list CHANNEL` shows the error. Messages wait.
+
+      - alert: RaftogramHookBehind
+        expr: >-
+          max by (job) (raftogram_hook_lag_messages) > 1000
+          unless deriv(max by (job) (raftogram_hook_lag_messages)[10m:1m]) < 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.job }}: a webhook is {{ $value | humanize }} messages behind, and not catching up"
+          description: It is paused, or its receiver is down or too slow. Retention may remove messages before they are sent.
+
+      - alert: RaftogramHookLostMessages
+        expr: >-
+          sum by (job) (increase(raftogram_hook_skipped_messages_total[1h])
+          + increase(raftogram_hook_trimmed_messages_total[1h])) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.job }}: an outgoing webhook has skipped messages"
+          description: Its receiver rejected them, or retention removed them first. See docs/webhooks.md.

@@ -93,6 +93,25 @@ test('alerts fire for a nearly used quota and a stuck index, but not for files t
     exp_samples: firing.map((labels) => ({ labels: `{${labels}}`, value: 1 })) }] });
 });
 
+test('alerts fire for hooks that fail, fall behind or skip messages, but not for one that catches up', has('promtool'), () => {
+  const firing = ['alertname="RaftogramHooksFailing",job="dead"', 'alertname="RaftogramHookBehind",job="slow"',
+    'alertname="RaftogramHookLostMessages",job="rejected"', 'alertname="RaftogramHookLostMessages",job="trimmed"'];
+  testAlerts({
+    'raftogram_hooks_failing{job="dead",instance="old-leader"}': '1x9 0x10',
+    'raftogram_hooks_failing{job="dead",instance="new-leader"}': '0x9 1x10',
+    'raftogram_hooks_failing{job="brief"}': '0x15 1x4',
+    'raftogram_hook_lag_messages{job="slow"}': '2000+100x20',
+    'raftogram_hook_lag_messages{job="recovering"}': '90000-2000x20',
+    'raftogram_hook_skipped_messages_total{job="rejected"}': '0x10 1x9',
+    'raftogram_hook_trimmed_messages_total{job="rejected"}': '0x20',
+    'raftogram_hook_skipped_messages_total{job="trimmed"}': '0x20',
+    'raftogram_hook_trimmed_messages_total{job="trimmed"}': '0x10 50x9',
+    'raftogram_hook_skipped_messages_total{job="long-ago"}': '3x20',
+    'raftogram_hook_trimmed_messages_total{job="long-ago"}': '7x20',
+  }, { promql_expr_test: [{ expr: 'sum by (alertname, job) (ALERTS{alertstate="firing"})', eval_time: '20m',
+    exp_samples: firing.map((labels) => ({ labels: `{${labels}}`, value: 1 })) }] });
+});
+
 test('Prometheus takes every query of the dashboard', has('promtool'), () => {
   const { panels } = JSON.parse(readFileSync(join(CONF, 'grafana-dashboard.json'), 'utf8'));
   const rules = panels.flatMap(({ targets = [] }) => targets).map(({ expr }, i) => ({ record: `query:${i}`,
