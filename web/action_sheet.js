@@ -2,6 +2,7 @@
 import { icon, make } from './dom.js';
 import { attributedWords } from './message_view.js';
 import { nameElement } from './names.js';
+import { authorOf } from './story.js';
 
 /** @typedef {{action?: string, reaction?: string}} Choice */
 
@@ -32,7 +33,7 @@ export function chooseAction({ element, thread }, view) {
   const mayReact = offered.delete('react');
   const mayDelete = offered.delete('delete');
   dialog.append(make('div', { class: 'sheet-body' },
-    make('p', { class: 'sheet-subject' }, nameElement(message.authorId), ' ', make('bdi', {}, attributedWords(view))),
+    make('p', { class: 'sheet-subject' }, nameElement(authorOf(message)), ' ', make('bdi', {}, attributedWords(view))),
     mayReact ? make('div', { class: 'sheet-reactions' }, ...QUICK_REACTIONS.map((reaction) => button({ reaction }, {}, reaction)),
       button({ action: 'react' }, { 'aria-label': 'React with another emoji' }, icon('react'))) : null,
     ...[...offered].map(([action, label]) => item(action, label)),

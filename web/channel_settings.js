@@ -1,10 +1,11 @@
-// The settings of the open channel: its name, what it keeps, and its end. Each part is offered to those
+// The settings of the open channel: its name, what it keeps, its webhooks, and its end. Each part is offered to those
 // whose roles allow it.
 import { confirmed } from './confirm.js';
 import { icon, make, setText } from './dom.js';
 import { acquit, isFilled } from './fields.js';
 import { byteCount, explain } from './format.js';
 import { countText, scanHistory } from './history_scan.js';
+import { hookSettings } from './hook_settings.js';
 
 const CALL_MS = 20000;
 
@@ -63,6 +64,8 @@ export class ChannelSettings {
       ...Object.values(this.#limits).map(({ element }) => element)),
     make('menu', {}, make('li', {}, make('button', { type: 'submit', class: 'button primary' }, 'Save'))));
 
+  #hooks = make('div');
+
   #before = field('settings-before', 'Sent before', 'empty: all messages', { type: 'datetime-local' });
   #purging = make('form', { class: 'settings-part' },
     make('h3', {}, 'Remove messages'), this.#before,
@@ -76,7 +79,7 @@ export class ChannelSettings {
   #dialog = make('dialog', { id: 'settings-dialog', 'aria-labelledby': 'settings-title' },
     make('header', { class: 'dialog-head' }, this.#title,
       make('button', { type: 'button', class: 'icon-button', 'aria-label': 'Close' }, icon('close'))),
-    this.#facts, this.#problem, this.#managing, this.#purging, this.#ending);
+    this.#facts, this.#problem, this.#managing, this.#hooks, this.#purging, this.#ending);
 
   // `onChanged` gets the channel, `onDeleted` its id. allows(right, channelId): what the user may do.
   constructor({ client, allows, nameOf, onChanged, onDeleted }) {
@@ -90,6 +93,7 @@ export class ChannelSettings {
     this.#on(this.#managing, () => this.#save());
     this.#on(this.#purging, () => this.#purge());
     this.#on(this.#ending, () => this.#delete());
+    this.#dialog.addEventListener('close', () => { if (!this.#dialog.open) this.#hooks.replaceChildren(); });
     this.#dialog.querySelector('.icon-button').addEventListener('click', () => this.#dialog.close());
   }
 
@@ -97,6 +101,7 @@ export class ChannelSettings {
   clear() {
     this.#opening += 1;
     this.#dialog.close();
+    this.#hooks.replaceChildren();
     this.#name.value = '';
     setText(this.#title, '');
     setText(this.#facts, '');
@@ -140,6 +145,7 @@ export class ChannelSettings {
       if (channels[0]?.channelId !== channelId) return; // deleted meanwhile: the page says so
       if (this.#opening !== opening) return;
       this.#show(channels[0]);
+      if (!this.#managing.hidden) this.#hooks.replaceChildren(hookSettings(this.#client, channelId));
     } catch (error) {
       if (this.#opening !== opening) return;
       this.#show({ channelId, name: '', lastSequence: '0', firstSequence: '1', storedBytes: '0' });

@@ -3,6 +3,7 @@ import { byId, make, setText } from './dom.js';
 import { excerptOf, quoteWords } from './message_view.js';
 import { nameText } from './names.js';
 import { page } from './page.js';
+import { authorOf } from './story.js';
 
 /** @typedef {import('./drafts.js').Edit} Edit */
 /** @typedef {[label: string, action: () => void]} Action */
@@ -23,7 +24,7 @@ function buttonOf([label, action]) {
  */
 function stateOf(sequence) {
   const quote = page.timeline.quoteOf(sequence);
-  return { excerpt: quoteWords(quote), authorId: quote.view?.message.authorId ?? '', isGone: quote.isGone || quote.view?.isDeleted };
+  return { excerpt: quoteWords(quote), authorId: authorOf(quote.view?.message ?? {}), isGone: quote.isGone || quote.view?.isDeleted };
 }
 
 export class ComposeStatus {

@@ -9,6 +9,7 @@ import { messageHash, threadHash } from './message_rows.js';
 import { attributedWords } from './message_view.js';
 import { nameText } from './names.js';
 import { onDemand } from './on_demand.js';
+import { authorOf } from './story.js';
 
 const COPIED_MS = 1500;
 const KEYS = { e: 'edit', r: 'reply', t: 'thread', u: 'unread', '+': 'react', c: 'copy', Delete: 'delete' };
@@ -134,9 +135,9 @@ export class MessageActions {
   #run(action, row, button) {
     const { sequence, transcript } = row;
     const { message } = viewOf(row);
-    const { authorId, text = '' } = message;
+    const { text = '' } = message;
     if (action === 'edit') this.#composer.edit({ sequence, text, hasFiles: message.files?.length > 0 });
-    else if (action === 'reply') this.#composer.reply({ sequence, authorId, text });
+    else if (action === 'reply') this.#composer.reply({ sequence, authorId: authorOf(message), text });
     else if (action === 'thread') window.location.hash = threadHash(transcript.channelId, this.#threadOf(row));
     else if (action === 'react') this.#pick(row, button ?? row.element);
     else if (action === 'delete') this.#delete(row);
@@ -187,7 +188,7 @@ export class MessageActions {
     const files = message.files?.length > 0 ? ', with its files' : '';
     row.element.focus({ preventScroll: true }); // the dialog returns the focus here
     const isConfirmed = await this.#asking(row, 'confirm-dialog', confirmed({
-      title: isOwn ? 'Delete your message?' : `Delete the message of ${nameText(message.authorId)}?`,
+      title: isOwn ? 'Delete your message?' : `Delete the message of ${nameText(authorOf(message))}?`,
       text: `It is deleted for everybody${files}. This cannot be undone.`,
       quote: attributedWords(viewOf(row)),
       action: 'Delete',

@@ -2,7 +2,7 @@
 import { forgetFiles } from './attachments.js';
 import { fillMessage, memberChangeElement, messageElement } from './message_view.js';
 import { references } from './references.js';
-import { isMemberChange } from './story.js';
+import { authorOf, isMemberChange } from './story.js';
 
 /**
  * @typedef {object} Row
@@ -62,7 +62,7 @@ export class MessageRows {
    * @returns {Row}
    */
   create(message, transcript, thread = 0) {
-    references.learnName(message.authorId);
+    if (!message.isFromHook) references.learnName(message.authorId);
     const element = isMemberChange(message) ? memberChangeElement(message) : messageElement(message);
     const row = { sequence: Number(message.sequence), message, element, transcript, thread };
     this.#byElement.set(element, row);
@@ -73,7 +73,7 @@ export class MessageRows {
   rowOf(element) { return this.#byElement.get(element?.closest('.message') ?? document.body); }
 
   /** @param {Row} row */
-  isByUser({ message }) { return this.#person.name !== '' && message.authorId === this.#person.name; }
+  isByUser({ message }) { return this.#person.name !== '' && authorOf(message) === this.#person.name; }
 
   /** @param {Row} row */
   fill(row) {

@@ -8,6 +8,7 @@ import { nameText } from './names.js';
 import { NoticeClaims } from './notice_claims.js';
 import { areNoticesOn } from './notice_settings.js';
 import { isAddressed } from './references.js';
+import { authorOf } from './story.js';
 
 const TEXT_MAX = 200; // characters
 const RECENT_MS = 5 * 60000; // in a channel that has just appeared, older messages are history
@@ -98,7 +99,7 @@ export class Notices {
     const { channelId, isDirect } = channel;
     const me = this.#person.name;
     const news = messages.filter((message) =>
-      message.authorId !== me && !this.#memory.isOwn(message) && Number(message.timestampUnixMs) >= (progress.notBeforeMs ?? 0));
+      authorOf(message) !== me && !this.#memory.isOwn(message) && Number(message.timestampUnixMs) >= (progress.notBeforeMs ?? 0));
     const mention = news.find(({ text = '' }) => isDirect || isAddressed(text, me));
     if (news.length === 0) return;
     const chosen = await this.#claims.inTurn(me, channelId, async ({ all, ordinary }) => {
@@ -110,9 +111,9 @@ export class Notices {
       return message;
     });
     if (!chosen) return;
-    if (!directory.account(chosen.authorId)) await directory.load(chosen.authorId);
+    if (!chosen.isFromHook && !directory.account(chosen.authorId)) await directory.load(chosen.authorId);
     if (this.#progress.get(channelId) !== progress) return; // logged out or removed meanwhile
-    const author = nameText(chosen.authorId);
+    const author = nameText(authorOf(chosen));
     let title = labelOf({ ...channel, name: channel.name || channelId });
     if (isDirect) title = `${author} writes to you${channel.memberIds.length > 2 ? ' and others' : ''}`;
     else if (chosen === mention) title = `${author} mentions you in ${title}`;

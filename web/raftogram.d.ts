@@ -34,6 +34,8 @@ export interface StoredMessage {
   isDeleted: boolean;
   /** Absent on a node of a release without files. */
   files?: StoredFile[];
+  /** Present only if an incoming webhook has posted it. No sender can set it. */
+  isFromHook?: boolean;
 }
 
 export interface StoredFile {
@@ -244,6 +246,31 @@ export interface ConversationMethods {
   SetTopic: [{ channelId: string; topic: string }, { channel: Channel }];
 }
 
+export interface Hook {
+  hookId: string;
+  name: string;
+  isIncoming: boolean;
+  /** Of an outgoing hook, only the origin. */
+  url: string;
+  format: 'JSON' | 'SLACK';
+  deliveredSequence: string;
+  lastError: string;
+  creatorId: string;
+  isPaused: boolean;
+}
+
+/** The methods of raftogram.v1.Hooks, as [params, result]. `path`, `url` and `secret` are returned only once. */
+export interface HookMethods {
+  CreateIncomingHook: [{ channelId: string; name: string }, { hookId: string; path: string; url: string }];
+  CreateOutgoingHook: [{ channelId: string; name: string; url: string; format?: Hook['format'] }, { hookId: string; secret: string }];
+  ListHooks: [{ channelId: string; afterHookId?: string; limit?: number }, { hooks: Hook[]; hasMore: boolean }];
+  DeleteHook: [{ hookId: string }, object];
+  PostToHook: [
+    { secret: string; content: string; idempotencyKey?: string; clusterId?: string },
+    { sequence: string; deduplicated: boolean },
+  ];
+}
+
 export interface User {
   userId: string;
   displayName: string;
@@ -342,6 +369,8 @@ export class Client {
     method: Method, params?: AccountMethods[Method][0], options?: CallOptions): Promise<AccountMethods[Method][1]>;
   call<Method extends keyof ConversationMethods>(
     method: Method, params?: ConversationMethods[Method][0], options?: CallOptions): Promise<ConversationMethods[Method][1]>;
+  call<Method extends keyof HookMethods>(
+    method: Method, params: HookMethods[Method][0], options?: CallOptions): Promise<HookMethods[Method][1]>;
   call<Method extends keyof PagedMethods>(
     method: Method, params: PagedMethods[Method][0], options?: CallOptions): Promise<PagedMethods[Method][1]>;
   call<Result = Record<string, any>>(method: string, params?: object, options?: CallOptions): Promise<Result>;

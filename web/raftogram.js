@@ -114,7 +114,7 @@ const now = () => performance.now();
 
 const READS = new Set([
   'ReadHistory', 'ReadRelated', 'ListChannels', 'ListUnread', 'GetPresence', 'Status', 'Read',
-  'WhoAmI', 'GetUsers', 'ListUsers', 'ListTokens', 'ListChannelMembers', 'ReadReplies', 'SearchMessages',
+  'WhoAmI', 'GetUsers', 'ListUsers', 'ListTokens', 'ListChannelMembers', 'ReadReplies', 'SearchMessages', 'ListHooks',
 ]);
 const IDEMPOTENT = new Set([
   'MarkRead', 'UpdateChannel', 'PurgeChannel', 'Login', 'Logout', 'SetProfile', 'SetRoles', 'SetDisabled',
@@ -127,6 +127,7 @@ function isRepeatable(method, params) {
   if (READS.has(method) || IDEMPOTENT.has(method)) return true;
   if (method === 'SendMessage') return Boolean(params?.clientMessageId);
   if (method === 'SendMessages') return Boolean(params?.messages?.every((message) => message.clientMessageId));
+  if (method === 'PostToHook') return Boolean(params?.idempotencyKey);
   if (method === 'CreateChannel') return Boolean(params?.channelId);
   return false;
 }

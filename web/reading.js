@@ -2,7 +2,7 @@
 // messages that went by unseen, and behind a message that the user has marked as unread.
 // The cluster's mark only grows, so "Mark as unread" is a second mark that this browser keeps.
 import { page } from './page.js';
-import { isPlain } from './story.js';
+import { authorOf, isPlain } from './story.js';
 
 /** @typedef {import('./message_rows.js').Row} Row */
 /**
@@ -161,7 +161,7 @@ export class Reading {
    * @param {Row['transcript']} transcript
    */
   #counts(message, transcript) {
-    const isByUser = page.person.name !== '' && message.authorId === page.person.name;
+    const isByUser = page.person.name !== '' && authorOf(message) === page.person.name;
     return isPlain(message) && !isByUser && !transcript.isDeleted(message);
   }
 }

@@ -1,6 +1,7 @@
 // Finds out who wrote the current text of edited hits. A hit does not say it, and a moderator's edit must not read as
 // the author's words.
 import { History } from './history.js';
+import { authorOf } from './story.js';
 
 /** @typedef {import('./raftogram.js').SearchHit & {editorId: string}} Hit `editorId` is empty if it was the author */
 
@@ -27,6 +28,6 @@ export async function withEditors(client, hits) {
   }
   return hits.map((hit) => {
     const writer = writers.get(`${hit.message.sequence} ${hit.channelId}`) ?? '';
-    return { ...hit, editorId: writer === hit.message.authorId ? '' : writer };
+    return { ...hit, editorId: writer === authorOf(hit.message) ? '' : writer };
   });
 }

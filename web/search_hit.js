@@ -6,6 +6,7 @@ import { moderatorNote } from './message_view.js';
 import { nameElement } from './names.js';
 import { page } from './page.js';
 import { matchesIn } from './search_marks.js';
+import { authorOf } from './story.js';
 
 /** @typedef {import('./search_marks.js').Phrase} Phrase */
 
@@ -56,7 +57,7 @@ export function hitElement({ channelId, message, text, editorId }, phrases) {
   return make('li', {}, make('a', { class: 'hit', href: `#${encodeURIComponent(channelId)}/${message.sequence}` },
     make('span', { class: 'hit-place' }, make('span', { class: 'hit-channel' }, sign, make('bdi', {}, channels.nameOf(channelId))), ' ',
       make('time', { datetime: date.toISOString(), title: fullTime(date) }, dayAndTime.format(date))), ' ',
-    nameElement(message.authorId, { className: 'hit-author' }), ' ',
+    nameElement(authorOf(message), { className: 'hit-author' }), ' ',
     editorId ? make('span', { class: 'edited' }, 'edited', ...moderatorNote(editorId)) : null,
     line ? make('span', { class: 'hit-text', dir: 'auto' }, ...markedNodes(line, phrases)) : null, ...files));
 }

@@ -11,7 +11,7 @@ import { MessageRows, threadInAddress } from './message_rows.js';
 import { arrange, wordsOf } from './message_view.js';
 import { nameText } from './names.js';
 import { Reading } from './reading.js';
-import { hasRow, isPlain } from './story.js';
+import { authorOf, hasRow, isPlain } from './story.js';
 import { TimelineBar } from './timeline_bar.js';
 import { Transcript } from './transcript.js';
 
@@ -425,7 +425,7 @@ export class Timeline extends EventTarget {
     const wasAtEnd = this.#isReady && this.#reachesEnd;
     this.#latest = Math.max(this.#latest, Number(messages.at(-1).sequence));
     const written = messages.filter(isPlain);
-    for (const authorId of new Set(written.map((message) => message.authorId))) this.#people.spoke(authorId);
+    for (const authorId of new Set(written.filter(({ isFromHook }) => !isFromHook).map((message) => message.authorId))) this.#people.spoke(authorId);
     this.#transcript.take(messages);
     if (written.length > 0) this.#reading.mayMiss();
     if (wasAtEnd && (this.#isAtBottom || this.#items.length + written.length <= WINDOW_MAX)) {
@@ -438,7 +438,7 @@ export class Timeline extends EventTarget {
 
   #announce(messages) {
     for (const message of messages.slice(-ANNOUNCED_MAX)) {
-      const line = make('p', {}, make('bdi', {}, nameText(message.authorId)), ': ', make('bdi', {}, wordsOf(message, Infinity)));
+      const line = make('p', {}, make('bdi', {}, nameText(authorOf(message))), ': ', make('bdi', {}, wordsOf(message, Infinity)));
       this.#announcer.append(line);
       setTimeout(() => line.remove(), ANNOUNCED_MS); // a screen reader has it by then
     }

@@ -3,6 +3,7 @@ import { byId, make } from './dom.js';
 import { fullTime } from './format.js';
 import { textNodes } from './message_view.js';
 import { nameElement } from './names.js';
+import { authorOf } from './story.js';
 
 export class VersionsDialog {
   #timeline;
@@ -37,9 +38,9 @@ export class VersionsDialog {
     const newest = view?.versions.at(-1)?.sequence ?? '';
     if (!view || newest === this.#newest) return;
     this.#newest = newest;
-    this.#list.replaceChildren(...view.versions.map(({ authorId, timestampUnixMs, text }) => make('li', {},
+    this.#list.replaceChildren(...view.versions.map(({ authorId, isFromHook, timestampUnixMs, text }) => make('li', {},
       make('time', {}, fullTime(new Date(Number(timestampUnixMs)))),
-      authorId === view.message.authorId ? null : make('span', { class: 'edited' }, ' · edited by ', nameElement(authorId), ', a moderator'),
+      authorOf({ authorId, isFromHook }) === authorOf(view.message) ? null : make('span', { class: 'edited' }, ' · edited by ', nameElement(authorId), ', a moderator'),
       make('div', { class: 'text', dir: 'auto' }, ...textNodes(text ?? '', '')))));
   }
 }
