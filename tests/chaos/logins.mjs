@@ -17,7 +17,8 @@ export function loginSection(dir) {
   users_file: ${path}
   roles:
     admin:
-      channels: {"*": [read, send, create, send_as], short: [read, send, create, send_as, moderate], files: [read, send, create, send_as, manage]}
+      channels: {"*": [read, send, create, send_as], short: [read, send, create, send_as, moderate], files: [read, send, create, send_as, manage],
+                 hooked: [read, send, create, send_as, manage]}
       kv: {"*": [read, write]}
       cluster: [status, operate]
     member: {channels: {"*": [read, send]}, conversations: [create]}

@@ -8,6 +8,7 @@ import { seen } from './clients.mjs';
 import { delay, until } from './cluster.mjs';
 import { possible } from './faults.mjs';
 import { checkFiles, checkQuota } from './files.mjs';
+import { checkHooks } from './hooks.mjs';
 import { checkPrivateChannels } from './private.mjs';
 
 const CALM_MS = 60000;
@@ -232,6 +233,7 @@ export async function verify({ cluster, world, stats, report }) {
     'replies, edits, deletions and reactions': () => checkSocial(world, stats),
     'private channels': () => checkPrivateChannels(world, CALM_MS),
     'files': () => checkFiles(world, CALM_MS),
+    'hooks': () => checkHooks(world, CALM_MS),
     'list of channels': () => checkMade(world),
     'keys': () => readKeys(world),
     'replicas': () => compareReplicas(world),

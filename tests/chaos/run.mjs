@@ -4,10 +4,12 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { HookReceiver } from '../integration/lib/hook_receiver.mjs';
 import { canMount } from '../integration/lib/needs.mjs';
 import { World } from './clients.mjs';
 import { ChaosCluster, delay } from './cluster.mjs';
 import { FILES_SECTION } from './files.mjs';
+import { hooksSection, startHooks } from './hooks.mjs';
 import { loginOf, loginSection } from './logins.mjs';
 import { Random } from './random.mjs';
 import { plan, strike, verify, verifyEnd } from './round.mjs';
@@ -104,7 +106,8 @@ async function runCluster(drawn, random) {
   const dir = join(out, `cluster-${index}`);
   mkdirSync(dir, { recursive: true });
   log(`cluster ${index}: ${size} nodes, ${drawn.disk}, ${extra || 'default raft'}, payloads to ${drawn.payloadBytes}${drawn.hasLogins ? ', logins' : ''}`);
-  const sections = `${extra}\n${FILES_SECTION}`;
+  const receiver = await HookReceiver.start();
+  const sections = `${extra}\n${FILES_SECTION}\n${hooksSection(receiver)}`;
   const settings = drawn.hasLogins ? { extra: `${sections}\n${loginSection(dir)}`, metadata: loginOf('ops') } : { extra: sections };
   const cluster = await ChaosCluster.create({ size, ...settings, dir, hasChanges: drawn.hasChanges, isTmpfs: drawn.disk === 'tmpfs', report, log, isDiskLying: options['lying-disk'] });
   current = cluster;
@@ -120,6 +123,7 @@ async function runCluster(drawn, random) {
     }
     await cluster.heal(60000);
     await world.start({ channels: drawn.channels });
+    await startHooks(world, receiver, 60000);
     for (let round = 0; round < drawn.rounds && violations.length === 0 && Date.now() < deadline && !isInterrupted; round += 1) {
       const own = random.stream(`round ${round}`);
       const seconds = own.between(3, 10);
@@ -141,6 +145,7 @@ async function runCluster(drawn, random) {
   } else {
     (await cluster.end()).forEach((text) => report('exit code', text));
   }
+  receiver.close();
   stats.clusters += 1;
   cluster.countSigns(SIGNS, stats.signs);
   stats.exits += cluster.nodes.reduce((sum, node) => sum + node.exits, 0);
