@@ -14,7 +14,7 @@
 
 #define REPORT_INTERVAL_NS NS_PER_S
 #define TAKEOVER_POLL_NS (10 * NS_PER_MS)     /* while a new leader applies older entries */
-#define LAST_REPORT_WAIT_NS (100 * NS_PER_MS) /* by which a shutdown may be delayed */
+#define LAST_REPORT_WAIT_NS (500 * NS_PER_MS) /* by which a shutdown may be delayed */
 #define NICENESS 10
 
 enum report_state { REPORT_NONE, REPORT_PENDING, REPORT_FAILED };
@@ -145,6 +145,28 @@ static void deliver_and_wait(struct hook_sender *sender)
     couriers_wait(sender->couriers, due_ns > now_ns ? due_ns - now_ns : 0);
 }
 
+static void drain_bell(struct hook_sender *sender)
+{
+    struct list none;
+    list_init(&none);
+    (void)mailbox_drain(&sender->bell, &none);
+}
+
+/* Starts no more requests, and reports without regard to the interval. */
+static void report_last(struct hook_sender *sender)
+{
+    uint64_t now_ns = clock_monotonic_ns(clock_system());
+    uint64_t until_ns = now_ns + LAST_REPORT_WAIT_NS / 2;
+    while (atomic_load(&sender->report_state) == REPORT_PENDING && now_ns < until_ns) {
+        couriers_wait(sender->couriers, until_ns - now_ns);
+        drain_bell(sender);
+        now_ns = clock_monotonic_ns(clock_system());
+    }
+    couriers_wait(sender->couriers, 0);
+    sender->report_ns = 0;
+    (void)report_if_due(sender, now_ns);
+}
+
 /* Clients come first. A batch thread does not preempt the one that wakes it. */
 static void lower_priority(void)
 {
@@ -156,11 +178,9 @@ static void lower_priority(void)
 static void *run(void *context)
 {
     struct hook_sender *sender = context;
-    struct list none;
-    list_init(&none);
     lower_priority();
     for (;;) {
-        (void)mailbox_drain(&sender->bell, &none);
+        drain_bell(sender);
         if (atomic_load(&sender->is_closing)) {
             break;
         }
@@ -174,8 +194,7 @@ static void *run(void *context)
         }
     }
     if (sender->couriers != NULL) {
-        couriers_wait(sender->couriers, 0);
-        (void)report_if_due(sender, UINT64_MAX - REPORT_INTERVAL_NS);
+        report_last(sender);
     }
     pthread_mutex_lock(&sender->lock);
     sender->is_closed = true;
