@@ -5,7 +5,7 @@
 #include "base/unconst.h"
 #include "chat/file.h"
 #include "dispatch/hook_calls.h"
-#include "dispatch/hook_targets.h"
+#include "dispatch/hook_sender.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -168,7 +168,10 @@ static void outgoing_start(struct work *work)
     if (!reach_for_creation(work, request->channel_id, HOOK_JSON, &channel)) {
         return;
     }
-    if (!hook_targets_allow(work->dispatch, request->url, origin, &work->call->status)) {
+    struct hook_targets *targets = hook_sender_hold_targets(work->dispatch->hook_sender);
+    bool is_allowed = hook_targets_allow(targets, request->url, origin, &work->call->status);
+    hook_targets_release(targets);
+    if (!is_allowed) {
         dispatch_finish_work(work, NULL);
         return;
     }

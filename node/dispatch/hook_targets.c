@@ -3,11 +3,10 @@
 
 #include "auth/pem_file.h"
 #include "base/errors.h"
-#include "dispatch/dispatch_internal.h"
-#include "dispatch/hook_sender.h"
 #include "fetch/fetch.h"
 
 #include <assert.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -77,7 +76,7 @@ struct bytes hook_targets_ca(const struct hook_targets *targets)
     return buf_bytes(&targets->ca);
 }
 
-bool hook_targets_allow(struct dispatch *dispatch, const char *url,
+bool hook_targets_allow(const struct hook_targets *targets, const char *url,
                         char origin[HOOK_ORIGIN_BYTES_MAX], struct dispatch_status *status)
 {
     struct fetch_origin found;
@@ -86,9 +85,7 @@ bool hook_targets_allow(struct dispatch *dispatch, const char *url,
         dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD", "url %s", problem);
         return false;
     }
-    struct hook_targets *targets = hook_sender_hold_targets(dispatch->hook_sender);
     bool is_allowed = hook_targets_have(targets, &found.address);
-    hook_targets_release(targets);
     snprintf(origin, HOOK_ORIGIN_BYTES_MAX, "%s", found.text);
     if (!is_allowed) {
         dispatch_status_set(status, DISPATCH_PERMISSION_DENIED, "HOST_NOT_ALLOWED",

@@ -21,9 +21,9 @@ bool hook_targets_have(const struct hook_targets *targets, const struct address 
 
 struct bytes hook_targets_ca(const struct hook_targets *targets);
 
-/* Checks a URL against the current targets, and writes its origin. False: `status` is INVALID_FIELD
- * or HOST_NOT_ALLOWED, and names no more of the URL than that. */
-bool hook_targets_allow(struct dispatch *dispatch, const char *url,
+/* Checks a URL against the targets, which may be NULL, and writes its origin. False: `status` is
+ * INVALID_FIELD or HOST_NOT_ALLOWED, and names no more of the URL than that. */
+bool hook_targets_allow(const struct hook_targets *targets, const char *url,
                         char origin[HOOK_ORIGIN_BYTES_MAX], struct dispatch_status *status);
 
 #endif

@@ -304,7 +304,7 @@ static void test_a_host_without_a_port_stands_for_80_and_443(void **state)
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         char origin[HOOK_ORIGIN_BYTES_MAX];
         struct dispatch_status status = {0};
-        bool is_allowed = hook_targets_allow(testing.dispatch, cases[i][0], origin, &status);
+        bool is_allowed = hook_targets_allow(targets, cases[i][0], origin, &status);
         assert_string_equal(is_allowed ? origin : status.reason, cases[i][1]);
     }
 }
