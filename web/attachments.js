@@ -1,6 +1,5 @@
 // The files of a message. Each has its final size from the start, so the timeline does not move when an image loads.
 import { icon, make, setText } from './dom.js';
-import { cancelSaves, saveButton } from './file_saves.js';
 import { fileNameElement, plainName } from './file_words.js';
 import { byteCount } from './format.js';
 import { ImageCache, isImage, isPreviewed, NotShowable } from './image_cache.js';
@@ -14,6 +13,9 @@ const images = new ImageCache((fileId, signal) => page.client.download(fileId, {
 const withViewer = onDemand(() => import('./image_viewer.js'), { sheet: './image_viewer.css' });
 /** @type {typeof import('./image_viewer.js') | null} once it has been used */
 let viewer = null;
+const withSaves = onDemand(() => import('./file_saves.js'));
+/** @type {typeof import('./file_saves.js') | null} once it has been used */
+let saves = null;
 
 const inView = new IntersectionObserver((changes) => {
   for (const { target, isIntersecting } of changes) {
@@ -98,6 +100,22 @@ class ImageBox extends HTMLElement {
 }
 customElements.define('image-box', ImageBox);
 
+/**
+ * Makes a button start the download, or cancel it. `facts` shows the size, the progress or the error.
+ * @param {HTMLElement} button
+ * @param {HTMLElement} facts has the class file-facts
+ * @param {StoredFile} file
+ */
+export function saveButton(button, facts, file) {
+  facts.dataset.fileId = file.fileId;
+  setText(facts, byteCount(Number(file.size)));
+  button.addEventListener('click', () => withSaves((module) => {
+    saves = module;
+    saves.toggleSave(file);
+  }));
+  return button;
+}
+
 /** @param {StoredFile} file */
 function fileCard(file) {
   const facts = make('span', { class: 'file-facts' });
@@ -124,7 +142,7 @@ export function retryImages() {
 /** @param {(fileId: string) => boolean} isMeant */
 function forget(isMeant) {
   viewer?.closeViewer(isMeant);
-  cancelSaves(isMeant);
+  saves?.cancelSaves(isMeant);
   images.drop(isMeant);
 }
 

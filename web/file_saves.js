@@ -50,19 +50,12 @@ async function save(file) {
 }
 
 /**
- * Makes a button start the download, or cancel it. `facts` shows the size, the progress or the error.
- * @param {HTMLElement} button
- * @param {HTMLElement} facts has the class file-facts
+ * Starts the download, or cancels it.
  * @param {StoredFile} file
  */
-export function saveButton(button, facts, file) {
-  facts.dataset.fileId = file.fileId;
-  setText(facts, byteCount(Number(file.size)));
-  button.addEventListener('click', () => {
-    if (running.has(file.fileId)) running.get(file.fileId)?.abort();
-    else save(file);
-  });
-  return button;
+export function toggleSave(file) {
+  if (running.has(file.fileId)) running.get(file.fileId)?.abort();
+  else save(file);
 }
 
 /** @param {(fileId: string) => boolean} isMeant */

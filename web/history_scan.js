@@ -1,7 +1,7 @@
 // Finds the messages in a range of a channel. A sequence is also taken by each reaction, edit, deletion and change
 // of members, so the difference of two sequences is not a number of messages.
 import { plural } from './format.js';
-import { isPlain } from './story.js';
+import { authorOf, isPlain } from './story.js';
 
 /** @typedef {import('./raftogram.js').StoredMessage} Message */
 /**
@@ -38,8 +38,8 @@ export async function scanHistory(client, channelId, after, last) {
       if (message.kind === 'EDIT' && !edits.has(message.targetSequence)) edits.set(message.targetSequence, message);
       if (message.kind === 'EDIT' || message.kind === 'DELETE') changed.add(Number(message.targetSequence));
       if (!isPlain(message) || message.isDeleted || Number(message.sequence) <= after) continue;
-      const { text, authorId } = edits.get(message.sequence) ?? message;
-      messages.push({ ...message, text, editorId: authorId === message.authorId ? '' : authorId });
+      const newest = edits.get(message.sequence) ?? message;
+      messages.push({ ...message, text: newest.text, editorId: authorOf(newest) === authorOf(message) ? '' : newest.authorId });
     }
   }
   return { messages, changed, isWhole: end <= after };

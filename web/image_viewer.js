@@ -1,6 +1,6 @@
 // The images of one message, large, in a dialog.
+import { saveButton } from './attachments.js';
 import { icon, make, setText } from './dom.js';
-import { saveButton } from './file_saves.js';
 import { explainFileError, fileNameElement, plainName } from './file_words.js';
 import { NotShowable } from './image_cache.js';
 
