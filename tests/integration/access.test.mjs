@@ -85,6 +85,14 @@ const TABLE = {
     ListTokens: { right: 'users', request: { userId: 'robot' }, on: unary },
     RevokeToken: { right: null, request: { tokenId: '0'.repeat(24) }, on: unary },
   },
+  // Creating a hook takes a second right, which nobody here has. hooks_incoming.test.mjs has the pairs.
+  'raftogram.v1.Hooks': {
+    CreateIncomingHook: { right: 'manage', andRight: 'send', request: { channelId: 'a', name: 'x' }, on: unary },
+    CreateOutgoingHook: { right: 'manage', andRight: 'read', request: { channelId: 'a', name: 'x', url: 'http://127.0.0.1/' }, on: unary },
+    ListHooks: { right: 'manage', request: { channelId: 'a' }, on: unary },
+    DeleteHook: { right: null, request: { hookId: '0'.repeat(32) }, on: unary },
+    PostToHook: { right: null, request: { secret: 'unknown', content: 'x' }, on: unary },
+  },
   'phalanx.KV': {
     Propose: { right: 'kv_write', request: { data: bytes('{"op":"SET","key":"k1","value":"v"}') }, on: unary },
     Read: { right: 'kv_read', request: { key: 'k1' }, on: unary },
@@ -202,8 +210,8 @@ describe('access', () => {
     }
   });
 
-  function expected({ right, orRight }, held) {
-    if (right === null || right === held || orRight === held) return 'allowed';
+  function expected({ right, orRight, andRight }, held) {
+    if (right === null || (right === held && !andRight) || orRight === held) return 'allowed';
     return onChannel.includes(right) && right !== 'create' && !onChannel.includes(held) ? 'hidden' : 'forbidden';
   }
 

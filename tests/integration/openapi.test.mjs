@@ -33,7 +33,7 @@ describe('the OpenAPI document', () => {
 
   test('has each unary method of the services for clients, with its comment', () => {
     const registry = createFileRegistry(fromBinary(FileDescriptorSetSchema, readFileSync(join(BUILD, 'proto/gen/descriptors.bin'))));
-    const methods = ['raftogram.v1.Messenger', 'raftogram.v1.Cluster', 'raftogram.v1.Accounts', 'phalanx.KV']
+    const methods = ['raftogram.v1.Messenger', 'raftogram.v1.Cluster', 'raftogram.v1.Accounts', 'raftogram.v1.Hooks', 'phalanx.KV']
       .flatMap((name) => registry.getService(name).methods).filter(({ methodKind }) => methodKind === 'unary');
     const paths = Object.keys(document.paths).filter((path) => /^\/(raftogram|phalanx)\./.test(path));
     assert.deepEqual(paths.sort(), methods.map((method) => `/${method.parent.typeName}/${method.name}`).sort());
@@ -46,7 +46,7 @@ describe('the OpenAPI document', () => {
   test('says which operations need no credential, and describes every tag', () => {
     const operations = Object.values(document.paths).flatMap(Object.values);
     assert.deepEqual(operations.filter(({ security }) => security?.length === 0).map(({ operationId }) => operationId).sort(),
-      ['Health', 'Live', 'Login', 'Ready', 'Register']);
+      ['Health', 'Live', 'Login', 'PostToHook', 'PostToHookPath', 'Ready', 'Register']);
     assert.deepEqual(document.security.flatMap(Object.keys).map((name) => document.components.securitySchemes[name].scheme), ['bearer', 'basic']);
     assert.deepEqual(new Set(operations.flatMap(({ tags }) => tags)), new Set(document.tags.map(({ name }) => name)));
   });

@@ -67,6 +67,9 @@ const ON_CHANNEL = {
   ListChannelMembers: [[on(), OK, OK, OK]],
   SetChannelOwner: [[on({ userId: 'bob' }), FORBIDDEN, OK, OK]],
   SetTopic: [[on({ topic: 'New' }), OK, FORBIDDEN, OK]],
+  CreateIncomingHook: [[on({ name: 'x' }), FORBIDDEN, FORBIDDEN, OK]],
+  CreateOutgoingHook: [[on({ name: 'x', url: 'http://127.0.0.1/' }), FORBIDDEN, FORBIDDEN, 'PERMISSION_DENIED HOST_NOT_ALLOWED']],
+  ListHooks: [[on(), FORBIDDEN, FORBIDDEN, OK]],
 };
 
 // After one of these, the channel is of no use for another call.
@@ -80,9 +83,9 @@ const LISTS = {
   WatchChannels: [{}, { prefix: 'pv' }, { readerId: 'ann' }],
 };
 
-// These have tests of their own: CreateChannel below, DownloadFile in files.test.mjs, the others in
-// private_channels.test.mjs.
-const ELSEWHERE = ['CreateChannel', 'DownloadFile', 'CreatePrivateChannel', 'OpenDirect'];
+// These have tests of their own: CreateChannel below, DownloadFile in files.test.mjs, DeleteHook and PostToHook
+// in hooks_incoming.test.mjs, the others in private_channels.test.mjs.
+const ELSEWHERE = ['CreateChannel', 'DownloadFile', 'DeleteHook', 'PostToHook', 'CreatePrivateChannel', 'OpenDirect'];
 
 // Neither their requests nor their responses name a channel. Backup holds everything, as the manual says.
 const UNRELATED = `Status TransferLeadership Compact ListKeys Backup Verify AddMember RemoveMember ReplaceMember UpdateMember
@@ -91,9 +94,9 @@ const UNRELATED = `Status TransferLeadership Compact ListKeys Backup Verify AddM
 
 // `page`: must not mention the channel. `protocol`: serves the methods above.
 const ROUTES = {
-  '/debug/status': 'page', '/health': 'page', '/livez': 'page', '/login/callback': 'page', '/login/oidc': 'page',
-  '/metrics': 'page', '/openapi.json': 'page', '/readyz': 'page', '/status': 'page', '/v1/events': 'protocol',
-  '/v1/files': 'protocol', '/ws': 'protocol',
+  '/debug/status': 'page', '/health': 'page', '/hooks/': 'protocol', '/livez': 'page', '/login/callback': 'page',
+  '/login/oidc': 'page', '/metrics': 'page', '/openapi.json': 'page', '/readyz': 'page', '/status': 'page',
+  '/v1/events': 'protocol', '/v1/files': 'protocol', '/ws': 'protocol',
 };
 
 const registry = createFileRegistry(fromBinary(FileDescriptorSetSchema, readFileSync(join(BUILD, 'proto/gen/descriptors.bin'))));
@@ -138,7 +141,7 @@ async function overEvents(node, headers, { channelId, afterSequence = 0 }) {
 
 async function overGet(node, headers, method, request) {
   const query = new URLSearchParams({ encoding: 'json', message: JSON.stringify(request) });
-  const { status, json } = await exchange(node, `/raftogram.v1.Messenger/${method}?${query}`, { headers });
+  const { status, json } = await exchange(node, `/${METHODS.get(method).parent.typeName}/${method}?${query}`, { headers });
   if (status !== 200) throw Refusal.ofConnect(json);
   return json;
 }
@@ -229,7 +232,7 @@ describe('a private channel', () => {
     assert.deepEqual([...Object.keys({ ...ON_CHANNEL, ...LISTS }), ...ELSEWHERE, ...UNRELATED].sort(), [...METHODS.keys()].sort());
     const namesChannel = ({ fields }) => fields.some(({ name, message }) => /channel_id/.test(name) || (message && namesChannel(message)));
     assert.deepEqual(UNRELATED.filter((name) => namesChannel(METHODS.get(name).input) || namesChannel(METHODS.get(name).output)), []);
-    const source = ['routes.c', 'events/events.h', 'files.h'].map((file) => readFileSync(join(ROOT, 'frontends/http', file), 'utf8')).join('');
+    const source = ['routes.c', 'events/events.h', 'files.h', 'hooks/hooks.h'].map((file) => readFileSync(join(ROOT, 'frontends/http', file), 'utf8')).join('');
     assert.deepEqual([...source.matchAll(/"(\/[^"]*)"/g)].map(([, path]) => path).sort(), Object.keys(ROUTES));
   });
 

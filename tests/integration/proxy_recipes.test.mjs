@@ -98,6 +98,17 @@ function recipeTests(recipe) {
     assert.equal(await auditedAddress('claimed'), '127.0.0.2');
   });
 
+  test("a hook's URL takes a post of 1 MiB, and stays out of the access log", async () => {
+    await call('CreateChannel', { channelId: 'hooked' });
+    const { url, path } = await json(await send('raftogram.v1.Hooks/CreateIncomingHook',
+      { body: '{"channelId": "hooked", "name": "ci"}', headers: { 'content-type': 'application/json' } }));
+    assert.equal(url, site.url.href + path.slice(1));
+    assert.equal(await textOf(await send(path.slice(1), { body: 'x'.repeat(1 << 20), headers: { authorization: '' } })), 'ok');
+    await textOf(await send('livez?later'));
+    await until('a later request in the log', () => site.accessLog().includes('livez?later'));
+    assert.ok(!site.accessLog().includes(path));
+  });
+
   test('events and Connect Subscribe deliver a message at once, and end when the client leaves', async () => {
     await call('CreateChannel', { channelId: 'live' });
     const subscribe = Buffer.from(JSON.stringify({ channelId: 'live' }));

@@ -13,7 +13,7 @@ master_process off;
 pid nginx.pid;
 events { worker_connections 2048; }
 http {
-  access_log off;
+  access_log access.log;
   ${['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${name};`).join(' ')}
   include site.conf;
 }
@@ -25,7 +25,10 @@ const ARGUMENTS = {
     writeFileSync(join(dir, 'nginx.conf'), NGINX_MAIN);
     return ['-p', dir, '-c', 'nginx.conf'];
   },
-  haproxy: (dir, site) => ['-db', '-n', '1024', '-f', site],
+  haproxy: (dir, site) => {
+    writeFileSync(join(dir, 'log.cfg'), 'global\n  log stderr format raw local0\n');
+    return ['-db', '-n', '1024', '-f', join(dir, 'log.cfg'), '-f', site];
+  },
 };
 
 export const RECIPES = ['nginx.conf', 'nginx-path.conf', 'haproxy.cfg', 'haproxy-path.cfg'].map((file) => {
@@ -95,5 +98,6 @@ export async function startBehind(recipe, dir, { extra = '', metadata } = {}) {
     await proxy.stop();
     await cluster.destroy();
   };
-  return { cluster, url, grpc: `127.0.0.1:${grpcPort}`, authority, stop };
+  const accessLog = () => (recipe.name === 'nginx' ? readFileSync(join(dir, 'access.log'), 'utf8') : proxy.stderr);
+  return { cluster, url, accessLog, grpc: `127.0.0.1:${grpcPort}`, authority, stop };
 }

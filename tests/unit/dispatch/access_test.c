@@ -97,6 +97,12 @@ static const struct method_case {
     {DISPATCH_SEARCH_MESSAGES, "", AUTH_READ},
     {DISPATCH_UPLOAD_FILE, "", AUTH_SEND},
     {DISPATCH_DOWNLOAD_FILE, "", AUTH_READ},
+    /* These need two rights, or a hook: tests/integration/hooks_incoming.test.mjs. */
+    {DISPATCH_CREATE_INCOMING_HOOK, "", AUTH_MANAGE},
+    {DISPATCH_CREATE_OUTGOING_HOOK, "", AUTH_MANAGE},
+    {DISPATCH_LIST_HOOKS, "{\"channelId\":\"a\"}", AUTH_MANAGE},
+    {DISPATCH_DELETE_HOOK, "", AUTH_MANAGE},
+    {DISPATCH_POST_TO_HOOK, "", 0},
 };
 
 /* ---- the fixture: roles by name, and callers who have one ---- */
@@ -221,6 +227,8 @@ static void test_nobody_may_call_without_a_credential(void **state)
         submit(&testing, &answered, (enum dispatch_method_id)i, "{}");
         if (i == DISPATCH_REGISTER || i == DISPATCH_LOGIN) {
             assert_refused(&answered, DISPATCH_FAILED_PRECONDITION, "ACCOUNTS_DISABLED");
+        } else if (i == DISPATCH_POST_TO_HOOK) {
+            assert_allowed(&testing, &answered); /* its secret is the credential */
         } else {
             assert_refused(&answered, DISPATCH_UNAUTHENTICATED, "TOKEN_MISSING");
         }
