@@ -2,6 +2,7 @@
 #include "backup/backup.h"
 #include "backup/contents.h"
 #include "backup_files.h"
+#include "backup_hooks.h"
 #include "backup_save.h"
 #include "base/errors.h"
 #include "complain.h"
@@ -194,6 +195,10 @@ static int export_message(void *context, const struct store_channel *channel,
         row.kind = (Raftogram__V1__MessageKind)message->kind;
         row.target_sequence = message->target_sequence;
         row.is_deleted = message->is_deleted;
+        if (message->is_from_hook) {
+            row.source_case = RAFTOGRAM__V1__STORED_MESSAGE__SOURCE_IS_FROM_HOOK;
+            row.is_from_hook = true;
+        }
         output_json(&row.base, buf_text(&exporting->before));
     }
     free(author);
@@ -235,6 +240,9 @@ static int export_store(struct exporting *exporting, const char *files_path)
     int rc = store->ops->read_begin(store, &exporting->read);
     if (rc == 0) {
         rc = contents_walk(store, exporting->read, &visitor);
+        if (rc == 0) {
+            rc = backup_hooks_export(store, exporting->read);
+        }
         store->ops->read_end(exporting->read);
     }
     if (files_path != NULL) {
@@ -333,7 +341,7 @@ const struct verb verb_backup = {
         "again. With - it goes to stdout; exit code 0 says that it is complete.\n"
         "info prints what a file is. verify also reads every row and checksum: exit code 1 when a\n"
         "byte is missing or wrong. export prints one JSON object a line, with the type channel,\n"
-        "message or key. These three need no cluster.\n"
+        "message, key or hook (without its secret). These three need no cluster.\n"
         "\n"
         "  -files DIR  export also writes the files of the messages to DIR, each named by its id\n"
         "\n"

@@ -226,10 +226,11 @@ static int fail(int code, const char *error)
 
 static void explain_credentials(bool are_kept)
 {
-    puts(are_kept ? "The backup's tokens and invites stay valid, even those revoked since it was "
-                    "taken."
-                  : "The backup's tokens and invites are void: users must log in again, and bots "
-                    "need new tokens (-keep-credentials keeps them).");
+    puts(are_kept ? "The backup's tokens and invites stay valid, like the URLs of its incoming "
+                    "webhooks, even those revoked since it was taken."
+                  : "The backup's tokens and invites are void: users must log in again, bots need "
+                    "new tokens, and incoming webhooks must be created again (-keep-credentials "
+                    "keeps them).");
     puts("Passwords, roles and disabled users are as of the backup: repeat any later changes.");
 }
 

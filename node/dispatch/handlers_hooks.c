@@ -285,6 +285,13 @@ static char *copy_text(char *out, size_t size, struct bytes text)
     return out;
 }
 
+/* A restore removes credentials, among them the secrets of incoming hooks. */
+static bool is_voided(struct dispatch *dispatch, const struct hook *hook)
+{
+    uint8_t id[HOOK_ID_BYTES];
+    return chat_find_hook_id(dispatch->chat, hook->secret.data, id) == ERR_NOT_FOUND;
+}
+
 /* The row has its id. Errors: ERR_NOT_FOUND (it has just been deleted), those of the store. */
 static int fill_row(struct dispatch *dispatch, const uint8_t *id, struct buf *memory,
                     struct hook_row *row)
@@ -312,6 +319,8 @@ static int fill_row(struct dispatch *dispatch, const uint8_t *id, struct buf *me
     rc = message->is_paused ? 0 : rc;
     if (rc == 0 && !message->is_incoming) {
         rc = chat_find_hook_position(dispatch->chat, id, memory, &position);
+    } else if (rc == 0 && is_voided(dispatch, &hook)) {
+        position.error = bytes_of_text("a restore has voided its URL: create the hook again");
     }
     message->delivered_sequence = position.sequence;
     message->last_error = COPY_TEXT(row->error, position.error);

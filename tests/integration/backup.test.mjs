@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -56,6 +58,9 @@ function readBackup(client) {
   return backup;
 }
 
+const callHooks = (client, method, request) => client.call(client.hooks, method, request, { metadata: { 'raftogram-forward': '1' } });
+const hooksOf = async (client) => (await callHooks(client, 'ListHooks', { channelId: 'trimmed' })).hooks;
+
 // All that clients can see of a node.
 async function contentsOf(cluster, node) {
   const client = cluster.client(node);
@@ -77,9 +82,19 @@ describe('a cluster with a backup', () => {
   let contents;
   const attached = []; // FILES, as they are stored
   let unattached;
+  let hooks; // as they are listed
+  let webhooks; // the section of the configuration
+  const delivered = []; // to the outgoing hook: cluster id and sequence
+  const receiver = createServer(async (request, response) => {
+    let body = '';
+    for await (const piece of request) body += piece;
+    const { clusterId, message } = JSON.parse(body);
+    delivered.push({ clusterId, sequence: message.sequence });
+    response.end();
+  });
   const others = []; // clusters that were restored
   const make = async (size) => {
-    const made = await Cluster.create({ size });
+    const made = await Cluster.create({ size, extra: webhooks });
     others.push(made);
     return made;
   };
@@ -87,8 +102,11 @@ describe('a cluster with a backup', () => {
   before(async () => {
     dir = mkdtempSync(join(tmpdir(), 'backup-'));
     file = join(dir, 'first.backup');
+    await once(receiver.listen(0, '127.0.0.1'), 'listening');
+    const host = `127.0.0.1:${receiver.address().port}`;
+    webhooks = `webhooks: {allowed_hosts: ["${host}"]}`;
     // A wiped node needs a snapshot.
-    cluster = await Cluster.start({ extra: `raft: {snapshot_interval: 1s, snapshot_threshold: 100, trailing_logs: 50}\n${WITH_FILES}` });
+    cluster = await Cluster.start({ extra: `raft: {snapshot_interval: 1s, snapshot_threshold: 100, trailing_logs: 50}\n${WITH_FILES}\n${webhooks}` });
     const client = cluster.client(await cluster.leader());
     await client.createChannel({ channelId: 'empty', name: 'Nobody wrote' });
     await client.createChannel({ channelId: 'großes "Café"', name: 'names\nof any kind' });
@@ -100,7 +118,12 @@ describe('a cluster with a backup', () => {
       await client.send({ channelId: 'großes "Café"', authorId: `author ${i}`, payload: Buffer.from([i, 0, 255]), clientMessageId: i % 2 ? `id-${i}` : '', fileIds });
     }
     await client.createChannel({ channelId: 'trimmed', retention: { maxMessages: '5' } });
-    for (let i = 0; i < 9; i += 1) await client.send({ channelId: 'trimmed', payload: Buffer.from('x'), clientMessageId: `t-${i}` });
+    for (let i = 0; i < 8; i += 1) await client.send({ channelId: 'trimmed', payload: Buffer.from('x'), clientMessageId: `t-${i}` });
+    const { path } = await callHooks(client, 'CreateIncomingHook', { channelId: 'trimmed', name: 'in "1"' });
+    await callHooks(client, 'CreateOutgoingHook', { channelId: 'trimmed', name: 'out', url: `http://${host}/secret-path` });
+    await callHooks(client, 'PostToHook', { secret: path.split('/').at(-1), content: 'posted' });
+    await until('the position of the delivery', async () => (await hooksOf(client)).some((hook) => hook.deliveredSequence === '9'));
+    hooks = await hooksOf(client);
     await client.call(client.messenger, 'MarkRead', { readerId: 'ann', channelId: 'many', sequence: '7' });
     await client.propose({ op: 'SET', key: 'a key', value: 'a "value"' });
     await client.propose({ op: 'SET', key: 'gone', value: 'x' });
@@ -110,6 +133,7 @@ describe('a cluster with a backup', () => {
   });
   after(async () => {
     for (const one of [cluster, ...others]) await one?.destroy();
+    receiver.close();
     rmSync(dir, { recursive: true, force: true });
   });
 
@@ -143,6 +167,10 @@ describe('a cluster with a backup', () => {
     messages.forEach((message, i) => {
       for (const [name, value] of Object.entries(message)) assert.deepEqual(exported[i][name], value, name);
     });
+    assert.deepEqual(exported.filter((row) => row.isFromHook).map((row) => row.authorId), ['hook:in "1"']);
+    const outgoing = { url: `http://127.0.0.1:${receiver.address().port}`, format: 'JSON', deliveredSequence: '9', lastError: '' };
+    assert.deepEqual(pick('hook'), hooks.map(({ hookId, name, isIncoming }) =>
+      ({ type: 'hook', hookId, channelId: 'trimmed', name, creatorId: '', isIncoming, ...(isIncoming ? {} : outgoing) })));
   });
 
   test('has its files exported by their ids, and only into the directory', async () => {
@@ -278,7 +306,10 @@ describe('a cluster with a backup', () => {
       const client = made.client(leader);
       for (const node of made.nodes) assert.deepEqual(await contentsOf(made, node), contents, node.id);
       for (const node of made.nodes) await assertServes(node, [...attached, unattached]);
-      assert.notEqual((await made.status(leader)).clusterId, saved.clusterId);
+      const { clusterId } = await made.status(leader);
+      assert.notEqual(clusterId, saved.clusterId);
+      const kept = ({ lastError, ...hook }) => hook; // the incoming hook has lost its URL, and says so
+      assert.deepEqual((await hooksOf(client)).map(kept), hooks.map(kept));
       const channelId = 'großes "Café"';
       const subscription = client.subscribe({ channelId, afterSequence: '5', clusterId: saved.clusterId });
       await until('the old cursor to be refused', () => subscription.isEnded);
@@ -290,6 +321,8 @@ describe('a cluster with a backup', () => {
       assert.deepEqual(await send('trimmed', 't-1'), { sequence: '2', deduplicated: true });
       await send('trimmed', '');
       assert.deepEqual((await client.all('trimmed')).map(({ sequence }) => sequence), ['6', '7', '8', '9', '10']);
+      const first = await until('a delivery', () => delivered.find((each) => each.clusterId === clusterId));
+      assert.equal(first.sequence, '10', 'the outgoing hook goes on from its position');
       // What was restored outlives restarts, and a wiped node gets all of it.
       const now = await contentsOf(made, leader);
       const node = made.nodes.at(-1);

@@ -1,18 +1,26 @@
-// raftogram -restore voids tokens and invites, unless -keep-credentials is given.
+// raftogram -restore voids tokens, invites and the URLs of incoming webhooks, unless -keep-credentials is given.
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, runDaemon } from './lib/cluster.mjs';
+import { Client } from './lib/messenger.mjs';
 import { PASSWORD, Person, SETUP_CODE, accountsSection, saveSecret } from './lib/logins.mjs';
 
 let dir;
 let backup;
 let invite;
+let hook;
 const tokenFiles = [];
 
-const create = (size) => Cluster.create({ size, extra: accountsSection(dir) });
+const create = (size) => Cluster.create({ size, extra: accountsSection(dir).replace('send, create', 'send, create, manage') });
+const postToHook = async (node) => (await fetch(`http://${node.http}${hook.path}`, { method: 'POST', body: 'posted' })).status;
+
+async function callHooks(node, person, method, request) {
+  const client = new Client(node.grpc, undefined, { metadata: { authorization: `Bearer ${person.stored.token}` } });
+  return client.call(client.hooks, method, request, { metadata: { 'raftogram-forward': '1' } }).finally(() => client.close());
+}
 
 async function restore(node, ...flags) {
   const { code, stdout, stderr } = await runDaemon(['-config', node.configPath, '-restore', backup, ...flags]);
@@ -33,6 +41,7 @@ before(async () => {
     await ann.run(['user', 'bot', 'ci', '-roles', 'member']);
     tokenFiles.push(saveSecret(dir, 'session', ann.stored.token), saveSecret(dir, 'api', (await ann.json('token', 'create', 'a', 'ci')).token));
     invite = (await ann.json('invite')).code;
+    hook = await callHooks(cluster.nodes[0], ann, 'CreateIncomingHook', { channelId: 'general', name: 'ci' });
     await ann.run(['backup', 'save', backup]);
   } finally {
     await cluster.destroy();
@@ -40,7 +49,7 @@ before(async () => {
 });
 after(() => rmSync(dir, { recursive: true, force: true }));
 
-test('tokens and invites are void; accounts, passwords and messages stay', async (t) => {
+test('tokens, invites and hook URLs are void; accounts, passwords and messages stay', async (t) => {
   const cluster = await create(3);
   t.after(() => cluster.destroy());
   for (const node of cluster.nodes) assert.match(await restore(node), /tokens and invites are void.*\nPasswords.* as of the backup/);
@@ -55,6 +64,10 @@ test('tokens and invites are void; accounts, passwords and messages stay', async
   assert.deepEqual((await ann.json('token', 'list')).tokens.map((token) => token.isCurrent), [true]);
   assert.match((await ann.run(['history', 'general'])).stdout, /ann +kept/);
   await ann.run(['token', 'create', 'b', 'ci']);
+  assert.equal(await postToHook(cluster.nodes[0]), 404);
+  const { hooks } = await callHooks(cluster.nodes[0], ann, 'ListHooks', { channelId: 'general' });
+  assert.match(hooks[0].lastError, /restore/);
+  await callHooks(cluster.nodes[0], ann, 'DeleteHook', { hookId: hook.hookId });
   await ann.run(['verify']);
   await ann.run(['backup', 'save', join(dir, 'again')]);
   await ann.run(['backup', 'verify', join(dir, 'again')]);
@@ -69,6 +82,7 @@ test('-keep-credentials keeps them', async (t) => {
   const bob = new Person(dir);
   for (const file of tokenFiles) await bob.run(['history', 'general', ...at, '-token-file', file]);
   await bob.login('bob', ...at, '-invite', invite);
+  assert.equal(await postToHook(cluster.nodes[0]), 200);
 });
 
 test('nodes restored with and without the flag form no cluster', async (t) => {
