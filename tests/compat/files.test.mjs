@@ -1,4 +1,4 @@
-// Files are uploaded while a release without them is still a member, and that release meets data with files.
+// Files and webhooks are used while a release without them is still a member, and that release meets data with files.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { appendFileSync, cpSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,17 +13,23 @@ import { metric } from '../integration/lib/prometheus.mjs';
 import { RELEASES, TODAY, assertNothingQuarantined, createCluster, execute, start, stop, succeed } from './lib/builds.mjs';
 
 const FILE_FORMAT = 7;
+const HOOK_FORMAT = 8;
 const BYTES = randomBytes(200000);
+const RECEIVER = '127.0.0.1:9'; // never called: no hook is created
+const HOOK_CHANGES = {
+  CreateIncomingHook: { channelId: 'a', name: 'in' },
+  CreateOutgoingHook: { channelId: 'a', name: 'out', url: `http://${RECEIVER}/` },
+};
 
-// An older release rejects the key `files`.
+// An older release rejects the keys `files` and `webhooks`.
 function install(cluster, node, build) {
   node.program = build.daemon;
   writeFileSync(node.configPath, cluster.config(node));
-  if (build === TODAY) appendFileSync(node.configPath, `${WITH_FILES}\n`);
+  if (build === TODAY) appendFileSync(node.configPath, `${WITH_FILES}\nwebhooks: {allowed_hosts: ["${RECEIVER}"]}\n`);
 }
 
 for (const release of RELEASES.filter((build) => build.hasLogins && build.format < FILE_FORMAT)) {
-  test(`files and ${release.name}`, async (t) => {
+  test(`files, webhooks and ${release.name}`, async (t) => {
     const cluster = await createCluster(t, TODAY);
     const [old, upgraded] = cluster.nodes;
     for (const node of cluster.nodes) install(cluster, node, node === old ? release : TODAY);
@@ -39,7 +45,7 @@ for (const release of RELEASES.filter((build) => build.hasLogins && build.format
       assertNothingQuarantined(old);
     };
 
-    await t.test('beside it, an upload is refused and leaves no trace', async () => {
+    await t.test('beside it, uploads and webhooks are refused and leave no trace', async () => {
       const client = cluster.client(upgraded);
       for (const leader of [old, upgraded]) {
         await until(`${leader.id} to lead`, async () => {
@@ -51,8 +57,13 @@ for (const release of RELEASES.filter((build) => build.hasLogins && build.format
         assert.equal(await outcomeOf(grpcUpload(client, { channelId: 'a', name: 'b' }, BYTES)), 'UNAVAILABLE MEMBER_TOO_OLD');
         const send = client.send({ channelId: 'a', fileIds: ['0'.repeat(32)] }, { metadata: { 'raftogram-forward': '1' } });
         assert.equal(errorDetails(await send.catch((error) => error)).info.reason, 'MEMBER_TOO_OLD');
+        for (const [method, request] of Object.entries(HOOK_CHANGES)) {
+          const call = client.call(client.hooks, method, request, { metadata: { 'raftogram-forward': '1' } });
+          assert.equal(errorDetails(await call.catch((error) => error)).info.reason, 'MEMBER_TOO_OLD', `${method}, ${leader.id} leads`);
+        }
       }
       assert.equal(await metric(upgraded, 'raftogram_files'), 0);
+      assert.deepEqual((await client.call(client.hooks, 'ListHooks', { channelId: 'a' })).hooks, []);
       assert.equal((await client.send({ channelId: 'a', clientMessageId: 'first' })).sequence, '1');
       assert.equal((await cluster.client(old).all('a')).length, 1, 'the old member follows the log');
     });
@@ -94,7 +105,7 @@ for (const release of RELEASES.filter((build) => build.hasLogins && build.format
       await assertUpgradeServes();
     });
 
-    await t.test('it gets no snapshot with files, also when no log tells of them any more', async () => {
+    const formatWithheldFromOld = async () => {
       await stop(cluster);
       rmSync(old.dataDir, { recursive: true });
       install(cluster, old, release);
@@ -102,7 +113,20 @@ for (const release of RELEASES.filter((build) => build.hasLogins && build.format
       const logged = (event) => cluster.nodes.flatMap((node) => node.process.events(event));
       await until('the leader to decide', () => logged('snapshot_sending').length + logged('snapshot_peer_too_old').length > 0);
       assert.deepEqual(logged('snapshot_sending'), []);
-      assert.equal(logged('snapshot_peer_too_old')[0].required_format, FILE_FORMAT);
+      return logged('snapshot_peer_too_old')[0].required_format;
+    };
+
+    await t.test('it gets no snapshot with files, also when no log tells of them any more', async () => {
+      assert.equal(await formatWithheldFromOld(), FILE_FORMAT);
+    });
+
+    await t.test('after the first webhook, a snapshot needs the format of webhooks', async () => {
+      await cluster.stopNode(old.index);
+      await assertUpgradeServes();
+      const client = cluster.client(await cluster.leader());
+      await until('the first hook', () => client.call(client.hooks, 'CreateIncomingHook', HOOK_CHANGES.CreateIncomingHook));
+      await succeed(TODAY.ctl, ['compact', '-addr', cluster.nodes.map((node) => node.grpc).join()]);
+      assert.equal(await formatWithheldFromOld(), HOOK_FORMAT);
     });
   });
 }
