@@ -90,7 +90,7 @@ class Cluster:
     def data_dir(self, index):
         return self.folder / f"node{index + 1}"
 
-    def start_node(self, index):
+    def start_node(self, index) -> None:
         log = open(self.folder / f"node{index + 1}.log", "ab")
         self.processes[index] = subprocess.Popen(
             self.command(index), stdout=log, stderr=log, stdin=subprocess.DEVNULL,

@@ -8,17 +8,15 @@ import json
 import os
 import pathlib
 import random
-import shutil
-import socket
 import statistics
-import subprocess
 import threading
 import time
 from collections.abc import Callable, Iterator
 
 import clusters
 import goals
-from clusters import HOST, Failure
+import nginx_server
+from clusters import Failure
 from connection_clients import Result
 from goals import Amount, Comparison, alternating
 from plain_clients import Client, Service, running
@@ -96,28 +94,6 @@ def uploading(service: Service, content: bytes) -> Iterator[list[str]]:
         uploads.result()
 
 
-@contextlib.contextmanager
-def nginx(program: str, folder: pathlib.Path) -> Iterator[Client]:
-    """Serves `folder` from one process, with sendfile."""
-    [port] = clusters.free_ports(1)
-    paths = "".join(f"{kind}_temp_path temp; " for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
-    (folder / "nginx.conf").write_text(
-        f"daemon off; master_process off; pid {folder}/nginx.pid; error_log stderr; events {{}}\n"
-        f"http {{ access_log off; sendfile on; {paths} server {{ listen {HOST}:{port}; root {folder}; }} }}\n")
-
-    def is_listening() -> bool:
-        with socket.socket() as probe:
-            return probe.connect_ex((HOST, port)) == 0
-
-    with subprocess.Popen([program, "-e", "stderr", "-p", folder, "-c", folder / "nginx.conf"]) as process:
-        try:
-            clusters.await_condition("nginx to listen", is_listening)
-            with contextlib.closing(Client(f"{HOST}:{port}")) as client:
-                yield client
-        finally:
-            process.kill()
-
-
 def time_pair(cases: tuple[tuple[str, Callable[[], object]], tuple[str, Callable[[], object]]], count: int,
               between: Callable[[], None] = lambda: None) -> Result:
     """The median seconds of each case, in turn."""
@@ -131,16 +107,6 @@ def time_pair(cases: tuple[tuple[str, Callable[[], object]], tuple[str, Callable
     return {case: statistics.median(found) for case, found in times.items()}
 
 
-def await_flush(service: Service) -> None:
-    """So that the stores' writes do not fall into the next measurement."""
-    applied = max(service.metrics("applied_index"))
-    deadline = time.monotonic() + 60
-    while min(service.metrics("durable_applied_index")) < applied:
-        if time.monotonic() > deadline:
-            raise Failure("the stores were not flushed within 60 s")
-        time.sleep(SAMPLE_SECONDS)
-
-
 class Section:
     def __init__(self, arguments: argparse.Namespace, folder: pathlib.Path, daemon: str) -> None:
         self.arguments = arguments
@@ -148,8 +114,7 @@ class Section:
         self.folder.mkdir()
         self.daemon = daemon
         self.content = random.randbytes((QUICK_FILE_MIB if arguments.quick else FILE_MIB) << 20)
-        self.nginx = shutil.which("nginx") or shutil.which(
-            "nginx", path=f"{pathlib.Path(__file__).resolve().parent.parent}/build-tools/bin:/usr/sbin")
+        self.nginx = nginx_server.find()
 
     @contextlib.contextmanager
     def service(self, name: str, settings: str = "", token: str = "") -> Iterator[tuple[Service, Client]]:
@@ -167,7 +132,7 @@ class Section:
                 result[case] = service.send(SEND_RATE, SEND_SECONDS_FACTOR * self.arguments.seconds,
                                             "-size", self.arguments.size)["p99"]
             result[f"{case}BytesPerSecond"] = len(ids) * len(self.content) / (time.monotonic() - begin)
-            await_flush(service)
+            service.await_flush()
         return result
 
     def sends(self) -> list[Result]:
@@ -186,7 +151,7 @@ class Section:
                     attach(client, unattached.pop())
                 for copy in self.folder.glob("copy*"):
                     copy.unlink()
-                await_flush(service)
+                service.await_flush()
 
             cases = (("copies", lambda: write_copies(self.folder, self.content)),
                      ("upload", lambda: unattached.append(upload(client, self.content))))
@@ -196,9 +161,11 @@ class Section:
         assert self.nginx is not None
         size = len(self.content)
         (self.folder / "bench.bin").write_bytes(self.content)
-        with self.service("download") as (service, client), nginx(self.nginx, self.folder) as reference:
+        with (self.service("download") as (service, client),
+              nginx_server.running(self.nginx, self.folder, f"sendfile on; root {self.folder};") as nginx,
+              contextlib.closing(Client(nginx.address)) as reference):
             path = f"/v1/files/{attach(client, upload(client, self.content))}"
-            await_flush(service)
+            service.await_flush()
             cases = (("nginx", lambda: download(reference, "/bench.bin", size)),
                      ("download", lambda: download(client, path, size)))
             rounds = [time_pair(cases, DOWNLOADS_PER_ROUND) for _ in range(self.arguments.rounds)]

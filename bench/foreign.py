@@ -34,7 +34,7 @@ CALLS = {
 PREPARATIONS = {"raftogram": "history", "etcd": "etcd-range"}  # a channel or key with one value
 
 
-def program():
+def program() -> str | None:
     return shutil.which("h2load")
 
 

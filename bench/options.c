@@ -49,6 +49,7 @@ const char usage_text[] =
     "  -connections N   to each address (gRPC and NATS: 1 for each 64 in flight; publish: 1;\n"
     "                   WebSocket: 1 for each in flight, 64 at most)\n"
     "  -channel ID      channel, stream or key (bench)\n"
+    "  -channels N      send, send-batch and publish use ID0 to ID(N-1) in turn, which must exist\n"
     "  -size N          payload bytes (100)      -no-ids          no client message ids\n"
     "  -text-file FILE  the payloads of send, send-batch and publish are consecutive parts of it\n"
     "  -forward         ask followers to forward -subscribers N   (200)\n"
@@ -67,6 +68,7 @@ enum flag {
     FLAG_DEADLINE,
     FLAG_CONNECTIONS,
     FLAG_CHANNEL,
+    FLAG_CHANNELS,
     FLAG_SIZE,
     FLAG_TEXT_FILE,
     FLAG_NO_IDS,
@@ -90,6 +92,7 @@ static const struct option flags[] = {
     {"deadline-ms", required_argument, NULL, FLAG_DEADLINE},
     {"connections", required_argument, NULL, FLAG_CONNECTIONS},
     {"channel", required_argument, NULL, FLAG_CHANNEL},
+    {"channels", required_argument, NULL, FLAG_CHANNELS},
     {"size", required_argument, NULL, FLAG_SIZE},
     {"text-file", required_argument, NULL, FLAG_TEXT_FILE},
     {"no-ids", no_argument, NULL, FLAG_NO_IDS},
@@ -184,6 +187,8 @@ static int read_flag(int flag, char *value, struct options *out)
     case FLAG_CHANNEL:
         out->channel = value;
         return strlen(value) < CHANNEL_BYTES_MAX ? 0 : ERR_INVALID;
+    case FLAG_CHANNELS:
+        return read_whole(value, 1, UINT32_MAX, &out->channels);
     case FLAG_SIZE:
         return read_whole(value, MARKER_BYTES, PAYLOAD_BYTES_MAX, &out->payload_bytes);
     case FLAG_TEXT_FILE:

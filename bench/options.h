@@ -20,7 +20,8 @@ struct options {
     size_t address_count;
     const char *publish_address; /* fan-out: address of the publisher */
     const char *channel;
-    uint32_t in_flight;   /* closed loop: constant number; open loop: limit */
+    uint32_t channels;  /* messages go to so many, named `channel` and a number; 0: to `channel` */
+    uint32_t in_flight; /* closed loop: constant number; open loop: limit */
     uint32_t connections; /* to each address */
     uint32_t subscribers;
     uint32_t payload_bytes;

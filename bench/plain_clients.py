@@ -1,10 +1,12 @@
-"""What the sections `files` and `search` share: a blocking HTTP client, and clusters that end with their block."""
+"""What the sections `files`, `search` and `webhooks` share: a blocking HTTP client, and clusters that end with their
+block."""
 
 import contextlib
 import http.client
 import json
 import pathlib
 import subprocess
+import time
 from collections.abc import Iterator
 
 import clusters
@@ -12,6 +14,7 @@ from clusters import Failure
 from connection_clients import Result
 
 CALL_SECONDS = 120
+POLL_SECONDS = 0.1
 MESSENGER = "/raftogram.v1.Messenger/"
 
 
@@ -40,8 +43,8 @@ class Client:
             raise Failure(f"{self.path}: {response.status} {response.read(300).decode(errors='replace')}")
         return response
 
-    def call(self, method: str, request: Result) -> Result:
-        self.request(MESSENGER + method, json.dumps(request).encode())
+    def call(self, method: str, request: Result, service: str = MESSENGER) -> Result:
+        self.request(service + method, json.dumps(request).encode())
         return dict(json.load(self.response()))
 
     def metric(self, name: str) -> float:
@@ -64,6 +67,13 @@ class Service:
         self.cluster.await_whole(120)
         self.leader = self.cluster.await_leader()
 
+    def restart(self, node: int) -> None:
+        """Starts a node that was killed."""
+        self.cluster.await_end(node)
+        self.cluster.start_node(node)
+        self.cluster.await_whole(120)
+        self.leader = self.cluster.await_leader()
+
     def client(self, token: str = "", node: int | None = None) -> Client:
         return Client(self.cluster.http_address(self.leader if node is None else node), token)
 
@@ -74,6 +84,15 @@ class Service:
             with contextlib.closing(self.client(token, node)) as client:
                 values.append(client.metric(name))
         return values
+
+    def await_flush(self) -> None:
+        """So that the stores' writes do not fall into the next measurement."""
+        applied = max(self.metrics("applied_index"))
+        deadline = time.monotonic() + 60
+        while min(self.metrics("durable_applied_index")) < applied:
+            if time.monotonic() > deadline:
+                raise Failure("the stores were not flushed within 60 s")
+            time.sleep(POLL_SECONDS)
 
     def send(self, rate: int, seconds: float, *flags: object) -> Result:
         """Returns the latencies in us of scheduled sends by raftogram-bench, which must all succeed."""

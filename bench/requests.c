@@ -31,6 +31,7 @@ struct batch {
     Raftogram__V1__SendMessageRequest messages[MESSAGES_PER_OPERATION_MAX];
     Raftogram__V1__SendMessageRequest *list[MESSAGES_PER_OPERATION_MAX];
     char ids[MESSAGES_PER_OPERATION_MAX][REQUEST_ID_BYTES + 1];
+    char channel[CHANNEL_BYTES_MAX + sizeof("4294967295")];
     char payload[PAYLOAD_BYTES_MAX];
 };
 
@@ -38,10 +39,16 @@ static void fill(struct batch *batch, const struct options *options, const struc
                  const struct operation *operation)
 {
     payload_fill(batch->payload, options->payload_bytes, operation);
+    const char *channel = options->channel;
+    if (options->channels > 0) {
+        snprintf(batch->channel, sizeof(batch->channel), "%s%u", channel,
+                 (unsigned)(operation->number % options->channels));
+        channel = batch->channel;
+    }
     for (uint32_t i = 0; i < options->messages_per_operation; i++) {
         Raftogram__V1__SendMessageRequest *message = &batch->messages[i];
         raftogram__v1__send_message_request__init(message);
-        message->channel_id = unconst(options->channel);
+        message->channel_id = unconst(channel);
         message->author_id = unconst("bench");
         message->payload.data = (uint8_t *)batch->payload;
         message->payload.len = options->payload_bytes;
