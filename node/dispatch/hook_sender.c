@@ -152,19 +152,26 @@ static void drain_bell(struct hook_sender *sender)
     (void)mailbox_drain(&sender->bell, &none);
 }
 
-/* Starts no more requests, and reports without regard to the interval. */
-static void report_last(struct hook_sender *sender)
+static void await_report(struct hook_sender *sender, uint64_t until_ns)
 {
     uint64_t now_ns = clock_monotonic_ns(clock_system());
-    uint64_t until_ns = now_ns + LAST_REPORT_WAIT_NS / 2;
     while (atomic_load(&sender->report_state) == REPORT_PENDING && now_ns < until_ns) {
         couriers_wait(sender->couriers, until_ns - now_ns);
         drain_bell(sender);
         now_ns = clock_monotonic_ns(clock_system());
     }
+}
+
+/* Reports without regard to the interval, and waits for the outcome: a node that has begun to
+ * transfer its leadership proposes nothing, not even what it has accepted. */
+static void report_last(struct hook_sender *sender)
+{
+    uint64_t now_ns = clock_monotonic_ns(clock_system());
+    await_report(sender, now_ns + LAST_REPORT_WAIT_NS);
     couriers_wait(sender->couriers, 0);
     sender->report_ns = 0;
     (void)report_if_due(sender, now_ns);
+    await_report(sender, now_ns + LAST_REPORT_WAIT_NS);
 }
 
 /* Clients come first. A batch thread does not preempt the one that wakes it. */

@@ -101,7 +101,7 @@ void dispatch_look_at_age(struct dispatch *dispatch);
 void dispatch_set_hook_targets(struct dispatch *dispatch, struct hook_targets *targets);
 /* Starts the thread of outgoing hooks once there is a hook. Called several times a second. */
 void dispatch_start_hooks_if_needed(struct dispatch *dispatch);
-/* Ends the deliveries of outgoing hooks. Waits a moment until their positions are submitted, so
+/* Ends the deliveries of outgoing hooks. Waits a moment until their positions are written, so
  * that the next leader repeats little: call it before node_drain(). */
 void dispatch_close_hooks(struct dispatch *dispatch);
 /* Ends all subscriptions and publishes with UNAVAILABLE, DRAINING. */
