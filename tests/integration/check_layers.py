@@ -53,7 +53,7 @@ ONLY_HEADERS = {
     ("config", "auth"): {"node/auth/settings.h"},
     ("tls", "auth"): {"node/auth/pem_file.h", "node/auth/secret_file.h"},
     ("ctl", "auth"): {"node/auth/token.h", "node/auth/pem_file.h", "node/auth/secret_file.h"},
-    ("ctl", "chat"): {"node/chat/file.h"},
+    ("ctl", "chat"): {"node/chat/conversation.h", "node/chat/file.h", "node/chat/hook.h"},
     ("peer", "raft"): {"node/raft/raft.h"},
     ("frontend_grpc", "dispatch"): {"node/dispatch/dispatch.h", "node/dispatch/frontend.h",
                                     "node/dispatch/login.h"},
