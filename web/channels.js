@@ -369,8 +369,19 @@ export class Channels {
     channel.unread = Math.max(0, this.#unreadIn(channel) - (isSending ? 1 : 0));
     const isNewest = channel.marks && this.#memory.markIn(channel.channelId) <= channel.marks.read;
     channel.mentions = isNewest ? Math.min(channel.marks.mentions, channel.unread) : 0;
+    if (channel.marks && !isNewest) this.#catchUp(channel);
     channel.unread += this.#memory.unreadMarkIn(channel.channelId)?.count ?? 0;
     if (channel.isDirect) channel.mentions = channel.unread;
+  }
+
+  // The cluster counts mentions from its own mark. That stays behind if a tab closed before it had sent one, or if
+  // only an own message moved the mark here.
+  #catchUp(channel) {
+    const { channelId, marks } = channel;
+    const mark = this.#memory.markIn(channelId);
+    if (channelId === this.#current || mark >= marks.last || mark === channel.resentMark) return;
+    channel.resentMark = mark;
+    this.#marks.read(channelId, mark);
   }
 
   #recountAll() {

@@ -110,6 +110,27 @@ test('Ctrl+K leads to a person and to a channel, however few there are', async (
   await page.waitForFunction(() => document.activeElement.id === 'composer-text');
 });
 
+test('a mention shows although the cluster missed a read mark, and the count of a muted channel is legible', async () => {
+  const channelId = 'aside';
+  await root.call('CreateChannel', { channelId }, RETRY);
+  await bob.send({ channelId, text: 'read in a tab that closed at once' });
+  const link = page.locator('#channel-list a', { hasText: channelId });
+  await link.getByLabel('1 unread message').waitFor();
+  await page.evaluate(async (id) => (await import('./memory.js')).memory.setRead(id, 1), channelId);
+  await bob.send({ channelId, text: '@ann look' });
+  await link.getByLabel('1 mention').waitFor();
+
+  await link.click();
+  await page.click('#mute-button');
+  await page.locator('#messages [data-sequence="1"]').press('u');
+  await link.getByLabel('2 unread messages').waitFor();
+  await link.locator('.mentions:empty').waitFor({ state: 'attached' });
+  assert.deepEqual(await findings(page, '#channel-list'), []);
+  await page.goto(`${team.url}#general`);
+  await root.call('DeleteChannel', { channelId }, RETRY);
+  await link.waitFor({ state: 'detached' });
+});
+
 test('a mention elsewhere notifies a user at the page, leads the unread section, and goes when it is read', async () => {
   await click(page, 'Notify me of new messages');
   await page.locator('#notify-button[aria-pressed="true"]').waitFor();
