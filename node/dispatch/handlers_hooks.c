@@ -371,6 +371,7 @@ static void list_read(struct work *work)
     response.hooks = list;
     int rc = rows != NULL ? find_channel(work, request->channel_id, 0, &channel) : ERR_NOMEM;
     if (rc == 0) {
+        work->is_privileged |= channel_is_private(&channel) && !channel.is_member;
         rc = chat_list_hooks(work->dispatch->chat, &channel, &ids);
     }
     if (rc == 0) {
