@@ -2,6 +2,7 @@
 #include "backup_hooks.h"
 
 #include "base/errors.h"
+#include "chat/conversation.h"
 #include "chat/file.h"
 #include "chat/hook.h"
 #include "output.h"
@@ -45,7 +46,7 @@ static int export_hook(struct store *store, struct store_read *read, const uint8
     struct buf row = {0};
     file_to_hex((struct bytes){id, HOOK_ID_BYTES}, hex);
     buf_printf(&row, "{\"type\":\"hook\",\"hookId\":\"%s\"", hex);
-    append_member(&row, "channelId", hook.channel_id);
+    append_member(&row, "channelId", conversation_plain_id(hook.channel_id));
     append_member(&row, "name", hook.name);
     append_member(&row, "creatorId", hook.creator);
     buf_printf(&row, ",\"isIncoming\":%s", hook.kind == HOOK_INCOMING ? "true" : "false");

@@ -2,7 +2,7 @@
 #ifndef RAFTOGRAM_CTL_BACKUP_HOOKS_H
 #define RAFTOGRAM_CTL_BACKUP_HOOKS_H
 
-#include "store/store.h"
+#include "backup/contents.h"
 
 /* Prints one JSON object for each hook, ascending by id, without its secret and with only the
  * origin of its URL. Errors: ERR_CORRUPT, ERR_NOMEM, those of the store. */

@@ -5,6 +5,7 @@
 #include "backup_hooks.h"
 #include "backup_save.h"
 #include "base/errors.h"
+#include "chat/conversation.h"
 #include "complain.h"
 #include "field.h"
 #include "output.h"
@@ -143,15 +144,16 @@ static int export_channel(void *context, const struct store_channel *channel)
     struct exporting *exporting = context;
     buf_reset(&exporting->before);
     buf_append_text(&exporting->before, "\"type\":\"message\",\"channelId\":");
-    json_append_string(&exporting->before, channel->id);
+    json_append_string(&exporting->before, conversation_plain_id(channel->id));
     buf_append_text(&exporting->before, ",");
     Raftogram__V1__Channel row = RAFTOGRAM__V1__CHANNEL__INIT;
-    char *id = text_of(channel->id);
+    char *id = text_of(conversation_plain_id(channel->id));
     char *name = text_of(channel->name);
     int rc = id == NULL || name == NULL || buf_failed(&exporting->before) ? ERR_NOMEM : 0;
     if (rc == 0) {
         row.channel_id = id;
         row.name = name;
+        row.is_private = conversation_is_marked(channel->id);
         const struct store_channel_state *state = &channel->state;
         const struct store_retention *limits = &state->retention;
         Raftogram__V1__Retention retention = RAFTOGRAM__V1__RETENTION__INIT;

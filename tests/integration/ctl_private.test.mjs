@@ -70,6 +70,17 @@ test('a private channel has members, an owner and a topic, and its history shows
   assert.match(await text(bob, 'history', id), /ann +before cat\n.*bob added cat\n.*bob removed cat\n.*\* +ann left\n$/);
 });
 
+test('backup export names a private channel as clients do', async () => {
+  const id = await createWithBob('exported');
+  await ann.run(['send', id, 'kept']);
+  await ann.run(['hook', 'add', id, 'ci']);
+  const file = join(ann.home, 'backup');
+  await ann.run(['backup', 'save', file]);
+  const rows = (await text(ann, 'backup', 'export', file)).trim().split('\n').map((line) => JSON.parse(line));
+  assert.deepEqual(rows.filter((row) => row.channelId === id).map(({ type, isPrivate }) => [type, isPrivate]),
+    [['channel', true], ['message', undefined], ['hook', undefined]]);
+});
+
 test('dm reaches the same channel from both sides', async () => {
   const { channelId } = await ann.json('dm', 'bob', 'hello');
   await bob.run(['dm', 'ann', '-'], { input: 'hello to you' });
