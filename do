@@ -29,8 +29,8 @@ usage: ./do COMMAND [ARGUMENT...]
                    prints the link that creates the first admin
   run --secure     the same nodes with TLS and logins: a throwaway CA, certificates and a token are
                    made below data/secure/
-  test [STAGE...]  everything, or some of: unit layers format lint integration e2e compat chaos
-                   asan tsan integration_asan kubernetes package; only on request: chart
+  test [STAGE...]  everything, or some of: unit layers format integration compat kubernetes e2e
+                   lint chaos asan tsan integration_asan package; only on request: chart
   test --in RELEASE [--user] [STAGE]
                    the same from nothing in a chroot of Debian bookworm or trixie, as root or as a
                    user with sudo (needs root and debootstrap)

@@ -3,7 +3,8 @@
 set -euo pipefail
 
 known_stages() {
-    echo unit layers format lint integration e2e compat chaos asan tsan integration_asan kubernetes package
+    # The stages that mostly wait come first, while prepare() has work for the idle CPU time.
+    echo unit layers format integration compat kubernetes e2e lint chaos asan tsan integration_asan package
 }
 
 run_ctest() {
@@ -24,9 +25,13 @@ stage_format() {
     do_format --check
 }
 
-stage_lint() {
+check_lint() {
     do_lint
     python3 -B tests/lint/lint_test.py
+}
+
+stage_lint() {
+    unless_prepared check_lint
 }
 
 stage_asan() {
@@ -113,13 +118,17 @@ stage_chart() {
     stage_kubernetes
 }
 
-# The same tree gives the same release, and its packages do what an operator expects.
-stage_package() {
+release_twice() {
     local first
-    [[ -e $PREPARED ]] || do_release
+    do_release
     first=$(cat "$BUILD_RELEASE/SHA256SUMS")
     do_release >/dev/null
     diff - "$BUILD_RELEASE/SHA256SUMS" <<<"$first" || fail "two builds differ"
+}
+
+# The same tree gives the same release, and its packages do what an operator expects.
+stage_package() {
+    unless_prepared release_twice
     tests/release "$BUILD_RELEASE"
     as_root tests/packages "$BUILD_PACKAGE"
 }

@@ -2,14 +2,39 @@
 # ./do test: runs the stages of stages.sh in order, and builds for the later ones in the background.
 set -euo pipefail
 
-PREPARED=$BUILD/release_is_built # by prepare()
+PREPARED=$BUILD/prepared # has the output of each check that has passed in prepare()
 
-# Builds what the later stages need while the tests of processes mostly wait, with the processor time that these leave.
+# prepare_check FUNCTION. `set -e` would not hold inside a function that stands in a condition.
+prepare_check() {
+    local status
+    set +e
+    (
+        set -e
+        "$1"
+    ) >"$PREPARED/$1.part" 2>&1
+    status=$?
+    set -e
+    ((status != 0)) || mv "$PREPARED/$1.part" "$PREPARED/$1"
+}
+
+# unless_prepared FUNCTION: runs a check, or prints its output if it has passed in this run.
+unless_prepared() {
+    if [[ -e $PREPARED/$1 ]]; then
+        cat "$PREPARED/$1"
+    else
+        "$1"
+    fi
+}
+
+# Builds and checks for the later stages while the tests of processes mostly wait, with the processor time that these leave.
 # If something fails here, the stage does it again and reports it.
 prepare() {
     renice -n 10 -p "$BASHPID" # not the idle class: on a busy machine it would never end
     if [[ " $* " == *" compat "* ]]; then
         tests/compat/run --build || true # without git history the other builds go on
+    fi
+    if [[ " $* " == *" lint "* ]]; then
+        prepare_check check_lint
     fi
     if [[ " $* " == *asan* ]]; then
         configure asan
@@ -20,8 +45,7 @@ prepare() {
         ninja -C "$BUILD_TSAN" thread_tests raftogram
     fi
     if [[ " $* " == *" package "* ]]; then
-        do_release
-        touch "$PREPARED"
+        prepare_check release_twice
     fi
 }
 
@@ -52,7 +76,7 @@ tell_second_tries() {
 run_stage() {
     local stage=$1 begin=$SECONDS status
     say "test: $stage"
-    [[ $stage != *san* && $stage != package ]] || await_prepared
+    [[ $stage != *san* && $stage != package && $stage != lint ]] || await_prepared
     # `set -e` would not hold inside a stage that stands in a condition.
     set +e
     (
@@ -83,6 +107,18 @@ keep_sudo() {
     SUDO_KEEPER=$!
 }
 
+# Setup mostly waits for downloads. If this build fails, the next one reports it.
+set_up_while_building() {
+    ensure_run
+    set -m
+    (do_build) </dev/null >/dev/null 2>&1 &
+    PREPARING=$!
+    set +m
+    do_setup
+    say "build: waiting for it"
+    await_prepared
+}
+
 do_test() {
     local stages known
     if [[ ${1:-} == --in ]]; then
@@ -106,14 +142,15 @@ do_test() {
         [[ " ${known[*]} " == *" $stage "* ]] ||
             fail "no test stage '$stage' in this tree; there are: ${known[*]}"
     done
-    do_setup
     trap end_test EXIT
+    set_up_while_building
     keep_sudo
     do_build
     # Everything is there: a test that would be skipped for want of it fails.
     export RAFTOGRAM_TEST_ALL=1
     export RAFTOGRAM_SECOND_TRIES=$PWD/$BUILD/second_tries
-    rm -f "$RAFTOGRAM_SECOND_TRIES" "$PREPARED"
+    rm -rf "$RAFTOGRAM_SECOND_TRIES" "$PREPARED"
+    mkdir "$PREPARED"
     PASSED=()
     if ((${#stages[@]} > 1)); then
         ensure_packages "${PACKAGE_PACKAGES[@]}"
