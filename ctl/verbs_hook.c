@@ -422,7 +422,7 @@ static int run_hook(struct cluster *cluster, const struct arguments *arguments)
 
 const struct verb verb_hook = {
     .name = "hook",
-    .synopsis = "add|list|remove|test ARGUMENT...",
+    .synopsis = "add|list|remove|test ARGUMENT... [-format F] [-channel C]",
     .summary = "Manages a channel's webhooks",
     .help =
         "  add CHANNEL NAME            creates an incoming hook, and prints its URL\n"
