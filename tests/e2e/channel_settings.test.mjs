@@ -104,7 +104,7 @@ test('a new name and new limits are stored, and a limit that nobody touched stay
   await gear(page).click();
   const dialog = page.locator('#settings-dialog');
   await dialog.getByText('30 messages').waitFor();
-  await dialog.getByLabel('Name').fill('Limits, new');
+  await dialog.getByLabel('Name', { exact: true }).fill('Limits, new');
   await dialog.getByLabel('Entries').fill('10');
   await dialog.getByRole('button', { name: 'Save' }).click();
   await confirm(page, 'Cancel');
@@ -195,7 +195,11 @@ test('webhooks are created, followed and removed, and only their messages have t
   await archive.getByText('Failing').waitFor(PATIENCE);
   receiverStatus = 204;
   assert.match(await archive.textContent(), /500/);
+  await page.setViewportSize({ width: 320, height: 640 });
+  await archive.scrollIntoViewIfNeeded();
   await shot(page, 'hooks-outgoing');
+  assert.ok(await page.locator('#settings-dialog').evaluate((element) => element.scrollWidth <= element.clientWidth), 'the dialog is too wide');
+  await page.setViewportSize({ width: 1280, height: 800 });
   assert.deepEqual(await axeFindings(page, '#settings-dialog'), []);
   await archive.getByText('Delivered').waitFor(PATIENCE);
   await page.getByRole('button', { name: 'Remove: Archive' }).click();
@@ -214,5 +218,12 @@ test('webhooks are created, followed and removed, and only their messages have t
   });
   assert.deepEqual(spoken, ['Webhook “CI”', 'User “Webhook “CI””']);
   assert.deepEqual(await axeFindings(page, '#messages'), []);
+  await page.locator('.thread-link').click();
+  await page.locator('.message-head .name-hook').nth(1).waitFor();
   await shot(page, 'hooks-label');
+  await page.getByRole('button', { name: /^Search/ }).first().click();
+  await page.getByRole('searchbox').and(page.locator(':focus')).fill('Hello');
+  await page.keyboard.press('Enter');
+  await page.locator('.hit-author').nth(2).waitFor(PATIENCE);
+  assert.deepEqual(await page.locator('.name:has(.hit-author)').allTextContents(), ['CI Webh\u043eok User', 'hook:CI', 'CI Webhook']);
 });
