@@ -182,8 +182,8 @@ static enum command_outcome continue_upload(struct ledger *ledger, const struct 
 {
     const uint8_t *id = change->ids.data;
     struct file before;
-    /* Dispatch has left the decision about this channel to apply, as for any other command. */
-    if (change->operation == FILE_ABORT && command->reach != 0) {
+    /* Clients send this one themselves, so it must treat a channel as any other method does. */
+    if (change->operation == FILE_ABORT) {
         struct reached reached;
         enum command_outcome outcome;
         ledger->rc = apply_reach(ledger->chat, command->guard.subject, command, REACH_FOR_MEMBER,

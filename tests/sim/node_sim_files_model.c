@@ -212,9 +212,13 @@ void sim_files_apply(struct sim *sim, raft_index index, const struct command *co
         sim_violation(sim, "entry %llu has a quota that no node has", (unsigned long long)index);
     }
     unsigned number = number_at(change.ids, 0);
-    enum command_outcome outcome = change.operation == FILE_BEGIN
-                                       ? begin(sim, index, command, &change)
-                                       : go_on(sim->files, index, command, &change);
+    enum command_outcome outcome = COMMAND_CHANNEL_NOT_FOUND;
+    if (change.operation == FILE_BEGIN) {
+        outcome = begin(sim, index, command, &change);
+    } else if (change.operation != FILE_ABORT ||
+               sim_check_is_there(sim, sim->files->uploads[number].channel)) {
+        outcome = go_on(sim->files, index, command, &change);
+    }
     sim->files->uploads[number].outcomes[change.operation] |= 1u << outcome;
     sim_trace(sim, "file entry %llu: %s of %u, outcome %d", (unsigned long long)index,
               file_change_name(&change), number, (int)outcome);
