@@ -18,7 +18,7 @@ void progress_size(uint64_t bytes, char out[PROGRESS_SIZE_BYTES])
 {
     static const char *const units[] = {"KiB", "MiB", "GiB", "TiB"};
     if (bytes < 1024) {
-        snprintf(out, PROGRESS_SIZE_BYTES, "%" PRIu64 " bytes", bytes);
+        snprintf(out, PROGRESS_SIZE_BYTES, "%" PRIu64 " byte%s", bytes, bytes == 1 ? "" : "s");
         return;
     }
     double size = (double)bytes / 1024;

@@ -13,7 +13,7 @@ RUN_PACKAGES=(curl)
 TEST_PACKAGES=(
     libjwt-dev # for the release 71b341c, which tests/compat builds
     clang lld libclang-rt-dev python3 python3-venv ca-certificates git chromium
-    jq systemd util-linux mount groff-base zsh fish openssl argon2 iproute2
+    jq systemd util-linux mount groff-base zsh fish openssl argon2 iproute2 apprise
 )
 # The foreign clients of README's examples, which Debian has not, or too old; see setup_tools.
 GO_VERSION=1.26.8
@@ -158,6 +158,19 @@ setup_promtool() {
     rm -rf "$dir"
 }
 
+# Unpacked, since installing it would start a server. The path of its templates is compiled in.
+setup_alertmanager() {
+    local dir=$TOOLS/alertmanager templates=/usr/share/prometheus/alertmanager
+    ! command -v prometheus-alertmanager >/dev/null || [[ ! -f $templates/default.tmpl ]] || return 0
+    say "setup: prometheus-alertmanager"
+    rm -rf "$dir"
+    mkdir -p "$dir"
+    (cd "$dir" && apt-get -q -o APT::Sandbox::User=root download prometheus-alertmanager && dpkg -x ./*.deb .)
+    as_root install -D -m 644 -t "$templates" "$dir$templates"/*.tmpl
+    mv "$dir/usr/bin/prometheus-alertmanager" "$TOOLS/bin/"
+    rm -rf "$dir"
+}
+
 # setup_proxy NAME: unpacks the program from Debian's package, since installing that starts a server.
 setup_proxy() {
     local name=$1 dir=$TOOLS/$1 libraries
@@ -180,6 +193,7 @@ setup_tools() {
     setup_go_tools
     setup_venv "$TOOLS/python" "$PYTHON_PACKAGES"
     setup_promtool
+    setup_alertmanager
     setup_proxy nginx
     setup_proxy haproxy
 }

@@ -79,6 +79,17 @@ static void note_success(const struct upload_step *step)
     }
 }
 
+/* Files are refused long before messages are, so the usual text would contradict `df`. */
+static void explain_disk_full(struct dispatch_status *status)
+{
+    if (status->code == DISPATCH_RESOURCE_EXHAUSTED && status->reason != NULL &&
+        strcmp(status->reason, "DISK_FULL") == 0) {
+        dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, "DISK_FULL",
+                            "no space for this file: the disk must also keep space for a copy of "
+                            "the store; purge or delete data, or add space");
+    }
+}
+
 /* Returns true if the step is to be repeated. */
 static bool note_failure(struct upload_step *step, bool is_draining, uint64_t now_ns)
 {
@@ -86,6 +97,7 @@ static bool note_failure(struct upload_step *step, bool is_draining, uint64_t no
     struct dispatch_status *status = &step->call.status;
     if (!may_pass(status)) {
         upload->may_be_in_log &= step->operation != FILE_BEGIN;
+        explain_disk_full(status);
     } else if (is_draining) {
         const struct node_request request = {.outcome = NODE_DRAINING};
         dispatch_status_of_outcome(upload->uploads->dispatch, &request, status);

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <utf8proc.h>
 
-#define RULES_VERSION 1
+#define RULES_VERSION 2
 #define EXPANSION_MAX 32 /* code points that one decomposes into; Unicode 15 needs 18 */
 
 enum character_class { SEPARATOR, LETTER, RUN, SYMBOL };
@@ -126,7 +126,10 @@ static void fold_point(struct folder *folder, int32_t point)
         return;
     }
     for (utf8proc_ssize_t i = 0; i < count; i++) {
-        if (!IS_IN(ignored, parts[i])) {
+        if (parts[i] == 0xe6 || parts[i] == 0x153) { /* æ and œ, which Unicode leaves whole */
+            add_point(folder, parts[i] == 0xe6 ? 'a' : 'o', LETTER);
+            add_point(folder, 'e', LETTER);
+        } else if (!IS_IN(ignored, parts[i])) {
             add_point(folder, without_stroke(parts[i]), classify(parts[i]));
         }
     }

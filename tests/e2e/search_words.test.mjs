@@ -13,6 +13,7 @@ process.env.TZ = 'Europe/Berlin';
 const MARKED = [
   ['cafe', '[Café], [CAFE] and [cafe\u0301], not cafes'],
   ['STRASSE lodz', 'die [Straße] in [Łódź]'],
+  ['coeur ÆRØ', 'le [Cœur], [coeur] and [Aero]'],
   ['οδος istanbul', '[ΟΔΌΣ] [İstanbul]'],
   ['file', 'a [ﬁle] and a [ｆｉｌｅ], no profile'],
   ['depl*', '[deploy], [Deployment], redeploy'],

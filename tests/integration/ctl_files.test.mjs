@@ -234,7 +234,7 @@ test('search filters by channel, author and time, and pages', async () => {
   ].map(async ([args, expected]) => assert.deepEqual(await texts(...args), expected, args.join(' '))));
 
   const { stdout, stderr } = await run(['search', 'otter', '-limit', '2']);
-  assert.match(stdout, /^CHANNEL .*\nother +1 .* bob +\[file \w+: otter.txt, 1 bytes\]\nnews +3 .* ann +Otter three\\x1b\[2J\n$/);
+  assert.match(stdout, /^CHANNEL .*\nother +1 .* bob +\[file \w+: otter.txt, 1 byte\]\nnews +3 .* ann +Otter three\\x1b\[2J\n$/);
   assert.deepEqual(await texts('otter', '-all', '-page', /-page (\S+),/.exec(stderr)[1]), all.slice(2));
   assert.match((await run(['search', 'walrus'])).stderr, /no messages found/);
 });

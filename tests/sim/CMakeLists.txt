@@ -46,6 +46,9 @@ set_tests_properties(node_sim PROPERTIES TIMEOUT 600 LABELS sim)
 # Only seeds from 1000000000 on have uploads, about a third of them.
 add_test(NAME node_sim_files COMMAND raftogram-sim --files --seed 1000000000 --runs 450)
 set_tests_properties(node_sim_files PROPERTIES TIMEOUT 600 LABELS sim)
+# The same for webhooks, from 2000000000 on.
+add_test(NAME node_sim_hooks COMMAND raftogram-sim --hooks --seed 2000000000 --runs 240)
+set_tests_properties(node_sim_hooks PROPERTIES TIMEOUT 600 LABELS sim)
 add_test(NAME node_sim_repeats COMMAND raftogram-sim --seed 1 --runs 50 --twice)
 set_tests_properties(node_sim_repeats PROPERTIES TIMEOUT 300 LABELS sim)
 
@@ -65,6 +68,6 @@ if(NOT RAFTOGRAM_SANITIZE)
                    node_account_disabling_not_guarded node_account_guard_shortcut_after_snapshot
                    node_account_invite_use_not_counted node_private_read_past_removal
                    node_private_removed_member_stays node_files_chunk_orphaned
-                   node_files_chunks_unlimited node_files_oldest_swept)
+                   node_files_chunks_unlimited node_files_oldest_swept node_hooks_unknown_after_restart)
   set_tests_properties(node_sim_mutants PROPERTIES TIMEOUT 600 LABELS mutants)
 endif()

@@ -77,6 +77,7 @@ try() {
     [ "${needed:-0}" -gt "$runs" ] || needed=$runs
     case $name in
     node_files_*) seeds="--files --seed 1000000000" ;;
+    node_hooks_*) seeds="--hooks --seed 2000000000" ;;
     *) seeds= ;;
     esac
     # shellcheck disable=SC2086

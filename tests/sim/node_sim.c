@@ -1,13 +1,13 @@
 /* raftogram-sim: random faults against a cluster of whole nodes, a run per seed.
  *
  *   raftogram-sim [--kept FILE] [--seed N|new] [--runs N] [--trace | --no-trace] [--hash]
- *                 [--twice] [--log] [--members] [--files]
+ *                 [--twice] [--log] [--members] [--files] [--hooks]
  *
  * --seed is the first seed (default 1; new: one that depends on the time), --runs how many follow
  * (default 1). --kept runs the seeds in FILE before, one a line. --trace prints one line per event.
  * --log lets the nodes log to stderr. The same seed gives the same run, and the same hash of it,
  * which --hash prints; --twice holds that against a second run. --members skips the seeds in which
- * no members change, and --files those without uploads.
+ * no members change, --files those without uploads, and --hooks those without webhooks.
  *
  * Exit code 1: a promise was broken, or the cluster did not recover after all was healed. The seed
  * and the end of its trace are printed. */
@@ -37,6 +37,7 @@ static bool is_trace_refused;
 static bool is_repetition_wanted;
 static bool is_for_members;
 static bool is_for_files;
+static bool is_for_hooks;
 
 struct totals {
     uint64_t runs;
@@ -111,6 +112,7 @@ static const char *unsettled(struct sim *sim)
     reason = reason != NULL ? reason : sim_accounts_open(sim);
     reason = reason != NULL ? reason : sim_private_open(sim);
     reason = reason != NULL ? reason : sim_files_open(sim);
+    reason = reason != NULL ? reason : sim_hooks_open(sim);
     return reason != NULL ? reason : sim_stream_open(sim);
 }
 
@@ -212,6 +214,7 @@ static void destroy(struct sim *sim)
     sim_accounts_destroy(sim);
     sim_private_destroy(sim);
     sim_files_destroy(sim);
+    sim_hooks_destroy(sim);
     sim_clients_destroy(sim);
     sim_check_destroy(sim);
 }
@@ -229,6 +232,7 @@ static uint64_t run_seed(uint64_t seed, struct totals *totals)
     sim_accounts_start(&sim);
     sim_private_start(&sim);
     sim_files_start(&sim);
+    sim_hooks_start(&sim);
     sim_faults_start(&sim);
     sim_members_start(&sim);
     run_until(&sim, sim.levels.faults_ns);
@@ -255,7 +259,8 @@ static uint64_t run_seed(uint64_t seed, struct totals *totals)
 static void run_and_compare(uint64_t seed, struct totals *totals)
 {
     if ((is_for_members && !sim_levels_has_changes(seed)) ||
-        (is_for_files && !sim_levels_has_files(seed))) {
+        (is_for_files && !sim_levels_has_files(seed)) ||
+        (is_for_hooks && !sim_levels_has_hooks(seed))) {
         return;
     }
     uint64_t hash = run_seed(seed, totals);
@@ -304,7 +309,7 @@ static noreturn void usage(void)
 {
     fprintf(stderr, "usage: raftogram-sim [--kept FILE] [--seed N|new] [--runs N]\n"
                     "                     [--trace | --no-trace] [--hash] [--twice] [--log]\n"
-                    "                     [--members] [--files]\n");
+                    "                     [--members] [--files] [--hooks]\n");
     exit(2);
 }
 
@@ -343,7 +348,7 @@ static void parse(int argc, char **argv, struct plan *plan)
     } flags[] = {{"--trace", &is_trace_wanted},  {"--no-trace", &is_trace_refused},
                  {"--hash", &is_hash_wanted},    {"--twice", &is_repetition_wanted},
                  {"--members", &is_for_members}, {"--log", &is_log_wanted},
-                 {"--files", &is_for_files}};
+                 {"--files", &is_for_files},     {"--hooks", &is_for_hooks}};
     for (int i = 1; i < argc; i++) {
         bool is_flag = false;
         for (size_t f = 0; f < sizeof(flags) / sizeof(flags[0]); f++) {

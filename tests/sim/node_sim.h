@@ -17,6 +17,7 @@
  *   node_sim_accounts.c clients with accounts; node_sim_accounts_model.c checks them
  *   node_sim_private.c  clients of private channels; node_sim_private_model.c checks them
  *   node_sim_files.c    clients that upload; node_sim_files_model.c checks them
+ *   node_sim_hooks.c    clients of webhooks; node_sim_hooks_model.c checks them
  *   node_sim_check.c    the promises: Raft's, and those of the state machine to its clients
  */
 #ifndef RAFTOGRAM_TESTS_SIM_NODE_SIM_H
@@ -167,6 +168,7 @@ struct sim_levels {
 
 bool sim_levels_has_changes(uint64_t seed);
 bool sim_levels_has_files(uint64_t seed);
+bool sim_levels_has_hooks(uint64_t seed);
 void sim_levels_choose(struct sim *sim, struct sim_levels *levels);
 
 /* ---- node_sim_disk.c ---- */
@@ -466,6 +468,21 @@ void sim_files_check_flight(struct sim_node *node, const struct node_status *sta
 /* Compares all the node's records of files with the model as of its applied index. */
 void sim_files_compare(struct sim_node *node);
 
+/* ---- node_sim_hooks.c, node_sim_hooks_model.c ---- */
+
+struct sim_hooks;
+void sim_hooks_start(struct sim *sim);
+/* Why they are not done yet; NULL: they are. */
+const char *sim_hooks_open(const struct sim *sim);
+void sim_hooks_destroy(struct sim *sim);
+/* Applies a committed HOOK to the model. True: the caller must send the message `post`. */
+bool sim_hooks_apply(struct sim *sim, raft_index index, const struct command *command,
+                     struct command *post);
+/* The channel is deleted. */
+void sim_hooks_forget(struct sim *sim, raft_index index, unsigned channel);
+/* Compares all the node's records of hooks with the model as of its applied index. */
+void sim_hooks_compare(struct sim_node *node);
+
 /* ---- node_sim_check.c ---- */
 
 #define SIM_CHANNELS_MAX 4
@@ -504,6 +521,7 @@ raft_index sim_check_trimmed_index(const struct sim *sim, unsigned channel, uint
 uint64_t sim_check_trimmed(const struct sim *sim, unsigned channel);
 raft_index sim_check_message_index(const struct sim *sim, unsigned channel, uint64_t sequence);
 sim_operation sim_check_message(const struct sim *sim, unsigned channel, uint64_t sequence);
+bool sim_check_is_from_hook(const struct sim *sim, unsigned channel, uint64_t sequence);
 /* The operation that a message's payload begins with: 8 bytes, as a number or, in a reaction, as
  * digits. */
 sim_operation sim_operation_in(struct bytes payload);
@@ -562,6 +580,7 @@ struct sim {
     struct sim_accounts *accounts;        /* NULL: the seed has none */
     struct sim_private *private_channels; /* the same */
     struct sim_files *files;              /* the same */
+    struct sim_hooks *hooks;              /* the same */
     struct sim_check *check;
     uint64_t hash;
     uint64_t events;

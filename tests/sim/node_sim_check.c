@@ -58,6 +58,7 @@ struct stored {
     uint64_t target_sequence;
     enum message_kind kind;
     raft_index erased; /* by this entry; 0: it has its payload */
+    bool is_from_hook;
 };
 
 struct history {
@@ -291,7 +292,7 @@ static void apply_life(struct sim_check *check, raft_index index, const struct c
     effect->sequence = channel->trimmed_sequence + 1;
 }
 
-/* Whether the message that another one is about is there, and of a right kind. */
+/* Whether the message that another one is about is there, and of a right kind and author. */
 static bool has_target(const struct channel *channel, const struct command *command)
 {
     uint64_t sequence = command->target_sequence;
@@ -299,6 +300,9 @@ static bool has_target(const struct channel *channel, const struct command *comm
         return false;
     }
     const struct stored *target = &channel->messages.items[sequence - 1];
+    if (target->is_from_hook) {
+        return command->message_kind == MESSAGE_REACTION;
+    }
     if (command->message_kind == MESSAGE_DELETE) {
         return target->kind == MESSAGE_PLAIN || target->kind == MESSAGE_REACTION;
     }
@@ -432,6 +436,7 @@ static void apply_send(struct sim *sim, raft_index index, const struct command *
     message->kind = (enum message_kind)command->message_kind;
     message->target_sequence = command->target_sequence;
     message->timestamp_ms = now_ms;
+    message->is_from_hook = command->is_from_hook;
     message->bytes = command->author_id.size + command->client_message_id.size +
                      command->payload.size +
                      sim_files_attach(sim, index, command->file_ids, channel->messages.count);
@@ -498,6 +503,13 @@ static void apply_command(struct sim *sim, raft_index index, struct bytes data)
     case COMMAND_FILE:
         sim_files_apply(sim, index, &command);
         break;
+    case COMMAND_HOOK: {
+        struct command post;
+        if (sim_hooks_apply(sim, index, &command, &post)) {
+            apply_send(sim, index, &post);
+        }
+        break;
+    }
     case COMMAND_KV_SET: {
         struct effect *effect = effect_of(check, number_in(command.value));
         effect->count++;
@@ -510,8 +522,11 @@ static void apply_command(struct sim *sim, raft_index index, struct bytes data)
         break;
     case COMMAND_UPDATE_CHANNEL:
     case COMMAND_PURGE_CHANNEL:
+        apply_life(check, index, &command);
+        break;
     case COMMAND_DELETE_CHANNEL:
         apply_life(check, index, &command);
+        sim_hooks_forget(sim, index, (unsigned)number_in(command.channel_id));
         break;
     case COMMAND_TRIM_CHANNELS:
         apply_trim_channels(check, index, &command);
@@ -1231,6 +1246,13 @@ sim_operation sim_check_message(const struct sim *sim, unsigned channel, uint64_
                                                        : messages->items[sequence - 1].operation;
 }
 
+bool sim_check_is_from_hook(const struct sim *sim, unsigned channel, uint64_t sequence)
+{
+    const struct history *messages = &sim->check->channels[channel].messages;
+    return sequence > 0 && sequence <= messages->count &&
+           messages->items[sequence - 1].is_from_hook;
+}
+
 raft_index sim_check_erased_index(const struct sim *sim, unsigned channel, uint64_t sequence)
 {
     const struct history *messages = &sim->check->channels[channel].messages;
@@ -1369,6 +1391,7 @@ void sim_check_equal(struct sim *sim)
         sim_accounts_compare(node, true);
         sim_private_compare(node);
         sim_files_compare(node);
+        sim_hooks_compare(node);
         first = digest;
         sim_note(sim, digest);
     }

@@ -213,6 +213,11 @@ static enum message_kind message_kind_of(const struct client *client)
     return is_plain ? MESSAGE_PLAIN : kinds[client->operation % 10];
 }
 
+static uint64_t target_of(const struct client *client)
+{
+    return 1 + client->operation * 31 % TARGETS_MAX;
+}
+
 static void encode(const struct client *client, struct buf *out)
 {
     struct sim *sim = client->sim;
@@ -246,7 +251,7 @@ static void encode(const struct client *client, struct buf *out)
         command.kind = COMMAND_SEND_MESSAGE;
         command.message_kind = message_kind_of(client);
         if (command.message_kind != MESSAGE_PLAIN) {
-            command.target_sequence = 1 + client->operation * 31 % TARGETS_MAX;
+            command.target_sequence = target_of(client);
         }
         if (command.message_kind == MESSAGE_REACTION) {
             snprintf(text, sizeof(text), "%08llu", (unsigned long long)client->operation);
@@ -398,8 +403,10 @@ static void check_write(struct client *client, const struct command_result *resu
         end_operation(client);
         return;
     }
-    if (result->outcome == COMMAND_TARGET_NOT_FOUND && !is_found &&
-        message_kind_of(client) != MESSAGE_PLAIN) {
+    bool has_no_target = result->outcome == COMMAND_TARGET_NOT_FOUND ||
+                         (result->outcome == COMMAND_NOT_AUTHOR &&
+                          sim_check_is_from_hook(sim, client->channel, target_of(client)));
+    if (has_no_target && !is_found && message_kind_of(client) != MESSAGE_PLAIN) {
         end_operation(client);
         return;
     }
@@ -497,6 +504,10 @@ static void check_message(struct sim *sim, unsigned channel, uint64_t sequence,
                       who, channel, (unsigned long long)message->sequence,
                       (unsigned long long)operation, (unsigned long long)sequence,
                       (unsigned long long)sim_check_message(sim, channel, sequence));
+    }
+    if (message->is_from_hook != sim_check_is_from_hook(sim, channel, sequence)) {
+        sim_violation(sim, "%s of c%u: message %llu has the wrong hook label", who, channel,
+                      (unsigned long long)sequence);
     }
 }
 

@@ -7,6 +7,8 @@
 
 /* Lower seeds have no uploads: the kept ones, and those that catch rare mutants, are among them. */
 #define FILES_SEED_MIN 1000000000
+/* The same for webhooks. */
+#define HOOKS_SEED_MIN 2000000000
 
 static void choose_speeds(struct sim *sim, struct sim_levels *levels)
 {
@@ -65,6 +67,11 @@ bool sim_levels_has_files(uint64_t seed)
     return seed >= FILES_SEED_MIN && seed % 23 < 8;
 }
 
+bool sim_levels_has_hooks(uint64_t seed)
+{
+    return seed >= HOOKS_SEED_MIN && seed % 29 < 10;
+}
+
 void sim_levels_choose(struct sim *sim, struct sim_levels *levels)
 {
     memset(levels, 0, sizeof(*levels));
@@ -73,7 +80,8 @@ void sim_levels_choose(struct sim *sim, struct sim_levels *levels)
     choose_faults(sim, levels);
     /* By the seed itself: the runs of all other seeds, kept ones among them, stay as they were. */
     levels->has_batches = sim->seed % 5 < 2;
-    levels->has_lives = sim->seed % 7 == 3;
+    levels->has_lives =
+        sim->seed % 7 == 3 || (sim->seed % 7 > 4 && sim_levels_has_hooks(sim->seed));
     levels->has_trims = sim->seed % 3 == 0 || levels->has_lives;
     levels->has_accounts = sim->seed % 19 < 6;
     levels->has_private_channels = sim->seed % 17 >= 4 && sim->seed % 17 < 7;

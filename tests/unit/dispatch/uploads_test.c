@@ -184,6 +184,7 @@ static void test_a_refused_chunk_ends_the_upload(void **state)
     end_request(take(testing, FILE_WRITE), NODE_DISK_FULL);
     assert_null(await_end(upload, &status));
     assert_status(&status, DISPATCH_RESOURCE_EXHAUSTED, "DISK_FULL");
+    assert_non_null(strstr(status.message, "copy of the store")); /* the disk may be half empty */
     assert_aborted(testing);
     dispatch_upload_close(upload);
 }

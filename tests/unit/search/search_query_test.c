@@ -13,6 +13,7 @@ static void test_text_is_folded(void **state)
         {"", " "},
         {"Café, 2 CUPS!", " cafe 2 cups "},
         {"Cafe\u0301 STRAẞE Łódź søn İI", " cafe strasse lodz son ii "},
+        {"Cœur ŒUVRE Ærø ǽ", " coeur oeuvre aero ae "},
         {"ΟΔΌΣ οδός Ёж", " οδοσ οδοσ еж "},
         {"snake_case don't a@b[c`d{e", " snake case don t a b c d e "},
         {"ＦＵＬＬ ﬁn co\u00adop", " full fin coop "},
