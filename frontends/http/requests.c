@@ -122,9 +122,6 @@ static bool serve_request(struct session *session, const struct request *request
     if (files_has_path(request->path)) {
         return files_serve(request, answer);
     }
-    if (hooks_has_path(request->path)) {
-        return hooks_serve(request, answer);
-    }
     if (route == NULL && strcmp(request->path, EVENTS_PATH) != 0 &&
         connect_looks_like_call(request)) {
         connect_refuse(404, DISPATCH_UNIMPLEMENTED,
@@ -204,6 +201,10 @@ static bool serve_path(const struct request *request, const struct dispatch_stat
 {
     struct dispatch_status status = login != NULL ? *login : (struct dispatch_status){0};
     struct session *session = request->session;
+    if (session->port == HTTP_PORT_CLIENTS && hooks_has_path(request->path) &&
+        !preflight_is(request->head)) {
+        return hooks_serve(request, answer); /* the path is its only credential */
+    }
     if (login == NULL && needs_caller(request) && !identity_find(session, &status)) {
         return true;
     }
@@ -266,6 +267,27 @@ void requests_serve_known(struct session *session, const struct dispatch_status 
 
 /* Only calls, uploads and posts to hooks have bodies that are read. What is refused is refused
  * before its body comes. */
+static size_t body_bytes_max(const struct request *request, struct answer *answer)
+{
+    struct session *session = request->session;
+    struct connect_request call;
+    if (hooks_has_path(request->path)) {
+        return request->is_over ? 0 : HOOK_BODY_BYTES_MAX;
+    }
+    if (strcmp(request->path, FILES_PATH) == 0) {
+        return HTTP1_STREAMED;
+    }
+    bool is_open = is_open_call(request);
+    if (!connect_has_path(request->path) || !has_room_for_call(request) ||
+        (!is_open && identity_is_missing(session)) ||
+        !connect_accept(session->frontend, request, &call, answer)) {
+        return 0;
+    }
+    return connect_is_health_path(request->path) ? CONNECT_HEALTH_BYTES_MAX
+           : is_open                             ? DISPATCH_OPEN_BYTES_MAX
+                                                 : session->frontend->options.max_frame_bytes;
+}
+
 static size_t on_head(struct http1 *http)
 {
     struct session *session = CONTAINER_OF(http, struct session, http);
@@ -279,20 +301,7 @@ static size_t on_head(struct http1 *http)
         frontend_allows_host(session->frontend, head, &answer) &&
         decode_path(head, &path, &answer)) {
         const struct request request = request_of(session, &path);
-        struct connect_request call;
-        bool is_health = connect_is_health_path(request.path);
-        bool is_open = is_open_call(&request);
-        if (strcmp(request.path, FILES_PATH) == 0) {
-            bytes_max = HTTP1_STREAMED;
-        } else if (hooks_has_path(request.path)) {
-            bytes_max = request.is_over ? 0 : HOOK_BODY_BYTES_MAX;
-        } else if (connect_has_path(request.path) && has_room_for_call(&request) &&
-                   (is_open || !identity_is_missing(session)) &&
-                   connect_accept(session->frontend, &request, &call, &answer)) {
-            bytes_max = is_health ? CONNECT_HEALTH_BYTES_MAX
-                        : is_open ? DISPATCH_OPEN_BYTES_MAX
-                                  : session->frontend->options.max_frame_bytes;
-        }
+        bytes_max = body_bytes_max(&request, &answer);
     }
     buf_finish(&path);
     answer_finish(&answer);

@@ -6,7 +6,7 @@ import { Agent } from 'node:http';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { Team, bearer, outcomeOf } from './lib/accounts.mjs';
-import { ROOT, until } from './lib/cluster.mjs';
+import { Cluster, ROOT, freePorts, until } from './lib/cluster.mjs';
 import { base64, textOf } from './lib/conversations.mjs';
 import { exchange } from './lib/http.mjs';
 import { events } from './lib/log.mjs';
@@ -223,6 +223,22 @@ describe('incoming hooks', () => {
       assert.equal((await hook.texts()).length, responses.length - refused.length);
       assert.equal(await (await newHook({ channelId: hook.channelId })).status(), 200);
     });
+  });
+
+  test("without logins, posts work too, count towards their address's limit, and are not served to probes", async (t) => {
+    const [port] = await freePorts(1);
+    const probes = { http: `127.0.0.1:${port}` };
+    const cluster = await Cluster.start({ size: 1, extra: `http: {probe_bind_addr: "${probes.http}"}\nlimits: {per_client: {requests_per_second: 1, burst: 10}}` });
+    t.after(() => cluster.destroy());
+    const [node] = cluster.nodes;
+    const client = cluster.client(node);
+    await client.createChannel({ channelId: 'a' });
+    const { path } = await client.call(client.hooks, 'CreateIncomingHook', { channelId: 'a', name: 'ci' });
+    const post = (to) => exchange(to, path, { method: 'POST', body: 'hi' });
+    assert.equal((await post(node)).text, 'ok');
+    assert.equal((await post(probes)).status, 404);
+    const refused = await until('the limit', () => post(node).then((response) => response.status !== 200 && response), { every: 0 });
+    assert.deepEqual([refused.status, refused.headers['retry-after'], refused.json.details[0].debug.reason], [429, '1', 'OVERLOADED']);
   });
 
   describe('management', () => {

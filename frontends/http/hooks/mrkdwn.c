@@ -30,7 +30,11 @@ static bool begins_with(const char *at, const char *end, const char *prefix)
 /* Returns the first of `signs`, or `end`. */
 static const char *find(const char *at, const char *end, const char *signs)
 {
-    while (at < end && strchr(signs, *at) == NULL) {
+    uint64_t set[4] = {0};
+    for (; *signs != '\0'; signs++) {
+        set[(uint8_t)*signs / 64] |= UINT64_C(1) << ((uint8_t)*signs % 64);
+    }
+    while (at < end && ((set[(uint8_t)*at / 64] >> ((uint8_t)*at % 64)) & 1) == 0) {
         at++;
     }
     return at;
