@@ -29,6 +29,7 @@ const BY_REASON = {
   CORRUPT: 'what the disk has of it is damaged',
   CLUSTER_CHANGED: 'the cluster is another one now',
   SEARCH_DISABLED: 'search is turned off on this server',
+  HOST_NOT_ALLOWED: 'webhooks may not call this host and port. Ask the operator to list them in webhooks.allowed_hosts',
   OTHER_NAME: 'it was written under another name, before the login',
 };
 
