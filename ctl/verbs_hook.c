@@ -17,6 +17,7 @@
 
 #define HOOKS_PATH(method) "/raftogram.v1.Hooks/" method
 #define SECRET_PREFIX "/hooks/"
+#define UNKNOWN_ADDRESS "HOST:PORT"
 #define TEST_TEXT "This is a test of a webhook."
 #define LIST_LIMIT 1000 /* all that a channel can have */
 /* A receiver has 10 s to respond, and the result is stored up to a second later. */
@@ -56,7 +57,7 @@ static void append_origin(struct cluster *cluster, const struct arguments *argum
     struct answer answer;
     Raftogram__V1__StatusResponse *status = (void *)cluster_call_at(
         cluster, cluster_current(cluster), &call, arguments->timeout_ms, &answer);
-    const char *address = "HOST:PORT";
+    const char *address = UNKNOWN_ADDRESS;
     for (size_t i = 0; status != NULL && i < status->n_members; i++) {
         const Raftogram__V1__Member *member = status->members[i];
         if (strcmp(member->node_id, status->node_id) == 0 && member->http_addr[0] != '\0') {
@@ -94,6 +95,10 @@ static int add_incoming(struct cluster *cluster, const struct arguments *argumen
                      "Created hook %s. Its URL is a secret, and is not shown again. Try it:",
                      response->hook_id);
         accounts_say(stderr, "  curl -d 'Hello' '%s'", buf_text(&url));
+        if (strstr(buf_text(&url), "://" UNKNOWN_ADDRESS "/") != NULL) {
+            accounts_say(stderr, "Replace " UNKNOWN_ADDRESS " with the address of the web UI: "
+                                 "the cluster has no http.public_url.");
+        }
         buf_finish(&url);
     }
     raftogram__v1__create_incoming_hook_response__free_unpacked(response, NULL);

@@ -70,6 +70,14 @@ test('a private channel has members, an owner and a topic, and its history shows
   assert.match(await text(bob, 'history', id), /ann +before cat\n.*bob added cat\n.*bob removed cat\n.*\* +ann left\n$/);
 });
 
+test('hook add says what to replace in the URL if it cannot know the address', async () => {
+  const { channelId } = await bob.json('channel', 'create', '-private', 'hooked');
+  const { stdout, stderr } = await bob.run(['hook', 'add', channelId, 'ci']);
+  assert.match(stdout, /^http:\/\/HOST:PORT\/hooks\/\S+\n$/);
+  assert.match(stderr, /Replace HOST:PORT with/);
+  assert.doesNotMatch((await ann.run(['hook', 'add', await createWithBob('known'), 'ci'])).stderr, /HOST:PORT/);
+});
+
 test('backup export names a private channel as clients do', async () => {
   const id = await createWithBob('exported');
   await ann.run(['send', id, 'kept']);
