@@ -76,7 +76,7 @@ struct couriers {
 
 static bool is_failing(const struct courier *courier)
 {
-    return courier->progress.retry_ns != 0;
+    return courier->progress.failure[0] != '\0'; /* also under an earlier leader */
 }
 
 static void enqueue(struct courier *courier)
@@ -540,7 +540,7 @@ void couriers_report(struct couriers *couriers, struct buf *list)
         struct courier *courier = COURIER_OF(node, by_id);
         struct hook_progress *progress = &courier->progress;
         hooks++;
-        failing += progress->failure[0] != '\0' && !courier->is_paused;
+        failing += is_failing(courier) && !courier->is_paused;
         paused += courier->is_paused;
         courier->is_reported = progress->is_changed;
         if (progress->is_changed) {

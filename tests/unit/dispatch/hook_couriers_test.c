@@ -244,13 +244,19 @@ static void test_deleting_a_hook_or_its_channel_abandons_the_request(void **stat
     assert_true(posts[1].done == NULL && post_count == 2);
 }
 
-static void test_failing_hooks_get_half_of_the_requests(void **state)
+static void take_over_with_8_requests(void)
 {
     struct rlimit limit;
     assert_return_code(getrlimit(RLIMIT_NOFILE, &limit), 0);
     assert_return_code(setrlimit(RLIMIT_NOFILE, &(struct rlimit){128, limit.rlim_max}), 0);
-    take_over(); /* with 8 requests */
+    take_over();
     assert_return_code(setrlimit(RLIMIT_NOFILE, &limit), 0);
+}
+
+static void test_failing_hooks_get_half_of_the_requests(void **state)
+{
+    struct buf list = {0};
+    take_over_with_8_requests();
     add_hooks("c", 0, 10);
     add_hooks("d", 10, 1);
     send_many(&testing.chat, "c", 0, 1);
@@ -266,6 +272,14 @@ static void test_failing_hooks_get_half_of_the_requests(void **state)
     send_many(&testing.chat, "d", 0, 1);
     (void)serve();
     assert_int_equal(post_count, 10 + 4 + 1);
+    /* The next leader knows from the log which hooks fail. */
+    couriers_report(couriers, &list);
+    change("", (struct hook_change){.operation = HOOK_PROGRESS}, buf_bytes(&list));
+    buf_finish(&list);
+    take_over_with_8_requests();
+    post_count = 0;
+    (void)serve();
+    assert_int_equal(post_count, 4 + 1);
 }
 
 static void test_large_bodies_wait_for_memory_and_small_ones_do_not(void **state)
