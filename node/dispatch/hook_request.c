@@ -4,6 +4,7 @@
 #include "auth/hmac.h"
 #include "base/base64.h"
 #include "base/errors.h"
+#include "base/text_file.h"
 #include "chat/file.h"
 #include "dispatch/dispatch_internal.h"
 #include "json/json.h"
@@ -15,10 +16,10 @@
 
 bool hook_request_is_wanted(uint64_t kind, const struct message *message)
 {
-    /* Slack rejects an empty text. */
+    /* Slack rejects a blank text, as does an incoming hook. */
     return kind != HOOK_SLACK ||
            (message->kind == MESSAGE_PLAIN && !message->is_from_hook && !message->is_deleted &&
-            (message->payload_size > 0 || message->files_size > 0));
+            (text_trim(message_payload(message)).size > 0 || message->files_size > 0));
 }
 
 static void append_json(const struct hook_delivery *delivery, struct buf *out)

@@ -96,6 +96,7 @@ describe('outgoing hooks', () => {
     const { path } = await call('CreateIncomingHook', { channelId: 'slack', name: 'mirror' });
     await send('slack', '<!channel> & <@U1>');
     await send('slack', '+', { kind: 'REACTION', targetSequence: 1 });
+    await send('slack', ' \n');
     await call('PostToHook', { secret: path.slice('/hooks/'.length), content: 'echo' });
     const { fileId } = await upload(team.cluster.knownLeader, 'slack', Buffer.from('x'), { headers: keeper, name: '<a>.txt' });
     await send('slack', 'see', { fileIds: [fileId] });
