@@ -43,6 +43,7 @@ struct http_frontend {
     atomic_uint_fast64_t requests_total;
     atomic_uint_fast64_t stream_count;
     atomic_uint_fast64_t streamed_messages_total;
+    atomic_uint unknown_hook_bodies; /* hooks_accept_body() */
 };
 
 /* ---- one client ---- */
@@ -78,6 +79,7 @@ struct session {
     bool has_awaited_login;       /* for this request: the principal is its result */
     bool is_peer_proxy;           /* the other end of the connection is a trusted proxy */
     bool is_forwarded_https;      /* it has received the present request over TLS */
+    bool has_unknown_hook;        /* the request counts in unknown_hook_bodies */
     struct http1_responder login; /* while a password is checked */
 };
 

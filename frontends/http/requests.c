@@ -272,7 +272,7 @@ static size_t body_bytes_max(const struct request *request, struct answer *answe
     struct session *session = request->session;
     struct connect_request call;
     if (hooks_has_path(request->path)) {
-        return request->is_over ? 0 : HOOK_BODY_BYTES_MAX;
+        return hooks_accept_body(request);
     }
     if (strcmp(request->path, FILES_PATH) == 0) {
         return HTTP1_STREAMED;
@@ -312,6 +312,7 @@ static void on_done(struct http1 *http)
 {
     struct session *session = CONTAINER_OF(http, struct session, http);
     answer_drop(session->frontend, &session->answer);
+    hooks_end_request(session);
     /* An idle connection in a proxy's pool belongs to no client. */
     if (session->is_peer_proxy || http->net == NULL) {
         dispatch_leave_seat(session->frontend->dispatch, &session->client.seat);

@@ -243,6 +243,14 @@ struct dispatch_call {
  * client sent it. One that is malformed is ignored. */
 void dispatch_call_set_trace(struct dispatch_call *call, struct bytes traceparent);
 
+/* Writes the cluster id in hex, as of the last turn; "" until the cluster is founded. */
+void dispatch_get_cluster_id(const struct dispatch *dispatch, char out[CLUSTER_ID_HEX_BYTES + 1]);
+
+/* Begins the client message id of a post to a hook that names the cluster it comes from. */
+#define DISPATCH_RELAYED_PREFIX "relayed-"
+/* True if an incoming hook has the secret, as far as this node has applied the log. Any thread. */
+bool dispatch_knows_hook(struct dispatch *dispatch, const char *secret);
+
 /* Submits a call. Calls that one thread submits one after the other are proposed in that order. */
 void dispatch_submit(struct dispatch *dispatch, struct dispatch_call *call);
 /* Around many calls of dispatch_submit() on this thread, for example all requests that one look at

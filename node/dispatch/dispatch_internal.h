@@ -459,9 +459,6 @@ void readers_stop(struct dispatch *dispatch);
 const struct cluster_member *dispatch_member_record(const struct dispatch *dispatch,
                                                     raft_member member);
 
-/* Writes the cluster id in hex, as of the last turn; "" until the cluster is founded. */
-void dispatch_get_cluster_id(const struct dispatch *dispatch, char out[CLUSTER_ID_HEX_BYTES + 1]);
-
 /* Returns the time since which no leader is known; 0 while one is known. While the status is too
  * old, that is the time when it was published. */
 uint64_t dispatch_leaderless_since(const struct dispatch *dispatch, const struct node_status *node,

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #define CUT_NOTE "\n… (cut: the text was too long)"
+#define KEY_BYTES_MAX (sizeof(DISPATCH_RELAYED_PREFIX) + FILE_ID_HEX_BYTES)
 
 static void refuse_paused(struct work *work)
 {
@@ -48,15 +49,16 @@ static struct bytes fit_text(char *text, size_t bytes_max)
 }
 
 /* Readers see a client message id, and two hooks may have the same name. */
-static void make_key(const uint8_t id[HOOK_ID_BYTES], const char *idempotency_key,
-                     char out[FILE_ID_HEX_BYTES + 1])
+static void make_key(const uint8_t id[HOOK_ID_BYTES],
+                     const Raftogram__V1__PostToHookRequest *request, char out[KEY_BYTES_MAX])
 {
     uint8_t parts[HOOK_ID_BYTES + AUTH_DIGEST_BYTES];
     uint8_t digest[AUTH_DIGEST_BYTES];
     memcpy(parts, id, HOOK_ID_BYTES);
-    auth_digest(bytes_of_text(idempotency_key), parts + HOOK_ID_BYTES);
+    auth_digest(bytes_of_text(request->idempotency_key), parts + HOOK_ID_BYTES);
     auth_digest((struct bytes){parts, sizeof(parts)}, digest);
-    file_to_hex((struct bytes){digest, HOOK_ID_BYTES}, out);
+    char *hex = stpcpy(out, request->cluster_id[0] != '\0' ? DISPATCH_RELAYED_PREFIX : "");
+    file_to_hex((struct bytes){digest, HOOK_ID_BYTES}, hex);
 }
 
 static bool is_own_cluster(const struct dispatch *dispatch, const char *cluster_id)
@@ -79,9 +81,9 @@ static void post(struct work *work, const uint8_t id[HOOK_ID_BYTES],
     } else if (request->content[0] == '\0') {
         (void)work_refuse_field(work, "INVALID_FIELD", "the post has no text");
     } else if (is_within_rate(work, id)) {
-        char key[FILE_ID_HEX_BYTES + 1] = "";
+        char key[KEY_BYTES_MAX] = "";
         if (request->idempotency_key[0] != '\0') {
-            make_key(id, request->idempotency_key, key);
+            make_key(id, request, key);
             work->request.may_repeat = true;
         }
         const struct hook_change change = {HOOK_POST, {id, HOOK_ID_BYTES}, bytes_of_text(key)};
@@ -90,17 +92,28 @@ static void post(struct work *work, const uint8_t id[HOOK_ID_BYTES],
     }
 }
 
+static int find_id(struct dispatch *dispatch, const char *secret, uint8_t out[HOOK_ID_BYTES])
+{
+    uint8_t hash[AUTH_DIGEST_BYTES];
+    auth_digest(bytes_of_text(secret), hash);
+    return chat_find_hook_id(dispatch->chat, hash, out);
+}
+
+bool dispatch_knows_hook(struct dispatch *dispatch, const char *secret)
+{
+    uint8_t id[HOOK_ID_BYTES];
+    return find_id(dispatch, secret, id) == 0;
+}
+
 static void post_start(struct work *work)
 {
     const Raftogram__V1__PostToHookRequest *request = (const void *)work->call->request;
     struct dispatch *dispatch = work->dispatch;
-    uint8_t hash[AUTH_DIGEST_BYTES];
     uint8_t id[HOOK_ID_BYTES];
     struct buf memory = {0};
     struct hook hook;
     struct channel_info channel;
-    auth_digest(bytes_of_text(request->secret), hash);
-    int rc = chat_find_hook_id(dispatch->chat, hash, id);
+    int rc = find_id(dispatch, request->secret, id);
     if (rc == 0) {
         rc = chat_find_hook(dispatch->chat, id, &memory, &hook);
     }

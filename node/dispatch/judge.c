@@ -3,6 +3,7 @@
 #include "base/errors.h"
 #include "base/unconst.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/hook_access.h"
 #include "dispatch/standing.h"
 #include "phalanx/consensus.pb-c.h"
 #include "json/json.h"
@@ -60,6 +61,17 @@ static bool claims_too_much(const struct trial *trial, const struct command *mes
                                                    message->channel_id) != AUTH_ALLOWED;
 }
 
+/* A hook takes a second right beside that of its method. */
+static bool lacks_hook_right(const struct trial *trial, struct bytes channel_id)
+{
+    enum dispatch_method_id id = trial->method->id;
+    bool is_incoming = id == DISPATCH_CREATE_INCOMING_HOOK;
+    return (is_incoming || id == DISPATCH_CREATE_OUTGOING_HOOK) &&
+           auth_authorize(trial->rules, trial->principal,
+                          hook_further_right(is_incoming ? HOOK_INCOMING : HOOK_JSON),
+                          channel_id) == AUTH_FORBIDDEN;
+}
+
 /* Membership is for apply to decide. */
 static enum node_outcome judge_channel(const struct trial *trial, const struct command *message)
 {
@@ -72,7 +84,7 @@ static enum node_outcome judge_channel(const struct trial *trial, const struct c
         return reach_is_stranger(trial->dispatch, trial->principal, message) ? NODE_FORBIDDEN
                                                                              : NODE_OK;
     }
-    return claims_too_much(trial, message)
+    return claims_too_much(trial, message) || lacks_hook_right(trial, message->channel_id)
                ? NODE_FORBIDDEN
                : judge_target(trial, message->channel_id, message->author_id);
 }

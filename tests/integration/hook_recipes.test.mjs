@@ -171,4 +171,17 @@ describe('webhooks', { concurrency: 3 }, () => {
     assert.match((await texts('shared', east)).join('\n'), /^sunrise\n.*bob.*sunset$/);
     assert.match((await texts('shared', west)).join('\n'), /^.*ann.*sunrise\nsunset$/);
   });
+
+  test('a mirror with json in both directions copies the posts of hooks too, and does not loop', async () => {
+    const [script] = blocksOf('A mirror between two clusters');
+    await shell(['-c', script.replace('east.example.com:9000', addressOf(east)).replace('west.example.com:9000', addressOf(west))
+      .replaceAll('shared', 'both').replaceAll('-format slack', '-format json')]);
+    const url = (await run(['hook', 'add', 'both', 'CI'])).stdout.trim();
+    await run(['send', 'both', 'sunrise', '-author', 'ann']);
+    await fetch(url, { method: 'POST', body: 'passed' });
+    await until('the copies', async () => (await texts('both', west)).length >= 2);
+    await drained('both', west);
+    assert.deepEqual(await texts('both', east), ['sunrise', 'passed']);
+    assert.deepEqual(await texts('both', west), ['**ann:** sunrise', '**hook:CI:** passed']);
+  });
 });

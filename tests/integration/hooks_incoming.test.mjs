@@ -2,7 +2,7 @@
 // tests in tests/unit/frontend_http/hook_convert_test.c.
 import assert from 'node:assert/strict';
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
-import { Agent } from 'node:http';
+import { Agent, request as httpRequest } from 'node:http';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { Team, bearer, outcomeOf } from './lib/accounts.mjs';
@@ -191,6 +191,21 @@ describe('incoming hooks', () => {
       assert.ok(json.endsWith(`x\n\`\`\`${NOTE}`), json);
     });
 
+    test('only a few large bodies are read for unknown paths, and a hook does not wait for them', async (t) => {
+      const hook = await newHook();
+      const [host, port] = follower().http.split(':');
+      const announce = () => new Promise((done, fail) => {
+        const sent = httpRequest({ host, port, path: '/hooks/unknown', method: 'POST', headers: { 'content-length': MIB, expect: '100-continue' } });
+        t.after(() => sent.destroy());
+        sent.on('continue', () => done(100)).on('response', ({ statusCode }) => done(statusCode)).on('error', fail);
+      });
+      assert.equal(await hook.status(), 200);
+      assert.equal((await exchange(follower(), '/hooks/unknown', { method: 'POST', body: 'x'.repeat(MIB) })).status, 404);
+      const statuses = await Promise.all(Array.from({ length: 6 }, announce));
+      assert.deepEqual(statuses.sort(), [100, 100, 100, 100, 404, 404]);
+      assert.equal(await hook.status('x'.repeat(MIB)), 200);
+    });
+
     test('each of three headers deduplicates, on any node, for this hook alone', async () => {
       const hook = await newHook();
       const twin = await newHook({ channelId: hook.channelId });
@@ -317,7 +332,7 @@ describe('incoming hooks', () => {
       const hook = await newHook({ creator: caller('robot', 'deployer') });
       await team.call(caller('robot', 'reader'), 'ListChannels');
       await assertPaused(hook, false);
-      const redefine = (from, to) => Promise.all(team.cluster.nodes.map(({ configPath, process }) => {
+      const redefine = (from, to, nodes = team.cluster.nodes) => Promise.all(nodes.map(({ configPath, process }) => {
         const reloads = () => events(process.stderr, ['reloaded']).length;
         const earlier = reloads();
         writeFileSync(configPath, readFileSync(configPath, 'utf8').replace(from, to));
@@ -328,6 +343,10 @@ describe('incoming hooks', () => {
       await assertPaused(hook, true);
       await redefine('[send]', '[send, manage]');
       await assertPaused(hook, false);
+      // The leader's rules count, also for what a follower forwards.
+      await redefine('[send, manage]', '[manage, moderate]', [team.cluster.knownLeader]);
+      await assertPaused(hook, true);
+      await redefine('[manage, moderate]', '[send, manage]', [team.cluster.knownLeader]);
     });
 
     test('in a private channel, hooks belong to the owner', async () => {

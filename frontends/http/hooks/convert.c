@@ -79,6 +79,7 @@ static void convert_json(json_t *root, size_t text_bytes_max, struct hook_post *
     const json_t *cluster_id = json_object_get(root, "clusterId");
     if (json_string_length(cluster_id) == CLUSTER_ID_HEX_BYTES) {
         memcpy(out->cluster_id, json_string_value(cluster_id), CLUSTER_ID_HEX_BYTES);
+        out->is_copy = relayed_is_copy(root);
     }
     for (size_t i = 0; i < sizeof(formats) / sizeof(formats[0]) && text->size == 0; i++) {
         formats[i](root, text);

@@ -13,6 +13,7 @@ struct hook_post {
     struct buf text;                           /* UTF-8 without NUL; empty if the body is refused */
     const char *refusal;                       /* static; NULL: none */
     char cluster_id[CLUSTER_ID_HEX_BYTES + 1]; /* where the body says it comes from; "": unknown */
+    bool is_copy;                              /* that cluster has got it from another one */
 };
 
 /* `out` is zeroed, and the caller finishes its text, also on error. A text that is too long keeps

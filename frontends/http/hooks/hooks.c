@@ -15,6 +15,7 @@ struct hook_work {
     struct http1_responder responder;
     struct session *session;
     const char *refusal; /* of the body; reported only if the hook exists */
+    bool is_unread;      /* the body was ignored, because the hook was unknown */
     struct answer answer;
 };
 
@@ -48,6 +49,10 @@ static void encode_answer(struct client_call *call)
 {
     struct hook_work *work = CONTAINER_OF(call, struct hook_work, call);
     struct dispatch_status *status = &call->dispatch.status;
+    if (status->code == DISPATCH_INVALID_ARGUMENT && work->is_unread) {
+        refuse_overloaded("this node has only just learned of the hook: try again", &work->answer);
+        return;
+    }
     if (status->code == DISPATCH_INVALID_ARGUMENT && work->refusal != NULL) {
         dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD", "%s",
                             work->refusal);
@@ -85,6 +90,51 @@ static struct pool works = POOL(struct hook_work);
 static const struct client_call_kind call_kind = {
     .pool = &works, .encode = encode_answer, .finish = send_answer};
 
+/* ---- bodies ---- */
+
+static bool is_known(const struct request *request)
+{
+    return dispatch_knows_hook(request->session->frontend->dispatch,
+                               request->path + strlen(HOOKS_PATH));
+}
+
+/* A sender without a secret gets no more memory than one who logs in. A few are exempt, because a
+ * follower may not have learned of a new hook yet. */
+size_t hooks_accept_body(const struct request *request)
+{
+    struct session *session = request->session;
+    const struct http_head *head = request->head;
+    if (request->is_over) {
+        return 0;
+    }
+    if ((!head->is_chunked && head->body_size <= DISPATCH_OPEN_BYTES_MAX) || is_known(request)) {
+        return HOOK_BODY_BYTES_MAX;
+    }
+    session->has_unknown_hook = true;
+    bool has_room =
+        atomic_fetch_add(&session->frontend->unknown_hook_bodies, 1) < HOOK_UNKNOWN_BODIES_MAX;
+    if (!has_room) {
+        hooks_end_request(session);
+    }
+    return has_room ? HOOK_BODY_BYTES_MAX : 0;
+}
+
+void hooks_end_request(struct session *session)
+{
+    if (session->has_unknown_hook) {
+        session->has_unknown_hook = false;
+        atomic_fetch_sub(&session->frontend->unknown_hook_bodies, 1);
+    }
+}
+
+/* Parsing a large body holds the loop up, so it takes a secret too. */
+static bool may_convert(const struct request *request)
+{
+    const struct http_filter *filter = &request->session->http.filter;
+    return filter->is_gathered &&
+           (filter->content.size <= DISPATCH_OPEN_BYTES_MAX || is_known(request));
+}
+
 /* ---- requests ---- */
 
 static struct bytes find_idempotency_key(const struct http_head *head)
@@ -110,6 +160,10 @@ static int convert_body(struct session *session, struct hook_post *out)
     }
     int rc = hook_convert(body, session->frontend->options.max_payload_bytes, out);
     budget_give(host->memory, bytes);
+    /* A copy is dropped like this cluster's own message, so that no set of mirrors can loop. */
+    if (out->is_copy) {
+        dispatch_get_cluster_id(session->frontend->dispatch, out->cluster_id);
+    }
     return rc;
 }
 
@@ -145,10 +199,12 @@ static bool submit(const struct request *request, struct answer *answer)
 {
     struct session *session = request->session;
     struct hook_post post = {0};
+    bool is_unread = !may_convert(request);
     ProtobufCMessage *message =
-        convert_body(session, &post) == 0 ? make_message(request, &post) : NULL;
+        is_unread || convert_body(session, &post) == 0 ? make_message(request, &post) : NULL;
     buf_finish(&post.text);
     http1_drop_body(&session->http);
+    hooks_end_request(session);
     if (message == NULL) {
         refuse_overloaded("this node has no memory left for the post: try again later", answer);
         return false;
@@ -162,6 +218,7 @@ static bool submit(const struct request *request, struct answer *answer)
     struct hook_work *work = CONTAINER_OF(call, struct hook_work, call);
     work->session = session;
     work->refusal = post.refusal;
+    work->is_unread = is_unread;
     work->responder.late = answer_late;
     call->dispatch.deadline_ns = session_now_ns(session) + DISPATCH_DEADLINE_MAX_MS * NS_PER_MS;
     dispatch_call_set_trace(&call->dispatch, request->head->traceparent);

@@ -1,6 +1,8 @@
 /* A message of another cluster, as its outgoing hook sends it. */
 #include "markup.h"
 
+#include "dispatch/dispatch.h"
+
 /* The message that an event refers to has another sequence here, so the event is only reported. */
 static const struct {
     const char *kind;
@@ -10,6 +12,14 @@ static const struct {
     {"REACTION", "_reacted with_ "},          {"JOINED", "_added to the channel:_ "},
     {"LEFT", "_removed from the channel:_ "},
 };
+
+bool relayed_is_copy(const json_t *root)
+{
+    const json_t *message = json_object_get(root, "message");
+    const char *id = json_string_value(json_object_get(message, "clientMessageId"));
+    return json_is_true(json_object_get(message, "isFromHook")) && id != NULL &&
+           bytes_has_prefix(bytes_of_text(id), bytes_of_text(DISPATCH_RELAYED_PREFIX));
+}
 
 void relayed_append(const json_t *root, struct buf *out)
 {
