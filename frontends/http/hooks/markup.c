@@ -83,10 +83,12 @@ static bool is_web_address(struct bytes url)
 /* Escapes what would end the address early. */
 static void append_address(struct bytes url, struct buf *out)
 {
+    static const char digits[] = "0123456789ABCDEF"; /* printf is too slow for a megabyte */
     const uint8_t *data = url.data;
     for (size_t at = 0; at < url.size; at++) {
         if (data[at] <= ' ' || strchr("()<>\"`", data[at]) != NULL) {
-            buf_printf(out, "%%%02X", data[at]);
+            const char escape[] = {'%', digits[data[at] >> 4], digits[data[at] & 15]};
+            buf_append(out, escape, sizeof(escape));
         } else {
             buf_append_byte(out, data[at]);
         }
