@@ -85,6 +85,10 @@ void net_finish(struct net_connection *connection)
     connection->is_over = true;
 }
 
+void net_extend_linger(struct net_connection *connection, uint32_t ms)
+{
+}
+
 void net_set_idle(struct net_connection *connection, bool is_idle)
 {
 }

@@ -99,7 +99,9 @@ static struct command example(enum command_kind kind)
     case COMMAND_SET_OWNER:
     case COMMAND_SET_TOPIC:
     case COMMAND_ACCOUNT:
-        break; /* see private_format_test.c and guard_test.c */
+    case COMMAND_FILE:
+    case COMMAND_HOOK:
+        break; /* see private_format_test.c, guard_test.c, files_test.c and hooks_test.c */
     }
     return command;
 }
