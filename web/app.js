@@ -64,6 +64,7 @@ let notices = null; // until they are turned on
 const noticeSettings = new NoticeSettings({ onChange: () => channelsChanged() });
 
 const timeline = new Timeline({
+  firstChannelId: placeInAddress().channelId,
   client,
   memory,
   person,
@@ -171,6 +172,7 @@ new MessageActions({ timeline, composer, change }); // eslint-disable-line no-ne
 const withPanel = onDemand(() => import('./cluster_panel.js'), { sheet: './cluster_panel.css' });
 let panel = null;
 Object.assign(page, { client, login, channels, conversations, timeline, composer, outbox, marks, person, people, goTo, send, change });
+timeline.addEventListener('change', () => outboxView.showTargets());
 mountTimeline();
 mountCompose();
 mountFiles();

@@ -49,7 +49,7 @@ export class ChannelSettings {
   #channel = null; // as the cluster had it when the dialog was opened
   #isBusy = false;
   #limits = {
-    maxMessages: new Limit({ id: 'settings-messages', label: 'Entries', note: 'each message, reaction, edit and join is one', scale: 1 }),
+    maxMessages: new Limit({ id: 'settings-messages', label: 'Messages', note: 'edits, reactions, deletions and changes of members count too', scale: 1 }),
     maxBytes: new Limit({ id: 'settings-size', label: 'Size', note: 'in MiB, with files', scale: 1024 * 1024 }),
     maxAgeMs: new Limit({ id: 'settings-age', label: 'Age', note: 'in days', scale: 24 * 3600 * 1000 }),
   };

@@ -254,6 +254,15 @@ export function arrange(element, message, previous, { isUnreadStart = false, isI
 
 const CHANGES = { EDIT: 'Edit of', DELETE: 'Deletion of', REACTION: 'Reaction to' };
 
+// Says in the element of a waiting change which message it is about. `quote`: a Quote of transcript.js.
+export function showTarget(element, { kind, targetSequence }, quote) {
+  const words = quoteWords(quote);
+  const link = element.querySelector('.quote');
+  const lead = kind === 'DELETE' ? `${CHANGES[kind]} message ${targetSequence}: ` : `${CHANGES[kind]} `;
+  const [open, close] = quote.view && !quote.view.isDeleted ? '“”' : ['', ''];
+  if (link.textContent !== lead + open + words + close) link.replaceChildren(lead + open, make('bdi', {}, words), close);
+}
+
 // An entry of the outbox: {authorId, kind, text, createdMs, clientMessageId}. How far it got follows by
 // showStatus().
 export function outboxElement(entry) {
@@ -262,7 +271,7 @@ export function outboxElement(entry) {
   element.dataset.clientMessageId = entry.clientMessageId;
   const href = `#${encodeURIComponent(entry.channelId)}/${entry.targetSequence}`;
   element.querySelector('.message-body').append(
-    entry.kind ? make('a', { class: 'quote', href }, `${CHANGES[entry.kind]} message ${entry.targetSequence}`) : '',
+    entry.kind ? make('a', { class: 'quote', href }) : '',
     entry.kind === 'DELETE' || entry.text === '' ? '' : contentOf({ text: entry.text }, entry.authorId),
     make('div', { class: 'message-status' }));
   return element;

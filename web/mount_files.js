@@ -1,5 +1,6 @@
 // Mounts the features of files and search.
 import { forgetHiddenFiles, retryImages } from './attachments.js';
+import { isOfInputMethod } from './composition.js';
 import { byId, icon, make } from './dom.js';
 import { onDemand } from './on_demand.js';
 import { onPage, page } from './page.js';
@@ -9,12 +10,42 @@ let panel;
 
 const withPanel = onDemand(() => import('./search_panel.js'), { sheet: './search_panel.css' });
 
+/** Has the focus while the panel loads, so that no key reaches the message box. */
+const standIn = make('input', { class: 'visually-hidden', 'aria-label': 'Search for', autocomplete: 'off' });
+
 /** @param {string} [words] */
-function openSearch(words) {
-  return withPanel(({ SearchPanel }) => {
+async function openSearch(words) {
+  if (standIn.isConnected) {
+    standIn.focus();
+    return;
+  }
+  const opener = document.activeElement;
+  let isEntered = false;
+  let isCancelled = false;
+  const giveBack = () => {
+    if (document.activeElement === standIn && opener instanceof HTMLElement) opener.focus();
+    standIn.remove();
+    standIn.value = '';
+  };
+  if (!panel) {
+    standIn.onkeydown = (/** @type {KeyboardEvent} */ event) => {
+      if (isOfInputMethod(event)) return;
+      isEntered ||= event.key === 'Enter';
+      isCancelled = event.key === 'Escape';
+      if (isCancelled) giveBack();
+    };
+    byId('app')?.append(standIn);
+    standIn.focus();
+  }
+  await withPanel(({ SearchPanel }) => {
+    if (isCancelled) return;
+    const typed = standIn.value;
+    giveBack();
     panel ??= new SearchPanel();
     panel.open(words);
+    if (typed) panel.type(typed, isEntered);
   });
+  if (!isCancelled) giveBack();
 }
 
 function mountSearch() {

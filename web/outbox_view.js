@@ -2,10 +2,10 @@
 // reaction is shown only while it waits or has failed.
 import { attachmentsElement } from './attachments.js';
 import { byId } from './dom.js';
-import { outboxElement, showStatus } from './message_view.js';
+import { outboxElement, showStatus, showTarget } from './message_view.js';
 import { page } from './page.js';
 
-const OUTAGES = { lost: 'Waiting for a connection…', quorum: 'Waiting for a quorum…' };
+const OUTAGES = { lost: 'Waiting for a connection…', quorum: 'Waiting for a quorum… Too few servers are running right now.' };
 
 // Sending the same again cannot succeed after these, so the text goes back into the message box.
 const FINAL = ['FILE_NOT_FOUND', 'TARGET_NOT_FOUND'];
@@ -25,7 +25,7 @@ export class OutboxView {
   #outbox;
   #clusterState;
   #list = byId('outbox');
-  #rows = new Map(); // clientMessageId -> {element, status}
+  #rows = new Map(); // clientMessageId -> {element, entry, status}
   #channelId = null;
 
   constructor({ outbox, clusterState }) {
@@ -52,12 +52,23 @@ export class OutboxView {
       const { element } = this.#rowOf(entry);
       if (this.#list.children[i] !== element) this.#list.insertBefore(element, this.#list.children[i] ?? null);
     });
+    this.showTargets();
+  }
+
+  // In another cluster, the same sequence is another message.
+  showTargets() {
+    for (const { element, entry } of this.#rows.values()) {
+      if (!entry.kind) continue;
+      const isHere = entry.reason !== 'CLUSTER_CHANGED' && entry.channelId === page.timeline.channelId;
+      showTarget(element, entry, isHere ? page.timeline.quoteOf(Number(entry.targetSequence)) : { isGone: true });
+    }
   }
 
   #rowOf(entry) {
     const id = entry.clientMessageId;
     if (!this.#rows.has(id)) this.#rows.set(id, { element: elementOf(entry), status: '' });
     const row = this.#rows.get(id);
+    row.entry = entry;
     const { note, verbs } = this.#statusOf(entry);
     const status = [entry.state, note, ...verbs].join('\n');
     if (row.status !== status) {

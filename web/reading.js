@@ -45,9 +45,11 @@ export class Reading {
   /**
    * @param {{read: number, last: number, unread: number} | undefined} counted by the cluster
    * @param {number} latest
+   * @param {boolean} isResumed the page was reloaded with this channel open, so the visit goes on
    * @returns {number} the sequence at which the channel opens; 0: its end
    */
-  begin(counted, latest) {
+  begin(counted, latest, isResumed) {
+    this.#isPinned = isResumed && this.#mark !== undefined;
     const row = counted ?? this.#channel?.marks;
     // This also replaces the browser's assumption that what it first listed was read.
     if (row) this.#memory.setRead(this.#channelId, row.read);

@@ -86,6 +86,16 @@ export class SearchPanel {
     this.#text.select();
   }
 
+  /**
+   * Takes over what was typed before the panel had loaded.
+   * @param {string} text
+   * @param {boolean} isEntered
+   */
+  type(text, isEntered) {
+    this.#text.value = text;
+    if (isEntered) this.#search();
+  }
+
   get #coversTimeline() { return getComputedStyle(this.#panel).position !== 'static'; }
 
   #hide() {

@@ -62,6 +62,7 @@ export class Timeline extends EventTarget {
   #keptDivider = 0; // its sequence before a reload: a line elsewhere would move the messages
   #today = 0; // the day from which the dividers are named
   #isReloaded = performance.getEntriesByType('navigation')[0]?.type === 'reload'; // until a channel has opened
+  #firstChannelId; // in the address when the page loaded
   #hasBegun = false; // the channel's end and the read mark are known
   #isReady = false;
   #isAtBottom = true;
@@ -74,8 +75,9 @@ export class Timeline extends EventTarget {
 
   // allows(right): whether the user has it in the open channel. visibleFrom(): the first sequence that they
   // may read there.
-  constructor({ client, memory, person, people, marks, allows, visibleFrom, channelOf, onRead, onDelivered, onEnded }) {
+  constructor({ client, memory, person, people, marks, allows, visibleFrom, channelOf, firstChannelId, onRead, onDelivered, onEnded }) {
     super();
+    this.#firstChannelId = firstChannelId;
     this.rows = new MessageRows({ memory, person, allows });
     this.#marks = marks;
     this.#visibleFrom = visibleFrom;
@@ -310,7 +312,7 @@ export class Timeline extends EventTarget {
   // Opens at the message that a link names, the place where one was, the first unread message, or the end.
   #begin(counted) {
     this.#hasBegun = true;
-    const unread = this.#reading.begin(counted, this.#latest);
+    const unread = this.#reading.begin(counted, this.#latest, this.#isReloaded && this.#channelId === this.#firstChannelId);
     const place = this.#memory.unreadMarkIn(this.#channelId) ? undefined : this.#memory.placeIn(this.#channelId);
     const hasNews = unread > 0 && place?.latest < this.#latest && !this.#isReloaded;
     const isPlaceKnown = place?.sequence >= 1 && place.sequence <= this.#latest && !hasNews;

@@ -1,8 +1,10 @@
 // The sidebar's summary of what is unread: direct messages and mentions first. The lists below it keep their order.
+// Its height moves them, so only its counts change while somebody points at a list.
 import { signOf } from './channel_names.js';
 import { make, part, setText } from './dom.js';
 import { plural } from './format.js';
 import { memory } from './memory.js';
+import { watchPointer } from './pointer_watch.js';
 
 /** @typedef {import('./channel_names.js').Named & {channelId: string, unread: number, mentions: number}} Listed */
 
@@ -11,6 +13,10 @@ const ROWS_MAX = 5;
 export class UnreadSection {
   #goTo;
   #drawn = '';
+  /** @type {string[]} */
+  #shownIds = [];
+  #showAgain = () => {};
+  #isPointedAt = watchPointer('#unread-part, #directs-part, .channels-head, .channels', () => this.#showAgain());
 
   /** @param {{goTo: (channelId: string) => void, onMore: () => void}} options */
   constructor({ goTo, onMore }) {
@@ -25,10 +31,16 @@ export class UnreadSection {
   show(channels, openChannelId) {
     const unread = channels.filter(({ channelId, unread: count, mentions }) =>
       count > 0 && channelId !== openChannelId && (mentions > 0 || !memory.isMuted(channelId)));
-    const shown = [...unread.filter(({ mentions }) => mentions > 0), ...unread.filter(({ mentions }) => mentions === 0)].slice(0, ROWS_MAX);
+    const isHeld = this.#isPointedAt();
+    const shown = isHeld
+      ? this.#shownIds.flatMap((id) => channels.find(({ channelId }) => channelId === id) ?? [])
+      : [...unread.filter(({ mentions }) => mentions > 0), ...unread.filter(({ mentions }) => mentions === 0)].slice(0, ROWS_MAX);
+    const more = unread.filter((channel) => !shown.includes(channel)).length;
+    this.#shownIds = shown.map(({ channelId }) => channelId);
+    this.#showAgain = () => this.show(channels, openChannelId);
     part('unread-part').hidden = shown.length === 0;
-    part('unread-more').hidden = shown.length === unread.length;
-    setText(part('unread-more'), `${(unread.length - shown.length).toLocaleString()} more…`);
+    if (!isHeld) part('unread-more').hidden = more === 0;
+    setText(part('unread-more'), more > 0 ? `${more.toLocaleString()} more…` : 'More…');
     const drawn = JSON.stringify(shown.map(({ channelId, name, unread: count, mentions }) => [channelId, name, count, mentions]));
     if (drawn === this.#drawn) return;
     this.#drawn = drawn;
@@ -65,5 +77,6 @@ function fill(row, { channelId, name, unread, mentions, isDirect }) {
   setText(label, name || channelId);
   setText(count, `${isMentioned ? '@ ' : ''}${unread > 99 ? '99+' : unread}`);
   count.className = mentions > 0 ? 'count is-urgent' : 'count';
+  count.toggleAttribute('hidden', unread === 0);
   setText(words, `${unread} new${isMentioned ? `, ${plural(mentions, 'mention')}` : ''}`);
 }

@@ -105,7 +105,8 @@ test('a new name and new limits are stored, and a limit that nobody touched stay
   const dialog = page.locator('#settings-dialog');
   await dialog.getByText('30 messages').waitFor();
   await dialog.getByLabel('Name', { exact: true }).fill('Limits, new');
-  await dialog.getByLabel('Entries').fill('10');
+  await dialog.getByLabel('Messages', { exact: true }).fill('10');
+  assert.match(await dialog.locator('#settings-messages-note').textContent(), /edits, reactions/);
   await dialog.getByRole('button', { name: 'Save' }).click();
   await confirm(page, 'Cancel');
   assert.equal((await info('limits')).firstSequence, '1');

@@ -117,6 +117,9 @@ test('an upload shows its progress, can be cancelled and retried, and its errors
   await page.locator('#upload-note', { hasText: 'A file was not uploaded' }).waitFor();
   assert.deepEqual(await findings(page, '#conversation'), []);
   await button('Remove huge.iso').click();
+  details[0].debug.reason = 'DISK_FULL';
+  await button('Retry notes.txt').click();
+  await row('failed', 'the server has too little disk space for files').waitFor();
   intercept = (route) => route.continue();
   const [response] = await Promise.all([page.waitForResponse(UPLOADS), give('drop', [['wrong.txt', 'text/plain', 'x']])]);
   const { fileId } = await response.json();

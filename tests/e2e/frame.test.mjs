@@ -1,11 +1,11 @@
 // The frame of the web UI on the node of `./do run --team`: first steps, the switcher, notifications, permissions
 // and phones. The tests build on each other, and the last one kills the node.
 import assert from 'node:assert/strict';
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { until } from '../integration/lib/cluster.mjs';
 import { findings } from './lib/axe.mjs';
-import { assertNoComplaints, launch, visit } from './lib/browser.mjs';
+import { assertNoComplaints, launch, visit, WITHOUT_WORKER } from './lib/browser.mjs';
 import { waitForText } from './lib/people.mjs';
 import { SETUP_CODE, Team } from './lib/team.mjs';
 
@@ -218,6 +218,23 @@ test('on a phone the targets have 44 px, and the message box stays above a keybo
   await admin.click('#back-button');
   assert.deepEqual(await small('.sidebar :is(a, button, input)'), []);
   assertNoComplaints(admin);
+});
+
+test('the list of channels on a phone says that a dialog could not be loaded', async (t) => {
+  const phone = await team.open(browser, root, '', { viewport: { width: 375, height: 667 }, ...WITHOUT_WORKER });
+  t.after(() => phone.context().close());
+  await phone.route('**/channel_dialog.js', (route) => route.abort());
+  await phone.reload();
+  await phone.click('#new-channel-button');
+  await phone.locator('#load-error').waitFor();
+  const { y, height } = await phone.locator('#load-error').boundingBox();
+  assert.ok(y >= 0 && y + height <= 667);
+  assert.ok(await phone.locator('#channel-list a').first().isVisible());
+});
+
+test('one style sheet draws the frame of text fields', () => {
+  const frame = /\b(input|select)\b[^{}]*\{[^}]*border: 1px solid var\(--line-strong\)/;
+  assert.deepEqual(filesBelow('/').filter((file) => file.endsWith('.css') && frame.test(readFileSync(new URL(`.${file}`, WEB), 'utf8'))), ['/style.css']);
 });
 
 test('withdrawn permissions disable the box and are told in words, and the channel returns with them', async () => {

@@ -116,6 +116,25 @@ test('on a phone the targets are large, and a hit takes the place of the panel',
   await page.locator('#search-button:focus').waitFor();
 });
 
+test('keys that are typed while the panel loads reach the search, not the message box', async (t) => {
+  const slow = await team.open(browser, bob, '#ops', WITHOUT_WORKER);
+  t.after(() => slow.context().close());
+  let release;
+  const held = new Promise((done) => { release = done; });
+  await slow.route('**/search_panel.css', (route) => held.then(() => route.continue()));
+  await slow.reload();
+  const box = slow.getByLabel('Message', { exact: true });
+  await box.press('Control+Shift+F');
+  await slow.keyboard.type('men');
+  assert.equal(await box.inputValue(), '');
+  release();
+  await slow.locator('#search-text:focus').waitFor();
+  await slow.keyboard.type('u\n');
+  await status('1 message', slow);
+  await slow.keyboard.press('Escape');
+  await box.and(slow.locator(':focus')).waitFor();
+});
+
 test('when the login ends, neither the query nor a hit stays', async () => {
   await page.locator('#search-button').click();
   await hits().first().waitFor();

@@ -295,6 +295,8 @@ test('a message marked as unread is counted in the sidebar until it is seen agai
   const badge = page.locator('.channel', { hasText: 'later' }).first().locator('.unread');
   await row(3).press('u');
   await badge.getByText('3', { exact: true }).waitFor();
+  await page.reload();
+  await page.locator('#unread-bar', { hasText: '3 unread messages' }).waitFor();
   await go('meanwhile');
   await page.reload();
   await badge.getByText('3', { exact: true }).waitFor();

@@ -61,3 +61,33 @@ test('a channel that is too long to be counted is not asked for in every round',
   });
   assert.equal(scene.cluster.refusedCounts, 1);
 });
+
+test('the unread section moves no row under a pointer or a finger', async () => {
+  for (const channelId of ['a', 'b', 'c']) scene.cluster.create(channelId);
+  scene.cluster.unreadRowsMax = 1000;
+  const page = await scene.person(0, { name: 'ann', hash: '#a', hasTouch: true });
+  const row = page.locator('#channel-list [data-channel-id="c"]');
+  const staysFor = async (channelId, count) => {
+    const box = await row.boundingBox();
+    scene.fill(channelId, 1);
+    await counted(page, count);
+    assert.deepEqual(await row.boundingBox(), box);
+  };
+  await row.hover();
+  await staysFor('b', 1);
+  await page.mouse.move(700, 300);
+  await page.locator('[data-unread-id="b"]').waitFor();
+
+  const devTools = await page.context().newCDPSession(page);
+  const { x, y } = await row.boundingBox();
+  await devTools.send('Input.dispatchTouchEvent', { type: 'touchStart', touchPoints: [{ x: x + 50, y: y + 10 }] });
+  await staysFor('c', 2);
+  await devTools.send('Input.dispatchTouchEvent', { type: 'touchCancel', touchPoints: [] });
+  await page.locator('[data-unread-id="c"]').waitFor();
+
+  const box = await row.boundingBox();
+  await page.locator('[data-unread-id="b"]').click();
+  await counted(page, 1);
+  assert.deepEqual(await row.boundingBox(), box);
+  assert.equal(await page.locator('[data-unread-id="b"] .count').isVisible(), false);
+});
