@@ -158,7 +158,7 @@ function creationForm(client, channelId, onCreated) {
     onCreated();
     return shown;
   };
-  return form({ id: 'hook-form', submit: 'Create webhook', action, look: '' }, field('Kind', kind), field('Webhook name', name), urlField);
+  return form({ id: 'hook-form', submit: 'Create webhook', action, look: '' }, field('Kind', kind), field('Webhook title', name), urlField);
 }
 
 /**

@@ -104,7 +104,7 @@ test('a new name and new limits are stored, and a limit that nobody touched stay
   await gear(page).click();
   const dialog = page.locator('#settings-dialog');
   await dialog.getByText('30 messages').waitFor();
-  await dialog.getByLabel('Name', { exact: true }).fill('Limits, new');
+  await dialog.getByLabel('Name').fill('Limits, new');
   await dialog.getByLabel('Messages', { exact: true }).fill('10');
   assert.match(await dialog.locator('#settings-messages-note').textContent(), /edits, reactions/);
   await dialog.getByRole('button', { name: 'Save' }).click();
@@ -177,7 +177,7 @@ test('webhooks are created, followed and removed, and only their messages have t
   await fill('hooked', 1);
   const page = await person('admin', 'hooked');
   const create = async (name) => {
-    await page.getByLabel('Webhook name').fill(name);
+    await page.getByLabel('Webhook title').fill(name);
     await page.getByRole('button', { name: 'Create webhook' }).click();
   };
   await gear(page).click();
