@@ -3,7 +3,8 @@
  * A download is a series of unary calls of DISPATCH_DOWNLOAD_FILE (dispatch_submit()), so a stalled
  * one holds nothing in dispatch. Each response has `file`, and at most
  * DISPATCH_DOWNLOAD_BYTES_MAX of `data` from the request's offset on: none if that is at or past
- * the end. Every call checks the caller's permission again. All but the first set `is_continued`. */
+ * the end. Every call checks the caller's permission again. All but the first set `is_continued`.
+ */
 #ifndef RAFTOGRAM_DISPATCH_FILES_H
 #define RAFTOGRAM_DISPATCH_FILES_H
 

@@ -40,7 +40,7 @@ describe('JSON over gRPC', () => {
       { sequence: '1', deduplicated: false });
     const history = await call('ReadHistory', { channel_id: 'general', after_sequence: '0', limit: 50 });
     const [{ timestampUnixMs, ...message }] = history.messages;
-    assert.deepEqual(message, { sequence: '1', authorId: 'alice', payload: 'SGVsbG8=', clientMessageId: 'm', kind: 'MESSAGE', targetSequence: '0', isDeleted: false });
+    assert.deepEqual(message, { sequence: '1', authorId: 'alice', payload: 'SGVsbG8=', clientMessageId: 'm', kind: 'MESSAGE', targetSequence: '0', isDeleted: false, files: [] });
     assert.match(timestampUnixMs, /^\d{13}$/);
     assert.equal(history.hasMore, false);
     await call('SendMessage', { channelId: 'general' });

@@ -246,7 +246,7 @@ describe('WebSocket', () => {
       for (const part of sends) await client.call('SendMessage', { channelId: 'texts', authorId: 'ann', ...part });
       const plain = await client.call('ReadHistory', { channelId: 'texts' });
       assert.deepEqual(plain.messages.map((m) => m.payload), [Buffer.from('plain ö 😀 \u0000 "').toString('base64'), '//4A', 'Ynl0ZXM=', '', '']);
-      assert.deepEqual(Object.keys(plain.messages[0]), ['sequence', 'authorId', 'payload', 'clientMessageId', 'timestampUnixMs', 'kind', 'targetSequence', 'isDeleted']);
+      assert.deepEqual(Object.keys(plain.messages[0]), ['sequence', 'authorId', 'payload', 'clientMessageId', 'timestampUnixMs', 'kind', 'targetSequence', 'isDeleted', 'files']);
       const text = await client.call('ReadHistory', { channelId: 'texts', encoding: 'text' });
       assert.deepEqual(text.messages.map((m) => m.text ?? { payload: m.payload }), ['plain ö 😀 \u0000 "', { payload: '//4A' }, 'bytes', '', '']);
       assert.ok(text.messages.every((m) => ('text' in m) !== ('payload' in m)));

@@ -70,14 +70,14 @@ static void test_messenger_writes_look_as_the_contract_says(void **state)
     Raftogram__V1__SendMessageRequest send = RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;
     assert_camel(&send, "{\"channelId\":\"\",\"authorId\":\"\",\"payload\":\"\","
                         "\"clientMessageId\":\"\",\"kind\":\"MESSAGE\","
-                        "\"targetSequence\":\"0\"}");
+                        "\"targetSequence\":\"0\",\"fileIds\":[]}");
     send.channel_id = TEXT("c");
     send.author_id = TEXT("a\"b");
     send.payload = (ProtobufCBinaryData)BYTES("\xFB\xEF\xFF!");
     send.client_message_id = TEXT("m-1");
     assert_camel(&send, "{\"channelId\":\"c\",\"authorId\":\"a\\\"b\",\"payload\":\"++//IQ==\","
                         "\"clientMessageId\":\"m-1\",\"kind\":\"MESSAGE\","
-                        "\"targetSequence\":\"0\"}");
+                        "\"targetSequence\":\"0\",\"fileIds\":[]}");
 
     Raftogram__V1__SendMessageResponse sent = RAFTOGRAM__V1__SEND_MESSAGE_RESPONSE__INIT;
     assert_camel(&sent, "{\"sequence\":\"0\",\"deduplicated\":false}");
@@ -105,7 +105,7 @@ static void test_messenger_reads_look_as_the_contract_says(void **state)
     static const char *const stored_text =
         "{\"sequence\":\"7\",\"authorId\":\"ann\",\"payload\":\"aGVsbG8=\","
         "\"clientMessageId\":\"\",\"timestampUnixMs\":\"-1\","
-        "\"kind\":\"MESSAGE\",\"targetSequence\":\"0\",\"isDeleted\":false}";
+        "\"kind\":\"MESSAGE\",\"targetSequence\":\"0\",\"isDeleted\":false,\"files\":[]}";
     assert_camel(&stored, stored_text);
 
     Raftogram__V1__ReadHistoryResponse history = RAFTOGRAM__V1__READ_HISTORY_RESPONSE__INIT;
