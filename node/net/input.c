@@ -91,10 +91,11 @@ static void read_socket(struct net_connection *connection)
     }
     bool has_more = false;
     ssize_t count = receive(connection, loop->scratch, size, &has_more);
-    if (count > 0 && connection->protocol == NULL && loop->now_ns < connection->linger_end_ns) {
-        net_set_deadline(connection, loop->now_ns + NET_LINGER_NS);
-    }
-    if (count > 0) {
+    if (count > 0 && connection->protocol == NULL) {
+        if (loop->now_ns < connection->linger_end_ns) {
+            net_set_deadline(connection, loop->now_ns + NET_LINGER_NS);
+        }
+    } else if (count > 0) {
         size_t taken =
             connection->input.size == 0 ? offer(connection, loop->scratch, (size_t)count) : 0;
         if (taken < (size_t)count) {
