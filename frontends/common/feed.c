@@ -79,11 +79,15 @@ static bool may_read(void *context)
         tell(source, FEED_PARKED);
         return false;
     }
-    if (!net_take_page(feed->session->host->port, PAGE_BYTES_RESERVED)) {
+    struct net_port *port = feed->session->host->port;
+    if (!net_take_page(port, PAGE_BYTES_RESERVED) &&
+        !(atomic_exchange(&feed->is_drained, false) &&
+          net_take_reserved_page(port, PAGE_BYTES_RESERVED))) {
         atomic_store(&feed->has_page, false);
         tell(source, FEED_STARVED);
         return false;
     }
+    atomic_store(&feed->is_drained, false);
     source->is_reading = true;
     return true;
 }
@@ -127,7 +131,9 @@ static void ask(struct feed *feed)
 
 static void on_retry(struct net_timer *timer)
 {
-    ask(CONTAINER_OF(timer, struct feed, retry));
+    struct feed *feed = CONTAINER_OF(timer, struct feed, retry);
+    atomic_store(&feed->is_drained, !list_is_empty(&feed->parked) && net_is_drained(feed->net));
+    ask(feed);
 }
 
 static void park(struct feed_source *source)
@@ -234,9 +240,10 @@ static void run_news(struct net_task *task)
 
 /* ---- begin and end ---- */
 
-void feed_init(struct feed *feed, struct client_session *session, const struct feed_events *events)
+void feed_init(struct feed *feed, struct client_session *session, const struct net_connection *net,
+               const struct feed_events *events)
 {
-    *feed = (struct feed){.session = session, .events = events};
+    *feed = (struct feed){.session = session, .net = net, .events = events};
     list_init(&feed->sources);
     list_init(&feed->parked);
     net_timer_init(&feed->retry, session->loop, on_retry);

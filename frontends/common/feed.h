@@ -47,18 +47,21 @@ struct feed_events {
 
 struct feed {
     struct client_session *session;
+    const struct net_connection *net; /* valid while there are sources */
     const struct feed_events *events;
     struct list sources;
     size_t source_count;         /* of sources before their `closed` */
     struct list parked;          /* sources that wait to ask for a page */
     struct net_timer retry;      /* after there was no memory for a page */
+    atomic_bool is_drained;      /* at that retry, the client had received everything */
     atomic_bool has_page;        /* a page is being read, is on its way, or is being sent */
     struct message_page *page;   /* is being sent; NULL: none */
     size_t page_bytes;           /* taken from the budget for it */
     struct feed_source *current; /* whose page it is; NULL: it was removed */
 };
 
-void feed_init(struct feed *feed, struct client_session *session, const struct feed_events *events);
+void feed_init(struct feed *feed, struct client_session *session, const struct net_connection *net,
+               const struct feed_events *events);
 /* Subscribes as the session's caller. Takes ownership of `request`, as dispatch_subscribe()
  * does. Errors: ERR_NOMEM (no callback runs). */
 int feed_add(struct feed *feed, struct feed_source *source, ProtobufCMessage *request,

@@ -309,7 +309,7 @@ int ws_open(struct ws_service *service, struct net_connection *net, struct clien
     }
     client_session_init(&ws->session, &kind, service->host, net);
     client_session_move(&ws->session, from);
-    feed_init(&ws->feed, &ws->session, &ws_feed_events);
+    feed_init(&ws->feed, &ws->session, net, &ws_feed_events);
     ws->service = service;
     ws->told_changes = atomic_load(&service->changes);
     ws->net = net;

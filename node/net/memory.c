@@ -32,6 +32,12 @@ bool net_take_page(struct net_port *port, size_t bytes)
                                port->memory->limit_bytes / 16 * SIXTEENTHS_WITHOUT_PAGES);
 }
 
+bool net_take_reserved_page(struct net_port *port, size_t bytes)
+{
+    return budget_take_sparing(port->memory, bytes,
+                               port->memory->limit_bytes / 16 * (SIXTEENTHS_WITHOUT_PAGES - 1));
+}
+
 bool net_take_arriving(struct net_port *port, enum net_arriving kind, size_t held_bytes,
                        size_t bytes)
 {

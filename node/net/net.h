@@ -125,6 +125,8 @@ void net_lend(struct net_connection *connection, struct bytes bytes);
  * sends this way causes no further `writable`. */
 bool net_flush(struct net_connection *connection);
 size_t net_unsent(const struct net_connection *connection);
+/* True if the client has received all output, also what the kernel has taken. A system call. */
+bool net_is_drained(const struct net_connection *connection);
 /* Asks for `writable`. */
 void net_wake(struct net_connection *connection);
 /* Asks for the input that `data` has left. */
@@ -234,6 +236,9 @@ enum net_arriving {
 struct budget *net_memory(const struct net_port *port);
 /* Charges a page or a large response, which can wait. A part of the budget stays free for calls. */
 bool net_take_page(struct net_port *port, size_t bytes);
+/* The same, from a reserve for clients that read. Otherwise they would compete with stalled ones
+ * for each page that an eviction frees. */
+bool net_take_reserved_page(struct net_port *port, size_t bytes);
 /* Charges `bytes` more of an input that has `held_bytes` so far. */
 bool net_take_arriving(struct net_port *port, enum net_arriving kind, size_t held_bytes,
                        size_t bytes);

@@ -7,8 +7,10 @@
 #include "net/send_ring.h"
 
 #include <errno.h>
+#include <linux/sockios.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #define CHUNK_BYTES_MIN 960 /* with its header, malloc has such blocks at hand */
@@ -245,6 +247,13 @@ static void linger(struct net_connection *connection)
     net_set_idle(connection, true);
     net_set_deadline(connection, connection->loop->now_ns + NET_LINGER_NS);
     net_resume(connection);
+}
+
+bool net_is_drained(const struct net_connection *connection)
+{
+    int queued = 0;
+    return !connection->is_closed && connection->unsent_bytes == 0 &&
+           ioctl(connection->watcher.fd, SIOCOUTQ, &queued) == 0 && queued == 0;
 }
 
 void net_flush_dirty(struct net_loop *loop, bool may_use_ring)

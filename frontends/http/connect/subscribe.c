@@ -207,7 +207,7 @@ static int begin(struct session *session, const struct connect_request *call,
         protobuf_c_message_free_unpacked(message, NULL);
         return ERR_NOMEM;
     }
-    feed_init(&stream->feed, &session->client, &feed_events);
+    feed_init(&stream->feed, &session->client, session->http.net, &feed_events);
     if (feed_add(&stream->feed, &stream->source, message, format) != 0) {
         free(stream);
         return ERR_NOMEM;

@@ -273,7 +273,7 @@ static int begin(struct session *session, struct cursor *cursor, enum dispatch_p
     events->responder = (struct http1_responder){
         .writable = on_writable, .late = on_late, .gone = on_gone, .drain = on_drain};
     session->frontend->stream_count++;
-    feed_init(&events->feed, &session->client, &feed_events);
+    feed_init(&events->feed, &session->client, session->http.net, &feed_events);
     for (size_t i = 0; i < cursor->count; i++) {
         ProtobufCMessage *query = create_query(cursor, i);
         if (query == NULL || feed_add(&events->feed, &events->sources[i], query, format) != 0) {
