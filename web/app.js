@@ -10,6 +10,7 @@ import { AccountControls } from './account_controls.js';
 import { ChannelList } from './channel_list.js';
 import { labelOf } from './channel_names.js';
 import { Channels } from './channels.js';
+import { ClusterPanel } from './cluster_panel.js';
 import { ClusterState } from './cluster_state.js';
 import { Composer } from './composer.js';
 import { isOfInputMethod } from './composition.js';
@@ -169,8 +170,8 @@ const composer = new Composer({
   lastOwn: () => timeline.lastOwn,
 });
 new MessageActions({ timeline, composer, change }); // eslint-disable-line no-new
-const withPanel = onDemand(() => import('./cluster_panel.js'), { sheet: './cluster_panel.css' });
-let panel = null;
+// Not on demand: people open it when the node that serves these files has failed.
+const panel = new ClusterPanel({ client, getToken: login.getPeerToken });
 Object.assign(page, { client, login, channels, conversations, timeline, composer, outbox, marks, person, people, goTo, send, change });
 timeline.addEventListener('change', () => outboxView.showTargets());
 mountTimeline();
@@ -429,12 +430,7 @@ byId('news-button').addEventListener('click', () => { byId('news').hidden = true
 window.addEventListener('online', () => client.wake());
 document.addEventListener('visibilitychange', () => { if (!document.hidden) client.wake(); });
 byId('banner-button').addEventListener('click', () => client.wake());
-for (const id of ['cluster-button', 'cluster-chip']) {
-  byId(id).addEventListener('click', () => withPanel(({ ClusterPanel }) => {
-    panel ??= new ClusterPanel({ client, getToken: login.getPeerToken });
-    panel.open();
-  }));
-}
+for (const id of ['cluster-button', 'cluster-chip']) byId(id).addEventListener('click', () => panel.open());
 
 // ---- writing ------------------------------------------------------------------------------------
 
