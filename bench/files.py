@@ -75,20 +75,19 @@ def write_copies(folder: pathlib.Path, content: bytes) -> None:
 
 
 @contextlib.contextmanager
-def uploading(service: Service, content: bytes) -> Iterator[list[str]]:
-    """Uploads one file after the other during the block. Yields their ids, so far."""
-    ids: list[str] = []
+def uploading(service: Service, content: bytes) -> Iterator[None]:
+    """Uploads one file after the other during the block."""
     is_over = threading.Event()
 
     def work() -> None:
         with contextlib.closing(service.client()) as client:
             while not is_over.is_set():
-                ids.append(attach(client, upload(client, content)))
+                attach(client, upload(client, content))
 
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         uploads = pool.submit(work)
         try:
-            yield ids
+            yield
         finally:
             is_over.set()
         uploads.result()
@@ -126,12 +125,15 @@ class Section:
     def sends_round(self, service: Service, number: int) -> Result:
         result: Result = {}
         for case in alternating(("quiet", "busy"), number):
-            begin = time.monotonic()
             with contextlib.ExitStack() as stack:
-                ids = stack.enter_context(uploading(service, self.content)) if case == "busy" else []
+                if case == "busy":
+                    stack.enter_context(uploading(service, self.content))
+                # By the log, because the last upload ends at full speed, after the sends.
+                begin, before = time.monotonic(), max(service.metrics("log_written_bytes_total"))
                 result[case] = service.send(SEND_RATE, SEND_SECONDS_FACTOR * self.arguments.seconds,
                                             "-size", self.arguments.size)["p99"]
-            result[f"{case}BytesPerSecond"] = len(ids) * len(self.content) / (time.monotonic() - begin)
+                written = max(service.metrics("log_written_bytes_total")) - before
+                result[f"{case}BytesPerSecond"] = written / (time.monotonic() - begin)
             service.await_flush()
         return result
 

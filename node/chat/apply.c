@@ -429,6 +429,7 @@ int chat_apply(struct chat *chat, uint64_t index, uint64_t term, struct bytes da
     if (rc == 0) {
         command_result_encode(&result, hashed);
         record_entry(chat, index, term, data.size, hashed);
+        chat->overlay.active->file_bytes += result.kind == COMMAND_FILE ? data.size : 0;
     }
     pthread_mutex_unlock(&chat->lock);
     if (rc == 0) {

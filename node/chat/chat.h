@@ -27,6 +27,9 @@
 #define CHAT_GENERATION_REST_NS (UINT64_C(500000000))
 #define CHAT_GENERATION_BYTES_MAX (8u << 20)
 #define CHAT_GENERATION_ENTRIES_MAX 65536
+/* Beside other commands, chunks of files are flushed in small commits: log commits would wait
+ * behind a large one. */
+#define CHAT_GENERATION_FILE_BYTES (128u << 10)
 #define CHAT_OVERLAY_BYTES_MAX (64u << 20)  /* both generations, */
 #define CHAT_OVERLAY_SLACK_BYTES (8u << 20) /*   and what was proposed by then */
 #define CHAT_TAIL_MESSAGES 256         /* newest messages of a channel kept for live readers, */

@@ -33,6 +33,8 @@ enum chat_urgency chat_urgency(const struct chat *chat)
 {
     const struct generation *active = chat->overlay.active;
     if (active->data_bytes >= CHAT_GENERATION_BYTES_MAX ||
+        (active->file_bytes >= CHAT_GENERATION_FILE_BYTES &&
+         active->data_bytes > active->file_bytes) ||
         active->entry_count >= CHAT_GENERATION_ENTRIES_MAX) {
         return CHAT_OVERDUE;
     }

@@ -733,6 +733,7 @@ int overlay_thaw(struct overlay *overlay)
     active->erased_count += merge_ordered(&active->erased, &frozen->erased);
     active->entry_count += frozen->entry_count;
     active->data_bytes += frozen->data_bytes;
+    active->file_bytes += frozen->file_bytes;
     active->memory_bytes += frozen->memory_bytes;
     overlay->frozen = NULL;
     generation_destroy(frozen);

@@ -94,6 +94,7 @@ struct generation {
     size_t erased_count;
     size_t entry_count; /* log entries, also those that changed nothing */
     size_t data_bytes;  /* of those entries */
+    size_t file_bytes;  /* of those, in commands of files */
     size_t memory_bytes;
     int urgency_told; /* enum chat_urgency */
     bool has_age;

@@ -9,9 +9,14 @@
 #include "dispatch/files.h"
 
 #define UPLOADS_MAX 1024 /* of one node */
-/* Chunks of all uploads between this node and the log. More would make uploads faster on a slow
- * network, and messages wait longer for their log commits. */
-#define UPLOAD_WINDOW_CHUNKS 4
+/* Chunks of all uploads between this node and the log. */
+#define UPLOAD_WINDOW_CHUNKS 14
+/* A message shares its log commit, the disk and the CPU with the chunks beside it. So for a while
+ * after each message, and after the leader was overloaded, chunks go singly and with pauses. An
+ * upload that has waited for long skips the pause, so that many together do not crawl. */
+#define UPLOAD_YIELD_NS (20 * NS_PER_MS)
+#define UPLOAD_PAUSE_NS (16 * NS_PER_MS)
+#define UPLOAD_PAUSED_NS_MAX (64 * NS_PER_MS)
 #define UPLOAD_QUEUE_CHUNKS 3             /* of one upload, before they enter that window */
 #define UPLOAD_ALIVE_NS (2 * NS_PER_S)    /* well within FILE_SILENT_MS */
 #define UPLOAD_PATIENCE_NS (6 * NS_PER_S) /* with one command */
@@ -45,6 +50,10 @@ struct uploads {
     struct list completed; /* steps that wait for dispatch_complete() */
     struct list retries;   /* the earliest first */
     size_t window_chunks;
+    uint64_t chunk_ns;      /* when the last chunk entered the window */
+    uint64_t message_count; /* applied, at the last look */
+    uint64_t yield_until_ns;
+    bool is_pausing; /* a chunk waits for the end of a pause */
 };
 
 struct dispatch_upload {

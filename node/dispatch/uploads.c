@@ -128,6 +128,7 @@ static void call_done(struct dispatch_call *call)
         end_step(step);
     } else if (note_failure(step, node.is_draining, now_ns)) {
         step->retry_ns = now_ns + UPLOAD_RETRY_NS;
+        uploads->yield_until_ns = now_ns + UPLOAD_YIELD_NS;
         list_push_back(&uploads->retries, &step->link);
     } else {
         end_step(step);
@@ -254,6 +255,30 @@ static struct upload_step *wind_up(struct dispatch_upload *upload)
     return create_or_fail(upload, FILE_ABORT, 0);
 }
 
+static bool has_window(const struct dispatch_upload *upload, uint64_t now_ns)
+{
+    struct uploads *uploads = upload->uploads;
+    if (now_ns >= uploads->yield_until_ns) {
+        return uploads->window_chunks < UPLOAD_WINDOW_CHUNKS;
+    }
+    uploads->is_pausing = now_ns < uploads->chunk_ns + UPLOAD_PAUSE_NS;
+    return uploads->window_chunks == 0 &&
+           (!uploads->is_pausing || now_ns >= upload->alive_ns + UPLOAD_PAUSED_NS_MAX);
+}
+
+static void notice_messages(struct uploads *uploads, uint64_t now_ns)
+{
+    struct chat_stats stats;
+    chat_get_stats(uploads->dispatch->chat, &stats);
+    /* After a rest, the messages may be old. */
+    if (stats.messages_applied != uploads->message_count &&
+        now_ns < uploads->chunk_ns + UPLOAD_YIELD_NS) {
+        uploads->yield_until_ns = now_ns + UPLOAD_YIELD_NS;
+    }
+    uploads->message_count = stats.messages_applied;
+    uploads->is_pausing = false;
+}
+
 static struct upload_step *next_step_of(struct dispatch_upload *upload, uint64_t now_ns)
 {
     if (is_over(upload)) {
@@ -266,8 +291,9 @@ static struct upload_step *next_step_of(struct dispatch_upload *upload, uint64_t
     if (upload->state != DISPATCH_UPLOAD_OPEN) {
         return NULL;
     }
-    if (upload->chunk_count > 0 && upload->uploads->window_chunks < UPLOAD_WINDOW_CHUNKS) {
+    if (upload->chunk_count > 0 && has_window(upload, now_ns)) {
         upload->uploads->window_chunks++;
+        upload->uploads->chunk_ns = now_ns;
         if (upload->chunk_count-- == UPLOAD_QUEUE_CHUNKS) {
             tell_owner(upload);
         }
@@ -292,6 +318,7 @@ static struct upload_step *next_step(struct uploads *uploads, uint64_t now_ns)
             return step;
         }
     }
+    notice_messages(uploads, now_ns);
     for (struct list *link = uploads->all.next; link != &uploads->all;) {
         struct dispatch_upload *upload = LIST_ENTRY(link, struct dispatch_upload, link);
         struct upload_step *step = next_step_of(upload, now_ns);
@@ -316,7 +343,9 @@ static void await_work(struct uploads *uploads, uint64_t now_ns)
 {
     if (uploads->count > 0) {
         uint64_t wait_ns = list_is_empty(&uploads->retries) ? UPLOAD_ALIVE_NS / 8 : UPLOAD_RETRY_NS;
-        (void)thread_wait_until(&uploads->changed, &uploads->lock, now_ns + wait_ns);
+        (void)thread_wait_until(&uploads->changed, &uploads->lock,
+                                uploads->is_pausing ? uploads->chunk_ns + UPLOAD_PAUSE_NS
+                                                    : now_ns + wait_ns);
     } else if (!uploads->is_stopping) {
         pthread_cond_wait(&uploads->changed, &uploads->lock);
     }

@@ -341,6 +341,16 @@ static void test_files_go_with_trimmed_messages_and_deleted_channels(void **stat
     assert_nothing_left(f);
 }
 
+static void test_chunks_beside_messages_are_flushed_early(void **state)
+{
+    struct fixture *f = *state;
+    flush(f);
+    assert_int_equal(store(f, upload_of("ann", 1, 3 * (uint64_t)FILE_CHUNK_BYTES)), COMMAND_OK);
+    assert_true(chat_flush_deadline_ns(f->chat, 1) > 1);
+    send_many(f, "c", 0, 1);
+    assert_true(chat_flush_deadline_ns(f->chat, 1) <= 1);
+}
+
 static void test_names_have_no_control_characters(void **state)
 {
     (void)state;
@@ -400,6 +410,7 @@ int main(void)
         WITH_CHAT(test_apply_sweeps_no_file_that_is_needed),
         WITH_CHAT(test_a_deleted_file_frees_its_quota_at_once_and_its_space_in_steps),
         WITH_CHAT(test_files_go_with_trimmed_messages_and_deleted_channels),
+        WITH_CHAT(test_chunks_beside_messages_are_flushed_early),
         cmocka_unit_test(test_names_have_no_control_characters),
         cmocka_unit_test(test_the_bytes_of_format_7),
     };
