@@ -45,7 +45,7 @@ describe('JSON over gRPC', () => {
     assert.equal(history.hasMore, false);
     await call('SendMessage', { channelId: 'general' });
     const { messages } = await call('ReadHistory', { channelId: 'general', afterSequence: 1 });
-    assert.deepEqual(Object.keys(messages[0]).sort(), ['authorId', 'clientMessageId', 'isDeleted', 'kind', 'payload', 'sequence', 'targetSequence', 'timestampUnixMs']);
+    assert.deepEqual(Object.keys(messages[0]).sort(), ['authorId', 'clientMessageId', 'files', 'isDeleted', 'kind', 'payload', 'sequence', 'targetSequence', 'timestampUnixMs']);
     assert.deepEqual([messages[0].payload, messages[0].authorId], ['', '']);
     const list = await call('ListChannels', { prefix: 'general' });
     assert.deepEqual(list, { channels: [{ channelId: 'general', name: 'General', lastSequence: '2', firstSequence: '1', retention: KEEPS_ALL, storedBytes: '11', ...PUBLIC }], hasMore: false });
