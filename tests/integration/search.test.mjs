@@ -204,13 +204,14 @@ describe('search', () => {
 
   // This cluster has memory for more uploads than that of files.test.mjs.
   test('one client cannot take all uploads', async () => {
-    const begin = (subject) => {
+    const begin = (subject, size = 0) => {
       const upload = beginGrpcUpload(team.client(leader), team.as(subject, 'almighty'));
-      upload.stream.write({ channelId: 'general', name: 'slow' });
+      upload.stream.write({ channelId: 'general', name: 'slow', size });
       return upload;
     };
     const complete = ({ stream, file }) => stream.end() && file;
-    const flood = Array.from({ length: 64 }, () => begin('greedy'));
+    // Node.js may end a stream before it cancels it. Without a size, that would complete the upload.
+    const flood = Array.from({ length: 64 }, () => begin('greedy', 1));
     await Promise.all(flood.map(({ stream }) => once(stream, 'metadata')));
     await assert.rejects(complete(begin('greedy')), /OVERLOADED: this client has 64 uploads/);
     await complete(begin('modest'));
