@@ -68,7 +68,8 @@ stage_integration() {
     )
 }
 
-# The daemon under AddressSanitizer: the walk, kills, HTTP, the WebSocket, TLS, logins and private channels.
+# The daemon under AddressSanitizer: the walk, kills, HTTP, the WebSocket, TLS, logins, private channels, files,
+# search and webhooks.
 stage_integration_asan() {
     configure asan
     ninja -C "$BUILD_ASAN" raftogram raftogramctl
@@ -78,7 +79,8 @@ stage_integration_asan() {
             walk.test.mjs kill.test.mjs errors.test.mjs encodings.test.mjs wire.test.mjs bounds.test.mjs ws_protocol.test.mjs \
             http_smuggling.test.mjs http.test.mjs connect.test.mjs tls.test.mjs peer_tls.test.mjs secure.test.mjs \
             publish.test.mjs http_threads.test.mjs connection_limits.test.mjs accounts.test.mjs sign_on.test.mjs \
-            private_channels.test.mjs watch_channels.test.mjs
+            private_channels.test.mjs watch_channels.test.mjs files.test.mjs search.test.mjs hooks_incoming.test.mjs \
+            hooks_outgoing.test.mjs
     )
 }
 
