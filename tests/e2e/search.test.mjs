@@ -117,6 +117,7 @@ test('on a phone the targets are large, and a hit takes the place of the panel',
 });
 
 test('keys that are typed while the panel loads reach the search, not the message box', async (t) => {
+  await ann.send({ channelId: 'ops', text: 'a new menu' });
   const slow = await team.open(browser, bob, '#ops', WITHOUT_WORKER);
   t.after(() => slow.context().close());
   let release;
