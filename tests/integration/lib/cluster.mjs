@@ -183,14 +183,16 @@ export async function runDaemon(args, options = {}) {
 
 export class Cluster {
   // options: size, extra (YAML text appended to each configuration, or a function of the node), dir,
-  // credentials (grpc-js's), metadata and patience (of its clients: steady.mjs)
-  static async create({ size = 3, extra = '', dir, credentials, metadata, patience } = {}) {
+  // credentials (grpc-js's), metadata and patience (of its clients: steady.mjs), irc (each node gets an IRC port,
+  // `node.irc`: true, or more keys of that section as an object)
+  static async create({ size = 3, extra = '', dir, credentials, metadata, patience, irc } = {}) {
     const cluster = new Cluster();
     cluster.dir = dir ?? mkdtempSync(join(tmpdir(), 'raftogram-'));
     cluster.extra = extra;
     cluster.credentials = credentials;
     cluster.metadata = metadata;
     cluster.patience = patience;
+    cluster.irc = irc;
     const ports = await freePorts(size * 3);
     cluster.nodes = Array.from({ length: size }, (_, i) => ({
       index: i,
@@ -203,6 +205,7 @@ export class Cluster {
       logPath: join(cluster.dir, `node${i + 1}.log`),
       process: null,
     }));
+    for (const node of cluster.nodes) await cluster.assignIrcPort(node);
     cluster.writeConfigs();
     return cluster;
   }
@@ -214,6 +217,10 @@ export class Cluster {
     return cluster;
   }
 
+  async assignIrcPort(node) {
+    if (this.irc) node.irc = `127.0.0.1:${(await freePorts(1))[0]}`;
+  }
+
   writeConfigs() {
     for (const node of this.nodes) writeFileSync(node.configPath, this.config(node));
   }
@@ -221,6 +228,7 @@ export class Cluster {
   config(node) {
     const peers = this.nodes.filter((p) => !p.join).map((p) =>
       `    - {node_id: ${p.id}, raft_addr: "${p.raft}", grpc_addr: "${p.grpc}", http_addr: "${p.http}"${p.tlsName ? `, tls_name: ${p.tlsName}` : ''}}`).join('\n');
+    const irc = node.irc ? `irc: ${JSON.stringify({ bind_addr: node.irc, ...this.irc })}\n` : '';
     return `cluster:
   node_id: ${node.id}
   raft_bind_addr: ${node.raft}
@@ -228,7 +236,7 @@ export class Cluster {
   health_bind_addr: ${node.http}
   data_dir: ${node.dataDir}
 ${node.join ? `  join: [${node.join.join(', ')}]` : `  peers:\n${peers}`}
-${typeof this.extra === 'function' ? this.extra(node) : this.extra}
+${irc}${typeof this.extra === 'function' ? this.extra(node) : this.extra}
 `;
   }
 
@@ -249,6 +257,7 @@ ${typeof this.extra === 'function' ? this.extra(node) : this.extra}
       join: this.running.map((member) => member.raft),
     };
     this.nodes.push(node);
+    await this.assignIrcPort(node);
     writeFileSync(node.configPath, this.config(node));
     return node;
   }
