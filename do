@@ -45,6 +45,8 @@ usage: ./do COMMAND [ARGUMENT...]
   release          what is published of this commit, in build-release/: packages, source and binary
                    archives, changes, SBOM (SPDX), checksums
   release VERSION  gives the unreleased changes a version, in CMakeLists.txt and CHANGELOG.md
+  generate [--check]  write the Go and Python stubs in clients/ from proto/, and carry a changed module path
+                   in clients/go/go.mod into all files; with --check only list what is out of date
   lint [FILE...]   linters and type checkers, on all files or the named ones, except those listed in
                    scripts/lint/exempt.txt
   format [--check] clang-format over our sources; with --check only list unformatted files
@@ -64,6 +66,7 @@ fail() {
 
 source scripts/setup.sh
 source scripts/build.sh
+source scripts/generate.sh
 source scripts/lint.sh
 source scripts/run.sh
 source scripts/run_secure.sh
@@ -76,7 +79,7 @@ source scripts/release.sh
 verb=${1:-help}
 (($# == 0)) || shift
 case $verb in
-setup | build | run | test | sim | fuzz | chaos | bench | package | release | lint | format | clean) "do_$verb" "$@" ;;
+setup | build | run | test | sim | fuzz | chaos | bench | package | release | generate | lint | format | clean) "do_$verb" "$@" ;;
 help | -h | --help) usage ;;
 *)
     usage >&2

@@ -13,7 +13,7 @@ RUN_PACKAGES=(curl)
 TEST_PACKAGES=(
     libjwt-dev # for the release 71b341c, which tests/compat builds
     clang lld libclang-rt-dev python3 python3-venv ca-certificates git chromium
-    jq systemd util-linux mount groff-base zsh fish openssl argon2 iproute2 apprise
+    jq systemd util-linux mount groff-base zsh fish openssl argon2 iproute2 apprise protobuf-compiler-grpc
 )
 # The foreign clients of README's examples, which Debian has not, or too old; see setup_tools.
 GO_VERSION=1.26.8
@@ -23,6 +23,7 @@ GO_TOOLS=(
     google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.6.1
 )
 PYTHON_PACKAGES=tests/integration/requirements.txt
+BUF=@bufbuild/buf@1.76.0
 HELM=helm.sh/helm/v4/cmd/helm@v4.3.1
 
 is_installed() {
@@ -131,6 +132,14 @@ setup_venv() {
     cp "$requirements" "$dir/installed.txt"
 }
 
+# buf takes minutes to compile, and its makers publish it on npm.
+setup_buf() {
+    [[ $("$TOOLS/bin/buf" --version 2>/dev/null) != "${BUF##*@}" ]] || return 0
+    say "setup: $BUF"
+    npm install --prefix "$TOOLS/buf" --no-audit --no-fund --ignore-scripts "$BUF"
+    ln -sf ../buf/node_modules/@bufbuild/buf/bin/buf "$TOOLS/bin/buf"
+}
+
 # Debian has no Helm. Only the tests of the chart use it, so it is built without optimisation and
 # debug information, in a cache of its own that is not worth keeping (over 1 GB).
 setup_helm() {
@@ -186,12 +195,17 @@ setup_proxy() {
     rm -rf "$dir"
 }
 
-setup_tools() {
+setup_generators() {
     mkdir -p "$TOOLS/bin"
     use_tools
     setup_go
     setup_go_tools
     setup_venv "$TOOLS/python" "$PYTHON_PACKAGES"
+    setup_buf
+}
+
+setup_tools() {
+    setup_generators
     setup_promtool
     setup_alertmanager
     setup_proxy nginx
