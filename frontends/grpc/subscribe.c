@@ -6,6 +6,10 @@
  * and finish. */
 #include "base/errors.h"
 #include "grpc_internal.h"
+#include "heartbeat.h"
+
+#include <inttypes.h>
+#include <stdio.h>
 
 /* Smaller pages are cheaper to copy than to share. */
 #define SHARED_PAGE_BYTES_MIN 4096
@@ -14,6 +18,10 @@ struct subscribe_call {
     struct call call; /* first */
     struct dispatch_subscription *subscription;
     struct net_task opened;
+    struct heartbeat heartbeat;
+    struct h2_metadata headers[2];
+    char cluster_id[CLUSTER_ID_HEX_BYTES + 1];
+    char last_sequence[sizeof("18446744073709551615")];
 };
 
 /* ---- dispatch's side: a reader's thread ---- */
@@ -21,8 +29,25 @@ struct subscribe_call {
 static void ask_first(struct net_task *post)
 {
     struct subscribe_call *subscribe = CONTAINER_OF(post, struct subscribe_call, opened);
+    if (!subscribe->call.is_over) {
+        heartbeat_start(&subscribe->heartbeat);
+    }
     h2_call_ask_turn(subscribe->call.stream);
     call_unref(&subscribe->call);
+}
+
+/* A client needs both to resume, also if it has not received a message yet. */
+static void send_headers(struct subscribe_call *subscribe, uint64_t last_sequence,
+                         const char *cluster_id)
+{
+    snprintf(subscribe->cluster_id, sizeof(subscribe->cluster_id), "%s", cluster_id);
+    snprintf(subscribe->last_sequence, sizeof(subscribe->last_sequence), "%" PRIu64, last_sequence);
+    subscribe->headers[0] =
+        (struct h2_metadata){"raftogram-cluster-id", bytes_of_text(subscribe->cluster_id)};
+    subscribe->headers[1] =
+        (struct h2_metadata){"raftogram-last-sequence", bytes_of_text(subscribe->last_sequence)};
+    bool is_of_channel = subscribe->call.method->id == DISPATCH_SUBSCRIBE;
+    h2_call_send_headers_with(subscribe->call.stream, subscribe->headers, is_of_channel ? 2 : 1);
 }
 
 static void on_opened(void *context, const struct dispatch_status *status, uint64_t last_sequence,
@@ -34,7 +59,7 @@ static void on_opened(void *context, const struct dispatch_status *status, uint6
         call_fail(call, status);
         return;
     }
-    h2_call_send_headers(call->stream);
+    send_headers(subscribe, last_sequence, cluster_id);
     call_ref(call);
     subscribe->opened.run = ask_first;
     h2_server_post(call->frontend->server, &subscribe->opened);
@@ -79,6 +104,12 @@ static void on_idle(void *context)
 static void run(struct call *call, ProtobufCMessage *request)
 {
     struct subscribe_call *subscribe = (struct subscribe_call *)call;
+    struct dispatch_status status;
+    if (!heartbeat_init(&subscribe->heartbeat, call, &status)) {
+        protobuf_c_message_free_unpacked(request, NULL);
+        call_fail(call, &status);
+        return;
+    }
     const struct dispatch_subscription_events events = {
         .opened = on_opened,
         .page = on_page,
@@ -100,6 +131,7 @@ static void run(struct call *call, ProtobufCMessage *request)
 
 static void sent(struct call *call)
 {
+    heartbeat_postpone(&((struct subscribe_call *)call)->heartbeat);
     h2_call_ask_turn(call->stream);
 }
 
@@ -114,6 +146,7 @@ static void turn(struct call *call)
 static void closed(struct call *call)
 {
     struct subscribe_call *subscribe = (struct subscribe_call *)call;
+    heartbeat_stop(&subscribe->heartbeat);
     if (subscribe->subscription != NULL) {
         dispatch_subscription_close(subscribe->subscription);
     }

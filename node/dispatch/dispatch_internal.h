@@ -229,6 +229,7 @@ extern const struct method_handler dispatch_handle_subscribe;
 extern const struct method_handler dispatch_handle_propose;
 extern const struct method_handler dispatch_handle_read;
 extern const struct method_handler dispatch_handle_status;
+extern const struct method_handler dispatch_handle_discover;
 extern const struct method_handler dispatch_handle_transfer_leadership;
 extern const struct method_handler dispatch_handle_list_keys;
 extern const struct method_handler dispatch_handle_get_presence;

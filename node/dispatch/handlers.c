@@ -62,4 +62,5 @@ const struct method_handler *const dispatch_method_handlers[DISPATCH_METHOD_COUN
     [DISPATCH_LIST_HOOKS] = &dispatch_handle_list_hooks,
     [DISPATCH_DELETE_HOOK] = &dispatch_handle_delete_hook,
     [DISPATCH_POST_TO_HOOK] = &dispatch_handle_post_to_hook,
+    [DISPATCH_DISCOVER] = &dispatch_handle_discover,
 };

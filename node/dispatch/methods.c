@@ -103,6 +103,7 @@ static void make_methods(void)
         {DISPATCH_LIST_HOOKS, hooks, "ListHooks", UNARY, false, AUTH_MANAGE},
         {DISPATCH_DELETE_HOOK, hooks, "DeleteHook", UNARY, true, AUTH_MANAGE | LISTING},
         {DISPATCH_POST_TO_HOOK, hooks, "PostToHook", UNARY, true, OPEN},
+        {DISPATCH_DISCOVER, cluster, "Discover", UNARY, false, ANY},
     };
     static_assert(sizeof(rows) / sizeof(rows[0]) == DISPATCH_METHOD_COUNT, "a row for each method");
     for (size_t i = 0; i < DISPATCH_METHOD_COUNT; i++) {

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define HEADERS_MAX (5 + H2_TRAILERS_MAX)
+#define HEADERS_MAX (5 + H2_HEADERS_MAX + H2_TRAILERS_MAX)
 /* Header of an established stream. rpc.h recognises it, since gRPC's client reports empty headers
  * for a refused stream too. */
 #define STREAM_MARK "raftogram-stream"
@@ -48,6 +48,16 @@ void h2_outgoing_finish(struct h2_connection *connection, struct h2_outgoing *ou
     memset(outgoing, 0, sizeof(*outgoing));
 }
 
+static struct h2_outgoing frame_message(struct bytes message)
+{
+    return (struct h2_outgoing){
+        .prefix = {0, (uint8_t)(message.size >> 24), (uint8_t)(message.size >> 16),
+                   (uint8_t)(message.size >> 8), (uint8_t)message.size},
+        .bytes = message,
+        .is_set = true,
+    };
+}
+
 /* Requires the lock and an open call. Takes ownership of `owner`, also on error. Errors:
  * ERR_FULL. */
 static int set_outgoing(struct h2_call *call, struct bytes message, void (*release)(void *owner),
@@ -60,15 +70,10 @@ static int set_outgoing(struct h2_call *call, struct bytes message, void (*relea
         release(owner);
         return ERR_FULL;
     }
-    *outgoing = (struct h2_outgoing){
-        .prefix = {0, (uint8_t)(message.size >> 24), (uint8_t)(message.size >> 16),
-                   (uint8_t)(message.size >> 8), (uint8_t)message.size},
-        .bytes = message,
-        .release = release,
-        .owner = owner,
-        .held_bytes = held_bytes,
-        .is_set = true,
-    };
+    *outgoing = frame_message(message);
+    outgoing->release = release;
+    outgoing->owner = owner;
+    outgoing->held_bytes = held_bytes;
     return 0;
 }
 
@@ -224,9 +229,29 @@ void h2_call_end_for_memory(struct h2_call *call)
 
 void h2_call_send_headers(struct h2_call *call)
 {
+    h2_call_send_headers_with(call, NULL, 0);
+}
+
+void h2_call_send_headers_with(struct h2_call *call, const struct h2_metadata *headers,
+                               size_t count)
+{
+    CHECK(count <= H2_HEADERS_MAX);
     pthread_mutex_lock(&call->lock);
     if (is_open(call)) {
         call->is_headers_wanted = true;
+        call->more_headers = headers;
+        call->more_header_count = count;
+        h2_call_wake(call);
+    }
+    pthread_mutex_unlock(&call->lock);
+}
+
+void h2_call_send_heartbeat(struct h2_call *call, struct bytes message)
+{
+    pthread_mutex_lock(&call->lock);
+    if (is_open(call) && !call->outgoing.is_set && !call->heartbeat.is_set) {
+        CHECK(call->is_headers_wanted);
+        call->heartbeat = frame_message(message);
         h2_call_wake(call);
     }
     pthread_mutex_unlock(&call->lock);
@@ -339,6 +364,11 @@ static ssize_t read_message(nghttp2_session *session, int32_t stream_id, uint8_t
     size_t used = 0;
     ssize_t result = NGHTTP2_ERR_DEFERRED;
     pthread_mutex_lock(&call->lock);
+    if (call->heartbeat.is_set) {
+        call->heartbeat.is_set = !copy_outgoing(&call->heartbeat, out, room, &used);
+        pthread_mutex_unlock(&call->lock);
+        return (ssize_t)used;
+    }
     if (call->outgoing.is_set) {
         if (copy_outgoing(&call->outgoing, out, room, &used)) {
             done = call->outgoing;
@@ -376,6 +406,9 @@ static void submit(struct h2_call *call)
     }
     if (call->is_headers_wanted) {
         add_text(&headers, STREAM_MARK, "open");
+    }
+    for (size_t i = 0; i < call->more_header_count; i++) {
+        add(&headers, call->more_headers[i].key, call->more_headers[i].value);
     }
     call->is_submitted = true;
     if (nghttp2_submit_response(session, call->stream_id, headers.list, headers.count,

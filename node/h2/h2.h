@@ -43,6 +43,7 @@ struct h2_metadata {
 };
 
 #define H2_TRAILERS_MAX 4
+#define H2_HEADERS_MAX 2
 
 struct h2_status {
     int code;
@@ -198,6 +199,12 @@ bool h2_call_is_crowded(const struct h2_call *call);
 /* Sends the response headers, unless they were sent. The client then sees the stream as
  * established. */
 void h2_call_send_headers(struct h2_call *call);
+/* The same, with up to H2_HEADERS_MAX more, which must stay valid until on_closed. */
+void h2_call_send_headers_with(struct h2_call *call, const struct h2_metadata *headers,
+                               size_t count);
+/* Sends a static message between the others, unless one is waiting to be sent. No on_sent follows,
+ * and h2_call_send() may be called at any time. After the headers. Server's thread. */
+void h2_call_send_heartbeat(struct h2_call *call, struct bytes message);
 /* Sends one message. The next may be sent after on_sent (CHECKed). Copies `message`.
  * Errors: ERR_CLOSED (the call is over), ERR_FULL (over the memory limit; the call was ended),
  * ERR_NOMEM. */

@@ -149,6 +149,9 @@ struct h2_call {
     bool is_closed;
     bool is_turn_over;
     bool is_input_refused; /* `answer` has why; only the server's thread writes it */
+    const struct h2_metadata *more_headers;
+    size_t more_header_count;
+    struct h2_outgoing heartbeat; /* precedes `outgoing` */
     struct h2_outgoing outgoing;
     struct h2_answer answer;
 };

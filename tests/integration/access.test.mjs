@@ -59,6 +59,7 @@ const TABLE = {
     Verify: { right: 'status', request: {}, on: unary },
     // To the leader itself: nothing moves.
     TransferLeadership: { right: 'operate', request: () => ({ targetNodeId: leader.id }), on: unary },
+    Discover: { right: null, request: {}, on: unary },
     ListKeys: { right: null, request: {}, on: unary },
     Compact: { right: 'operate', request: {}, on: unary },
     // Who may is told that the member exists, or that it is unknown.

@@ -103,6 +103,7 @@ static const struct method_case {
     {DISPATCH_LIST_HOOKS, "{\"channelId\":\"a\"}", AUTH_MANAGE},
     {DISPATCH_DELETE_HOOK, "", AUTH_MANAGE},
     {DISPATCH_POST_TO_HOOK, "", 0},
+    {DISPATCH_DISCOVER, "{}", 0},
 };
 
 /* ---- the fixture: roles by name, and callers who have one ---- */
