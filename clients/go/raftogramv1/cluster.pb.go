@@ -23,6 +23,186 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type DiscoverRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiscoverRequest) Reset() {
+	*x = DiscoverRequest{}
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiscoverRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiscoverRequest) ProtoMessage() {}
+
+func (x *DiscoverRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiscoverRequest.ProtoReflect.Descriptor instead.
+func (*DiscoverRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{0}
+}
+
+type DiscoverResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	NodeId        string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`       // of the node that responds
+	LeaderId      string                 `protobuf:"bytes,2,opt,name=leader_id,json=leaderId,proto3" json:"leader_id,omitempty"` // empty: no leader is known
+	ClusterId     string                 `protobuf:"bytes,3,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	HasQuorum     bool                   `protobuf:"varint,4,opt,name=has_quorum,json=hasQuorum,proto3" json:"has_quorum,omitempty"`
+	Nodes         []*Node                `protobuf:"bytes,5,rep,name=nodes,proto3" json:"nodes,omitempty"`     // ascending by id
+	Subject       string                 `protobuf:"bytes,6,opt,name=subject,proto3" json:"subject,omitempty"` // the caller's; empty without authentication
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiscoverResponse) Reset() {
+	*x = DiscoverResponse{}
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiscoverResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiscoverResponse) ProtoMessage() {}
+
+func (x *DiscoverResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiscoverResponse.ProtoReflect.Descriptor instead.
+func (*DiscoverResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *DiscoverResponse) GetNodeId() string {
+	if x != nil {
+		return x.NodeId
+	}
+	return ""
+}
+
+func (x *DiscoverResponse) GetLeaderId() string {
+	if x != nil {
+		return x.LeaderId
+	}
+	return ""
+}
+
+func (x *DiscoverResponse) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
+}
+
+func (x *DiscoverResponse) GetHasQuorum() bool {
+	if x != nil {
+		return x.HasQuorum
+	}
+	return false
+}
+
+func (x *DiscoverResponse) GetNodes() []*Node {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
+func (x *DiscoverResponse) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+type Node struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	NodeId        string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	GrpcAddr      string                 `protobuf:"bytes,2,opt,name=grpc_addr,json=grpcAddr,proto3" json:"grpc_addr,omitempty"`
+	HttpAddr      string                 `protobuf:"bytes,3,opt,name=http_addr,json=httpAddr,proto3" json:"http_addr,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Node) Reset() {
+	*x = Node{}
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Node) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Node) ProtoMessage() {}
+
+func (x *Node) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Node.ProtoReflect.Descriptor instead.
+func (*Node) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Node) GetNodeId() string {
+	if x != nil {
+		return x.NodeId
+	}
+	return ""
+}
+
+func (x *Node) GetGrpcAddr() string {
+	if x != nil {
+		return x.GrpcAddr
+	}
+	return ""
+}
+
+func (x *Node) GetHttpAddr() string {
+	if x != nil {
+		return x.HttpAddr
+	}
+	return ""
+}
+
 type StatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -31,7 +211,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[0]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -43,7 +223,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[0]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -56,7 +236,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{0}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{3}
 }
 
 type StatusResponse struct {
@@ -81,7 +261,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[1]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -93,7 +273,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[1]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -106,7 +286,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{1}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *StatusResponse) GetNodeId() string {
@@ -225,7 +405,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[2]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -237,7 +417,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[2]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -250,7 +430,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{2}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Member) GetNodeId() string {
@@ -328,7 +508,7 @@ type AddMemberRequest struct {
 
 func (x *AddMemberRequest) Reset() {
 	*x = AddMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[3]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -340,7 +520,7 @@ func (x *AddMemberRequest) String() string {
 func (*AddMemberRequest) ProtoMessage() {}
 
 func (x *AddMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[3]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -353,7 +533,7 @@ func (x *AddMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMemberRequest.ProtoReflect.Descriptor instead.
 func (*AddMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{3}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *AddMemberRequest) GetNodeId() string {
@@ -393,7 +573,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[4]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -405,7 +585,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[4]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -418,7 +598,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{4}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RemoveMemberRequest) GetNodeId() string {
@@ -438,7 +618,7 @@ type ReplaceMemberRequest struct {
 
 func (x *ReplaceMemberRequest) Reset() {
 	*x = ReplaceMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[5]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -450,7 +630,7 @@ func (x *ReplaceMemberRequest) String() string {
 func (*ReplaceMemberRequest) ProtoMessage() {}
 
 func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[5]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -463,7 +643,7 @@ func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceMemberRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{5}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ReplaceMemberRequest) GetOldNodeId() string {
@@ -492,7 +672,7 @@ type UpdateMemberRequest struct {
 
 func (x *UpdateMemberRequest) Reset() {
 	*x = UpdateMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[6]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -504,7 +684,7 @@ func (x *UpdateMemberRequest) String() string {
 func (*UpdateMemberRequest) ProtoMessage() {}
 
 func (x *UpdateMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[6]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -517,7 +697,7 @@ func (x *UpdateMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateMemberRequest.ProtoReflect.Descriptor instead.
 func (*UpdateMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{6}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *UpdateMemberRequest) GetNodeId() string {
@@ -557,7 +737,7 @@ type MembersResponse struct {
 
 func (x *MembersResponse) Reset() {
 	*x = MembersResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[7]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -569,7 +749,7 @@ func (x *MembersResponse) String() string {
 func (*MembersResponse) ProtoMessage() {}
 
 func (x *MembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[7]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -582,7 +762,7 @@ func (x *MembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersResponse.ProtoReflect.Descriptor instead.
 func (*MembersResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{7}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *MembersResponse) GetMembers() []*Member {
@@ -601,7 +781,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[8]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -613,7 +793,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[8]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -626,7 +806,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{8}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *TransferLeadershipRequest) GetTargetNodeId() string {
@@ -646,7 +826,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[9]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -658,7 +838,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[9]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -671,7 +851,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{9}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *TransferLeadershipResponse) GetLeaderId() string {
@@ -696,7 +876,7 @@ type CompactRequest struct {
 
 func (x *CompactRequest) Reset() {
 	*x = CompactRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[10]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -708,7 +888,7 @@ func (x *CompactRequest) String() string {
 func (*CompactRequest) ProtoMessage() {}
 
 func (x *CompactRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[10]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -721,7 +901,7 @@ func (x *CompactRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactRequest.ProtoReflect.Descriptor instead.
 func (*CompactRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{10}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{13}
 }
 
 type CompactResponse struct {
@@ -734,7 +914,7 @@ type CompactResponse struct {
 
 func (x *CompactResponse) Reset() {
 	*x = CompactResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[11]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -746,7 +926,7 @@ func (x *CompactResponse) String() string {
 func (*CompactResponse) ProtoMessage() {}
 
 func (x *CompactResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[11]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -759,7 +939,7 @@ func (x *CompactResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactResponse.ProtoReflect.Descriptor instead.
 func (*CompactResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{11}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CompactResponse) GetDamagedFolders() []string {
@@ -780,7 +960,7 @@ type ListKeysRequest struct {
 
 func (x *ListKeysRequest) Reset() {
 	*x = ListKeysRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[12]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -792,7 +972,7 @@ func (x *ListKeysRequest) String() string {
 func (*ListKeysRequest) ProtoMessage() {}
 
 func (x *ListKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[12]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -805,7 +985,7 @@ func (x *ListKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListKeysRequest.ProtoReflect.Descriptor instead.
 func (*ListKeysRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{12}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListKeysRequest) GetAfterKey() string {
@@ -839,7 +1019,7 @@ type ListKeysResponse struct {
 
 func (x *ListKeysResponse) Reset() {
 	*x = ListKeysResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[13]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -851,7 +1031,7 @@ func (x *ListKeysResponse) String() string {
 func (*ListKeysResponse) ProtoMessage() {}
 
 func (x *ListKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[13]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -864,7 +1044,7 @@ func (x *ListKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListKeysResponse.ProtoReflect.Descriptor instead.
 func (*ListKeysResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{13}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListKeysResponse) GetKeys() []string {
@@ -889,7 +1069,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[14]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -901,7 +1081,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[14]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -914,7 +1094,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{14}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 type BackupChunk struct {
@@ -927,7 +1107,7 @@ type BackupChunk struct {
 
 func (x *BackupChunk) Reset() {
 	*x = BackupChunk{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[15]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -939,7 +1119,7 @@ func (x *BackupChunk) String() string {
 func (*BackupChunk) ProtoMessage() {}
 
 func (x *BackupChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[15]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -952,7 +1132,7 @@ func (x *BackupChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupChunk.ProtoReflect.Descriptor instead.
 func (*BackupChunk) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{15}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *BackupChunk) GetHeader() *BackupHeader {
@@ -987,7 +1167,7 @@ type BackupHeader struct {
 
 func (x *BackupHeader) Reset() {
 	*x = BackupHeader{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[16]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -999,7 +1179,7 @@ func (x *BackupHeader) String() string {
 func (*BackupHeader) ProtoMessage() {}
 
 func (x *BackupHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[16]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1012,7 +1192,7 @@ func (x *BackupHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupHeader.ProtoReflect.Descriptor instead.
 func (*BackupHeader) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{16}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *BackupHeader) GetFormat() uint32 {
@@ -1093,7 +1273,7 @@ type VerifyRequest struct {
 
 func (x *VerifyRequest) Reset() {
 	*x = VerifyRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[17]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1105,7 +1285,7 @@ func (x *VerifyRequest) String() string {
 func (*VerifyRequest) ProtoMessage() {}
 
 func (x *VerifyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[17]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1118,7 +1298,7 @@ func (x *VerifyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyRequest.ProtoReflect.Descriptor instead.
 func (*VerifyRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{17}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 type VerifyResponse struct {
@@ -1132,7 +1312,7 @@ type VerifyResponse struct {
 
 func (x *VerifyResponse) Reset() {
 	*x = VerifyResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[18]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1144,7 +1324,7 @@ func (x *VerifyResponse) String() string {
 func (*VerifyResponse) ProtoMessage() {}
 
 func (x *VerifyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[18]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1157,7 +1337,7 @@ func (x *VerifyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyResponse.ProtoReflect.Descriptor instead.
 func (*VerifyResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{18}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *VerifyResponse) GetIndex() uint64 {
@@ -1194,7 +1374,7 @@ type VerifiedMember struct {
 
 func (x *VerifiedMember) Reset() {
 	*x = VerifiedMember{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[19]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1206,7 +1386,7 @@ func (x *VerifiedMember) String() string {
 func (*VerifiedMember) ProtoMessage() {}
 
 func (x *VerifiedMember) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[19]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1219,7 +1399,7 @@ func (x *VerifiedMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifiedMember.ProtoReflect.Descriptor instead.
 func (*VerifiedMember) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{19}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *VerifiedMember) GetNodeId() string {
@@ -1261,7 +1441,21 @@ var File_raftogram_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_raftogram_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x1araftogram/v1/cluster.proto\x12\fraftogram.v1\"\x0f\n" +
+	"\x1araftogram/v1/cluster.proto\x12\fraftogram.v1\"\x11\n" +
+	"\x0fDiscoverRequest\"\xca\x01\n" +
+	"\x10DiscoverResponse\x12\x17\n" +
+	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x1b\n" +
+	"\tleader_id\x18\x02 \x01(\tR\bleaderId\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\x03 \x01(\tR\tclusterId\x12\x1d\n" +
+	"\n" +
+	"has_quorum\x18\x04 \x01(\bR\thasQuorum\x12(\n" +
+	"\x05nodes\x18\x05 \x03(\v2\x12.raftogram.v1.NodeR\x05nodes\x12\x18\n" +
+	"\asubject\x18\x06 \x01(\tR\asubject\"Y\n" +
+	"\x04Node\x12\x17\n" +
+	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x1b\n" +
+	"\tgrpc_addr\x18\x02 \x01(\tR\bgrpcAddr\x12\x1b\n" +
+	"\thttp_addr\x18\x03 \x01(\tR\bhttpAddr\"\x0f\n" +
 	"\rStatusRequest\"\xcc\x03\n" +
 	"\x0eStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
@@ -1357,7 +1551,7 @@ const file_raftogram_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"state_hash\x18\x03 \x01(\tR\tstateHash\x12+\n" +
 	"\x12last_scrub_unix_ms\x18\x04 \x01(\x04R\x0flastScrubUnixMs\x12\x14\n" +
-	"\x05error\x18\x05 \x01(\tR\x05error2\xa1\x06\n" +
+	"\x05error\x18\x05 \x01(\tR\x05error2\xf1\x06\n" +
 	"\aCluster\x12H\n" +
 	"\x06Status\x12\x1b.raftogram.v1.StatusRequest\x1a\x1c.raftogram.v1.StatusResponse\"\x03\x90\x02\x01\x12g\n" +
 	"\x12TransferLeadership\x12'.raftogram.v1.TransferLeadershipRequest\x1a(.raftogram.v1.TransferLeadershipResponse\x12F\n" +
@@ -1368,7 +1562,8 @@ const file_raftogram_v1_cluster_proto_rawDesc = "" +
 	"\tAddMember\x12\x1e.raftogram.v1.AddMemberRequest\x1a\x1d.raftogram.v1.MembersResponse\x12P\n" +
 	"\fRemoveMember\x12!.raftogram.v1.RemoveMemberRequest\x1a\x1d.raftogram.v1.MembersResponse\x12R\n" +
 	"\rReplaceMember\x12\".raftogram.v1.ReplaceMemberRequest\x1a\x1d.raftogram.v1.MembersResponse\x12P\n" +
-	"\fUpdateMember\x12!.raftogram.v1.UpdateMemberRequest\x1a\x1d.raftogram.v1.MembersResponseB>\n" +
+	"\fUpdateMember\x12!.raftogram.v1.UpdateMemberRequest\x1a\x1d.raftogram.v1.MembersResponse\x12N\n" +
+	"\bDiscover\x12\x1d.raftogram.v1.DiscoverRequest\x1a\x1e.raftogram.v1.DiscoverResponse\"\x03\x90\x02\x01B>\n" +
 	"\fraftogram.v1P\x01Z,example.com/raftogram/clients/go/raftogramv1b\x06proto3"
 
 var (
@@ -1383,60 +1578,66 @@ func file_raftogram_v1_cluster_proto_rawDescGZIP() []byte {
 	return file_raftogram_v1_cluster_proto_rawDescData
 }
 
-var file_raftogram_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_raftogram_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_raftogram_v1_cluster_proto_goTypes = []any{
-	(*StatusRequest)(nil),              // 0: raftogram.v1.StatusRequest
-	(*StatusResponse)(nil),             // 1: raftogram.v1.StatusResponse
-	(*Member)(nil),                     // 2: raftogram.v1.Member
-	(*AddMemberRequest)(nil),           // 3: raftogram.v1.AddMemberRequest
-	(*RemoveMemberRequest)(nil),        // 4: raftogram.v1.RemoveMemberRequest
-	(*ReplaceMemberRequest)(nil),       // 5: raftogram.v1.ReplaceMemberRequest
-	(*UpdateMemberRequest)(nil),        // 6: raftogram.v1.UpdateMemberRequest
-	(*MembersResponse)(nil),            // 7: raftogram.v1.MembersResponse
-	(*TransferLeadershipRequest)(nil),  // 8: raftogram.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil), // 9: raftogram.v1.TransferLeadershipResponse
-	(*CompactRequest)(nil),             // 10: raftogram.v1.CompactRequest
-	(*CompactResponse)(nil),            // 11: raftogram.v1.CompactResponse
-	(*ListKeysRequest)(nil),            // 12: raftogram.v1.ListKeysRequest
-	(*ListKeysResponse)(nil),           // 13: raftogram.v1.ListKeysResponse
-	(*BackupRequest)(nil),              // 14: raftogram.v1.BackupRequest
-	(*BackupChunk)(nil),                // 15: raftogram.v1.BackupChunk
-	(*BackupHeader)(nil),               // 16: raftogram.v1.BackupHeader
-	(*VerifyRequest)(nil),              // 17: raftogram.v1.VerifyRequest
-	(*VerifyResponse)(nil),             // 18: raftogram.v1.VerifyResponse
-	(*VerifiedMember)(nil),             // 19: raftogram.v1.VerifiedMember
+	(*DiscoverRequest)(nil),            // 0: raftogram.v1.DiscoverRequest
+	(*DiscoverResponse)(nil),           // 1: raftogram.v1.DiscoverResponse
+	(*Node)(nil),                       // 2: raftogram.v1.Node
+	(*StatusRequest)(nil),              // 3: raftogram.v1.StatusRequest
+	(*StatusResponse)(nil),             // 4: raftogram.v1.StatusResponse
+	(*Member)(nil),                     // 5: raftogram.v1.Member
+	(*AddMemberRequest)(nil),           // 6: raftogram.v1.AddMemberRequest
+	(*RemoveMemberRequest)(nil),        // 7: raftogram.v1.RemoveMemberRequest
+	(*ReplaceMemberRequest)(nil),       // 8: raftogram.v1.ReplaceMemberRequest
+	(*UpdateMemberRequest)(nil),        // 9: raftogram.v1.UpdateMemberRequest
+	(*MembersResponse)(nil),            // 10: raftogram.v1.MembersResponse
+	(*TransferLeadershipRequest)(nil),  // 11: raftogram.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil), // 12: raftogram.v1.TransferLeadershipResponse
+	(*CompactRequest)(nil),             // 13: raftogram.v1.CompactRequest
+	(*CompactResponse)(nil),            // 14: raftogram.v1.CompactResponse
+	(*ListKeysRequest)(nil),            // 15: raftogram.v1.ListKeysRequest
+	(*ListKeysResponse)(nil),           // 16: raftogram.v1.ListKeysResponse
+	(*BackupRequest)(nil),              // 17: raftogram.v1.BackupRequest
+	(*BackupChunk)(nil),                // 18: raftogram.v1.BackupChunk
+	(*BackupHeader)(nil),               // 19: raftogram.v1.BackupHeader
+	(*VerifyRequest)(nil),              // 20: raftogram.v1.VerifyRequest
+	(*VerifyResponse)(nil),             // 21: raftogram.v1.VerifyResponse
+	(*VerifiedMember)(nil),             // 22: raftogram.v1.VerifiedMember
 }
 var file_raftogram_v1_cluster_proto_depIdxs = []int32{
-	2,  // 0: raftogram.v1.StatusResponse.members:type_name -> raftogram.v1.Member
-	3,  // 1: raftogram.v1.ReplaceMemberRequest.new:type_name -> raftogram.v1.AddMemberRequest
-	2,  // 2: raftogram.v1.MembersResponse.members:type_name -> raftogram.v1.Member
-	16, // 3: raftogram.v1.BackupChunk.header:type_name -> raftogram.v1.BackupHeader
-	19, // 4: raftogram.v1.VerifyResponse.members:type_name -> raftogram.v1.VerifiedMember
-	0,  // 5: raftogram.v1.Cluster.Status:input_type -> raftogram.v1.StatusRequest
-	8,  // 6: raftogram.v1.Cluster.TransferLeadership:input_type -> raftogram.v1.TransferLeadershipRequest
-	10, // 7: raftogram.v1.Cluster.Compact:input_type -> raftogram.v1.CompactRequest
-	12, // 8: raftogram.v1.Cluster.ListKeys:input_type -> raftogram.v1.ListKeysRequest
-	14, // 9: raftogram.v1.Cluster.Backup:input_type -> raftogram.v1.BackupRequest
-	17, // 10: raftogram.v1.Cluster.Verify:input_type -> raftogram.v1.VerifyRequest
-	3,  // 11: raftogram.v1.Cluster.AddMember:input_type -> raftogram.v1.AddMemberRequest
-	4,  // 12: raftogram.v1.Cluster.RemoveMember:input_type -> raftogram.v1.RemoveMemberRequest
-	5,  // 13: raftogram.v1.Cluster.ReplaceMember:input_type -> raftogram.v1.ReplaceMemberRequest
-	6,  // 14: raftogram.v1.Cluster.UpdateMember:input_type -> raftogram.v1.UpdateMemberRequest
-	1,  // 15: raftogram.v1.Cluster.Status:output_type -> raftogram.v1.StatusResponse
-	9,  // 16: raftogram.v1.Cluster.TransferLeadership:output_type -> raftogram.v1.TransferLeadershipResponse
-	11, // 17: raftogram.v1.Cluster.Compact:output_type -> raftogram.v1.CompactResponse
-	13, // 18: raftogram.v1.Cluster.ListKeys:output_type -> raftogram.v1.ListKeysResponse
-	15, // 19: raftogram.v1.Cluster.Backup:output_type -> raftogram.v1.BackupChunk
-	18, // 20: raftogram.v1.Cluster.Verify:output_type -> raftogram.v1.VerifyResponse
-	7,  // 21: raftogram.v1.Cluster.AddMember:output_type -> raftogram.v1.MembersResponse
-	7,  // 22: raftogram.v1.Cluster.RemoveMember:output_type -> raftogram.v1.MembersResponse
-	7,  // 23: raftogram.v1.Cluster.ReplaceMember:output_type -> raftogram.v1.MembersResponse
-	7,  // 24: raftogram.v1.Cluster.UpdateMember:output_type -> raftogram.v1.MembersResponse
-	15, // [15:25] is the sub-list for method output_type
-	5,  // [5:15] is the sub-list for method input_type
-	5,  // [5:5] is the sub-list for extension type_name
-	5,  // [5:5] is the sub-list for extension extendee
-	0,  // [0:5] is the sub-list for field type_name
+	2,  // 0: raftogram.v1.DiscoverResponse.nodes:type_name -> raftogram.v1.Node
+	5,  // 1: raftogram.v1.StatusResponse.members:type_name -> raftogram.v1.Member
+	6,  // 2: raftogram.v1.ReplaceMemberRequest.new:type_name -> raftogram.v1.AddMemberRequest
+	5,  // 3: raftogram.v1.MembersResponse.members:type_name -> raftogram.v1.Member
+	19, // 4: raftogram.v1.BackupChunk.header:type_name -> raftogram.v1.BackupHeader
+	22, // 5: raftogram.v1.VerifyResponse.members:type_name -> raftogram.v1.VerifiedMember
+	3,  // 6: raftogram.v1.Cluster.Status:input_type -> raftogram.v1.StatusRequest
+	11, // 7: raftogram.v1.Cluster.TransferLeadership:input_type -> raftogram.v1.TransferLeadershipRequest
+	13, // 8: raftogram.v1.Cluster.Compact:input_type -> raftogram.v1.CompactRequest
+	15, // 9: raftogram.v1.Cluster.ListKeys:input_type -> raftogram.v1.ListKeysRequest
+	17, // 10: raftogram.v1.Cluster.Backup:input_type -> raftogram.v1.BackupRequest
+	20, // 11: raftogram.v1.Cluster.Verify:input_type -> raftogram.v1.VerifyRequest
+	6,  // 12: raftogram.v1.Cluster.AddMember:input_type -> raftogram.v1.AddMemberRequest
+	7,  // 13: raftogram.v1.Cluster.RemoveMember:input_type -> raftogram.v1.RemoveMemberRequest
+	8,  // 14: raftogram.v1.Cluster.ReplaceMember:input_type -> raftogram.v1.ReplaceMemberRequest
+	9,  // 15: raftogram.v1.Cluster.UpdateMember:input_type -> raftogram.v1.UpdateMemberRequest
+	0,  // 16: raftogram.v1.Cluster.Discover:input_type -> raftogram.v1.DiscoverRequest
+	4,  // 17: raftogram.v1.Cluster.Status:output_type -> raftogram.v1.StatusResponse
+	12, // 18: raftogram.v1.Cluster.TransferLeadership:output_type -> raftogram.v1.TransferLeadershipResponse
+	14, // 19: raftogram.v1.Cluster.Compact:output_type -> raftogram.v1.CompactResponse
+	16, // 20: raftogram.v1.Cluster.ListKeys:output_type -> raftogram.v1.ListKeysResponse
+	18, // 21: raftogram.v1.Cluster.Backup:output_type -> raftogram.v1.BackupChunk
+	21, // 22: raftogram.v1.Cluster.Verify:output_type -> raftogram.v1.VerifyResponse
+	10, // 23: raftogram.v1.Cluster.AddMember:output_type -> raftogram.v1.MembersResponse
+	10, // 24: raftogram.v1.Cluster.RemoveMember:output_type -> raftogram.v1.MembersResponse
+	10, // 25: raftogram.v1.Cluster.ReplaceMember:output_type -> raftogram.v1.MembersResponse
+	10, // 26: raftogram.v1.Cluster.UpdateMember:output_type -> raftogram.v1.MembersResponse
+	1,  // 27: raftogram.v1.Cluster.Discover:output_type -> raftogram.v1.DiscoverResponse
+	17, // [17:28] is the sub-list for method output_type
+	6,  // [6:17] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_cluster_proto_init() }
@@ -1450,7 +1651,7 @@ func file_raftogram_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_cluster_proto_rawDesc), len(file_raftogram_v1_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   20,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

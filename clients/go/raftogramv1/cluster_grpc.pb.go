@@ -31,6 +31,7 @@ const (
 	Cluster_RemoveMember_FullMethodName       = "/raftogram.v1.Cluster/RemoveMember"
 	Cluster_ReplaceMember_FullMethodName      = "/raftogram.v1.Cluster/ReplaceMember"
 	Cluster_UpdateMember_FullMethodName       = "/raftogram.v1.Cluster/UpdateMember"
+	Cluster_Discover_FullMethodName           = "/raftogram.v1.Cluster/Discover"
 )
 
 // ClusterClient is the client API for Cluster service.
@@ -67,6 +68,8 @@ type ClusterClient interface {
 	ReplaceMember(ctx context.Context, in *ReplaceMemberRequest, opts ...grpc.CallOption) (*MembersResponse, error)
 	// Gives a member new addresses.
 	UpdateMember(ctx context.Context, in *UpdateMemberRequest, opts ...grpc.CallOption) (*MembersResponse, error)
+	// Where clients can connect, as far as this node knows. Needs no permission and no quorum.
+	Discover(ctx context.Context, in *DiscoverRequest, opts ...grpc.CallOption) (*DiscoverResponse, error)
 }
 
 type clusterClient struct {
@@ -186,6 +189,16 @@ func (c *clusterClient) UpdateMember(ctx context.Context, in *UpdateMemberReques
 	return out, nil
 }
 
+func (c *clusterClient) Discover(ctx context.Context, in *DiscoverRequest, opts ...grpc.CallOption) (*DiscoverResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DiscoverResponse)
+	err := c.cc.Invoke(ctx, Cluster_Discover_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // ClusterServer is the server API for Cluster service.
 // All implementations must embed UnimplementedClusterServer
 // for forward compatibility.
@@ -220,6 +233,8 @@ type ClusterServer interface {
 	ReplaceMember(context.Context, *ReplaceMemberRequest) (*MembersResponse, error)
 	// Gives a member new addresses.
 	UpdateMember(context.Context, *UpdateMemberRequest) (*MembersResponse, error)
+	// Where clients can connect, as far as this node knows. Needs no permission and no quorum.
+	Discover(context.Context, *DiscoverRequest) (*DiscoverResponse, error)
 	mustEmbedUnimplementedClusterServer()
 }
 
@@ -259,6 +274,9 @@ func (UnimplementedClusterServer) ReplaceMember(context.Context, *ReplaceMemberR
 }
 func (UnimplementedClusterServer) UpdateMember(context.Context, *UpdateMemberRequest) (*MembersResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method UpdateMember not implemented")
+}
+func (UnimplementedClusterServer) Discover(context.Context, *DiscoverRequest) (*DiscoverResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Discover not implemented")
 }
 func (UnimplementedClusterServer) mustEmbedUnimplementedClusterServer() {}
 func (UnimplementedClusterServer) testEmbeddedByValue()                 {}
@@ -454,6 +472,24 @@ func _Cluster_UpdateMember_Handler(srv interface{}, ctx context.Context, dec fun
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Cluster_Discover_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DiscoverRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ClusterServer).Discover(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Cluster_Discover_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ClusterServer).Discover(ctx, req.(*DiscoverRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Cluster_ServiceDesc is the grpc.ServiceDesc for Cluster service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -496,6 +532,10 @@ var Cluster_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "UpdateMember",
 			Handler:    _Cluster_UpdateMember_Handler,
+		},
+		{
+			MethodName: "Discover",
+			Handler:    _Cluster_Discover_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

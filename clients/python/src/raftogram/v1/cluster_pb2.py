@@ -13,7 +13,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1araftogram/v1/cluster.proto\x12\x0craftogram.v1\"\x0f\n\rStatusRequest\"\xb6\x02\n\x0eStatusResponse\x12\x0f\n\x07node_id\x18\x01 \x01(\t\x12\x0c\n\x04role\x18\x02 \x01(\t\x12\x11\n\tleader_id\x18\x03 \x01(\t\x12\x0c\n\x04term\x18\x04 \x01(\x04\x12\x14\n\x0c\x63ommit_index\x18\x05 \x01(\x04\x12\x15\n\rapplied_index\x18\x06 \x01(\x04\x12\x13\n\x0b\x66irst_index\x18\x07 \x01(\x04\x12\x12\n\nlast_index\x18\x08 \x01(\x04\x12\x16\n\x0esnapshot_index\x18\t \x01(\x04\x12\x12\n\ncluster_id\x18\n \x01(\t\x12\x0f\n\x07version\x18\x0b \x01(\t\x12\x16\n\x0euptime_seconds\x18\x0c \x01(\x04\x12\x12\n\nhas_quorum\x18\r \x01(\x08\x12%\n\x07members\x18\x0e \x03(\x0b\x32\x14.raftogram.v1.Member\"\xaf\x01\n\x06Member\x12\x0f\n\x07node_id\x18\x01 \x01(\t\x12\x11\n\traft_addr\x18\x02 \x01(\t\x12\x11\n\tgrpc_addr\x18\x03 \x01(\t\x12\x11\n\thttp_addr\x18\x04 \x01(\t\x12\r\n\x05state\x18\x05 \x01(\t\x12\x13\n\x0bmatch_index\x18\x06 \x01(\x04\x12\x17\n\x0flast_contact_ms\x18\x07 \x01(\x04\x12\x0c\n\x04role\x18\x08 \x01(\t\x12\x10\n\x08progress\x18\t \x01(\r\"\\\n\x10\x41\x64\x64MemberRequest\x12\x0f\n\x07node_id\x18\x01 \x01(\t\x12\x11\n\traft_addr\x18\x02 \x01(\t\x12\x11\n\tgrpc_addr\x18\x03 \x01(\t\x12\x11\n\thttp_addr\x18\x04 \x01(\t\"&\n\x13RemoveMemberRequest\x12\x0f\n\x07node_id\x18\x01 \x01(\t\"X\n\x14ReplaceMemberRequest\x12\x13\n\x0bold_node_id\x18\x01 \x01(\t\x12+\n\x03new\x18\x02 \x01(\x0b\x32\x1e.raftogram.v1.AddMemberRequest\"_\n\x13UpdateMemberRequest\x12\x0f\n\x07node_id\x18\x01 \x01(\t\x12\x11\n\traft_addr\x18\x02 \x01(\t\x12\x11\n\tgrpc_addr\x18\x03 \x01(\t\x12\x11\n\thttp_addr\x18\x04 \x01(\t\"8\n\x0fMembersResponse\x12%\n\x07members\x18\x01 \x03(\x0b\x32\x14.raftogram.v1.Member\"3\n\x19TransferLeadershipRequest\x12\x16\n\x0etarget_node_id\x18\x01 \x01(\t\"=\n\x1aTransferLeadershipResponse\x12\x11\n\tleader_id\x18\x01 \x01(\t\x12\x0c\n\x04term\x18\x02 \x01(\x04\"\x10\n\x0e\x43ompactRequest\"*\n\x0f\x43ompactResponse\x12\x17\n\x0f\x64\x61maged_folders\x18\x01 \x03(\t\"C\n\x0fListKeysRequest\x12\x11\n\tafter_key\x18\x01 \x01(\t\x12\r\n\x05limit\x18\x02 \x01(\r\x12\x0e\n\x06prefix\x18\x03 \x01(\t\"2\n\x10ListKeysResponse\x12\x0c\n\x04keys\x18\x01 \x03(\t\x12\x10\n\x08has_more\x18\x02 \x01(\x08\"\x0f\n\rBackupRequest\"G\n\x0b\x42\x61\x63kupChunk\x12*\n\x06header\x18\x01 \x01(\x0b\x32\x1a.raftogram.v1.BackupHeader\x12\x0c\n\x04\x64\x61ta\x18\x02 \x01(\x0c\"\xd1\x01\n\x0c\x42\x61\x63kupHeader\x12\x0e\n\x06\x66ormat\x18\x01 \x01(\r\x12\x12\n\ncluster_id\x18\x02 \x01(\t\x12\r\n\x05index\x18\x03 \x01(\x04\x12\x0c\n\x04term\x18\x04 \x01(\x04\x12\x15\n\rtaken_unix_ms\x18\x05 \x01(\x04\x12\x15\n\rchannel_count\x18\x06 \x01(\x04\x12\x15\n\rmessage_count\x18\x07 \x01(\x04\x12\x13\n\x0bvalue_count\x18\x08 \x01(\x04\x12\x12\n\nstate_hash\x18\t \x01(\t\x12\x12\n\nsize_bytes\x18\n \x01(\x04\"\x0f\n\rVerifyRequest\"e\n\x0eVerifyResponse\x12\r\n\x05index\x18\x01 \x01(\x04\x12\x15\n\ris_consistent\x18\x02 \x01(\x08\x12-\n\x07members\x18\x03 \x03(\x0b\x32\x1c.raftogram.v1.VerifiedMember\"o\n\x0eVerifiedMember\x12\x0f\n\x07node_id\x18\x01 \x01(\t\x12\r\n\x05index\x18\x02 \x01(\x04\x12\x12\n\nstate_hash\x18\x03 \x01(\t\x12\x1a\n\x12last_scrub_unix_ms\x18\x04 \x01(\x04\x12\r\n\x05\x65rror\x18\x05 \x01(\t2\xa1\x06\n\x07\x43luster\x12H\n\x06Status\x12\x1b.raftogram.v1.StatusRequest\x1a\x1c.raftogram.v1.StatusResponse\"\x03\x90\x02\x01\x12g\n\x12TransferLeadership\x12\'.raftogram.v1.TransferLeadershipRequest\x1a(.raftogram.v1.TransferLeadershipResponse\x12\x46\n\x07\x43ompact\x12\x1c.raftogram.v1.CompactRequest\x1a\x1d.raftogram.v1.CompactResponse\x12N\n\x08ListKeys\x12\x1d.raftogram.v1.ListKeysRequest\x1a\x1e.raftogram.v1.ListKeysResponse\"\x03\x90\x02\x01\x12\x42\n\x06\x42\x61\x63kup\x12\x1b.raftogram.v1.BackupRequest\x1a\x19.raftogram.v1.BackupChunk0\x01\x12\x43\n\x06Verify\x12\x1b.raftogram.v1.VerifyRequest\x1a\x1c.raftogram.v1.VerifyResponse\x12J\n\tAddMember\x12\x1e.raftogram.v1.AddMemberRequest\x1a\x1d.raftogram.v1.MembersResponse\x12P\n\x0cRemoveMember\x12!.raftogram.v1.RemoveMemberRequest\x1a\x1d.raftogram.v1.MembersResponse\x12R\n\rReplaceMember\x12\".raftogram.v1.ReplaceMemberRequest\x1a\x1d.raftogram.v1.MembersResponse\x12P\n\x0cUpdateMember\x12!.raftogram.v1.UpdateMemberRequest\x1a\x1d.raftogram.v1.MembersResponseB>\n\x0craftogram.v1P\x01Z,example.com/raftogram/clients/go/raftogramv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1araftogram/v1/cluster.proto\x12\x0craftogram.v1\"\x11\n\x0f\x44iscoverRequest\"\x92\x01\n\x10\x44iscoverResponse\x12\x0f\n\x07node_id\x18\x01 \x01(\t\x12\x11\n\tleader_id\x18\x02 \x01(\t\x12\x12\n\ncluster_id\x18\x03 \x01(\t\x12\x12\n\nhas_quorum\x18\x04 \x01(\x08\x12!\n\x05nodes\x18\x05 \x03(\x0b\x32\x12.raftogram.v1.Node\x12\x0f\n\x07subject\x18\x06 \x01(\t\"=\n\x04Node\x12\x0f\n\x07node_id\x18\x01 \x01(\t\x12\x11\n\tgrpc_addr\x18\x02 \x01(\t\x12\x11\n\thttp_addr\x18\x03 \x01(\t\"\x0f\n\rStatusRequest\"\xb6\x02\n\x0eStatusResponse\x12\x0f\n\x07node_id\x18\x01 \x01(\t\x12\x0c\n\x04role\x18\x02 \x01(\t\x12\x11\n\tleader_id\x18\x03 \x01(\t\x12\x0c\n\x04term\x18\x04 \x01(\x04\x12\x14\n\x0c\x63ommit_index\x18\x05 \x01(\x04\x12\x15\n\rapplied_index\x18\x06 \x01(\x04\x12\x13\n\x0b\x66irst_index\x18\x07 \x01(\x04\x12\x12\n\nlast_index\x18\x08 \x01(\x04\x12\x16\n\x0esnapshot_index\x18\t \x01(\x04\x12\x12\n\ncluster_id\x18\n \x01(\t\x12\x0f\n\x07version\x18\x0b \x01(\t\x12\x16\n\x0euptime_seconds\x18\x0c \x01(\x04\x12\x12\n\nhas_quorum\x18\r \x01(\x08\x12%\n\x07members\x18\x0e \x03(\x0b\x32\x14.raftogram.v1.Member\"\xaf\x01\n\x06Member\x12\x0f\n\x07node_id\x18\x01 \x01(\t\x12\x11\n\traft_addr\x18\x02 \x01(\t\x12\x11\n\tgrpc_addr\x18\x03 \x01(\t\x12\x11\n\thttp_addr\x18\x04 \x01(\t\x12\r\n\x05state\x18\x05 \x01(\t\x12\x13\n\x0bmatch_index\x18\x06 \x01(\x04\x12\x17\n\x0flast_contact_ms\x18\x07 \x01(\x04\x12\x0c\n\x04role\x18\x08 \x01(\t\x12\x10\n\x08progress\x18\t \x01(\r\"\\\n\x10\x41\x64\x64MemberRequest\x12\x0f\n\x07node_id\x18\x01 \x01(\t\x12\x11\n\traft_addr\x18\x02 \x01(\t\x12\x11\n\tgrpc_addr\x18\x03 \x01(\t\x12\x11\n\thttp_addr\x18\x04 \x01(\t\"&\n\x13RemoveMemberRequest\x12\x0f\n\x07node_id\x18\x01 \x01(\t\"X\n\x14ReplaceMemberRequest\x12\x13\n\x0bold_node_id\x18\x01 \x01(\t\x12+\n\x03new\x18\x02 \x01(\x0b\x32\x1e.raftogram.v1.AddMemberRequest\"_\n\x13UpdateMemberRequest\x12\x0f\n\x07node_id\x18\x01 \x01(\t\x12\x11\n\traft_addr\x18\x02 \x01(\t\x12\x11\n\tgrpc_addr\x18\x03 \x01(\t\x12\x11\n\thttp_addr\x18\x04 \x01(\t\"8\n\x0fMembersResponse\x12%\n\x07members\x18\x01 \x03(\x0b\x32\x14.raftogram.v1.Member\"3\n\x19TransferLeadershipRequest\x12\x16\n\x0etarget_node_id\x18\x01 \x01(\t\"=\n\x1aTransferLeadershipResponse\x12\x11\n\tleader_id\x18\x01 \x01(\t\x12\x0c\n\x04term\x18\x02 \x01(\x04\"\x10\n\x0e\x43ompactRequest\"*\n\x0f\x43ompactResponse\x12\x17\n\x0f\x64\x61maged_folders\x18\x01 \x03(\t\"C\n\x0fListKeysRequest\x12\x11\n\tafter_key\x18\x01 \x01(\t\x12\r\n\x05limit\x18\x02 \x01(\r\x12\x0e\n\x06prefix\x18\x03 \x01(\t\"2\n\x10ListKeysResponse\x12\x0c\n\x04keys\x18\x01 \x03(\t\x12\x10\n\x08has_more\x18\x02 \x01(\x08\"\x0f\n\rBackupRequest\"G\n\x0b\x42\x61\x63kupChunk\x12*\n\x06header\x18\x01 \x01(\x0b\x32\x1a.raftogram.v1.BackupHeader\x12\x0c\n\x04\x64\x61ta\x18\x02 \x01(\x0c\"\xd1\x01\n\x0c\x42\x61\x63kupHeader\x12\x0e\n\x06\x66ormat\x18\x01 \x01(\r\x12\x12\n\ncluster_id\x18\x02 \x01(\t\x12\r\n\x05index\x18\x03 \x01(\x04\x12\x0c\n\x04term\x18\x04 \x01(\x04\x12\x15\n\rtaken_unix_ms\x18\x05 \x01(\x04\x12\x15\n\rchannel_count\x18\x06 \x01(\x04\x12\x15\n\rmessage_count\x18\x07 \x01(\x04\x12\x13\n\x0bvalue_count\x18\x08 \x01(\x04\x12\x12\n\nstate_hash\x18\t \x01(\t\x12\x12\n\nsize_bytes\x18\n \x01(\x04\"\x0f\n\rVerifyRequest\"e\n\x0eVerifyResponse\x12\r\n\x05index\x18\x01 \x01(\x04\x12\x15\n\ris_consistent\x18\x02 \x01(\x08\x12-\n\x07members\x18\x03 \x03(\x0b\x32\x1c.raftogram.v1.VerifiedMember\"o\n\x0eVerifiedMember\x12\x0f\n\x07node_id\x18\x01 \x01(\t\x12\r\n\x05index\x18\x02 \x01(\x04\x12\x12\n\nstate_hash\x18\x03 \x01(\t\x12\x1a\n\x12last_scrub_unix_ms\x18\x04 \x01(\x04\x12\r\n\x05\x65rror\x18\x05 \x01(\t2\xf1\x06\n\x07\x43luster\x12H\n\x06Status\x12\x1b.raftogram.v1.StatusRequest\x1a\x1c.raftogram.v1.StatusResponse\"\x03\x90\x02\x01\x12g\n\x12TransferLeadership\x12\'.raftogram.v1.TransferLeadershipRequest\x1a(.raftogram.v1.TransferLeadershipResponse\x12\x46\n\x07\x43ompact\x12\x1c.raftogram.v1.CompactRequest\x1a\x1d.raftogram.v1.CompactResponse\x12N\n\x08ListKeys\x12\x1d.raftogram.v1.ListKeysRequest\x1a\x1e.raftogram.v1.ListKeysResponse\"\x03\x90\x02\x01\x12\x42\n\x06\x42\x61\x63kup\x12\x1b.raftogram.v1.BackupRequest\x1a\x19.raftogram.v1.BackupChunk0\x01\x12\x43\n\x06Verify\x12\x1b.raftogram.v1.VerifyRequest\x1a\x1c.raftogram.v1.VerifyResponse\x12J\n\tAddMember\x12\x1e.raftogram.v1.AddMemberRequest\x1a\x1d.raftogram.v1.MembersResponse\x12P\n\x0cRemoveMember\x12!.raftogram.v1.RemoveMemberRequest\x1a\x1d.raftogram.v1.MembersResponse\x12R\n\rReplaceMember\x12\".raftogram.v1.ReplaceMemberRequest\x1a\x1d.raftogram.v1.MembersResponse\x12P\n\x0cUpdateMember\x12!.raftogram.v1.UpdateMemberRequest\x1a\x1d.raftogram.v1.MembersResponse\x12N\n\x08\x44iscover\x12\x1d.raftogram.v1.DiscoverRequest\x1a\x1e.raftogram.v1.DiscoverResponse\"\x03\x90\x02\x01\x42>\n\x0craftogram.v1P\x01Z,example.com/raftogram/clients/go/raftogramv1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'raftogram.v1.cluster_pb2', globals())
@@ -25,46 +25,54 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _CLUSTER.methods_by_name['Status']._serialized_options = b'\220\002\001'
   _CLUSTER.methods_by_name['ListKeys']._options = None
   _CLUSTER.methods_by_name['ListKeys']._serialized_options = b'\220\002\001'
-  _STATUSREQUEST._serialized_start=44
-  _STATUSREQUEST._serialized_end=59
-  _STATUSRESPONSE._serialized_start=62
-  _STATUSRESPONSE._serialized_end=372
-  _MEMBER._serialized_start=375
-  _MEMBER._serialized_end=550
-  _ADDMEMBERREQUEST._serialized_start=552
-  _ADDMEMBERREQUEST._serialized_end=644
-  _REMOVEMEMBERREQUEST._serialized_start=646
-  _REMOVEMEMBERREQUEST._serialized_end=684
-  _REPLACEMEMBERREQUEST._serialized_start=686
-  _REPLACEMEMBERREQUEST._serialized_end=774
-  _UPDATEMEMBERREQUEST._serialized_start=776
-  _UPDATEMEMBERREQUEST._serialized_end=871
-  _MEMBERSRESPONSE._serialized_start=873
-  _MEMBERSRESPONSE._serialized_end=929
-  _TRANSFERLEADERSHIPREQUEST._serialized_start=931
-  _TRANSFERLEADERSHIPREQUEST._serialized_end=982
-  _TRANSFERLEADERSHIPRESPONSE._serialized_start=984
-  _TRANSFERLEADERSHIPRESPONSE._serialized_end=1045
-  _COMPACTREQUEST._serialized_start=1047
-  _COMPACTREQUEST._serialized_end=1063
-  _COMPACTRESPONSE._serialized_start=1065
-  _COMPACTRESPONSE._serialized_end=1107
-  _LISTKEYSREQUEST._serialized_start=1109
-  _LISTKEYSREQUEST._serialized_end=1176
-  _LISTKEYSRESPONSE._serialized_start=1178
-  _LISTKEYSRESPONSE._serialized_end=1228
-  _BACKUPREQUEST._serialized_start=1230
-  _BACKUPREQUEST._serialized_end=1245
-  _BACKUPCHUNK._serialized_start=1247
-  _BACKUPCHUNK._serialized_end=1318
-  _BACKUPHEADER._serialized_start=1321
-  _BACKUPHEADER._serialized_end=1530
-  _VERIFYREQUEST._serialized_start=1532
-  _VERIFYREQUEST._serialized_end=1547
-  _VERIFYRESPONSE._serialized_start=1549
-  _VERIFYRESPONSE._serialized_end=1650
-  _VERIFIEDMEMBER._serialized_start=1652
-  _VERIFIEDMEMBER._serialized_end=1763
-  _CLUSTER._serialized_start=1766
-  _CLUSTER._serialized_end=2567
+  _CLUSTER.methods_by_name['Discover']._options = None
+  _CLUSTER.methods_by_name['Discover']._serialized_options = b'\220\002\001'
+  _DISCOVERREQUEST._serialized_start=44
+  _DISCOVERREQUEST._serialized_end=61
+  _DISCOVERRESPONSE._serialized_start=64
+  _DISCOVERRESPONSE._serialized_end=210
+  _NODE._serialized_start=212
+  _NODE._serialized_end=273
+  _STATUSREQUEST._serialized_start=275
+  _STATUSREQUEST._serialized_end=290
+  _STATUSRESPONSE._serialized_start=293
+  _STATUSRESPONSE._serialized_end=603
+  _MEMBER._serialized_start=606
+  _MEMBER._serialized_end=781
+  _ADDMEMBERREQUEST._serialized_start=783
+  _ADDMEMBERREQUEST._serialized_end=875
+  _REMOVEMEMBERREQUEST._serialized_start=877
+  _REMOVEMEMBERREQUEST._serialized_end=915
+  _REPLACEMEMBERREQUEST._serialized_start=917
+  _REPLACEMEMBERREQUEST._serialized_end=1005
+  _UPDATEMEMBERREQUEST._serialized_start=1007
+  _UPDATEMEMBERREQUEST._serialized_end=1102
+  _MEMBERSRESPONSE._serialized_start=1104
+  _MEMBERSRESPONSE._serialized_end=1160
+  _TRANSFERLEADERSHIPREQUEST._serialized_start=1162
+  _TRANSFERLEADERSHIPREQUEST._serialized_end=1213
+  _TRANSFERLEADERSHIPRESPONSE._serialized_start=1215
+  _TRANSFERLEADERSHIPRESPONSE._serialized_end=1276
+  _COMPACTREQUEST._serialized_start=1278
+  _COMPACTREQUEST._serialized_end=1294
+  _COMPACTRESPONSE._serialized_start=1296
+  _COMPACTRESPONSE._serialized_end=1338
+  _LISTKEYSREQUEST._serialized_start=1340
+  _LISTKEYSREQUEST._serialized_end=1407
+  _LISTKEYSRESPONSE._serialized_start=1409
+  _LISTKEYSRESPONSE._serialized_end=1459
+  _BACKUPREQUEST._serialized_start=1461
+  _BACKUPREQUEST._serialized_end=1476
+  _BACKUPCHUNK._serialized_start=1478
+  _BACKUPCHUNK._serialized_end=1549
+  _BACKUPHEADER._serialized_start=1552
+  _BACKUPHEADER._serialized_end=1761
+  _VERIFYREQUEST._serialized_start=1763
+  _VERIFYREQUEST._serialized_end=1778
+  _VERIFYRESPONSE._serialized_start=1780
+  _VERIFYRESPONSE._serialized_end=1881
+  _VERIFIEDMEMBER._serialized_start=1883
+  _VERIFIEDMEMBER._serialized_end=1994
+  _CLUSTER._serialized_start=1997
+  _CLUSTER._serialized_end=2878
 # @@protoc_insertion_point(module_scope)

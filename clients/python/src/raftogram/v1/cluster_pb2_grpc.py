@@ -64,6 +64,11 @@ class ClusterStub(object):
                 request_serializer=raftogram_dot_v1_dot_cluster__pb2.UpdateMemberRequest.SerializeToString,
                 response_deserializer=raftogram_dot_v1_dot_cluster__pb2.MembersResponse.FromString,
                 )
+        self.Discover = channel.unary_unary(
+                '/raftogram.v1.Cluster/Discover',
+                request_serializer=raftogram_dot_v1_dot_cluster__pb2.DiscoverRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_cluster__pb2.DiscoverResponse.FromString,
+                )
 
 
 class ClusterServicer(object):
@@ -151,6 +156,13 @@ class ClusterServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def Discover(self, request, context):
+        """Where clients can connect, as far as this node knows. Needs no permission and no quorum.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_ClusterServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -203,6 +215,11 @@ def add_ClusterServicer_to_server(servicer, server):
                     servicer.UpdateMember,
                     request_deserializer=raftogram_dot_v1_dot_cluster__pb2.UpdateMemberRequest.FromString,
                     response_serializer=raftogram_dot_v1_dot_cluster__pb2.MembersResponse.SerializeToString,
+            ),
+            'Discover': grpc.unary_unary_rpc_method_handler(
+                    servicer.Discover,
+                    request_deserializer=raftogram_dot_v1_dot_cluster__pb2.DiscoverRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_cluster__pb2.DiscoverResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -381,5 +398,22 @@ class Cluster(object):
         return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Cluster/UpdateMember',
             raftogram_dot_v1_dot_cluster__pb2.UpdateMemberRequest.SerializeToString,
             raftogram_dot_v1_dot_cluster__pb2.MembersResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def Discover(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Cluster/Discover',
+            raftogram_dot_v1_dot_cluster__pb2.DiscoverRequest.SerializeToString,
+            raftogram_dot_v1_dot_cluster__pb2.DiscoverResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

@@ -69,6 +69,8 @@ class ClusterStub:
     """Adds a node in place of another one, which is removed when the new one has caught up."""
     UpdateMember: _grpc.UnaryUnaryMultiCallable[_cluster_pb2.UpdateMemberRequest, _cluster_pb2.MembersResponse]
     """Gives a member new addresses."""
+    Discover: _grpc.UnaryUnaryMultiCallable[_cluster_pb2.DiscoverRequest, _cluster_pb2.DiscoverResponse]
+    """Where clients can connect, as far as this node knows. Needs no permission and no quorum."""
 
 @_typing.type_check_only
 class ClusterAsyncStub(ClusterStub):
@@ -111,6 +113,8 @@ class ClusterAsyncStub(ClusterStub):
     """Adds a node in place of another one, which is removed when the new one has caught up."""
     UpdateMember: _aio.UnaryUnaryMultiCallable[_cluster_pb2.UpdateMemberRequest, _cluster_pb2.MembersResponse]  # type: ignore[assignment]
     """Gives a member new addresses."""
+    Discover: _aio.UnaryUnaryMultiCallable[_cluster_pb2.DiscoverRequest, _cluster_pb2.DiscoverResponse]  # type: ignore[assignment]
+    """Where clients can connect, as far as this node knows. Needs no permission and no quorum."""
 
 class ClusterServicer(metaclass=_abc_1.ABCMeta):
     @_abc_1.abstractmethod
@@ -210,5 +214,13 @@ class ClusterServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_cluster_pb2.MembersResponse, _abc.Awaitable[_cluster_pb2.MembersResponse]]:
         """Gives a member new addresses."""
+
+    @_abc_1.abstractmethod
+    def Discover(
+        self,
+        request: _cluster_pb2.DiscoverRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_cluster_pb2.DiscoverResponse, _abc.Awaitable[_cluster_pb2.DiscoverResponse]]:
+        """Where clients can connect, as far as this node knows. Needs no permission and no quorum."""
 
 def add_ClusterServicer_to_server(servicer: ClusterServicer, server: _typing.Union[_grpc.Server, _aio.Server]) -> None: ...
