@@ -6,7 +6,6 @@ import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { pathToFileURL } from 'node:url';
 import { BUILD, Cluster, Process, ROOT, freePorts, until } from './lib/cluster.mjs';
 import { whileOneLeads } from './lib/leading.mjs';
 import { needs, runs } from './lib/needs.mjs';
@@ -14,7 +13,7 @@ import { needs, runs } from './lib/needs.mjs';
 const read = (path) => readFileSync(join(ROOT, path), 'utf8');
 const page = (name) => read(name === 'README' ? 'README.md' : `docs/${name}.md`);
 const without = (what, isThere) => needs(isThere, `no ${what}`);
-const hasPython = runs('python3', '-c', 'import grpc, grpc_status, grpc_tools');
+const hasPython = runs('python3', '-c', 'import grpc, grpc_tools');
 const hasGo = runs('go', 'version') && runs('protoc-gen-go', '--version') && runs('protoc-gen-go-grpc', '--version');
 
 // The blocks of one language below a heading of a page, up to the next heading that is not deeper.
@@ -100,7 +99,7 @@ describe('the documents', () => {
   });
 
   example('the walk with grpcurl', without('grpcurl', runs('grpcurl', '-version')), async () => {
-    const { stdout, stderr } = await shell(blocks('clients', '## grpcurl', 'sh').join(''));
+    const { stdout, stderr } = await shell(blocks('grpc', '## grpcurl', 'sh').join(''));
     assert.match(stdout, /raftogram\.v1\.Messenger\.SendMessage/);
     assert.match(stdout, /"channelId": "channel-\d+"/);
     assert.match(stdout, /"payload": "SGVsbG8="/);
@@ -202,56 +201,29 @@ describe('the documents', () => {
   });
 
   test('Node.js', async () => {
-    writeFileSync(join(folder, 'client.mjs'), localise(blocks('clients', '## Node.js', 'js')[0]));
+    writeFileSync(join(folder, 'client.mjs'), localise(blocks('grpc', '## Node.js', 'js')[0]));
     const { code, stdout, stderr } = await run('node', ['client.mjs']);
     assert.equal(code, 0, stderr);
     assert.match(stdout, /stored as \d+\n.*'node', 'hello'/);
   });
 
-  test('Node.js with TLS and a token', async () => {
-    const { here } = await secureHosts();
-    writeFileSync(join(folder, 'pki/client.mjs'), here(blocks('clients', '## With TLS and a token', 'js')[0]));
-    const { stdout, stderr } = await run('node', ['client.mjs'], { cwd: join(folder, 'pki') });
-    assert.match(stdout, /^stored as \d+$/m, stderr);
-  });
-
-  test('the module of the page', async () => {
-    writeFileSync(join(folder, 'page.mjs'), localise(blocks('clients', '## Browsers', 'js')[0]));
-    // What browsers and Node.js from 22 on bring along.
-    writeFileSync(join(folder, 'websocket.mjs'), "import WebSocket from 'ws';\nglobalThis.WebSocket ??= WebSocket;\n");
-    const { code, stdout, stderr } = await run('node', ['--import', pathToFileURL(join(folder, 'websocket.mjs')).href, 'page.mjs']);
-    assert.equal(code, 0, stderr);
-    assert.match(stdout, /stored as \d+/);
-  });
-
-  test('Python', without('grpcio for python3', hasPython), async () => {
-    const [generate] = blocks('clients', '## Python', 'sh')[0].match(/^python -m grpc_tools.*$/m);
+  test('Python with TLS and a token', without('grpcio for python3', hasPython), async () => {
+    const [generate] = blocks('grpc', '## Generating stubs', 'sh')[0].match(/^python -m grpc_tools.*$/m);
     const generated = await run('bash', ['-c', generate.replace('python ', 'python3 ')]);
     assert.equal(generated.code, 0, generated.stderr);
-    writeFileSync(join(folder, 'client.py'), localise(blocks('clients', '## Python', 'python')[0]));
-    const { code, stdout, stderr } = await run('python3', ['client.py']);
-    assert.equal(code, 0, stderr);
-    assert.match(stdout, /stored as \d+\n\[\(\d+, 'py', b'hello'\)/);
     const { here } = await secureHosts();
-    writeFileSync(join(folder, 'pki/client.py'), here(blocks('clients', '## With TLS and a token', 'python')[0]));
+    writeFileSync(join(folder, 'pki/client.py'), here(blocks('grpc', '## With TLS and a token', 'python')[0]));
     const secured = await run('python3', ['client.py'], { cwd: join(folder, 'pki'), env: { PYTHONPATH: folder } });
     assert.match(secured.stdout, /^stored as \d+$/m, secured.stderr);
   });
 
-  test('Go', without('go with protoc-gen-go and protoc-gen-go-grpc', hasGo), async () => {
-    const [messenger, keys] = blocks('clients', '## Go', 'go').map(localise);
-    mkdirSync(join(folder, 'go'));
-    writeFileSync(join(folder, 'go/main.go'), messenger);
-    const first = await run('bash', ['-ec', blocks('clients', '## Go', 'sh')[0].replace('RAFTOGRAM/', `${ROOT}/`)], { cwd: join(folder, 'go'), timeout: 600000 });
-    assert.match(first.stdout, /stored as \d+/, first.stderr);
-    writeFileSync(join(folder, 'go/main.go'), keys);
-    const second = await run('go', ['run', '.'], { cwd: join(folder, 'go'), timeout: 600000 });
-    assert.match(second.stdout, /^\{true .*\n\{false myvalue true/, second.stderr);
-    const { here } = await secureHosts();
-    for (const name of ['ca.pem', 'alice.token']) copyFileSync(join(folder, 'pki', name), join(folder, 'go', name));
-    writeFileSync(join(folder, 'go/main.go'), here(blocks('clients', '## With TLS and a token', 'go')[0]));
-    const secured = await run('go', ['run', '.'], { cwd: join(folder, 'go'), timeout: 600000 });
-    assert.match(secured.stdout, /^stored as \d+$/m, secured.stderr);
+  test('Go with JSON', without('go', hasGo), async () => {
+    const cwd = join(folder, 'go');
+    mkdirSync(cwd);
+    for (const name of ['go.mod', 'go.sum']) copyFileSync(join(ROOT, 'clients/go', name), join(cwd, name)); // for grpc-go
+    writeFileSync(join(cwd, 'main.go'), localise(blocks('grpc', '## Go with JSON', 'go')[0]));
+    const { stdout, stderr } = await run('go', ['run', '.'], { cwd, timeout: 600000 });
+    assert.match(stdout, /^\{true .*\n\{false myvalue true/, stderr);
   });
 
   test('a backup, and the disaster drill', async () => {
