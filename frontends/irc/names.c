@@ -1,0 +1,211 @@
+/* Maps ids to IRC's names and back, and writes and reads msgids and times. */
+#include "irc/names.h"
+
+#include "base/checksum.h"
+#include "base/errors.h"
+#include "base/sha256.h"
+#include "base/text.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+/* No encoded id has this, because its "%" is always followed by a hex digit. */
+#define HASH_MARK "%~"
+#define HASH_BYTES 16
+#define MSGID_CHANNEL_BYTES 17
+#define TIME_MS_MAX INT64_C(253402300799999)
+
+static const char hex_digits[] = "0123456789abcdef";
+
+struct name_rules {
+    const char *prefix;
+    const char *forbidden;
+    const char *forbidden_first;
+};
+
+/* Modern IRC, "Channels" and "Clients". A nick must not look like a channel, a mask, a trailing
+ * parameter or a membership prefix. */
+static const struct name_rules channel_rules = {"#", " ,", ""};
+static const struct name_rules nick_rules = {"", " ,*?!@", "$:#&+~"};
+
+static uint8_t fold(uint8_t byte)
+{
+    return byte >= 'A' && byte <= 'Z' ? (uint8_t)(byte + ('a' - 'A')) : byte;
+}
+
+/* Returns the size of the character at `at` if a name may have it there, and otherwise 0. */
+static size_t allowed_size(const struct name_rules *rules, struct bytes text, size_t at)
+{
+    const uint8_t *first = (const uint8_t *)text.data + at;
+    size_t size = bytes_utf8_character((struct bytes){first, text.size - at});
+    if (size == 0 || text_is_control(text_code_point((struct bytes){first, size})) ||
+        strchr(rules->forbidden, *first) != NULL ||
+        (at == 0 && strchr(rules->forbidden_first, *first) != NULL)) {
+        return 0;
+    }
+    return size;
+}
+
+static char *put_hex(char *out, const uint8_t *data, size_t size)
+{
+    for (size_t i = 0; i < size; i++) {
+        *out++ = hex_digits[data[i] >> 4];
+        *out++ = hex_digits[data[i] & 15];
+    }
+    *out = '\0';
+    return out;
+}
+
+static const char *encode(const struct name_rules *rules, struct bytes id, char *out)
+{
+    const uint8_t *data = id.data;
+    char *begin = stpcpy(out, rules->prefix);
+    char *end = begin;
+    for (size_t at = 0; at < id.size;) {
+        size_t size =
+            data[at] == '%' || fold(data[at]) != data[at] ? 0 : allowed_size(rules, id, at);
+        if ((size_t)(end - out) + (size > 0 ? size : 3) > IRC_NAME_BYTES_MAX) {
+            /* A cryptographic hash, so that nobody can choose an id that looks like another. */
+            uint8_t hash[SHA256_DIGEST_LENGTH];
+            sha256(id, hash);
+            end = put_hex(stpcpy(begin, HASH_MARK), hash, HASH_BYTES);
+            break;
+        }
+        if (size > 0) {
+            end = mempcpy(end, data + at, size);
+            at += size;
+        } else {
+            *end++ = '%';
+            end = put_hex(end, &data[at++], 1);
+        }
+    }
+    *end = '\0';
+    return out;
+}
+
+const char *irc_name_of_channel(struct bytes channel_id, char out[IRC_NAME_SIZE])
+{
+    return encode(&channel_rules, channel_id, out);
+}
+
+const char *irc_name_of_user(struct bytes user_id, char out[IRC_NAME_SIZE])
+{
+    return user_id.size > 0 ? encode(&nick_rules, user_id, out) : memcpy(out, "*", 2);
+}
+
+/* Returns -1 if it is no hex digit. */
+static int hex_value(uint8_t byte)
+{
+    const char *digit = memchr(hex_digits, fold(byte), 16);
+    return digit != NULL ? (int)(digit - hex_digits) : -1;
+}
+
+static int decode(const struct name_rules *rules, const char *name, char *out)
+{
+    size_t skipped = strlen(rules->prefix);
+    size_t name_size = strlen(name);
+    if (name_size <= skipped || name_size > IRC_NAME_BYTES_MAX ||
+        memcmp(name, rules->prefix, skipped) != 0) {
+        return ERR_INVALID;
+    }
+    const struct bytes text = {name + skipped, name_size - skipped};
+    for (size_t at = 0, size = 0; at < text.size; at += size) {
+        size = allowed_size(rules, text, at);
+        if (size == 0) {
+            return ERR_INVALID;
+        }
+    }
+    if (bytes_has_prefix(text, bytes_of_text(HASH_MARK))) {
+        return ERR_NOT_FOUND;
+    }
+    uint8_t id[IRC_NAME_SIZE];
+    size_t size = 0;
+    for (const uint8_t *at = text.data; *at != '\0'; at++) {
+        if (*at == '%' && hex_value(at[1]) >= 0 && hex_value(at[2]) >= 0) {
+            id[size++] = (uint8_t)(hex_value(at[1]) * 16 + hex_value(at[2]));
+            at += 2;
+        } else {
+            id[size++] = fold(*at);
+        }
+    }
+    if (memchr(id, '\0', size) != NULL || !bytes_is_utf8((struct bytes){id, size})) {
+        return ERR_INVALID;
+    }
+    id[size] = '\0';
+    memcpy(out, id, size + 1);
+    return 0;
+}
+
+int irc_name_to_channel(const char *name, char out[IRC_ID_SIZE])
+{
+    return decode(&channel_rules, name, out);
+}
+
+int irc_name_to_user(const char *nick, char out[IRC_ID_SIZE])
+{
+    return decode(&nick_rules, nick, out);
+}
+
+bool irc_name_equal(const char *a, const char *b)
+{
+    while (*a != '\0' && fold((uint8_t)*a) == fold((uint8_t)*b)) {
+        a++;
+        b++;
+    }
+    return *a == '\0' && *b == '\0';
+}
+
+const char *irc_msgid_format(struct bytes channel_id, uint64_t sequence, char out[IRC_MSGID_SIZE])
+{
+    snprintf(out, IRC_MSGID_SIZE, "%016" PRIx64 "-%" PRIu64,
+             checksum64(channel_id.data, channel_id.size), sequence);
+    return out;
+}
+
+uint64_t irc_msgid_parse(const char *msgid, struct bytes channel_id)
+{
+    if (strlen(msgid) <= MSGID_CHANNEL_BYTES) {
+        return 0;
+    }
+    char expected[IRC_MSGID_SIZE];
+    uint64_t sequence = strtoull(msgid + MSGID_CHANNEL_BYTES, NULL, 10);
+    return strcmp(irc_msgid_format(channel_id, sequence, expected), msgid) == 0 ? sequence : 0;
+}
+
+const char *irc_time_format(int64_t unix_ms, char out[IRC_TIME_SIZE])
+{
+    uint64_t ms = unix_ms < 0 ? 0 : (uint64_t)(unix_ms < TIME_MS_MAX ? unix_ms : TIME_MS_MAX);
+    time_t seconds = (time_t)(ms / 1000);
+    struct tm date = {0};
+    (void)gmtime_r(&seconds, &date);
+    size_t size = strftime(out, IRC_TIME_SIZE, "%Y-%m-%dT%H:%M:%S", &date);
+    snprintf(out + size, IRC_TIME_SIZE - size, ".%03uZ", (unsigned)(ms % 1000));
+    return out;
+}
+
+bool irc_time_parse(const char *text, int64_t *unix_ms)
+{
+    static const char form[IRC_TIME_SIZE] = "0000-00-00T00:00:00.000Z";
+    int fields[7] = {0};
+    for (size_t i = 0, field = 0; i < sizeof(form); i++) {
+        if (form[i] == '0' && text[i] >= '0' && text[i] <= '9') {
+            fields[field] = fields[field] * 10 + (text[i] - '0');
+        } else if (form[i] == text[i]) {
+            field++;
+        } else {
+            return false;
+        }
+    }
+    struct tm date = {.tm_year = fields[0] - 1900, .tm_mon = fields[1] - 1, .tm_mday = fields[2]};
+    int64_t day_s = timegm(&date);
+    /* timegm() moves a day that does not exist into another month. */
+    if (date.tm_mon != fields[1] - 1 || fields[3] > 23 || fields[4] > 59 || fields[5] > 60) {
+        return false;
+    }
+    int time_s = fields[3] * 3600 + fields[4] * 60 + fields[5];
+    *unix_ms = (day_s + time_s) * 1000 + fields[6];
+    return true;
+}

@@ -1,0 +1,164 @@
+/* Splits payloads into safe lines, and translates actions. */
+#include "irc/text.h"
+
+#include "base/check.h"
+
+#include <string.h>
+
+#define ACTION_STORED "/me "
+#define ACTION_BEGIN "\001ACTION "
+#define CTCP_MARK '\001'
+#define REPLACEMENT "\xef\xbf\xbd"
+#define WORD_BYTES_MAX 30 /* a longer word is split rather than moved to the next line */
+
+/* Tab, then bold, color, hex color, reset, monospace, reverse, italics, strikethrough, underline.
+ */
+static const char kept_controls[] = "\t\x02\x03\x04\x0f\x11\x16\x1d\x1e\x1f";
+
+static struct bytes skip(struct bytes text, size_t size)
+{
+    return size == 0 ? text : (struct bytes){(const uint8_t *)text.data + size, text.size - size};
+}
+
+static bool begins_with_break(struct bytes text)
+{
+    const char *first = text.data;
+    return text.size > 0 && (*first == '\r' || *first == '\n');
+}
+
+static struct bytes skip_breaks(struct bytes text)
+{
+    while (begins_with_break(text)) {
+        text = skip(text, 1);
+    }
+    return text;
+}
+
+/* Returns the size of the first character, and sets whether a line may have it. */
+static size_t measure(struct bytes text, bool *is_safe)
+{
+    const uint8_t *at = text.data;
+    if (*at < 0x80) {
+        *is_safe = (*at >= ' ' && *at != 0x7f) || (*at != 0 && strchr(kept_controls, *at) != NULL);
+        return 1;
+    }
+    size_t size = bytes_utf8_character(text);
+    *is_safe = size > 0 && (at[0] != 0xc2 || at[1] >= 0xa0); /* not C1 */
+    return size > 0 ? size : 1;
+}
+
+/* Appends characters up to a line break, or until the budget is spent. Returns what is left. */
+static struct bytes append_line(struct buf *out, struct bytes text, size_t *budget)
+{
+    struct bytes run = {text.data, 0}; /* safe, and not appended yet */
+    while (text.size > 0 && !begins_with_break(text)) {
+        bool is_safe;
+        size_t size = measure(text, &is_safe);
+        size_t cost = is_safe ? size : strlen(REPLACEMENT);
+        if (cost > *budget) {
+            break;
+        }
+        *budget -= cost;
+        text = skip(text, size);
+        if (is_safe) {
+            run.size += size;
+        } else {
+            buf_append(out, run.data, run.size);
+            buf_append_text(out, REPLACEMENT);
+            run = (struct bytes){text.data, 0};
+        }
+    }
+    buf_append(out, run.data, run.size);
+    return text;
+}
+
+/* Removes the CTCP ACTION around `text`, if it has one. The closing mark is optional. */
+static bool unwrap_action(struct bytes *text)
+{
+    struct bytes inner = *text;
+    inner.size -= inner.size > 1 && ((const char *)inner.data)[inner.size - 1] == CTCP_MARK;
+    if (bytes_has_prefix(inner, bytes_of_text(ACTION_BEGIN))) {
+        *text = skip(inner, strlen(ACTION_BEGIN));
+        return true;
+    }
+    if (bytes_equal(inner, bytes_of_text("\001ACTION"))) {
+        text->size = 0;
+        return true;
+    }
+    return false;
+}
+
+void irc_text_init(struct irc_text *text, struct bytes payload)
+{
+    *text = (struct irc_text){.rest = payload, .is_binary = !bytes_is_utf8(payload)};
+    if (text->is_binary) {
+        return;
+    }
+    if (bytes_has_prefix(payload, bytes_of_text(ACTION_STORED))) {
+        payload = skip(payload, strlen(ACTION_STORED));
+        text->is_action = true;
+    } else {
+        text->is_action = unwrap_action(&payload);
+    }
+    text->rest = skip_breaks(payload);
+}
+
+/* Returns the beginning of `text`, up to the last space near the end of its first `size` bytes. */
+static struct bytes cut_at_word(struct bytes text, size_t size)
+{
+    size_t near = size / 2 < WORD_BYTES_MAX ? size / 2 : WORD_BYTES_MAX;
+    const char *begin = text.data;
+    const char *space = memrchr(begin + size - near, ' ', near);
+    return (struct bytes){begin, space != NULL ? (size_t)(space - begin) + 1 : size};
+}
+
+bool irc_text_next(struct irc_text *text, size_t budget, struct buf *out)
+{
+    CHECK(budget >= IRC_TEXT_BUDGET_MIN);
+    if (text->is_binary || ++text->line_count == IRC_TEXT_LINES_MAX) {
+        buf_printf(out, text->is_binary ? "[%zu bytes of binary data]" : "[%zu more bytes]",
+                   text->rest.size);
+        return false;
+    }
+    if (text->is_action) {
+        buf_append_text(out, ACTION_BEGIN);
+        budget -= strlen(ACTION_BEGIN) + 1;
+    } else if (text->rest.size == 0) {
+        buf_append_byte(out, ' '); /* a PRIVMSG needs a text */
+    }
+    size_t begin = out->size;
+    size_t left = budget;
+    struct bytes rest = append_line(out, text->rest, &left);
+    if (rest.size > 0 && !begins_with_break(rest)) {
+        struct bytes words = cut_at_word(text->rest, text->rest.size - rest.size);
+        buf_cut(out, begin);
+        (void)append_line(out, words, &budget);
+        rest = skip(text->rest, words.size);
+    }
+    if (text->is_action) {
+        buf_append_byte(out, CTCP_MARK);
+    }
+    text->rest = skip_breaks(rest);
+    return text->rest.size > 0;
+}
+
+void irc_text_append_short(struct buf *out, struct bytes text, size_t budget)
+{
+    text = append_line(out, skip_breaks(text), &budget);
+    while (begins_with_break(text) && skip_breaks(text).size > 0 && budget > 0) {
+        buf_append_byte(out, ' ');
+        budget--;
+        text = append_line(out, skip_breaks(text), &budget);
+    }
+}
+
+bool irc_text_to_payload(struct bytes text, struct buf *out)
+{
+    if (unwrap_action(&text)) {
+        buf_append_text(out, ACTION_STORED);
+    } else if (text.size > 0 && *(const char *)text.data == CTCP_MARK) {
+        return false;
+    }
+    buf_append(out, text.data, text.size);
+    return true;
+}
