@@ -1,6 +1,6 @@
 # A frontend uses only dispatch, the connection layer and the generated messages, and is optional at
 # build time.
-if(RAFTOGRAM_FRONTEND_GRPC OR RAFTOGRAM_FRONTEND_HTTP)
+if(RAFTOGRAM_FRONTEND_GRPC OR RAFTOGRAM_FRONTEND_HTTP OR RAFTOGRAM_FRONTEND_IRC)
   add_subdirectory(common)
 endif()
 if(RAFTOGRAM_FRONTEND_GRPC)
@@ -13,4 +13,9 @@ if(RAFTOGRAM_FRONTEND_HTTP)
   add_subdirectory(http)
   target_link_libraries(raftogram PRIVATE raftogram_frontend_http)
   target_compile_definitions(raftogram PRIVATE RAFTOGRAM_FRONTEND_HTTP)
+endif()
+if(RAFTOGRAM_FRONTEND_IRC)
+  add_subdirectory(irc)
+  target_link_libraries(raftogram PRIVATE raftogram_frontend_irc)
+  target_compile_definitions(raftogram PRIVATE RAFTOGRAM_FRONTEND_IRC)
 endif()

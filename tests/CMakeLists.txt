@@ -6,7 +6,8 @@ target_include_directories(raftogram_testlib PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(raftogram_testlib PUBLIC raftogram_base PkgConfig::CMOCKA)
 
 set(modules base auth tls raft storage store backup chat peer json net http1 rpc h2 config driver presence
-          fetch provider search dispatch frontend_common frontend_grpc frontend_ws frontend_http)
+          fetch provider search dispatch frontend_common frontend_grpc frontend_ws frontend_http
+          frontend_irc)
 if(RAFTOGRAM_BENCH)
   list(APPEND modules bench)
 endif()

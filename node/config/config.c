@@ -256,6 +256,17 @@ static const struct config_key websocket_keys[] = {
 };
 static const struct config_section websocket_section = SECTION_OF(websocket_keys);
 
+static const struct config_key irc_keys[] = {
+    {
+        .name = "bind_addr",
+        .kind = CONFIG_ADDRESS,
+        .offset = offsetof(struct config_irc, bind_addr),
+        .text_size = SIZE_OF(struct config_irc, bind_addr),
+    },
+    TEXT(struct config_irc, network_name, CONFIG_STRING, false),
+};
+static const struct config_section irc_section = SECTION_OF(irc_keys);
+
 static const struct config_word_value log_levels[] = {
     {"debug", LOG_LEVEL_DEBUG},
     {"info", LOG_LEVEL_INFO},
@@ -285,6 +296,7 @@ static const struct config_key root_keys[] = {
     SECTION_AT("grpc", 0, grpc_section, false),
     SECTION_AT("http", 0, http_section, false),
     SECTION_AT("websocket", offsetof(struct config, websocket), websocket_section, false),
+    SECTION_AT("irc", offsetof(struct config, irc), irc_section, false),
     SECTION_AT("tls", offsetof(struct config, tls), config_tls_section, false),
     SECTION_AT("peer_tls", offsetof(struct config, peer_tls), config_peer_tls_section, false),
     SECTION_AT("auth", offsetof(struct config, auth), config_auth_section, false),
@@ -326,6 +338,7 @@ static void set_defaults(struct config *config)
     config->grpc_reflection = true;
     config->http_max_header_bytes = 32 * KIB;
     config->http_idle_timeout_ns = 120 * NS_PER_S;
+    config->irc = (struct config_irc){.network_name = "raftogram"};
 }
 
 static int check_peer_ids(struct config_reader *reader, const struct config_cluster *cluster)
@@ -418,10 +431,13 @@ static int check_bind_addresses(struct config_reader *reader, const struct confi
         {"cluster.grpc_bind_addr", cluster->grpc_bind_addr},
         {"cluster.health_bind_addr", cluster->health_bind_addr},
         {"http.probe_bind_addr", config->http_probe_bind_addr},
+        {"irc.bind_addr", config->irc.bind_addr},
     };
-    size_t count = ARRAY_SIZE(all) - (config->http_probe_bind_addr[0] == '\0');
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(all); i++) {
         for (size_t j = 0; j < i; j++) {
+            if (all[i].text[0] == '\0' || all[j].text[0] == '\0') {
+                continue;
+            }
             struct address a = address_of(all[i].text);
             struct address b = address_of(all[j].text);
             if (!addresses_collide(&a, &b)) {
@@ -639,6 +655,20 @@ static int check_search(struct config_reader *reader, const struct config_search
     return 0;
 }
 
+/* The name is sent as a word of its own, and must be one in every IRC message. */
+static int check_network_name(struct config_reader *reader, const char *name)
+{
+    static const char allowed[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_";
+    if (name[strspn(name, allowed)] == '\0') {
+        return 0;
+    }
+    return config_reader_fail(reader, config_reader_line(reader, name), "irc.network_name",
+                              "\"%s\" may have only ASCII letters, digits, \".\", \"-\" and \"_\", "
+                              "such as chat.example.com",
+                              name);
+}
+
 static int parse_proxies(struct config_reader *reader, struct config *config)
 {
     for (size_t i = 0; i < config->trusted_proxies.count; i++) {
@@ -683,6 +713,9 @@ static int check_config(struct config_reader *reader, struct config *config)
     }
     if (rc == 0) {
         rc = parse_proxies(reader, config);
+    }
+    if (rc == 0) {
+        rc = check_network_name(reader, config->irc.network_name);
     }
     if (rc == 0) {
         rc = check_origins(reader, "websocket.allowed_origins", config->websocket.allowed_origins,

@@ -24,6 +24,7 @@
 #define CONFIG_TOKEN_URL_BYTES_MAX 512
 #define CONFIG_PUBLIC_URL_BYTES_MAX 512
 #define CONFIG_HTTP_THREADS_MAX 64
+#define CONFIG_NETWORK_NAME_BYTES_MAX 63       /* RFC 2812, 1.1: the name of a server */
 #define CONFIG_PATH_BYTES_MAX (PATH_MAX - 256) /* leaves space for the names of our files */
 #define CONFIG_FILE_BYTES_MAX (1u << 20)
 #define CONFIG_ERROR_BYTES_MAX (PATH_MAX + 1024) /* enough for every error text */
@@ -119,6 +120,11 @@ struct config_websocket {
     size_t allowed_origin_count;
 };
 
+struct config_irc {
+    char bind_addr[ADDRESS_BYTES_MAX + 1]; /* "": off */
+    char network_name[CONFIG_NETWORK_NAME_BYTES_MAX + 1];
+};
+
 /* "" is a file that is not given. */
 struct config_tls {
     char cert_file[CONFIG_PATH_BYTES_MAX + 1]; /* "": plain */
@@ -167,6 +173,7 @@ struct config {
     char http_trusted_proxies[PROXIES_MAX][CONFIG_HOST_BYTES_MAX + 1];
     struct proxies trusted_proxies; /* the same, parsed; has their number */
     struct config_websocket websocket;
+    struct config_irc irc;
     struct config_tls tls;
     struct config_peer_tls peer_tls;
     struct auth_settings auth;

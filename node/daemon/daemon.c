@@ -36,6 +36,9 @@ const struct frontend *const daemon_frontends[] = {
 #ifdef RAFTOGRAM_FRONTEND_HTTP
     &frontend_http,
 #endif
+#ifdef RAFTOGRAM_FRONTEND_IRC
+    &frontend_irc,
+#endif
     NULL,
 };
 
@@ -331,6 +334,8 @@ static int start_frontends(struct daemon *daemon, char *error, size_t error_size
         .grpc_bind_addr = config->cluster.grpc_bind_addr,
         .http_bind_addr = config->cluster.health_bind_addr,
         .probe_bind_addr = config->http_probe_bind_addr,
+        .irc_bind_addr = config->irc.bind_addr,
+        .irc_network_name = config->irc.network_name,
         .tls = daemon->tls,
         .web_root = config->http_web_root,
         .token_url = config->http_token_url,
@@ -350,6 +355,12 @@ static int start_frontends(struct daemon *daemon, char *error, size_t error_size
         .memory = &daemon->memory,
         .allowed = daemon->allowed->lists,
     };
+#ifndef RAFTOGRAM_FRONTEND_IRC
+    if (config->irc.bind_addr[0] != '\0') {
+        log_warn("daemon", "irc.bind_addr is ignored: this program was built without IRC",
+                 LOG_STR("event", "frontend_not_built"), LOG_STR("address", config->irc.bind_addr));
+    }
+#endif
     for (size_t i = 0; daemon_frontends[i] != NULL; i++) {
         int rc = daemon_frontends[i]->start(&options, &daemon->instances[i], error, error_size);
         if (rc != 0) {
@@ -728,11 +739,11 @@ int daemon_run(const struct config *config, const char *config_path, char *error
         log_release(false);
         peer_start(daemon->peer);
         (void)sd_notify(0, "READY=1");
-        log_info("daemon", "serving", LOG_STR("event", "serving"),
-                 LOG_STR("version", RAFTOGRAM_VERSION),
-                 LOG_STR("grpc", config->cluster.grpc_bind_addr),
-                 LOG_STR("http", config->cluster.health_bind_addr),
-                 LOG_STR("raft", config->cluster.raft_bind_addr));
+        log_info(
+            "daemon", "serving", LOG_STR("event", "serving"), LOG_STR("version", RAFTOGRAM_VERSION),
+            LOG_STR("grpc", config->cluster.grpc_bind_addr),
+            LOG_STR("http", config->cluster.health_bind_addr),
+            LOG_STR("raft", config->cluster.raft_bind_addr), LOG_STR("irc", config->irc.bind_addr));
         daemon_warn_of_exposure(config);
         rc = serve(daemon, signals, error, error_size);
         if (rc != 0) {

@@ -190,7 +190,7 @@ static void commit_config(struct daemon *daemon, struct config *config)
     struct daemon_allowed *next = &daemon->allowed_lists[daemon->allowed == daemon->allowed_lists];
     daemon_list_allowed(config, next);
     for (size_t i = 0; i < daemon->instance_count; i++) {
-        if (daemon_frontends[i]->set_allowed != NULL) {
+        if (daemon->instances[i] != NULL && daemon_frontends[i]->set_allowed != NULL) {
             daemon_frontends[i]->set_allowed(daemon->instances[i], &next->lists);
         }
     }
@@ -241,6 +241,8 @@ static void report_ignored(const struct config *running, const struct config *re
         SECTION("http.trusted_proxies", trusted_proxies),
         SECTION("http.max_header_bytes", http_max_header_bytes),
         SECTION("http.idle_timeout", http_idle_timeout_ns),
+        SECTION("irc.bind_addr", irc.bind_addr),
+        SECTION("irc.network_name", irc.network_name),
         SECTION("tls", tls),
         SECTION("peer_tls", peer_tls),
         SECTION("audit", audit_file),

@@ -55,14 +55,14 @@ static void refuse_clients(struct daemon *daemon)
     log_info("daemon", "clients still connect: their writes are refused instead of forwarded");
     dispatch_end_streams(daemon->dispatch);
     for (size_t i = 0; i < daemon->instance_count; i++) {
-        if (daemon_frontends[i]->hang_up == NULL) {
+        if (daemon->instances[i] != NULL && daemon_frontends[i]->hang_up == NULL) {
             daemon_frontends[i]->close(daemon->instances[i]);
         }
     }
     node_end_forwarding(daemon->node);
     fetch_stop(daemon->fetch);
     for (size_t i = 0; i < daemon->instance_count; i++) {
-        if (daemon_frontends[i]->hang_up == NULL) {
+        if (daemon->instances[i] != NULL && daemon_frontends[i]->hang_up == NULL) {
             daemon_frontends[i]->stop(daemon->instances[i], FRONTEND_GRACE_MS);
             daemon->instances[i] = NULL;
         }

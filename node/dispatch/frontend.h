@@ -26,11 +26,13 @@ struct frontend_options {
     struct dispatch *dispatch;
     const char *grpc_bind_addr;
     const char *http_bind_addr;
-    const char *probe_bind_addr; /* "": none */
-    struct tls *tls;             /* NULL: plain */
-    const char *web_root;        /* "": the embedded page */
-    const char *token_url;       /* where the page gets its token; "": from its user */
-    const char *public_url;      /* "", or an http(s) URL that ends with "/" */
+    const char *probe_bind_addr;  /* "": none */
+    const char *irc_bind_addr;    /* "": none */
+    const char *irc_network_name; /* letters, digits, ".", "-" and "_"; at most 63 bytes */
+    struct tls *tls;              /* NULL: plain */
+    const char *web_root;         /* "": the embedded page */
+    const char *token_url;        /* where the page gets its token; "": from its user */
+    const char *public_url;       /* "", or an http(s) URL that ends with "/" */
     bool has_reflection;
     uint32_t http_threads; /* event loops of the HTTP port, at most 64; 0: chosen from the CPUs */
     uint32_t max_payload_bytes;
@@ -51,9 +53,10 @@ struct frontend_options {
 
 /* The functions of one frontend. */
 struct frontend {
-    /* Begins to listen and serve. `*out` is the instance for the other functions. On error, `error`
-     * gets one line without a newline that names the address, the reason and the remedy.
-     * Errors: ERR_BUSY, ERR_NOMEM, ERR_IO. */
+    /* Begins to listen and serve. `*out` is the instance for the other functions, or NULL if the
+     * frontend is configured off: they are then not called. On error, `error` gets one line without
+     * a newline that names the address, the reason and the remedy. Errors: ERR_BUSY, ERR_NOMEM,
+     * ERR_IO. */
     int (*start)(const struct frontend_options *options, void **out, char *error,
                  size_t error_size);
     /* Replaces the allowed pages and hosts. The earlier ones are not used any more when it returns.
@@ -71,5 +74,6 @@ struct frontend {
 
 extern const struct frontend frontend_grpc;
 extern const struct frontend frontend_http;
+extern const struct frontend frontend_irc;
 
 #endif

@@ -44,6 +44,7 @@ MAY_INCLUDE = {
     "frontend_ws": {"base", "json", "net", "http1", "proto", "frontend_common"},
     "frontend_http": {"base", "json", "http1", "proto", "dispatch", "health", "frontend_common",
                       "frontend_ws"},
+    "frontend_irc": {"base", "net", "proto", "dispatch", "frontend_common"},
     "ctl": {"base", "auth", "backup", "chat", "json", "rpc", "proto"},
 }
 PROGRAM = "daemon"
@@ -65,6 +66,8 @@ ONLY_HEADERS = {
     ("frontend_http", "frontend_ws"): {"frontends/ws/ws.h"},
     ("frontend_http", "dispatch"): {"node/dispatch/dispatch.h", "node/dispatch/frontend.h",
                                     "node/dispatch/login.h", "node/dispatch/sign_on.h"},
+    ("frontend_irc", "dispatch"): {"node/dispatch/dispatch.h", "node/dispatch/frontend.h",
+                                   "node/dispatch/login.h"},
     ("provider", "storage"): {"node/storage/fs.h"},
     ("dispatch", "search"): {"node/search/search.h"},
     ("dispatch", "provider"): {"node/provider/provider.h"},
@@ -78,7 +81,7 @@ FOREIGN = {
     "lmdb.h": {"store"},
     "grpc/": {"rpc"},
     "nghttp2/": {"h2"},
-    "openssl/": {"auth", "store", "chat", "tls", "ctl"},
+    "openssl/": {"auth", "store", "chat", "tls", "ctl", "frontend_irc"},
     "utf8proc.h": {"dispatch", "search"},
     "sqlite3.h": {"search"},
     "argon2.h": {"auth"},
