@@ -2,24 +2,19 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "bench/clients.h"
+#include "bench/dialogue.h"
 #include "bench/report.h"
 
 #include <getopt.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <unistd.h>
 
-#define POLL_NS (20 * NS_PER_MS)
 #define DRAIN_NS (5 * NS_PER_S)
 #define AUDIT_INTERVAL_NS (10 * NS_PER_MS)
-#define SECONDS_MAX 3600
 #define RATE_MAX 100000
 #define PREFIX_BYTES_MAX 32
-#define COMMAND_BYTES_MAX 128
 
 static const char usage[] =
     "usage: raftogram-clients -system raftogram|nats|centrifugo -send HOST:PORT -to HOST:PORT...\n"
@@ -40,9 +35,6 @@ static const char usage[] =
 struct run {
     const struct clients_options *options;
     struct clients *clients;
-    uint64_t begin_ns;
-    uint64_t end_ns;
-    uint32_t argument;
 };
 
 static uint64_t now_ns(void)
@@ -63,24 +55,28 @@ static bool poll_before(const struct run *run, uint64_t until_ns)
 
 /* ---- commands: each returns whether it finished in time ---- */
 
-static bool run_prepare(const struct run *run)
+static bool run_prepare(void *context, const struct dialogue_step *step)
 {
-    while (!clients_progress(run->clients).is_sender_ready && poll_before(run, run->end_ns)) {
+    const struct run *run = context;
+    while (!clients_progress(run->clients).is_sender_ready && poll_before(run, step->end_ns)) {
     }
     return clients_progress(run->clients).is_sender_ready;
 }
 
-static bool run_subscribe(const struct run *run)
+static bool run_subscribe(void *context, const struct dialogue_step *step)
 {
-    clients_admit(run->clients, run->argument);
-    while (clients_progress(run->clients).ready < run->argument && poll_before(run, run->end_ns)) {
+    const struct run *run = context;
+    clients_admit(run->clients, step->argument);
+    while (clients_progress(run->clients).ready < step->argument &&
+           poll_before(run, step->end_ns)) {
     }
-    return clients_progress(run->clients).ready >= run->argument;
+    return clients_progress(run->clients).ready >= step->argument;
 }
 
-static bool run_idle(const struct run *run)
+static bool run_idle(void *context, const struct dialogue_step *step)
 {
-    while (poll_before(run, run->end_ns)) {
+    const struct run *run = context;
+    while (poll_before(run, step->end_ns)) {
     }
     return true;
 }
@@ -110,42 +106,46 @@ static bool is_all_resumed(const struct run *run)
 }
 
 /* Latency counts from the due time, so a stall is charged to every message that it delays. */
-static void send_at_rate(const struct run *run, bool ends_when_resumed)
+static void send_at_rate(const struct run *run, const struct dialogue_step *step,
+                         bool ends_when_resumed)
 {
     uint64_t count = 0;
-    uint64_t due_ns = run->begin_ns;
-    while (due_ns < run->end_ns && !(ends_when_resumed && is_all_resumed(run))) {
+    uint64_t due_ns = step->begin_ns;
+    while (due_ns < step->end_ns && !(ends_when_resumed && is_all_resumed(run))) {
         if (!poll_before(run, due_ns)) {
             clients_send(run->clients, due_ns);
-            due_ns = run->begin_ns + ++count * NS_PER_S / run->argument;
+            due_ns = step->begin_ns + ++count * NS_PER_S / step->argument;
             clients_poll(run->clients, 0);
         }
     }
 }
 
-static bool run_send(const struct run *run)
+static bool run_send(void *context, const struct dialogue_step *step)
 {
-    if (run->argument > 0) {
-        send_at_rate(run, false);
+    const struct run *run = context;
+    if (step->argument > 0) {
+        send_at_rate(run, step, false);
     }
-    while (run->argument == 0 && now_ns() < run->end_ns) {
+    while (step->argument == 0 && now_ns() < step->end_ns) {
         clients_send(run->clients, now_ns());
-        while (!is_all_delivered(run) && poll_before(run, run->end_ns)) {
+        while (!is_all_delivered(run) && poll_before(run, step->end_ns)) {
         }
     }
     return drain(run);
 }
 
-static bool run_failover(const struct run *run)
+static bool run_failover(void *context, const struct dialogue_step *step)
 {
-    send_at_rate(run, true);
+    const struct run *run = context;
+    send_at_rate(run, step, true);
     return is_all_resumed(run) && drain(run);
 }
 
 /* ---- the dialogue ---- */
 
-static void print_result(const struct run *run, bool is_finished)
+static json_t *result(void *context)
 {
+    const struct run *run = context;
     const struct clients_counters *counters = clients_counters(run->clients);
     struct clients_progress progress = clients_progress(run->clients);
     struct clients_audit audit = clients_audit(run->clients);
@@ -166,90 +166,38 @@ static void print_result(const struct run *run, bool is_finished)
         {"repeated", audit.repeated},
     };
     /* The error is left out if it was cut inside a character. */
-    json_t *object = json_pack("{sb sf so so*}", "finished", is_finished, "seconds",
-                               (double)(now_ns() - run->begin_ns) / (double)NS_PER_S, "deliveryUs",
-                               report_latencies(&counters->delivery), "firstError",
-                               json_string(counters->first_error));
+    json_t *object = json_pack("{so so*}", "deliveryUs", report_latencies(&counters->delivery),
+                               "firstError", json_string(counters->first_error));
     for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
         json_t *value = json_integer((json_int_t)counts[i].value);
         CHECK(json_object_set_new(object, counts[i].key, value) == 0);
     }
-    CHECK(json_dumpf(object, stdout, JSON_COMPACT | JSON_REAL_PRECISION(8)) == 0);
-    json_decref(object);
-    putchar('\n');
-    CHECK(fflush(stdout) == 0);
+    return object;
 }
 
-static bool read_number(const char *text, double min, double max, double *out)
+static void reset(void *context)
 {
-    char *end = NULL;
-    double value = text == NULL ? 0 : strtod(text, &end);
-    if (end == text || *end != '\0' || !(value >= min && value <= max)) {
-        fprintf(stderr, "raftogram-clients: '%s' is not a number from %g to %g\n",
-                text == NULL ? "" : text, min, max);
-        return false;
-    }
-    *out = value;
-    return true;
+    const struct run *run = context;
+    memset(clients_counters(run->clients), 0, sizeof(struct clients_counters));
 }
 
-static bool read_count(const char *text, uint32_t min, uint32_t max, uint32_t *out)
+static void serve(void *context, uint64_t timeout_ns)
 {
-    double value;
-    if (!read_number(text, min, max, &value)) {
-        return false;
-    }
-    *out = (uint32_t)value;
-    return true;
+    const struct run *run = context;
+    clients_poll(run->clients, timeout_ns);
 }
 
-static bool run_command(struct run *run, char *line)
+static bool run_commands(struct run *run)
 {
-    const struct {
-        const char *name;
-        bool (*run)(const struct run *run);
-        uint32_t min, max; /* of the argument */
-    } commands[] = {
+    const struct dialogue_command commands[] = {
         {"prepare", run_prepare, 0, 0},
         {"subscribe", run_subscribe, 1, run->options->subscriber_count},
         {"idle", run_idle, 0, 0},
         {"send", run_send, 0, RATE_MAX},
         {"failover", run_failover, 1, RATE_MAX},
     };
-    const char *name = strsep(&line, " \n");
-    for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
-        if (strcmp(commands[i].name, name) != 0) {
-            continue;
-        }
-        double seconds;
-        if (!read_number(strsep(&line, " \n"), 0, SECONDS_MAX, &seconds) ||
-            !read_count(strsep(&line, " \n"), commands[i].min, commands[i].max, &run->argument)) {
-            return false;
-        }
-        memset(clients_counters(run->clients), 0, sizeof(struct clients_counters));
-        run->begin_ns = now_ns();
-        run->end_ns = run->begin_ns + (uint64_t)(seconds * (double)NS_PER_S);
-        print_result(run, commands[i].run(run));
-        return true;
-    }
-    fprintf(stderr, "raftogram-clients: there is no command '%s'; see -help\n", name);
-    return false;
-}
-
-/* Serves the connections between commands too. Returns true at the end of the input. */
-static bool run_commands(struct run *run)
-{
-    CHECK(setvbuf(stdin, NULL, _IONBF, 0) == 0); /* so that poll() sees every line */
-    char line[COMMAND_BYTES_MAX];
-    do {
-        while (poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, 0) == 0) {
-            clients_poll(run->clients, POLL_NS);
-        }
-        if (fgets(line, sizeof(line), stdin) == NULL) {
-            return true;
-        }
-    } while (run_command(run, line));
-    return false;
+    return dialogue_run(&(struct dialogue){commands, sizeof(commands) / sizeof(commands[0]), serve,
+                                           reset, result, run});
 }
 
 /* ---- the command line ---- */
@@ -274,11 +222,11 @@ static bool read_flag(int flag, const char *value, struct clients_options *out)
         out->addresses[out->address_count++] = value;
         return true;
     case 'n':
-        return read_count(value, 1, CLIENTS_MAX, &out->subscriber_count);
+        return dialogue_read_count(value, 1, CLIENTS_MAX, &out->subscriber_count);
     case 'c':
-        return read_count(value, 1, CLIENTS_MAX, &out->channel_count);
+        return dialogue_read_count(value, 1, CLIENTS_MAX, &out->channel_count);
     case 'b':
-        return read_count(value, MARKER_BYTES, PAYLOAD_BYTES_MAX, &out->payload_bytes);
+        return dialogue_read_count(value, MARKER_BYTES, PAYLOAD_BYTES_MAX, &out->payload_bytes);
     case 'p':
         out->prefix = value;
         return strlen(value) <= PREFIX_BYTES_MAX;

@@ -334,14 +334,14 @@ class Nats(Cluster):
         for index in range(len(self.processes)):
             if self.processes[index].poll() is not None:
                 continue
-            name = stream_leader(self.ports[index][0])
+            name = stream_info(self.ports[index][0]).get("cluster", {}).get("leader")
             if name is not None:
                 return int(name.removeprefix("node")) - 1
         return None
 
 
-def stream_leader(port, stream="bench"):
-    """The name of the server that leads the stream, asked for in NATS's own protocol."""
+def stream_info(port, stream="bench"):
+    """What JetStream says of the stream, asked for in NATS's own protocol; empty without a response."""
     try:
         with socket.create_connection((HOST, port), timeout=1) as connection:
             connection.settimeout(1)
@@ -353,11 +353,10 @@ def stream_leader(port, stream="bench"):
             while b"\r\nMSG " not in received or not received.endswith(b"}\r\n"):
                 piece = connection.recv(65536)
                 if not piece:
-                    return None
+                    return {}
                 received += piece
-            answer = json.loads(received.split(b"\r\nMSG ", 1)[1].split(b"\r\n", 1)[1])
-            return answer.get("cluster", {}).get("leader")
+            return json.loads(received.split(b"\r\nMSG ", 1)[1].split(b"\r\n", 1)[1])
     except (OSError, ValueError):
-        return None
+        return {}
 
 

@@ -1,4 +1,4 @@
-"""Drives raftogram-clients. Every command has a time limit."""
+"""Drives raftogram-clients and raftogram-irc-clients. Every command has a time limit."""
 
 import json
 import select
@@ -36,10 +36,10 @@ class Clients:
     def result(self) -> Result:
         assert self.process.stdout is not None
         if not select.select([self.process.stdout], [], [], self.seconds + GRACE_SECONDS)[0]:
-            raise Unfinished(f"raftogram-clients did not answer within {self.seconds + GRACE_SECONDS:g} s")
+            raise Unfinished(f"the clients did not answer within {self.seconds + GRACE_SECONDS:g} s")
         line = self.process.stdout.readline()
         if not line:
-            raise Failure(f"raftogram-clients ended with {self.process.wait()}")
+            raise Failure(f"the clients ended with {self.process.wait()}")
         return dict(json.loads(line))
 
     def run(self, name: str, seconds: float, argument: int = 0) -> Result:

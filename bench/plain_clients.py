@@ -1,5 +1,4 @@
-"""What the sections `files`, `search` and `webhooks` share: a blocking HTTP client, and clusters that end with their
-block."""
+"""What several sections share: a blocking HTTP client, and clusters that end with their block."""
 
 import contextlib
 import http.client
@@ -46,6 +45,12 @@ class Client:
     def call(self, method: str, request: Result, service: str = MESSENGER) -> Result:
         self.request(service + method, json.dumps(request).encode())
         return dict(json.load(self.response()))
+
+    def check_stored(self, channel: str, count: int) -> None:
+        newest = self.call("ReadHistory", {"channelId": channel, "beforeSequence": str(2**63), "limit": 1})
+        stored = sum(int(message["sequence"]) for message in newest.get("messages", []))
+        if stored != count:
+            raise Failure(f"{channel}: {stored:,} messages are stored, and {count:,} were sent")
 
     def metric(self, name: str) -> float:
         self.request("/metrics")

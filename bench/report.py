@@ -4,7 +4,6 @@ import math
 import os
 import pathlib
 import platform
-import shutil
 import statistics
 import subprocess
 
@@ -326,8 +325,3 @@ def plot(document):
     out.append(f'<text x="{WIDTH - 12}" y="{HEIGHT - 14}" text-anchor="end" font-size="10" '
                'fill="#6b7280">small numbers: in flight</text></svg>')
     return "\n".join(out) + "\n"
-
-
-def find_program(name, folders):
-    """On the path, or where --with-peers unpacked it."""
-    return shutil.which(name) or shutil.which(name, path=os.pathsep.join(map(str, folders)))

@@ -224,7 +224,11 @@ static void queue(struct socket *socket, enum opcode opcode, struct bytes payloa
         list_is_empty(&pool->dirty) && !pthread_equal(pthread_self(), pool->thread);
     if (socket->state == STATE_OPEN) {
         CHECK(socket->out.size + payload.size < OUT_BYTES_MAX);
-        append_frame(&socket->out, opcode, payload);
+        if (pool->options.path == NULL) {
+            buf_append(&socket->out, payload.data, payload.size);
+        } else {
+            append_frame(&socket->out, opcode, payload);
+        }
         if (list_is_empty(&socket->dirty_link)) {
             list_push_back(&pool->dirty, &socket->dirty_link);
         }
@@ -349,6 +353,11 @@ static void receive(struct socket *socket)
         return;
     }
     const uint8_t *at = socket->pool->received;
+    if (size > 0 && socket->pool->options.path == NULL) {
+        const struct socket_events *events = &socket->pool->events;
+        events->on_data(events->context, socket, (struct bytes){at, (size_t)size}, false);
+        return;
+    }
     const uint8_t *end = at + (size > 0 ? size : 0);
     bool is_sound = size > 0 && (socket->state == STATE_OPEN || take_head(socket, &at, end));
     while (is_sound && (is_in_payload(socket) || take_header(socket, &at, end))) {
@@ -427,7 +436,9 @@ void socket_dial(struct socket *socket, const char *address)
     struct socket_pool *pool = socket->pool;
     CHECK(socket->state == STATE_CLOSED);
     set_state(socket, STATE_CONNECTING);
-    append_upgrade(&socket->out, &pool->options, address);
+    if (pool->options.path != NULL) {
+        append_upgrade(&socket->out, &pool->options, address);
+    }
     socket->fd = connect_to(address, pool->options.has_many_sources, socket_index(socket));
     socket->wants_write = true;
     struct epoll_event event = {.events = EPOLLIN | EPOLLOUT, .data.ptr = socket};
@@ -446,7 +457,11 @@ void socket_dial(struct socket *socket, const char *address)
 static void continue_connecting(struct socket *socket)
 {
     if (socket->tls == NULL || tls_result(socket, SSL_connect(socket->tls)) > 0) {
-        set_state(socket, STATE_UPGRADING);
+        bool is_open = socket->pool->options.path == NULL;
+        set_state(socket, is_open ? STATE_OPEN : STATE_UPGRADING);
+        if (is_open) {
+            socket->pool->events.on_open(socket->pool->events.context, socket);
+        }
         flush(socket);
     } else if (errno == EAGAIN) {
         watch(socket, SSL_want_write(socket->tls));

@@ -29,7 +29,7 @@ struct socket_pool_options {
     const char *const *addresses; /* used in rotation; must outlive the pool */
     size_t address_count;
     size_t socket_count;
-    const char *path;
+    const char *path;        /* NULL: plain TCP, without an upgrade and without frames */
     const char *subprotocol; /* NULL: none */
     bool is_binary;          /* what is sent */
     bool has_tls;            /* the certificate is not verified; the caller must ignore SIGPIPE */
