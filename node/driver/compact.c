@@ -201,7 +201,8 @@ void node_compact(struct node *node)
     }
     bool is_whole = durable >= target;
     bool is_idle = !wal_has_staged(node->wal) && !wal_is_writing(node->wal);
-    target = held_back(node, lower(target, durable));
+    raft_index wanted = lower(target, durable);
+    target = held_back(node, wanted);
     if (target >= wal_first_index(node->wal)) {
         bool is_quick = is_idle && (!wal_lacks_spare(node->wal) || node->log_room.is_full);
         if (!is_quick && !node->compaction.is_overdue) {
@@ -217,6 +218,8 @@ void node_compact(struct node *node)
     if (is_whole) {
         node->compaction.at_bytes = wal_bytes(node->wal) + NODE_COMPACT_BYTES;
         node->compaction.is_due = false;
-        node->compaction.last_index = node->applied_index;
+        if (target == wanted) { /* otherwise it is due again at the next check */
+            node->compaction.last_index = node->applied_index;
+        }
     }
 }

@@ -171,6 +171,32 @@ static void test_under_load_no_turn_waits_for_the_disk(void **state)
     net_destroy(net);
 }
 
+static void test_a_cut_that_waited_for_a_follower_is_made_without_further_writes(void **state)
+{
+    static const uint8_t value[256 << 10];
+    struct net *net = create();
+    int leader = net_await_leader(net);
+    int slow = (leader + 1) % NET_MEMBERS;
+    struct net_node *node = &net->nodes[leader];
+    node->node->options.snapshot_threshold = 5;
+    net_run(net, 200 * NS_PER_MS);
+    net_hold(net, slow, leader, true);
+    for (size_t bytes = 0; bytes < 2 * NET_SEGMENT_BYTES; bytes += sizeof(value)) {
+        struct net_call call;
+        net_call_bytes(net, leader, &call, (struct bytes){value, sizeof(value)});
+        net_run(net, 60 * NS_PER_MS);
+        assert_int_equal(call.request.outcome, NODE_OK);
+        net_finish_call(&call);
+    }
+    assert_int_equal(chat_flush(node->chat, CHAT_FLUSH_NOW, net->now_ns), 0);
+    net_run(net, 11 * NS_PER_S);
+    assert_int_equal(wal_first_index(node->wal), 1);
+    net_hold(net, slow, leader, false);
+    net_run(net, 21 * NS_PER_S);
+    assert_true(wal_first_index(node->wal) > 1);
+    net_destroy(net);
+}
+
 int main(void)
 {
     log_init(false, LOG_LEVEL_ERROR);
@@ -180,6 +206,7 @@ int main(void)
         cmocka_unit_test(test_a_follower_acknowledges_nothing_that_is_still_being_written),
         cmocka_unit_test(test_a_leader_whose_disk_hangs_is_replaced_and_says_nothing_new),
         cmocka_unit_test(test_under_load_no_turn_waits_for_the_disk),
+        cmocka_unit_test(test_a_cut_that_waited_for_a_follower_is_made_without_further_writes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
