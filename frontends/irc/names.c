@@ -99,8 +99,8 @@ const char *irc_name_of_user(struct bytes user_id, char out[IRC_NAME_SIZE])
 /* Returns -1 if it is no hex digit. */
 static int hex_value(uint8_t byte)
 {
-    const char *digit = memchr(hex_digits, fold(byte), 16);
-    return digit != NULL ? (int)(digit - hex_digits) : -1;
+    const char *digit = strchr(hex_digits, fold(byte));
+    return digit != NULL && byte != '\0' ? (int)(digit - hex_digits) : -1;
 }
 
 static int decode(const struct name_rules *rules, const char *name, char *out)
