@@ -103,11 +103,12 @@ def tsc(files: list[Path], exempt: set[Path]) -> list[Job]:
 
 def mypy(files: list[Path], exempt: set[Path], scratch: Path) -> list[Job]:
     """Runs once per directory, since scripts in different ones may share a name."""
+    command: list[str | Path] = ["env", "MYPYPATH=clients/python/src", PYTHON_BIN / "mypy"]
     options = ["--strict", "--python-version=3.11", "--scripts-are-modules", "--follow-imports=silent"]
     # Exempt modules have no annotations, and may be called all the same.
     options += [f"--untyped-calls-exclude={file.stem}" for file in sorted(exempt) if file.suffix == ".py"]
     jobs = []
     for index, directory in enumerate(sorted({file.parent for file in files})):
         group = [file for file in files if file.parent == directory]
-        jobs.append(Job("mypy", [PYTHON_BIN / "mypy", f"--cache-dir={scratch}/mypy{index}", *options, *group]))
+        jobs.append(Job("mypy", [*command, f"--cache-dir={scratch}/mypy{index}", *options, *group]))
     return jobs

@@ -16,9 +16,15 @@ SHEBANG = re.compile(r"#!\s*(?:\S*/env\s+(?:-S\s+)?)?(?:\S*/)?([a-z]+)")
 SHEBANG_BYTES_MAX = 256
 # Directories without sources of ours: what .gitignore names, the inputs of the fuzzers, and vendored libraries.
 SKIPPED = re.compile(r"build[^/]*|data|\.git|tests/fuzz/corpus|web/vendor|(.*/)?(node_modules|\.cache)")
+# What ./do generate writes.
+GENERATED = re.compile(r"clients/(go/(raftogramv1|phalanx)|python/src/raftogram/(v1|phalanx))/.*")
+# The drivers in tests/clients/ are typed, because they show that the libraries' types can be used.
+TESTS = re.compile(r"tests/(?!clients/drivers/).*|clients/[^/]+/tests?/.*")
 
 
 def language(path: Path) -> str | None:
+    if GENERATED.fullmatch(str(path)):
+        return None
     if path.suffix in EXTENSIONS:
         return EXTENSIONS[path.suffix]
     with path.open("rb") as file:
@@ -27,7 +33,7 @@ def language(path: Path) -> str | None:
 
 
 def is_test(path: Path) -> bool:
-    return path.parts[0] == "tests"
+    return TESTS.fullmatch(str(path)) is not None
 
 
 def find_files() -> list[Path]:

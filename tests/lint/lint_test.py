@@ -51,6 +51,7 @@ class Tools(Tree):
             ("tsc", "web/new.js", UNTYPED_JS, "TS7006"),
             ("tsc", "bench/new.mjs", "process.exit({});\n", "TS2345"),
             ("mypy", "bench/script", "#!/usr/bin/python3\n" + UNTYPED_PYTHON, "no-untyped-def"),
+            ("mypy", "tests/clients/drivers/python/driver.py", UNTYPED_PYTHON, "no-untyped-def"),
             ("gofmt", "go/ugly.go", "package a\nvar  Ugly = 1\n", "+var Ugly"),
             ("go vet", "go/wrong.go", "package a\n\nfunc F(n int) {\n\tn = n\n}\n", "self-assignment"),
         ]
@@ -74,6 +75,7 @@ class Tools(Tree):
             "bench/new.py": "import old\n\nprint(old.twice(1))\n",
             "tests/a.mjs": UNTYPED_JS,
             "tests/a.py": UNTYPED_PYTHON,
+            "clients/python/src/raftogram/v1/generated_pb2.py": UNTYPED_PYTHON,
         })
         self.assertIn("5 files checked, 4 exempt", self.lint(0))
 
