@@ -12,7 +12,7 @@ from pathlib import Path
 GO = Path("clients/go")
 PYTHON = Path("clients/python/src/raftogram")
 # Every file in these directories is generated.
-STUB_DIRECTORIES = [GO / "raftogramv1", GO / "phalanx", PYTHON / "v1", PYTHON / "phalanx"]
+STUB_DIRECTORIES = [GO / "pb", GO / "phalanx", PYTHON / "v1", PYTHON / "phalanx"]
 
 
 def run(*command: str | Path) -> str:

@@ -14,6 +14,7 @@ TEST_PACKAGES=(
     libjwt-dev # for the release 71b341c, which tests/compat builds
     clang lld libclang-rt-dev python3 python3-venv ca-certificates git chromium
     jq systemd util-linux mount groff-base zsh fish openssl argon2 iproute2 apprise protobuf-compiler-grpc
+    weechat-headless ii
 )
 # The foreign clients of README's examples, which Debian has not, or too old; see setup_tools.
 GO_VERSION=1.26.8

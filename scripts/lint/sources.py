@@ -17,7 +17,7 @@ SHEBANG_BYTES_MAX = 256
 # Directories without sources of ours: what .gitignore names, the inputs of the fuzzers, and vendored libraries.
 SKIPPED = re.compile(r"build[^/]*|data|\.git|tests/fuzz/corpus|web/vendor|(.*/)?(node_modules|\.cache)")
 # What ./do generate writes.
-GENERATED = re.compile(r"clients/(go/(raftogramv1|phalanx)|python/src/raftogram/(v1|phalanx))/.*")
+GENERATED = re.compile(r"clients/(go/(pb|phalanx)|python/src/raftogram/(v1|phalanx))/.*")
 # The drivers in tests/clients/ are typed, because they show that the libraries' types can be used.
 TESTS = re.compile(r"tests/(?!clients/drivers/).*|clients/[^/]+/tests?/.*")
 

@@ -261,8 +261,8 @@ const file_phalanx_kv_proto_rawDesc = "" +
 	"\x05error\x18\x04 \x01(\tR\x05error2|\n" +
 	"\x02KV\x12<\n" +
 	"\aPropose\x12\x17.phalanx.ProposeRequest\x1a\x18.phalanx.ProposeResponse\x128\n" +
-	"\x04Read\x12\x14.phalanx.ReadRequest\x1a\x15.phalanx.ReadResponse\"\x03\x90\x02\x01B5\n" +
-	"\aphalanxP\x01Z(example.com/raftogram/clients/go/phalanxb\x06proto3"
+	"\x04Read\x12\x14.phalanx.ReadRequest\x1a\x15.phalanx.ReadResponse\"\x03\x90\x02\x01B3\n" +
+	"\aphalanxZ(example.com/raftogram/clients/go/phalanxb\x06proto3"
 
 var (
 	file_phalanx_kv_proto_rawDescOnce sync.Once

@@ -13,14 +13,14 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x10phalanx/kv.proto\x12\x07phalanx\"\x1e\n\x0eProposeRequest\x12\x0c\n\x04\x64\x61ta\x18\x01 \x01(\x0c\"F\n\x0fProposeResponse\x12\x0f\n\x07success\x18\x01 \x01(\x08\x12\x13\n\x0bleader_addr\x18\x02 \x01(\t\x12\r\n\x05\x65rror\x18\x03 \x01(\t\"\x1a\n\x0bReadRequest\x12\x0b\n\x03key\x18\x01 \x01(\t\"P\n\x0cReadResponse\x12\r\n\x05value\x18\x01 \x01(\t\x12\r\n\x05\x66ound\x18\x02 \x01(\x08\x12\x13\n\x0bleader_addr\x18\x03 \x01(\t\x12\r\n\x05\x65rror\x18\x04 \x01(\t2|\n\x02KV\x12<\n\x07Propose\x12\x17.phalanx.ProposeRequest\x1a\x18.phalanx.ProposeResponse\x12\x38\n\x04Read\x12\x14.phalanx.ReadRequest\x1a\x15.phalanx.ReadResponse\"\x03\x90\x02\x01\x42\x35\n\x07phalanxP\x01Z(example.com/raftogram/clients/go/phalanxb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x10phalanx/kv.proto\x12\x07phalanx\"\x1e\n\x0eProposeRequest\x12\x0c\n\x04\x64\x61ta\x18\x01 \x01(\x0c\"F\n\x0fProposeResponse\x12\x0f\n\x07success\x18\x01 \x01(\x08\x12\x13\n\x0bleader_addr\x18\x02 \x01(\t\x12\r\n\x05\x65rror\x18\x03 \x01(\t\"\x1a\n\x0bReadRequest\x12\x0b\n\x03key\x18\x01 \x01(\t\"P\n\x0cReadResponse\x12\r\n\x05value\x18\x01 \x01(\t\x12\r\n\x05\x66ound\x18\x02 \x01(\x08\x12\x13\n\x0bleader_addr\x18\x03 \x01(\t\x12\r\n\x05\x65rror\x18\x04 \x01(\t2|\n\x02KV\x12<\n\x07Propose\x12\x17.phalanx.ProposeRequest\x1a\x18.phalanx.ProposeResponse\x12\x38\n\x04Read\x12\x14.phalanx.ReadRequest\x1a\x15.phalanx.ReadResponse\"\x03\x90\x02\x01\x42\x33\n\x07phalanxZ(example.com/raftogram/clients/go/phalanxb\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'raftogram.phalanx.kv_pb2', globals())
 if _descriptor._USE_C_DESCRIPTORS == False:
 
   DESCRIPTOR._options = None
-  DESCRIPTOR._serialized_options = b'\n\007phalanxP\001Z(example.com/raftogram/clients/go/phalanx'
+  DESCRIPTOR._serialized_options = b'\n\007phalanxZ(example.com/raftogram/clients/go/phalanx'
   _KV.methods_by_name['Read']._options = None
   _KV.methods_by_name['Read']._serialized_options = b'\220\002\001'
   _PROPOSEREQUEST._serialized_start=29

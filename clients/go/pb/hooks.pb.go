@@ -6,7 +6,7 @@
 // 	protoc        (unknown)
 // source: raftogram/v1/hooks.proto
 
-package raftogramv1
+package pb
 
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
@@ -787,8 +787,8 @@ const file_raftogram_v1_hooks_proto_rawDesc = "" +
 	"\n" +
 	"DeleteHook\x12\x1f.raftogram.v1.DeleteHookRequest\x1a .raftogram.v1.DeleteHookResponse\x12O\n" +
 	"\n" +
-	"PostToHook\x12\x1f.raftogram.v1.PostToHookRequest\x1a .raftogram.v1.PostToHookResponseB>\n" +
-	"\fraftogram.v1P\x01Z,example.com/raftogram/clients/go/raftogramv1b\x06proto3"
+	"PostToHook\x12\x1f.raftogram.v1.PostToHookRequest\x1a .raftogram.v1.PostToHookResponseB3\n" +
+	"\fraftogram.v1Z#example.com/raftogram/clients/go/pbb\x06proto3"
 
 var (
 	file_raftogram_v1_hooks_proto_rawDescOnce sync.Once

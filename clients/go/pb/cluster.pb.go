@@ -6,7 +6,7 @@
 // 	protoc        (unknown)
 // source: raftogram/v1/cluster.proto
 
-package raftogramv1
+package pb
 
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
@@ -1563,8 +1563,8 @@ const file_raftogram_v1_cluster_proto_rawDesc = "" +
 	"\fRemoveMember\x12!.raftogram.v1.RemoveMemberRequest\x1a\x1d.raftogram.v1.MembersResponse\x12R\n" +
 	"\rReplaceMember\x12\".raftogram.v1.ReplaceMemberRequest\x1a\x1d.raftogram.v1.MembersResponse\x12P\n" +
 	"\fUpdateMember\x12!.raftogram.v1.UpdateMemberRequest\x1a\x1d.raftogram.v1.MembersResponse\x12N\n" +
-	"\bDiscover\x12\x1d.raftogram.v1.DiscoverRequest\x1a\x1e.raftogram.v1.DiscoverResponse\"\x03\x90\x02\x01B>\n" +
-	"\fraftogram.v1P\x01Z,example.com/raftogram/clients/go/raftogramv1b\x06proto3"
+	"\bDiscover\x12\x1d.raftogram.v1.DiscoverRequest\x1a\x1e.raftogram.v1.DiscoverResponse\"\x03\x90\x02\x01B3\n" +
+	"\fraftogram.v1Z#example.com/raftogram/clients/go/pbb\x06proto3"
 
 var (
 	file_raftogram_v1_cluster_proto_rawDescOnce sync.Once

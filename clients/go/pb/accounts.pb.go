@@ -6,7 +6,7 @@
 // 	protoc        (unknown)
 // source: raftogram/v1/accounts.proto
 
-package raftogramv1
+package pb
 
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
@@ -1650,8 +1650,8 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\vCreateToken\x12 .raftogram.v1.CreateTokenRequest\x1a!.raftogram.v1.CreateTokenResponse\x12T\n" +
 	"\n" +
 	"ListTokens\x12\x1f.raftogram.v1.ListTokensRequest\x1a .raftogram.v1.ListTokensResponse\"\x03\x90\x02\x01\x12R\n" +
-	"\vRevokeToken\x12 .raftogram.v1.RevokeTokenRequest\x1a!.raftogram.v1.RevokeTokenResponseB>\n" +
-	"\fraftogram.v1P\x01Z,example.com/raftogram/clients/go/raftogramv1b\x06proto3"
+	"\vRevokeToken\x12 .raftogram.v1.RevokeTokenRequest\x1a!.raftogram.v1.RevokeTokenResponseB3\n" +
+	"\fraftogram.v1Z#example.com/raftogram/clients/go/pbb\x06proto3"
 
 var (
 	file_raftogram_v1_accounts_proto_rawDescOnce sync.Once

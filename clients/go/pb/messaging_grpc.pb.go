@@ -6,7 +6,7 @@
 // - protoc             (unknown)
 // source: raftogram/v1/messaging.proto
 
-package raftogramv1
+package pb
 
 import (
 	context "context"

@@ -6,7 +6,7 @@
 // 	protoc        (unknown)
 // source: raftogram/v1/messaging.proto
 
-package raftogramv1
+package pb
 
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
@@ -4063,8 +4063,8 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"UploadFile\x12\x1f.raftogram.v1.UploadFileRequest\x1a\x12.raftogram.v1.File(\x01\x12X\n" +
 	"\rDiscardUpload\x12\".raftogram.v1.DiscardUploadRequest\x1a#.raftogram.v1.DiscardUploadResponse\x12W\n" +
 	"\fDownloadFile\x12!.raftogram.v1.DownloadFileRequest\x1a\".raftogram.v1.DownloadFileResponse0\x01\x12`\n" +
-	"\x0eSearchMessages\x12#.raftogram.v1.SearchMessagesRequest\x1a$.raftogram.v1.SearchMessagesResponse\"\x03\x90\x02\x01B>\n" +
-	"\fraftogram.v1P\x01Z,example.com/raftogram/clients/go/raftogramv1b\x06proto3"
+	"\x0eSearchMessages\x12#.raftogram.v1.SearchMessagesRequest\x1a$.raftogram.v1.SearchMessagesResponse\"\x03\x90\x02\x01B3\n" +
+	"\fraftogram.v1Z#example.com/raftogram/clients/go/pbb\x06proto3"
 
 var (
 	file_raftogram_v1_messaging_proto_rawDescOnce sync.Once
