@@ -1,0 +1,72 @@
+package raftogram
+
+import (
+	"context"
+	"iter"
+
+	"example.com/raftogram/clients/go/pb"
+)
+
+// Channel describes a public, private or direct channel.
+type Channel = pb.Channel
+
+// Member is a member of a private or direct channel.
+type Member = pb.ChannelMember
+
+// CreateChannel creates a public channel, unless it exists. For a name or retention limits, use the generated stub.
+func (c *Client) CreateChannel(ctx context.Context, channel string) error {
+	if channel == "" {
+		return invalid("the channel's id is empty").because("INVALID_FIELD")
+	}
+	_, err := c.messenger.CreateChannel(ctx, &pb.CreateChannelRequest{ChannelId: channel, Name: channel})
+	return err
+}
+
+// CreatePrivateChannel creates a channel for the caller, who owns it, and these members. After [ErrOutcomeUnknown],
+// another call may create a second channel.
+func (c *Client) CreatePrivateChannel(ctx context.Context, name string, members ...string) (*Channel, error) {
+	response, err := c.messenger.CreatePrivateChannel(ctx, &pb.CreatePrivateChannelRequest{Name: name, MemberIds: members})
+	return response.GetChannel(), err
+}
+
+// OpenDirect finds or creates the channel for direct messages between the caller and these users.
+func (c *Client) OpenDirect(ctx context.Context, users ...string) (*Channel, error) {
+	response, err := c.messenger.OpenDirect(ctx, &pb.OpenDirectRequest{UserIds: users})
+	return response.GetChannel(), err
+}
+
+// DeleteChannel deletes a channel with its messages and files.
+func (c *Client) DeleteChannel(ctx context.Context, channel string) error {
+	_, err := c.messenger.DeleteChannel(ctx, &pb.DeleteChannelRequest{ChannelId: channel})
+	return err
+}
+
+// Channels yields the channels that the caller can see and whose ids have this prefix, ordered by id.
+func (c *Client) Channels(ctx context.Context, prefix string) iter.Seq2[*Channel, error] {
+	return pages(func(last *Channel) ([]*Channel, bool, error) {
+		page, err := c.messenger.ListChannels(ctx,
+			&pb.ListChannelsRequest{Prefix: prefix, AfterChannelId: last.GetChannelId(), Limit: listPageSize})
+		return page.GetChannels(), page.GetHasMore(), err
+	})
+}
+
+// AddMembers adds users to a private channel.
+func (c *Client) AddMembers(ctx context.Context, channel string, users ...string) error {
+	_, err := c.messenger.AddChannelMembers(ctx, &pb.AddChannelMembersRequest{ChannelId: channel, UserIds: users})
+	return err
+}
+
+// RemoveMember removes a user from a private channel. If user is empty, the caller leaves.
+func (c *Client) RemoveMember(ctx context.Context, channel, user string) error {
+	_, err := c.messenger.RemoveChannelMember(ctx, &pb.RemoveChannelMemberRequest{ChannelId: channel, UserId: user})
+	return err
+}
+
+// Members yields the members of a private or direct channel, ordered by id.
+func (c *Client) Members(ctx context.Context, channel string) iter.Seq2[*Member, error] {
+	return pages(func(last *Member) ([]*Member, bool, error) {
+		page, err := c.messenger.ListChannelMembers(ctx,
+			&pb.ListChannelMembersRequest{ChannelId: channel, AfterUserId: last.GetUserId(), Limit: listPageSize})
+		return page.GetMembers(), page.GetHasMore(), err
+	})
+}

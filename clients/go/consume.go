@@ -1,0 +1,173 @@
+package raftogram
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"sync/atomic"
+
+	"example.com/raftogram/clients/go/pb"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+)
+
+// Consumer says what [Client.Consume] reads. The zero value reads all channels under the caller's own name.
+type Consumer struct {
+	// Name is the reader whose marks are used, and the author of replies. The default is the caller's subject; any
+	// other name needs the permission send_as. Without authentication, it is required.
+	Name string
+
+	// Channel is the channel to read. If it is empty, all that the reader may read are read, including new ones.
+	Channel string
+
+	// OnGap is called, between two messages, with a *TrimmedError before the consumer continues at the oldest message
+	// that is left. Without it, that error ends the consumer. A consumer of all channels also passes it an
+	// *AccessLostError for each channel that it drops.
+	OnGap func(error)
+}
+
+// Delivery is a message that a consumer hands to its handler.
+type Delivery struct {
+	Message
+	consumer *consumer
+	replies  atomic.Uint64
+}
+
+// Mentions reports whether this is someone else's message of the kind [KindMessage] with "@" and the consumer's name in
+// it. "@here" and "@channel" do not count.
+func (d *Delivery) Mentions() bool {
+	name := d.consumer.Name
+	return d.Kind == KindMessage && !d.Deleted && d.Author != name && mentions(d.Payload, name)
+}
+
+// Reply sends a reply, and returns its sequence. Its ID depends only on the consumer's name, the message and the number
+// of replies to it so far. If the message is delivered again after a crash, its replies are therefore not stored twice.
+func (d *Delivery) Reply(ctx context.Context, payload []byte) (uint64, error) {
+	name := d.consumer.Name
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s\n%s\n%d\n%d", name, d.Channel, d.Sequence, d.replies.Add(1)))
+	reply := Outgoing{Channel: d.Channel, Author: name, Payload: payload, ID: fmt.Sprintf("re-%x", sum[:16])}
+	if d.Kind == KindMessage { // No other kind can be the target of a reply.
+		reply.Target = d.Sequence
+	}
+	return d.consumer.client.Send(ctx, reply)
+}
+
+type consumer struct {
+	Consumer
+	client    *Client
+	handler   func(context.Context, *Delivery) error
+	clusterID string
+	marks     *marks
+}
+
+// Consume calls handler for each message after the consumer's read mark on the server, one at a time and in each
+// channel's order. The mark advances past a message when handler returns nil. After a crash, the last few messages come
+// again; [Delivery.Reply] allows for that.
+//
+// Consume runs until the context ends, handler returns an error, or a subscription would fail. It then stores the marks,
+// for at most 10 seconds, and returns that error. Run one consumer of a name at a time.
+func (c *Client) Consume(ctx context.Context, settings Consumer, handler func(context.Context, *Delivery) error) error {
+	identity, err := pb.NewClusterClient(c).Discover(ctx, &pb.DiscoverRequest{})
+	if err != nil {
+		return err
+	}
+	if settings.Name == "" {
+		settings.Name = identity.Subject
+	}
+	if settings.Name == "" {
+		return invalid("a consumer needs a Name, because the cluster does not authenticate").because("INVALID_FIELD")
+	}
+	k := &consumer{Consumer: settings, client: c, handler: handler}
+	k.marks = newMarks(k)
+	ctx, release := c.bind(ctx)
+	defer release(nil)
+	stop := k.marks.start()
+	if k.Channel == "" {
+		err = k.readAll(ctx)
+	} else {
+		err = k.readOne(ctx)
+	}
+	if unsaved := stop(); unsaved != nil {
+		return errors.Join(err, unsaved)
+	}
+	return err
+}
+
+func (k *consumer) readOne(ctx context.Context) error {
+	mark, err := k.readMark(ctx, k.Channel)
+	if err != nil {
+		return err
+	}
+	cursor := Cursor{Sequence: mark}
+	for isResumed := false; ; isResumed = true {
+		err := k.follow(ctx, &cursor, isResumed)
+		gap, ok := err.(*TrimmedError)
+		if failure, isHandlers := err.(handlerError); isHandlers {
+			return failure.error
+		}
+		if !ok || k.OnGap == nil {
+			return err
+		}
+		k.OnGap(gap)
+		cursor.Sequence = gap.First - 1
+	}
+}
+
+// handlerError keeps a handler's error from being taken for one of the subscription.
+type handlerError struct{ error }
+
+func (k *consumer) follow(ctx context.Context, cursor *Cursor, isResumed bool) error {
+	subscription, err := k.client.subscribe(ctx, k.Channel, *cursor, false, isResumed)
+	if err != nil {
+		return err
+	}
+	defer subscription.Close()
+	if cursor.ClusterID == "" {
+		cursor.ClusterID = subscription.Cursor().ClusterID
+		k.clusterID = cursor.ClusterID
+	}
+	if isResumed {
+		k.marks.advance(k.Channel, cursor.Sequence) // A restart does not report the gap again.
+	}
+	for {
+		message, err := subscription.Next()
+		if err != nil {
+			return err
+		}
+		if err := k.deliver(ctx, message); err != nil {
+			return handlerError{err}
+		}
+	}
+}
+
+func (k *consumer) deliver(ctx context.Context, message Message) error {
+	if err := k.handler(ctx, &Delivery{Message: message, consumer: k}); err != nil {
+		return err
+	}
+	k.marks.advance(message.Channel, message.Sequence)
+	return nil
+}
+
+// readMark uses MarkRead, which never moves a mark back, because ListUnread would count the messages of other channels.
+func (k *consumer) readMark(ctx context.Context, channel string) (uint64, error) {
+	response, err := k.client.messenger.MarkRead(ctx, &pb.MarkReadRequest{ChannelId: channel, ReaderId: k.Name})
+	if err != nil {
+		return 0, asError(err).withOutcome(false)
+	}
+	return response.Sequence, nil
+}
+
+// checkCluster stands in for the cluster id that MarkRead and ReadHistory do not take.
+func (k *consumer) checkCluster(ctx context.Context, conn *grpc.ClientConn) error {
+	response, err := pb.NewClusterClient(conn).Discover(ctx, &pb.DiscoverRequest{})
+	switch {
+	case err != nil:
+		return err
+	case response.ClusterId == "":
+		return &Error{Code: codes.Unavailable, Reason: "NO_QUORUM", Message: "the node has not joined a cluster yet"}
+	case response.ClusterId != k.clusterID:
+		return clusterChanged(response.ClusterId)
+	}
+	return nil
+}

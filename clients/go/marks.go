@@ -1,0 +1,109 @@
+package raftogram
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"sync"
+	"time"
+
+	"example.com/raftogram/clients/go/pb"
+	"google.golang.org/grpc"
+)
+
+const (
+	markInterval     = 50 * time.Millisecond
+	markFlushTimeout = 10 * time.Second
+	marksInFlightMax = 16
+)
+
+// marks merges a consumer's read marks and writes them in the background.
+type marks struct {
+	consumer *consumer
+	changed  signal
+	mu       sync.Mutex
+	unsaved  map[string]uint64 // by channel
+}
+
+func newMarks(k *consumer) *marks {
+	return &marks{consumer: k, changed: newSignal(), unsaved: map[string]uint64{}}
+}
+
+func (m *marks) advance(channel string, sequence uint64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.unsaved[channel] = sequence
+	m.changed.notify()
+}
+
+// start returns the function that stops the writer and flushes the marks.
+func (m *marks) start() (stop func() error) {
+	client := m.consumer.client
+	ctx, cancel := context.WithCancel(client.ctx)
+	var writer sync.WaitGroup
+	writer.Go(func() {
+		for m.changed.wait(ctx) {
+			if m.flush(ctx) != nil {
+				m.changed.notify()
+				sleep(ctx, backoffMax)
+			}
+			sleep(ctx, markInterval)
+		}
+	})
+	return func() error {
+		cancel()
+		writer.Wait()
+		ctx, cancel := context.WithTimeout(client.ctx, markFlushTimeout)
+		defer cancel()
+		if err := m.flush(ctx); err != nil {
+			return fmt.Errorf("the read marks were not stored, so some messages will come again: %w", err)
+		}
+		return nil
+	}
+}
+
+// flush tries to write each mark, and returns one of the errors.
+func (m *marks) flush(ctx context.Context) (failure error) {
+	m.mu.Lock()
+	batch := maps.Clone(m.unsaved)
+	m.mu.Unlock()
+	var writes sync.WaitGroup
+	slots := make(chan struct{}, marksInFlightMax)
+	for channel, sequence := range batch {
+		slots <- struct{}{}
+		writes.Go(func() {
+			err := m.write(ctx, channel, sequence)
+			<-slots
+			m.mu.Lock()
+			defer m.mu.Unlock()
+			if err != nil {
+				failure = err
+			} else if m.unsaved[channel] == sequence {
+				delete(m.unsaved, channel)
+			}
+		})
+	}
+	writes.Wait()
+	return failure
+}
+
+// write also returns nil if the mark has lost its meaning.
+func (m *marks) write(ctx context.Context, channel string, sequence uint64) error {
+	k := m.consumer
+	err := k.client.call(ctx, policy{isIdempotent: true}, func(a *attempt, sent grpc.CallOption) error {
+		// In a restored cluster, the mark would skip messages that the consumer has never seen.
+		if err := k.checkCluster(a.ctx, a.link.conn); err != nil {
+			return err
+		}
+		request := &pb.MarkReadRequest{ChannelId: channel, ReaderId: k.Name, Sequence: sequence}
+		_, err := pb.NewMessengerClient(a.link.conn).MarkRead(a.ctx, request, sent)
+		return err
+	})
+	if err != nil {
+		switch asError(err).Reason {
+		case "CLUSTER_CHANGED", "CHANNEL_NOT_FOUND", "FORBIDDEN":
+			return nil
+		}
+	}
+	return err
+}

@@ -1,0 +1,57 @@
+package raftogram
+
+import (
+	"time"
+
+	"example.com/raftogram/clients/go/pb"
+)
+
+// Kind says what a message is.
+type Kind = pb.MessageKind
+
+// The kinds of messages. Each has a sequence of its own.
+const (
+	KindMessage  = pb.MessageKind_MESSAGE  // with a target: a reply
+	KindEdit     = pb.MessageKind_EDIT     // a new payload for the target
+	KindDelete   = pb.MessageKind_DELETE   // erases the target
+	KindReaction = pb.MessageKind_REACTION // a short text, such as an emoji
+	KindJoined   = pb.MessageKind_JOINED   // written by the server; the payload is the member's id
+	KindLeft     = pb.MessageKind_LEFT     // likewise
+)
+
+// Outgoing is a message to be sent. Only Channel is required.
+type Outgoing struct {
+	Channel string
+	Payload []byte
+	Author  string // the caller by default; anyone else needs the permission send_as
+	ID      string // a channel stores one message for each ID; random by default
+	Kind    Kind
+	Target  uint64   // the sequence of the message that this one is about
+	FileIDs []string // from Upload
+}
+
+// Message is a stored message.
+type Message struct {
+	Channel  string
+	Sequence uint64 // from 1 in each channel, without gaps
+	Author   string
+	Payload  []byte
+	ID       string // the sender's client message id
+	Time     time.Time
+	Kind     Kind
+	Target   uint64
+	Files    []*File
+	Deleted  bool // its payload and files were erased
+	FromHook bool // an incoming webhook has posted it
+}
+
+// Text returns the payload as a string.
+func (m Message) Text() string { return string(m.Payload) }
+
+func messageOf(channel string, m *pb.StoredMessage) Message {
+	return Message{
+		Channel: channel, Sequence: m.GetSequence(), Author: m.GetAuthorId(), Payload: m.GetPayload(),
+		ID: m.GetClientMessageId(), Time: time.UnixMilli(m.GetTimestampUnixMs()), Kind: m.GetKind(),
+		Target: m.GetTargetSequence(), Files: m.GetFiles(), Deleted: m.GetIsDeleted(), FromHook: m.GetIsFromHook(),
+	}
+}

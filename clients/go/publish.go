@@ -1,0 +1,225 @@
+package raftogram
+
+import (
+	"context"
+	"slices"
+
+	"example.com/raftogram/clients/go/pb"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/peer"
+)
+
+const (
+	// More frames in flight would only make them smaller, which costs the nodes more per message.
+	framesInFlightMax = 4
+	frameMessagesMax  = 1000
+	// A larger message goes alone, by SendMessage, which unlike a frame takes payloads over 1 MiB.
+	frameBytesMax = 256 << 10
+)
+
+type publishStream = grpc.BidiStreamingClient[pb.PublishRequest, pb.PublishResponse]
+
+// run sends the queue over one Publish stream after another, until the client is closed.
+func (s *sender) run() {
+	ctx := s.client.ctx
+	r := &retry{client: s.client}
+	for ctx.Err() == nil {
+		s.mu.Lock()
+		isIdle := !s.hasWaiting()
+		isLarge := !isIdle && s.waiting[0].size > frameBytesMax
+		if isIdle {
+			r.progressed()
+			s.last = nil
+		}
+		s.mu.Unlock()
+		if isIdle {
+			s.work.wait(ctx)
+			continue
+		}
+		a, e := r.begin(ctx)
+		if e != nil {
+			s.failAll(e)
+			continue
+		}
+		send := s.publish
+		if isLarge {
+			send = s.sendAlone
+		}
+		if err := send(a, r); err != nil {
+			s.recover(a, r, a.explain(err))
+		}
+		a.end()
+	}
+}
+
+// recover puts the frames of a failed attempt back into the queue, and returns when it is time for the next.
+func (s *sender) recover(a *attempt, r *retry, e *Error) {
+	s.mu.Lock()
+	var suspects []*Pending // A stream ends with the error of its first unacknowledged frame.
+	if len(s.frames) > 0 {
+		suspects = s.frames[0]
+	}
+	s.requeue(e.mayBeStored())
+	if e.isTransient() && a.ctx.Err() == nil || context.Cause(a.ctx) == errSilent {
+		s.last = e
+	}
+	s.mu.Unlock()
+
+	if e = r.failed(s.client.ctx, a, e); e == nil {
+		return
+	}
+	r.progressed()
+	if e.Code == codes.Unauthenticated || s.client.ctx.Err() != nil {
+		s.failAll(e)
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	// Smaller frames find the culprit if the error does not name it, and resend less if many messages are invalid.
+	s.frameLimit = max(len(suspects)/2, 1)
+	if item, ok := e.number("item"); ok && item < uint64(len(suspects)) {
+		suspects[item].fail(e)
+	} else if len(suspects) == 1 {
+		suspects[0].fail(e)
+	} else if len(suspects) == 0 && s.hasWaiting() {
+		s.waiting[0].fail(e) // The stream itself was rejected.
+	}
+}
+
+// requeue needs the lock.
+func (s *sender) requeue(mayBeStored bool) {
+	unacknowledged := slices.Concat(s.frames...)
+	for _, p := range unacknowledged {
+		p.isInFlight, p.isUnknown = false, p.isUnknown || mayBeStored
+	}
+	s.frames, s.waiting = nil, slices.Insert(s.waiting, 0, unacknowledged...)
+}
+
+// publish runs one stream until it fails or is released.
+func (s *sender) publish(a *attempt, r *retry) error {
+	stream, err := pb.NewMessengerClient(a.link.conn).Publish(a.ctx)
+	if err != nil {
+		return err
+	}
+	a.relax()
+	ctx, stop := context.WithCancel(a.ctx)
+	stopped := make(chan struct{})
+	go func() {
+		defer close(stopped)
+		s.write(ctx, a, stream)
+	}()
+	defer func() {
+		stop()
+		<-stopped
+	}()
+	for acked := uint64(0); ; {
+		response, err := stream.Recv()
+		if err != nil {
+			return err
+		}
+		if !s.acknowledge(a, response.AckedFrame-acked, response.Results) {
+			a.cancel(nil) // The writer may be waiting for flow control.
+			return &Error{Code: codes.Internal, Message: "the acknowledgement does not match the frames"}
+		}
+		acked = response.AckedFrame
+		r.progressed()
+	}
+}
+
+func (s *sender) write(ctx context.Context, a *attempt, stream publishStream) {
+	for number := uint64(1); ctx.Err() == nil; {
+		messages := s.nextFrame(a, number)
+		if messages == nil {
+			s.work.wait(ctx)
+			continue
+		}
+		if stream.Send(&pb.PublishRequest{Frame: number, Messages: messages}) != nil {
+			return // Recv gets the error.
+		}
+		number++
+	}
+}
+
+// nextFrame puts the waiting messages in flight, if it is time. It releases a stream that should be replaced.
+func (s *sender) nextFrame(a *attempt, number uint64) []*pb.SendMessageRequest {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	// The first frame goes alone, so that a rejection or a dead node involves few messages.
+	isOnTrial := number == 2 && len(s.frames) == 1
+	if isOnTrial || len(s.frames) >= framesInFlightMax || !s.hasWaiting() {
+		return nil
+	}
+	if s.waiting[0].size > frameBytesMax || number > 1 && s.client.nodes.hasBetter(a.node) {
+		if len(s.frames) == 0 {
+			a.cancel(errReleased)
+		}
+		return nil
+	}
+	if len(s.frames) == 0 {
+		a.expect()
+	}
+	return s.take()
+}
+
+// take moves at least one waiting message into a new frame. It needs the lock.
+func (s *sender) take() []*pb.SendMessageRequest {
+	limit := min(len(s.waiting), s.frameLimit)
+	frame, requests := make([]*Pending, 0, limit), make([]*pb.SendMessageRequest, 0, limit)
+	for bytes := 0; len(frame) == 0 || len(frame) < limit && s.hasWaiting() && bytes+s.waiting[0].size <= frameBytesMax; {
+		p := s.pop()
+		p.isInFlight = true
+		bytes += p.size
+		frame, requests = append(frame, p), append(requests, p.request)
+	}
+	s.frames = append(s.frames, frame)
+	return requests
+}
+
+// acknowledge finishes the oldest frames. It reports false if the results do not fit them.
+func (s *sender) acknowledge(a *attempt, frames uint64, results []*pb.SendMessageResponse) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if frames > uint64(len(s.frames)) {
+		return false
+	}
+	stored := slices.Concat(s.frames[:frames]...)
+	if len(stored) != len(results) {
+		return false
+	}
+	for i, p := range stored {
+		p.finish(results[i].GetSequence(), nil)
+		s.release(p)
+	}
+	s.frames = slices.Delete(s.frames, 0, int(frames))
+	s.frameLimit, s.last = min(2*s.frameLimit, frameMessagesMax), nil
+	if len(s.frames) > 0 {
+		a.expect()
+	} else {
+		a.relax()
+	}
+	s.work.notify()
+	return true
+}
+
+// sendAlone sends the large message at the front of the queue.
+func (s *sender) sendAlone(a *attempt, r *retry) error {
+	s.mu.Lock()
+	if !s.hasWaiting() || s.waiting[0].size <= frameBytesMax {
+		s.mu.Unlock()
+		return nil
+	}
+	request := s.take()[0]
+	s.mu.Unlock()
+	var remote peer.Peer
+	response, err := pb.NewMessengerClient(a.link.conn).SendMessage(a.ctx, request, grpc.Peer(&remote))
+	if err == nil {
+		s.acknowledge(a, 1, []*pb.SendMessageResponse{response})
+		r.progressed()
+	} else if remote.Addr == nil {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.requeue(false)
+	}
+	return err
+}

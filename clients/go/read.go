@@ -1,0 +1,124 @@
+package raftogram
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"math"
+	"slices"
+	"time"
+
+	"example.com/raftogram/clients/go/pb"
+	"google.golang.org/grpc/codes"
+)
+
+const (
+	listPageSize   = 1000
+	searchPageSize = 100
+)
+
+// pages yields the items of one page after another. fetch gets the last item so far, or the zero value. An error is the
+// last thing yielded.
+func pages[T any](fetch func(last T) (items []T, hasMore bool, err error)) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) {
+		var last, none T
+		for {
+			items, hasMore, err := fetch(last)
+			if err != nil {
+				yield(none, err)
+				return
+			}
+			for _, last = range items {
+				if !yield(last, nil) {
+					return
+				}
+			}
+			if !hasMore {
+				return
+			}
+		}
+	}
+}
+
+// History yields the messages after a sequence, oldest first, up to the end of the channel. 0 starts at the oldest
+// message that is left. If any other next message has been removed, the error is a [*TrimmedError].
+func (c *Client) History(ctx context.Context, channel string, after uint64) iter.Seq2[Message, error] {
+	return pages(func(last Message) ([]Message, bool, error) {
+		return c.readPage(ctx, &pb.ReadHistoryRequest{ChannelId: channel, AfterSequence: max(after, last.Sequence)})
+	})
+}
+
+// HistoryBefore yields the messages before a sequence, newest first. 0 starts at the newest message.
+func (c *Client) HistoryBefore(ctx context.Context, channel string, before uint64) iter.Seq2[Message, error] {
+	return pages(func(last Message) ([]Message, bool, error) {
+		request := &pb.ReadHistoryRequest{ChannelId: channel, BeforeSequence: cmp.Or(last.Sequence, before, math.MaxInt64)}
+		messages, hasMore, err := c.readPage(ctx, request)
+		slices.Reverse(messages)
+		return messages, hasMore, err
+	})
+}
+
+func (c *Client) readPage(ctx context.Context, request *pb.ReadHistoryRequest) ([]Message, bool, error) {
+	request.Limit = listPageSize
+	page, err := c.messenger.ReadHistory(ctx, request)
+	if err != nil {
+		return nil, false, readError(asError(err), request.ChannelId, false)
+	}
+	messages := make([]Message, len(page.Messages))
+	for i, stored := range page.Messages {
+		messages[i] = messageOf(request.ChannelId, stored)
+	}
+	return messages, page.HasMore, nil
+}
+
+// Query describes a search. Only Text is required.
+type Query struct {
+	Text          string // whole words, "a phrase" and prefix*, all of which must occur
+	Channel       string
+	Author        string
+	After, Before time.Time // both are exclusive
+}
+
+// Hit is a message that a search has found.
+type Hit struct {
+	Message Message // the original, without its payload if it has been edited
+	Text    string  // the current text
+}
+
+// Search yields the matching messages that the caller may read, newest first. If the node says that hits may be
+// missing, for example because its index is behind, an error that matches [ErrPartialSearch] follows the last hit.
+func (c *Client) Search(ctx context.Context, query Query) iter.Seq2[Hit, error] {
+	return func(yield func(Hit, error) bool) {
+		request := &pb.SearchMessagesRequest{
+			Query: query.Text, ChannelId: query.Channel, AuthorId: query.Author, Limit: searchPageSize,
+			AfterUnixMs: unixMilli(query.After), BeforeUnixMs: unixMilli(query.Before),
+		}
+		for isPartial := false; ; {
+			page, err := c.messenger.SearchMessages(ctx, request)
+			if err != nil {
+				yield(Hit{}, err)
+				return
+			}
+			for _, hit := range page.Hits {
+				if !yield(Hit{messageOf(hit.ChannelId, hit.Message), hit.Text}, nil) {
+					return
+				}
+			}
+			isPartial = isPartial || page.IsPartial
+			if request.PageToken = page.NextPageToken; request.PageToken != "" {
+				continue
+			}
+			if isPartial {
+				yield(Hit{}, &Error{Code: codes.Unavailable, Message: ErrPartialSearch.Error(), cause: ErrPartialSearch})
+			}
+			return
+		}
+	}
+}
+
+func unixMilli(t time.Time) int64 {
+	if t.IsZero() {
+		return 0
+	}
+	return t.UnixMilli()
+}
