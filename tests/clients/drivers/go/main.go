@@ -1,0 +1,123 @@
+// This program exposes the Go library to the scenarios. tests/clients/README.md defines its protocol.
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"log"
+	"os"
+	"sync"
+	"time"
+
+	raftogram "example.com/raftogram/clients/go"
+	"google.golang.org/genproto/googleapis/rpc/code"
+)
+
+type object = map[string]any
+
+// request has the fields of all operations.
+type request struct {
+	ID, Target, TimeoutMs                                    int
+	Op, Client, CaFile, Token, TokenFile, Channel, ClusterID string
+	Name, Prefix, User, ContentType, Path, File, Query       string
+	Key, Value, Topic                                        string
+	Addresses, Replies, Members, Users                       []string
+	Discovery                                                *bool
+	After                                                    *uint64
+	Step, OnGap                                              bool
+	Messages                                                 []outgoing
+
+	cancel       context.CancelFunc
+	steps        chan struct{}
+	subscription *raftogram.Subscription // guarded by mu
+}
+
+type outgoing struct {
+	Channel, Text, ID, Author, Kind string
+	Target                          uint64
+	Files                           []string
+}
+
+const stepsAheadMax = 1 << 16
+
+var (
+	mu       sync.Mutex // guards the next three
+	output   = json.NewEncoder(os.Stdout)
+	clients  = map[string]*raftogram.Client{}
+	requests = map[int]*request{}
+)
+
+func main() {
+	for input := json.NewDecoder(os.Stdin); ; {
+		r := &request{steps: make(chan struct{}, stepsAheadMax)}
+		if err := input.Decode(r); err == io.EOF {
+			return
+		} else if err != nil {
+			log.Fatal(err)
+		}
+		ctx, cancel := r.context()
+		r.cancel = cancel
+		mu.Lock()
+		requests[r.ID] = r
+		client := clients[r.Client]
+		mu.Unlock()
+		go func() {
+			defer cancel()
+			if result, err := r.run(ctx, client); err != nil {
+				r.emit("error", describeError(err))
+			} else if result != nil {
+				r.emit("result", result)
+			} else {
+				r.emit("result", object{})
+			}
+		}()
+	}
+}
+
+func (r *request) context() (context.Context, context.CancelFunc) {
+	if r.TimeoutMs > 0 {
+		return context.WithTimeout(context.Background(), time.Duration(r.TimeoutMs)*time.Millisecond)
+	}
+	return context.WithCancel(context.Background())
+}
+
+func (r *request) emit(key string, value any) {
+	mu.Lock()
+	defer mu.Unlock()
+	if err := output.Encode(object{"id": r.ID, key: value}); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func describeMessage(m raftogram.Message) object {
+	files := []string{}
+	for _, file := range m.Files {
+		files = append(files, file.FileId)
+	}
+	return object{
+		"channel": m.Channel, "sequence": m.Sequence, "author": m.Author, "text": m.Text(), "id": m.ID,
+		"kind": m.Kind.String(), "target": m.Target, "isDeleted": m.Deleted, "files": files,
+	}
+}
+
+func describeError(err error) object {
+	e, ok := errors.AsType[*raftogram.Error](err)
+	if !ok {
+		return object{"type": "foreign", "message": err.Error()}
+	}
+	out := object{
+		"type": "error", "code": code.Code(e.Code).String(), "reason": e.Reason,
+		"unknown": errors.Is(err, raftogram.ErrOutcomeUnknown), "message": err.Error(),
+	}
+	switch e := err.(type) {
+	case *raftogram.TrimmedError:
+		out["type"], out["channel"], out["first"], out["last"] = "trimmed", e.Channel, e.First, e.Last
+	case *raftogram.AccessLostError:
+		out["type"], out["channel"] = "accessLost", e.Channel
+	case *raftogram.ClusterChangedError:
+		out["type"] = "clusterChanged"
+	}
+	return out
+}

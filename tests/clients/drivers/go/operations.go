@@ -1,0 +1,234 @@
+package main
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"iter"
+	"os"
+	"strings"
+
+	raftogram "example.com/raftogram/clients/go"
+	"example.com/raftogram/clients/go/pb"
+)
+
+func (r *request) run(ctx context.Context, c *raftogram.Client) (any, error) {
+	switch r.Op {
+	case "connect":
+		return nil, r.connect()
+	case "close":
+		return nil, c.Close()
+	case "send":
+		return r.send(ctx, c), nil
+	case "subscribe":
+		return nil, unlessCancelled(r.subscribe(ctx, c))
+	case "consume":
+		return nil, unlessCancelled(r.consume(ctx, c))
+	case "position", "continue", "cancel":
+		return r.control(), nil
+	case "history":
+		after := uint64(0)
+		if r.After != nil {
+			after = *r.After
+		}
+		return collect(c.History(ctx, r.Channel, after), describeMessage)
+	case "createChannel":
+		return nil, c.CreateChannel(ctx, r.Channel)
+	case "channels":
+		return collect(c.Channels(ctx, r.Prefix), (*raftogram.Channel).GetChannelId)
+	case "createPrivate":
+		channel, err := c.CreatePrivateChannel(ctx, r.Name, r.Members...)
+		return object{"channel": channel.GetChannelId()}, err
+	case "openDirect":
+		channel, err := c.OpenDirect(ctx, r.Users...)
+		return object{"channel": channel.GetChannelId()}, err
+	case "addMembers":
+		return nil, c.AddMembers(ctx, r.Channel, r.Users...)
+	case "removeMember":
+		return nil, c.RemoveMember(ctx, r.Channel, r.User)
+	case "members":
+		return collect(c.Members(ctx, r.Channel), (*raftogram.Member).GetUserId)
+	case "upload":
+		content, err := os.Open(r.Path)
+		if err != nil {
+			return nil, err
+		}
+		defer content.Close()
+		file, err := c.Upload(ctx, r.Channel, r.Name, r.ContentType, content)
+		return object{"id": file.GetFileId(), "size": file.GetSize(), "sha256": file.GetSha256()}, err
+	case "download":
+		content, err := os.Create(r.Path)
+		if err != nil {
+			return nil, err
+		}
+		defer content.Close()
+		_, err = c.Download(ctx, r.File, content)
+		return nil, err
+	case "search":
+		hits, err := collect(c.Search(ctx, raftogram.Query{Text: r.Query, Channel: r.Channel}), func(hit raftogram.Hit) object {
+			return object{"channel": hit.Message.Channel, "sequence": hit.Message.Sequence, "text": hit.Text}
+		})
+		if errors.Is(err, raftogram.ErrPartialSearch) {
+			return hits, nil
+		}
+		return hits, err
+	case "kvSet":
+		return nil, c.KV().Set(ctx, r.Key, r.Value)
+	case "kvDelete":
+		return nil, c.KV().Delete(ctx, r.Key)
+	case "kvGet":
+		value, found, err := c.KV().Get(ctx, r.Key)
+		return object{"found": found, "value": value}, err
+	case "rawSetTopic":
+		response, err := pb.NewMessengerClient(c).SetTopic(ctx, &pb.SetTopicRequest{ChannelId: r.Channel, Topic: r.Topic})
+		return object{"topic": response.GetChannel().GetTopic()}, err
+	}
+	return nil, fmt.Errorf("unknown op %q", r.Op)
+}
+
+func (r *request) connect() error {
+	options := []raftogram.Option{raftogram.WithToken(r.Token)}
+	if r.CaFile != "" {
+		pem, err := os.ReadFile(r.CaFile)
+		if err != nil {
+			return err
+		}
+		roots := x509.NewCertPool()
+		roots.AppendCertsFromPEM(pem)
+		options = append(options, raftogram.WithTLS(&tls.Config{RootCAs: roots}))
+	}
+	if r.TokenFile != "" {
+		options = append(options, raftogram.WithTokenFunc(r.readToken))
+	}
+	if r.Discovery != nil {
+		options = append(options, raftogram.WithDiscovery(*r.Discovery))
+	}
+	client, err := raftogram.New(strings.Join(r.Addresses, ","), options...)
+	mu.Lock()
+	defer mu.Unlock()
+	clients[r.Client] = client
+	return err
+}
+
+func (r *request) readToken(context.Context) (string, error) {
+	calls, err := os.OpenFile(r.TokenFile+".calls", os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	if err != nil {
+		return "", err
+	}
+	defer calls.Close()
+	if _, err := calls.WriteString("."); err != nil {
+		return "", err
+	}
+	token, err := os.ReadFile(r.TokenFile)
+	return string(token), err
+}
+
+func (r *request) send(ctx context.Context, c *raftogram.Client) []object {
+	var sends []*raftogram.Pending
+	for _, m := range r.Messages {
+		sends = append(sends, c.SendAsync(ctx, raftogram.Outgoing{
+			Channel: m.Channel, Payload: []byte(m.Text), ID: m.ID, Author: m.Author,
+			Kind: raftogram.Kind(pb.MessageKind_value[m.Kind]), Target: m.Target, FileIDs: m.Files,
+		}))
+	}
+	results := []object{}
+	for _, pending := range sends {
+		if sequence, err := pending.Wait(); err != nil {
+			results = append(results, object{"error": describeError(err)})
+		} else {
+			results = append(results, object{"sequence": sequence})
+		}
+	}
+	return results
+}
+
+func (r *request) subscribe(ctx context.Context, c *raftogram.Client) (err error) {
+	var subscription *raftogram.Subscription
+	if r.After == nil {
+		subscription, err = c.SubscribeNew(ctx, r.Channel)
+	} else {
+		subscription, err = c.Subscribe(ctx, r.Channel, raftogram.Cursor{Sequence: *r.After, ClusterID: r.ClusterID})
+	}
+	if err != nil {
+		return err
+	}
+	mu.Lock()
+	r.subscription = subscription
+	mu.Unlock()
+	for message, err := range subscription.Messages() {
+		if err == nil {
+			err = r.report(ctx, object{"message": describeMessage(message)})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *request) consume(ctx context.Context, c *raftogram.Client) error {
+	consumer := raftogram.Consumer{Name: r.Name, Channel: r.Channel}
+	if r.OnGap {
+		consumer.OnGap = func(gap error) { r.emit("event", object{"gap": describeError(gap)}) }
+	}
+	return c.Consume(ctx, consumer, func(ctx context.Context, d *raftogram.Delivery) error {
+		replies := []uint64{}
+		for i := 0; i < len(r.Replies) && d.Mentions(); i++ {
+			sequence, err := d.Reply(ctx, []byte(r.Replies[i]))
+			if err != nil {
+				return err
+			}
+			replies = append(replies, sequence)
+		}
+		return r.report(ctx, object{"message": describeMessage(d.Message), "mentions": d.Mentions(), "replies": replies})
+	})
+}
+
+// report emits the event of a message, and waits for "continue" if the request has asked for that.
+func (r *request) report(ctx context.Context, event object) error {
+	r.emit("event", event)
+	if !r.Step {
+		return nil
+	}
+	select {
+	case <-r.steps:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (r *request) control() any {
+	mu.Lock()
+	defer mu.Unlock()
+	switch target := requests[r.Target]; {
+	case r.Op == "continue":
+		target.steps <- struct{}{}
+	case r.Op == "cancel":
+		target.cancel()
+	case target.subscription != nil:
+		cursor := target.subscription.Cursor()
+		return object{"cursor": cursor.Sequence, "clusterId": cursor.ClusterID}
+	}
+	return nil
+}
+
+func unlessCancelled(err error) error {
+	if errors.Is(err, context.Canceled) {
+		return nil
+	}
+	return err
+}
+
+func collect[T, U any](items iter.Seq2[T, error], describe func(T) U) ([]U, error) {
+	list := []U{}
+	for item, err := range items {
+		if err != nil {
+			return list, err
+		}
+		list = append(list, describe(item))
+	}
+	return list, nil
+}
