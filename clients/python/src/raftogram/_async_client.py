@@ -1,0 +1,398 @@
+"""The client for asyncio. The blocking client runs one of these in a background thread."""
+
+import asyncio
+import contextlib
+import datetime
+import io
+import json
+import mimetypes
+import os
+import pathlib
+from collections.abc import AsyncGenerator, Callable, Iterable
+from typing import IO, Self, cast
+
+import grpc
+from google.protobuf.message import Message as Proto
+
+from raftogram import _files
+from raftogram._calls import MESSENGER, call
+from raftogram._cluster import Cluster, P
+from raftogram._consumer import AsyncConsumer, Inbox, close_timeout
+from raftogram._consumer_sources import Gap
+from raftogram._errors import Error, of_reader
+from raftogram._feed import AsyncFeed
+from raftogram._messages import Kind, Message, SearchHit, SearchPage, to_message
+from raftogram._retry import log
+from raftogram._sender import Sender
+from raftogram._stubs import StubChannel
+from raftogram._subscription import AsyncSubscription, ChannelStream
+from raftogram._tls import TLS, load_credentials
+from raftogram._token import TokenFunction
+from raftogram.phalanx import kv_pb2
+from raftogram.v1 import cluster_pb2
+from raftogram.v1 import messaging_pb2 as pb
+
+_PAGE_ITEMS = 1000
+_SEQUENCE_MAX = 2**63 - 1
+
+
+def _unix_ms(time: datetime.datetime | None) -> int:
+    return 0 if time is None else round(time.timestamp() * 1000)
+
+
+def _ids(ids: str | Iterable[str]) -> Iterable[str]:
+    """A str is one id, although it is iterable."""
+    return [ids] if isinstance(ids, str) else ids
+
+
+class AsyncClient:
+    """A client of one cluster, for one event loop. It connects when it is first used.
+
+    `addresses` are gRPC ports as `host:port`, in a list or separated by commas. `token` is a token, or a function or
+    coroutine function that returns one and is called again when it is rejected. `discovery` forces the use of the
+    members' own addresses on or off. `timeout` is the default for all calls, in seconds, including their retries.
+    """
+
+    def __init__(
+        self,
+        addresses: str | Iterable[str],
+        *,
+        tls: TLS | bool = False,
+        token: str | TokenFunction | None = None,
+        discovery: bool | None = None,
+        timeout: float = 30.0,
+    ) -> None:
+        credentials = load_credentials(TLS() if tls is True else tls) if tls else None
+        self._cluster = Cluster(addresses, credentials, token, discovery)
+        self._timeout = timeout
+        self._sender = Sender(self._cluster, timeout)
+        self._consumers: set[Inbox] = set()
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
+        await self.close(close_timeout(raised))
+
+    async def close(self, timeout: float | None = None) -> None:
+        """Waits up to `timeout` for queued messages and read marks, then ends all other calls with ClosedError."""
+        timeout = self._timeout_or_default(timeout)
+
+        async def close_consumer(inbox: Inbox) -> None:
+            try:
+                await inbox.close(timeout)
+            except Error as error:
+                log.warning("read marks were not written, so some messages will be delivered again: %s", error)
+
+        try:
+            await asyncio.gather(self._flush_within(timeout), *map(close_consumer, self._consumers))
+        finally:
+            self._sender.close()
+            await self._cluster.close()
+
+    @property
+    def grpc_channel(self) -> "grpc.aio.Channel":
+        """A channel for the generated stubs, with this client's failover, token and exceptions."""
+        return cast("grpc.aio.Channel", StubChannel(self._cluster, self._timeout))
+
+    # Messages
+
+    async def send(
+        self,
+        channel_id: str,
+        payload: str | bytes = b"",
+        *,
+        author_id: str = "",
+        client_message_id: str = "",
+        kind: Kind = Kind.MESSAGE,
+        target_sequence: int = 0,
+        files: Iterable[pb.File | str] = (),
+        timeout: float | None = None,
+    ) -> int:
+        """Stores a message once, and returns its sequence. Concurrent sends are batched, and keep their order."""
+        self._cluster.check_usable()
+        loop = asyncio.get_running_loop()
+        future: asyncio.Future[int] = loop.create_future()
+        self._sender.add(
+            loop, future, channel_id, payload, author_id, client_message_id, kind, target_sequence, files, timeout
+        )
+        return await future
+
+    async def submit(
+        self,
+        channel_id: str,
+        payload: str | bytes = b"",
+        *,
+        author_id: str = "",
+        client_message_id: str = "",
+        kind: Kind = Kind.MESSAGE,
+        target_sequence: int = 0,
+        files: Iterable[pb.File | str] = (),
+        timeout: float | None = None,
+    ) -> asyncio.Future[int]:
+        """Queues a message, and returns a future of its sequence. It waits only if the queue is full."""
+        self._cluster.check_usable()
+        loop = asyncio.get_running_loop()
+        future: asyncio.Future[int] = loop.create_future()
+        if not self._sender.add(
+            loop, future, channel_id, payload, author_id, client_message_id, kind, target_sequence, files, timeout
+        ):
+            try:
+                await asyncio.wait([future])
+            finally:
+                future.cancel()
+        return future
+
+    async def flush(self) -> None:
+        """Waits until every message that is queued now has been stored or has failed. Their futures say which."""
+        await self._sender.flush()
+
+    def subscribe(
+        self, channel_id: str, *, after: int | None = None, cluster_id: str | None = None, timeout: float | None = None
+    ) -> AsyncSubscription:
+        """Yields new messages, or all after the sequence `after`. `timeout` applies only to opening."""
+        stream = ChannelStream(self._cluster, channel_id, after, cluster_id, self._timeout_or_default(timeout))
+        return AsyncSubscription(self._cluster, stream)
+
+    def consume(
+        self,
+        channel_id: str | None = None,
+        *,
+        name: str = "",
+        on_gap: Callable[[Gap], object] | None = None,
+        timeout: float | None = None,
+    ) -> AsyncConsumer:
+        """Yields the messages that `name` has not finished with, from one channel or from all that it may read.
+
+        `name` is the caller's subject by default. With `on_gap`, the consumer reports trimmed messages and lost
+        channels to that function, and continues. `timeout` applies only to opening and closing.
+        """
+        return AsyncConsumer(self, self._inbox(channel_id, name, timeout), on_gap)
+
+    def history(
+        self,
+        channel_id: str,
+        *,
+        after: int = 0,
+        since: datetime.datetime | None = None,
+        timeout: float | None = None,
+    ) -> AsyncFeed[Message]:
+        """Yields the stored messages after a sequence or from a time on, oldest first."""
+        request = pb.ReadHistoryRequest(channel_id=channel_id, after_sequence=after, from_time_unix_ms=_unix_ms(since))
+        return AsyncFeed(self._cluster, self._history(request, timeout))
+
+    def history_before(
+        self, channel_id: str, before: int | None = None, *, timeout: float | None = None
+    ) -> AsyncFeed[Message]:
+        """Yields the stored messages before a sequence, or all, newest first."""
+        before = _SEQUENCE_MAX if before is None else max(before, 1)
+        request = pb.ReadHistoryRequest(channel_id=channel_id, before_sequence=before)
+        return AsyncFeed(self._cluster, self._history(request, timeout))
+
+    def search(
+        self,
+        query: str,
+        *,
+        channel_id: str = "",
+        author_id: str = "",
+        after: datetime.datetime | None = None,
+        before: datetime.datetime | None = None,
+        page_size: int = 100,
+        timeout: float | None = None,
+    ) -> AsyncFeed[SearchPage]:
+        """Yields pages of hits, newest first."""
+        request = pb.SearchMessagesRequest(query=query, channel_id=channel_id, author_id=author_id, limit=page_size)
+        request.after_unix_ms, request.before_unix_ms = _unix_ms(after), _unix_ms(before)
+
+        async def pages() -> AsyncGenerator[list[SearchPage], None]:
+            while True:
+                page = await self._call("SearchMessages", request, pb.SearchMessagesResponse, timeout)
+                hits = [SearchHit(to_message(hit.channel_id, hit.message), hit.text) for hit in page.hits]
+                yield [SearchPage(hits, page.is_partial)]
+                if not page.next_page_token:
+                    return
+                request.page_token = page.next_page_token
+
+        return AsyncFeed(self._cluster, pages())
+
+    # Channels
+
+    async def create_channel(
+        self, channel_id: str, *, name: str = "", retention: pb.Retention | None = None, timeout: float | None = None
+    ) -> str:
+        """Creates a public channel unless it exists, and returns its id. The server assigns one if it is empty."""
+        request = pb.CreateChannelRequest(channel_id=channel_id, name=name or channel_id, retention=retention)
+        return (await self._call("CreateChannel", request, pb.CreateChannelResponse, timeout)).channel_id
+
+    async def create_private_channel(
+        self,
+        name: str,
+        member_ids: str | Iterable[str] = (),
+        *,
+        topic: str = "",
+        share_history: bool = True,
+        retention: pb.Retention | None = None,
+        timeout: float | None = None,
+    ) -> pb.Channel:
+        """Creates a channel of the caller and these people. With `share_history`, later members see all messages."""
+        request = pb.CreatePrivateChannelRequest(
+            name=name,
+            topic=topic,
+            member_ids=_ids(member_ids),
+            history=pb.ALL if share_history else pb.SINCE_JOIN,
+            retention=retention,
+        )
+        return (await self._call("CreatePrivateChannel", request, pb.ChannelResponse, timeout)).channel
+
+    async def open_direct(self, user_ids: str | Iterable[str], *, timeout: float | None = None) -> pb.Channel:
+        """Finds or creates the direct channel of the caller and these people."""
+        request = pb.OpenDirectRequest(user_ids=_ids(user_ids))
+        return (await self._call("OpenDirect", request, pb.OpenDirectResponse, timeout)).channel
+
+    async def delete_channel(self, channel_id: str, *, timeout: float | None = None) -> None:
+        """Deletes a channel with its messages."""
+        request = pb.DeleteChannelRequest(channel_id=channel_id)
+        await self._call("DeleteChannel", request, pb.DeleteChannelResponse, timeout)
+
+    def channels(self, prefix: str = "", *, timeout: float | None = None) -> AsyncFeed[pb.Channel]:
+        """Yields the channels that the caller may see, by id."""
+        request = pb.ListChannelsRequest(prefix=prefix, limit=_PAGE_ITEMS)
+
+        async def pages() -> AsyncGenerator[Iterable[pb.Channel], None]:
+            while True:
+                page = await self._call("ListChannels", request, pb.ListChannelsResponse, timeout)
+                yield page.channels
+                if not page.has_more:
+                    return
+                request.after_channel_id = page.channels[-1].channel_id
+
+        return AsyncFeed(self._cluster, pages())
+
+    async def add_members(
+        self, channel_id: str, user_ids: str | Iterable[str], *, timeout: float | None = None
+    ) -> pb.Channel:
+        """Adds people to a private channel."""
+        request = pb.AddChannelMembersRequest(channel_id=channel_id, user_ids=_ids(user_ids))
+        return (await self._call("AddChannelMembers", request, pb.ChannelResponse, timeout)).channel
+
+    async def remove_member(self, channel_id: str, user_id: str = "", *, timeout: float | None = None) -> None:
+        """Removes a member from a private channel, by default the caller."""
+        request = pb.RemoveChannelMemberRequest(channel_id=channel_id, user_id=user_id)
+        await self._call("RemoveChannelMember", request, pb.RemoveChannelMemberResponse, timeout)
+
+    def members(self, channel_id: str, *, timeout: float | None = None) -> AsyncFeed[pb.ChannelMember]:
+        """Yields the members of a private channel, by id."""
+        request = pb.ListChannelMembersRequest(channel_id=channel_id, limit=_PAGE_ITEMS)
+
+        async def pages() -> AsyncGenerator[Iterable[pb.ChannelMember], None]:
+            while True:
+                page = await self._call("ListChannelMembers", request, pb.ListChannelMembersResponse, timeout)
+                yield page.members
+                if not page.has_more:
+                    return
+                request.after_user_id = page.members[-1].user_id
+
+        return AsyncFeed(self._cluster, pages())
+
+    # Files
+
+    async def upload(
+        self,
+        channel_id: str,
+        source: bytes | str | os.PathLike[str] | IO[bytes],
+        *,
+        name: str = "",
+        content_type: str = "",
+        timeout: float | None = None,
+    ) -> pb.File:
+        """Stores bytes, the file at a path or a seekable file, for `send(files=...)` to attach.
+
+        `name` defaults to that of the path, and `content_type` to a guess from the name. `timeout` limits the time
+        without progress.
+        """
+        with contextlib.ExitStack() as stack:
+            if isinstance(source, str | os.PathLike):
+                name = name or pathlib.Path(source).name
+                source = stack.enter_context(open(source, "rb"))
+            elif isinstance(source, bytes | bytearray | memoryview):
+                source = io.BytesIO(source)
+            content_type = content_type or mimetypes.guess_type(name)[0] or ""
+            header = pb.UploadFileRequest(channel_id=channel_id, name=name, content_type=content_type)
+            return await _files.upload(self._cluster, header, source, self._timeout_or_default(timeout))
+
+    async def download(self, file_id: str, *, timeout: float | None = None) -> bytes:
+        """Returns the content of a file, checked against its SHA-256."""
+        content = io.BytesIO()
+        await self.download_into(file_id, content, timeout=timeout)
+        return content.getvalue()
+
+    async def download_into(self, file_id: str, target: IO[bytes], *, timeout: float | None = None) -> pb.File:
+        """Writes a file to `target`, and resumes after failures. `timeout` limits the time without progress."""
+        return await _files.download(self._cluster, file_id, target, self._timeout_or_default(timeout))
+
+    # The key-value service
+
+    async def kv_get(self, key: str, *, timeout: float | None = None) -> str | None:
+        """Returns the value of a key, or None if it has none."""
+        response = await self._call("/phalanx.KV/Read", kv_pb2.ReadRequest(key=key), kv_pb2.ReadResponse, timeout)
+        return response.value if response.found else None
+
+    async def kv_set(self, key: str, value: str, *, timeout: float | None = None) -> None:
+        """Sets a key. It is not repeated if its outcome is unknown, since that could undo someone else's write."""
+        await self._propose({"op": "SET", "key": key, "value": value}, timeout)
+
+    async def kv_delete(self, key: str, *, timeout: float | None = None) -> None:
+        """Deletes a key. Like `kv_set`, it is not repeated if its outcome is unknown."""
+        await self._propose({"op": "DELETE", "key": key}, timeout)
+
+    def kv_keys(self, prefix: str = "", *, timeout: float | None = None) -> AsyncFeed[str]:
+        """Yields the keys in order."""
+        path = "/raftogram.v1.Cluster/ListKeys"
+        request = cluster_pb2.ListKeysRequest(prefix=prefix, limit=_PAGE_ITEMS)
+
+        async def pages() -> AsyncGenerator[Iterable[str], None]:
+            while True:
+                page = await self._call(path, request, cluster_pb2.ListKeysResponse, timeout)
+                yield page.keys
+                if not page.has_more:
+                    return
+                request.after_key = page.keys[-1]
+
+        return AsyncFeed(self._cluster, pages())
+
+    def _timeout_or_default(self, timeout: float | None) -> float:
+        return self._timeout if timeout is None else timeout
+
+    def _inbox(self, channel_id: str | None, name: str, timeout: float | None) -> Inbox:
+        return Inbox(self._cluster, self._consumers, channel_id, name, self._timeout_or_default(timeout))
+
+    async def _call(self, method: str, request: Proto, response: type[P], timeout: float | None) -> P:
+        """`method` is a path, or the name of a method of Messenger."""
+        path = method if method.startswith("/") else MESSENGER + method
+        return await call(self._cluster, path, request, response, self._timeout_or_default(timeout))
+
+    async def _flush_within(self, timeout: float) -> None:
+        with contextlib.suppress(TimeoutError):
+            await asyncio.wait_for(self._sender.flush(), timeout)
+
+    async def _propose(self, command: dict[str, str], timeout: float | None) -> None:
+        request = kv_pb2.ProposeRequest(data=json.dumps(command, ensure_ascii=False).encode())
+        await self._call("/phalanx.KV/Propose", request, kv_pb2.ProposeResponse, timeout)
+
+    async def _history(
+        self, request: pb.ReadHistoryRequest, timeout: float | None
+    ) -> AsyncGenerator[list[Message], None]:
+        while True:
+            try:
+                page = await self._call("ReadHistory", request, pb.ReadHistoryResponse, timeout)
+            except Error as error:
+                raise of_reader(error, request.channel_id, was_open=False) from error.__cause__
+            messages = [to_message(request.channel_id, stored) for stored in page.messages]
+            yield messages[::-1] if request.before_sequence else messages
+            if not page.has_more:
+                return
+            request.limit = _PAGE_ITEMS  # The first page is small, for callers that want only a few messages.
+            if request.before_sequence:
+                request.before_sequence = messages[0].sequence
+            else:
+                request.after_sequence, request.from_time_unix_ms = messages[-1].sequence, 0

@@ -1,0 +1,76 @@
+"""Unary calls with failover: which methods may be repeated, and which may take long."""
+
+import functools
+
+from google.protobuf import descriptor_pb2, descriptor_pool
+from google.protobuf.message import Message as Proto
+from grpc import StatusCode
+
+from raftogram._cluster import Cluster, Link, P
+from raftogram._errors import ClusterChangedError, Error, InvalidArgumentError
+from raftogram._retry import Retry
+from raftogram.phalanx import kv_pb2
+from raftogram.v1 import messaging_pb2 as pb
+
+MESSENGER = "/raftogram.v1.Messenger/"
+
+_IDEMPOTENT_WRITES = {MESSENGER + name for name in ("AddChannelMembers", "MarkRead", "OpenDirect", "SetTopic")}
+# These respond within milliseconds on a healthy node. Any other method may take longer than SILENCE_S.
+_QUICK = {
+    *_IDEMPOTENT_WRITES,
+    *(MESSENGER + name for name in ("CreateChannel", "ListChannelMembers", "ListChannels", "ReadHistory")),
+    *(MESSENGER + name for name in ("CreatePrivateChannel", "RemoveChannelMember", "SendMessage", "SendMessages")),
+    "/phalanx.KV/Propose",
+    "/phalanx.KV/Read",
+    "/raftogram.v1.Cluster/Discover",
+    "/raftogram.v1.Cluster/ListKeys",
+}
+
+
+@functools.cache
+def _is_write(path: str) -> bool:
+    method = descriptor_pool.Default().FindMethodByName(path[1:].replace("/", "."))
+    return bool(method.GetOptions().idempotency_level != descriptor_pb2.MethodOptions.NO_SIDE_EFFECTS)
+
+
+def _is_idempotent(path: str, request: Proto) -> bool:
+    if isinstance(request, pb.CreateChannelRequest):
+        return bool(request.channel_id)
+    if isinstance(request, pb.SendMessageRequest):
+        return bool(request.client_message_id)
+    if isinstance(request, pb.SendMessagesRequest):
+        return all(message.client_message_id for message in request.messages)
+    return path in _IDEMPOTENT_WRITES
+
+
+def _kv_error(text: str) -> Error:
+    """The key-value service reports failures in its response, with the status OK."""
+    if text.startswith("outcome unknown"):
+        return Error(text, StatusCode.ABORTED, "COMMIT_UNKNOWN")
+    if text == "not leader":
+        return Error(text, StatusCode.FAILED_PRECONDITION, "NOT_LEADER")
+    if text.startswith("leader lost quorum"):
+        return Error(text, StatusCode.UNAVAILABLE, "NO_QUORUM")
+    if text.startswith(("bad command", "key must")):
+        return InvalidArgumentError(text, StatusCode.INVALID_ARGUMENT, "INVALID_FIELD")
+    return Error(text, StatusCode.UNKNOWN)
+
+
+async def call(
+    cluster: Cluster, path: str, request: Proto, response: type[P], timeout: float | None, cluster_id: str | None = None
+) -> P:
+    """Without `timeout`, it keeps trying. With `cluster_id`, it fails instead of calling a node of another cluster."""
+
+    async def attempt(link: Link) -> P:
+        if cluster_id and link.node.view.cluster_id not in ("", cluster_id):
+            raise ClusterChangedError()
+        if path in _QUICK:
+            result = await link.unary(path, request, response)
+        else:
+            result = await link.while_alive(link.start("unary_unary", path, response, request))
+        if isinstance(result, kv_pb2.ProposeResponse | kv_pb2.ReadResponse) and result.error:
+            raise _kv_error(result.error)
+        return result
+
+    retry = Retry(cluster, is_endless=timeout is None)
+    return await retry.run(attempt, timeout, is_write=_is_write(path), is_idempotent=_is_idempotent(path, request))

@@ -1,0 +1,302 @@
+"""The blocking client: a thin layer over AsyncClient, which runs in a background thread."""
+
+import atexit
+import concurrent.futures
+import functools
+import time
+from collections.abc import Callable, Coroutine, Iterable, Iterator
+from typing import Any, Concatenate, Generic, ParamSpec, Self, TypeVar, cast
+
+import grpc
+
+from raftogram._async_client import AsyncClient
+from raftogram._background import Background, in_thread, shared
+from raftogram._consumer import INTERRUPTED_CLOSE_S, BaseDelivery, Inbox, close_timeout
+from raftogram._consumer_sources import Gap
+from raftogram._errors import CursorTrimmedError
+from raftogram._feed import AsyncFeed
+from raftogram._marks import Marks
+from raftogram._messages import Kind, Message
+from raftogram._stubs import StubChannel
+from raftogram._subscription import AsyncSubscription
+from raftogram._tls import TLS
+from raftogram.v1.messaging_pb2 import File
+
+T = TypeVar("T")
+A = ParamSpec("A")
+
+
+class _Feed(Generic[T]):
+    """Takes items in the caller's thread, so that an interrupted wait loses none, and a batch costs one handover."""
+
+    def __init__(self, background: Background, feed: AsyncFeed[T]) -> None:
+        self._background = background
+        self._feed = feed
+
+    def __iter__(self) -> Self:
+        return self
+
+    def __next__(self) -> T:
+        return self._next(None)
+
+    def close(self) -> None:
+        """Ends the iteration, also for a thread that is waiting for an item."""
+        self._background.run(self._feed.close())
+
+    def _next(self, timeout: float | None) -> T:
+        deadline = None if timeout is None else time.monotonic() + timeout
+        while True:
+            try:
+                return self._feed._take()
+            except IndexError:
+                pass
+            # Only taking the batch is skipped by a timeout or Ctrl-C. The fetch continues, for the next wait.
+            self._background.run(self._feed._wait(), None if deadline is None else deadline - time.monotonic())
+            if not self._feed._collect():
+                raise StopIteration
+
+
+class Subscription(_Feed[Message]):
+    """An iterator over a channel's messages. One thread at a time may iterate, and any may close it."""
+
+    _feed: AsyncSubscription
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+    def get(self, timeout: float | None = None) -> Message | None:
+        """Returns the next message, or None once it is closed. Raises TimeoutError if none arrives in time."""
+        try:
+            return self._next(timeout)
+        except StopIteration:
+            return None
+
+    @property
+    def cursor(self) -> int:
+        """The last sequence that was handed out, to pass as `after` later."""
+        return self._feed.cursor or 0
+
+    @property
+    def cluster_id(self) -> str:
+        """The cluster that the cursor belongs to."""
+        return self._feed.cluster_id or ""
+
+
+class Delivery(BaseDelivery):
+    """A message from a `Consumer`."""
+
+    def __init__(self, message: Message, marks: Marks, client: "Client") -> None:
+        super().__init__(message, marks)
+        self._client = client
+
+    def reply(self, payload: str | bytes, *, files: Iterable[File | str] = (), timeout: float | None = None) -> int:
+        """Sends a reply. If this message is delivered again, its nth reply is still stored only once."""
+        return self._client.send(self.channel_id, payload, files=files, timeout=timeout, **self._next_reply())
+
+
+class Consumer:
+    """An iterator over unfinished messages. One thread at a time may iterate, and any may close it."""
+
+    def __init__(self, client: "Client", inbox: Inbox, on_gap: Callable[[Gap], object] | None) -> None:
+        self._client = client
+        self._inbox = inbox
+        self._items = _Feed(client._background, inbox)
+        self._on_gap = on_gap
+
+    def __iter__(self) -> Self:
+        return self
+
+    def __next__(self) -> Delivery:
+        while True:
+            self._inbox.finish()
+            item = next(self._items)
+            if isinstance(item, Message):
+                delivery = Delivery(item, self._inbox.marks, self._client)
+                self._inbox.hold(item)
+                return delivery
+            try:
+                if self._on_gap is not None:
+                    self._on_gap(item)
+                elif isinstance(item, CursorTrimmedError):
+                    raise item
+            except BaseException as raised:
+                self._client._background.run(self._inbox.close_after(raised))
+                raise
+            self._inbox.hold(item)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
+        self._client._background.run(self._inbox.close_after(raised))
+
+    def close(self, timeout: float | None = None) -> None:
+        """Ends the iteration and writes the read marks. The current message stays unfinished."""
+        self._client._background.run(self._inbox.close(timeout))
+
+
+class _SendFuture(concurrent.futures.Future[int]):
+    def cancel(self) -> bool:
+        """Also wakes `concurrent.futures.wait`, which otherwise is an executor's job."""
+        with self._condition:
+            if not self.cancelled() and super().cancel():
+                self.set_running_or_notify_cancel()
+            return self.cancelled()
+
+
+def _blocking(
+    method: Callable[Concatenate[AsyncClient, A], Coroutine[Any, Any, T]],
+) -> Callable[Concatenate["Client", A], T]:
+    @functools.wraps(method)
+    def wrapper(self: "Client", /, *args: A.args, **kwargs: A.kwargs) -> T:
+        return self._background.run(method(self._core, *args, **kwargs))
+
+    return wrapper
+
+
+def _iterating(
+    method: Callable[Concatenate[AsyncClient, A], AsyncFeed[T]],
+) -> Callable[Concatenate["Client", A], Iterator[T]]:
+    @functools.wraps(method)
+    def wrapper(self: "Client", /, *args: A.args, **kwargs: A.kwargs) -> Iterator[T]:
+        return _Feed(self._background, method(self._core, *args, **kwargs))
+
+    return wrapper
+
+
+class Client:
+    """A client of one cluster, for any number of threads. It connects when it is first used.
+
+    `addresses` are gRPC ports as `host:port`, in a list or separated by commas. `token` is a token, or a function that
+    returns one and is called again when it is rejected. `discovery` forces the use of the members' own addresses on or
+    off. `timeout` is the default for all calls, in seconds, including their retries.
+    """
+
+    def __init__(
+        self,
+        addresses: str | Iterable[str],
+        *,
+        tls: TLS | bool = False,
+        token: str | Callable[[], str] | None = None,
+        discovery: bool | None = None,
+        timeout: float = 30.0,
+    ) -> None:
+        source = functools.partial(in_thread, token) if callable(token) else token
+        self._core = AsyncClient(addresses, tls=tls, token=source, discovery=discovery, timeout=timeout)
+        self._background = shared()
+        atexit.register(self._close_at_exit)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
+        self.close(close_timeout(raised))
+
+    def close(self, timeout: float | None = None) -> None:
+        """Waits up to `timeout` for queued messages and read marks, then ends all other calls with ClosedError."""
+        self._background.run(self._core.close(timeout))
+        atexit.unregister(self._close_at_exit)
+
+    @property
+    def grpc_channel(self) -> grpc.Channel:
+        """A channel for the generated stubs, with this client's failover, token and exceptions."""
+        iterate = functools.partial(_Feed, self._background)
+        return cast(grpc.Channel, StubChannel(self._core._cluster, self._core._timeout, self._background.run, iterate))
+
+    def send(
+        self,
+        channel_id: str,
+        payload: str | bytes = b"",
+        *,
+        author_id: str = "",
+        client_message_id: str = "",
+        kind: Kind = Kind.MESSAGE,
+        target_sequence: int = 0,
+        files: Iterable[File | str] = (),
+        timeout: float | None = None,
+    ) -> int:
+        """Stores a message once, and returns its sequence. Concurrent sends are batched, and keep their order."""
+        self._background.check_may_block()
+        loop, future = self._background.loop, _SendFuture()
+        try:
+            self._core._sender.add(
+                loop, future, channel_id, payload, author_id, client_message_id, kind, target_sequence, files, timeout
+            )
+            return future.result()
+        except BaseException:
+            future.cancel()
+            raise
+
+    def submit(
+        self,
+        channel_id: str,
+        payload: str | bytes = b"",
+        *,
+        author_id: str = "",
+        client_message_id: str = "",
+        kind: Kind = Kind.MESSAGE,
+        target_sequence: int = 0,
+        files: Iterable[File | str] = (),
+        timeout: float | None = None,
+    ) -> concurrent.futures.Future[int]:
+        """Queues a message, and returns a future of its sequence. It waits only if the queue is full."""
+        loop, future = self._background.loop, _SendFuture()
+        try:
+            if not self._core._sender.add(
+                loop, future, channel_id, payload, author_id, client_message_id, kind, target_sequence, files, timeout
+            ):
+                self._background.check_may_block()
+                future.exception()
+        except BaseException:
+            future.cancel()
+            raise
+        return future
+
+    def subscribe(
+        self, channel_id: str, *, after: int | None = None, cluster_id: str | None = None, timeout: float | None = None
+    ) -> Subscription:
+        """Opens a subscription to new messages, or to all after the sequence `after`."""
+        subscription = self._core.subscribe(channel_id, after=after, cluster_id=cluster_id, timeout=timeout)
+        return Subscription(self._background, self._background.run(subscription.__aenter__()))
+
+    def consume(
+        self,
+        channel_id: str | None = None,
+        *,
+        name: str = "",
+        on_gap: Callable[[Gap], object] | None = None,
+        timeout: float | None = None,
+    ) -> Consumer:
+        """Opens a consumer of the messages that `name` has not finished with, in one channel or all that it may read.
+
+        `name` is the caller's subject by default. With `on_gap`, the consumer reports trimmed messages and lost
+        channels to that function, and continues. `timeout` applies only to opening and closing.
+        """
+        return Consumer(self, self._background.run(self._core._inbox(channel_id, name, timeout).__aenter__()), on_gap)
+
+    flush = _blocking(AsyncClient.flush)
+    history = _iterating(AsyncClient.history)
+    history_before = _iterating(AsyncClient.history_before)
+    search = _iterating(AsyncClient.search)
+    create_channel = _blocking(AsyncClient.create_channel)
+    create_private_channel = _blocking(AsyncClient.create_private_channel)
+    open_direct = _blocking(AsyncClient.open_direct)
+    delete_channel = _blocking(AsyncClient.delete_channel)
+    channels = _iterating(AsyncClient.channels)
+    add_members = _blocking(AsyncClient.add_members)
+    remove_member = _blocking(AsyncClient.remove_member)
+    members = _iterating(AsyncClient.members)
+    upload = _blocking(AsyncClient.upload)
+    download = _blocking(AsyncClient.download)
+    download_into = _blocking(AsyncClient.download_into)
+    kv_get = _blocking(AsyncClient.kv_get)
+    kv_set = _blocking(AsyncClient.kv_set)
+    kv_delete = _blocking(AsyncClient.kv_delete)
+    kv_keys = _iterating(AsyncClient.kv_keys)
+
+    def _close_at_exit(self) -> None:
+        if not self._background.is_inherited:
+            self._background.run(self._core.close(INTERRUPTED_CLOSE_S))

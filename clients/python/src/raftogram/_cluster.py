@@ -1,0 +1,344 @@
+"""The nodes of a cluster: connections, discovery, and the choice of a node for an attempt."""
+
+import asyncio
+import contextlib
+import ipaddress
+import random
+import re
+import time
+from collections.abc import Awaitable, Coroutine, Iterable, Mapping
+from types import TracebackType
+from typing import Any, Self, TypeVar
+
+import grpc
+from google.protobuf.message import Message as Proto
+from grpc import StatusCode
+
+from raftogram._errors import ClosedError, Error, from_status, is_transport_failure
+from raftogram._token import Token, TokenFunction, Tokens
+from raftogram.v1.cluster_pb2 import DiscoverRequest, DiscoverResponse
+
+T = TypeVar("T")
+P = TypeVar("P", bound=Proto)
+
+SILENCE_S = 3.0
+DISCOVER = "/raftogram.v1.Cluster/Discover"
+_DISCOVER_INTERVAL_S = 10.0
+_LEADERLESS_INTERVAL_S = 0.5
+_LIVENESS_INTERVAL_S = 1.0
+_RESPONSE_BYTES_MAX = 32 << 20
+
+
+def _is_loopback(address: str) -> bool:
+    host = address.rpartition(":")[0].strip("[]")
+    try:
+        return ipaddress.ip_address(host).is_loopback
+    except ValueError:
+        return host.lower() == "localhost"
+
+
+def _parse_addresses(addresses: str | Iterable[str]) -> list[str]:
+    parsed = [address.strip() for address in (addresses.split(",") if isinstance(addresses, str) else addresses)]
+    if not parsed:
+        raise ValueError("at least one address is required")
+    for address in parsed:
+        match = re.fullmatch(r"(?:[\w.-]+|\[[\w:.%]+\]):([0-9]{1,5})", address)
+        if not match or not 0 < int(match[1]) < 65536:
+            raise ValueError(f"{address!r} is not the host:port of a gRPC port, such as '127.0.0.1:9000'")
+    return parsed
+
+
+class Node:
+    """One connection. It is replaced after a failure, because a reused gRPC channel keeps its reconnect backoff."""
+
+    def __init__(self, address: str, credentials: grpc.ChannelCredentials | None) -> None:
+        options = [
+            # In the global pool, a new channel would share the failed connection of another.
+            ("grpc.use_local_subchannel_pool", 1),
+            ("grpc.enable_retries", 0),
+            ("grpc.enable_http_proxy", int(not _is_loopback(address))),
+            ("grpc.max_receive_message_length", _RESPONSE_BYTES_MAX),
+        ]
+        target = f"dns:///{address}"  # Without the scheme, a host named "unix" would be taken for one.
+        if credentials is None:
+            self.channel = grpc.aio.insecure_channel(target, options)
+        else:
+            self.channel = grpc.aio.secure_channel(target, credentials, options)
+        self.address = address
+        self.is_up = False
+        self.is_retired = False
+        self.view = DiscoverResponse()
+        self.probe: asyncio.Task[None] | None = None
+        self.links: set[Link] = set()
+        self.rank = random.random()
+
+    @property
+    def is_leader(self) -> bool:
+        return self.view.has_quorum and self.view.node_id == self.view.leader_id
+
+
+class Link:
+    """One gRPC call on one node. As a context manager, it ends the call and turns gRPC's errors into ours."""
+
+    def __init__(self, cluster: "Cluster", node: Node, token: Token) -> None:
+        self.node = node
+        self.token = token
+        self.call: Any = None
+        self._cluster = cluster
+        node.links.add(self)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, kind: object, raised: BaseException | None, traceback: TracebackType | None) -> None:
+        self.cancel()
+        self.node.links.discard(self)
+        try:
+            self._cluster.raise_if_closed_under(raised)
+            if isinstance(raised, grpc.aio.AioRpcError):
+                error = from_status(raised)
+                if is_transport_failure(error):
+                    error.message = f"{self.node.address}: {error.message}"
+                    self._cluster.retire(self.node)
+                raise error from None
+        finally:
+            self._cluster.release(self.node)
+
+    def cancel(self) -> None:
+        if self.call is not None:
+            self.call.cancel()
+
+    def start(
+        self, kind: str, path: str, response: type[Proto], *request: Proto, timeout: float | None = None, **headers: str
+    ) -> Any:
+        """Starts the call. `kind` is a method of a gRPC channel, such as "unary_stream"."""
+        method = getattr(self.node.channel, kind)(path, _serialize, response.FromString)
+        self.call = method(*request, timeout=timeout, metadata=(*self.token.metadata, *headers.items()))
+        return self.call
+
+    async def unary(self, path: str, request: Proto, response: type[P]) -> P:
+        result: P = await self.start("unary_unary", path, response, request, timeout=SILENCE_S)
+        return result
+
+    async def unless_silent(self, step: Awaitable[T]) -> T:
+        try:
+            async with asyncio.timeout(SILENCE_S):
+                return await step
+        except TimeoutError:
+            raise self._give_up() from None
+
+    async def while_alive(self, step: Awaitable[T]) -> T:
+        """Waits for something that may take long, as long as the node responds to Discover."""
+        watchdog = self._cluster.spawn(self._watch())
+        try:
+            return await step
+        except asyncio.CancelledError:
+            if watchdog.done() and not watchdog.cancelled() and not _is_cancelling():
+                raise self._give_up() from None
+            raise
+        finally:
+            watchdog.cancel()
+
+    async def _watch(self) -> None:
+        while True:
+            await asyncio.sleep(_LIVENESS_INTERVAL_S)
+            try:
+                with Link(self._cluster, self.node, self.token) as link:
+                    await link.unary(DISCOVER, DiscoverRequest(), DiscoverResponse)
+            except Error as error:
+                if is_transport_failure(error):
+                    self.cancel()
+                    return
+
+    def _give_up(self) -> Error:
+        self._cluster.retire(self.node)
+        return Error(f"{self.node.address}: no response for {SILENCE_S:g} s", StatusCode.UNAVAILABLE)
+
+
+def _serialize(request: Proto) -> bytes:
+    return request.SerializeToString()
+
+
+def _is_cancelling() -> bool:
+    task = asyncio.current_task()
+    return task is not None and task.cancelling() > 0
+
+
+class Cluster:
+    """Attempts go only to nodes that have responded to Discover on their present connection.
+
+    So a node that is down costs an attempt no time, and does not make the outcome of a write unknown.
+    """
+
+    def __init__(
+        self,
+        addresses: str | Iterable[str],
+        credentials: grpc.ChannelCredentials | None,
+        token: str | TokenFunction | None,
+        discovery: bool | None,
+    ) -> None:
+        self._given = _parse_addresses(addresses)
+        self._credentials = credentials
+        self._is_loopback_only = token is not None and credentials is None
+        for address in self._given:
+            if self._is_loopback_only and not _is_loopback(address):
+                raise ValueError(f"a token is sent to {address} only over TLS: pass tls=True or tls=TLS(ca_file)")
+        self.tokens = Tokens(token)
+        self.is_closed = False
+        self.last_failure: Error | None = None
+        self._discovery = discovery
+        self._is_behind_proxy = False
+        self._members: list[str] = []
+        self._nodes: dict[str, Node] = {}
+        self._retired: set[Node] = set()
+        self._refreshed_at = 0.0
+        self._loop: asyncio.AbstractEventLoop | None = None
+        self._tasks: set[asyncio.Task[Any]] = set()
+        self._closings: set[asyncio.Task[None]] = set()
+
+    def check_usable(self) -> None:
+        if self.is_closed:
+            raise ClosedError()
+        loop = asyncio.get_running_loop()
+        if self._loop is None:
+            self._loop = loop
+            self.spawn(self._refresh_periodically())
+        elif self._loop is not loop:
+            raise RuntimeError("an AsyncClient works only in the event loop that used it first")
+
+    def spawn(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
+        """Starts a task that ends with the client."""
+        task = asyncio.create_task(work)
+        self._tasks.add(task)
+        task.add_done_callback(self._tasks.discard)
+        return task
+
+    def raise_if_closed_under(self, raised: BaseException | None) -> None:
+        """Keeps what close() has cancelled from looking like a cancellation of the caller's task."""
+        if isinstance(raised, asyncio.CancelledError) and self.is_closed and not _is_cancelling():
+            raise ClosedError() from None
+
+    async def connect(self, failures: Mapping[str, int], *, prefers_leader: bool) -> Link:
+        """Picks a node. `failures` counts the caller's failed attempts by address."""
+        self.check_usable()
+        try:
+            token = await self.tokens.get()
+        except asyncio.CancelledError as raised:
+            self.raise_if_closed_under(raised)
+            raise
+        while not (nodes := self._nodes_up()):
+            self.refresh()
+            probes = [node.probe for node in self._nodes.values() if node.probe]
+            await asyncio.wait(probes, return_when=asyncio.FIRST_COMPLETED)
+            self.check_usable()
+            if not self._nodes_up():
+                raise Error(
+                    self.last_failure.message if self.last_failure else "no node can be reached", StatusCode.UNAVAILABLE
+                )
+
+        def cost(node: Node) -> tuple[int, bool, bool, float]:
+            is_detour = prefers_leader and not node.is_leader
+            return failures.get(node.address, 0), not node.view.has_quorum, is_detour, node.rank
+
+        node = min(nodes, key=cost)
+        if prefers_leader and not node.is_leader and not self._is_behind_proxy:
+            if time.monotonic() - self._refreshed_at > _LEADERLESS_INTERVAL_S:
+                self.refresh()
+        return Link(self, node, token)
+
+    def refresh(self) -> None:
+        """Calls Discover on every address, in the background."""
+        self._refreshed_at = time.monotonic()
+        for address in (*self._given, *self._members):
+            self._start_probe(address)
+
+    def retire(self, node: Node) -> None:
+        """Takes a connection out of use. Calls that are under way on it continue."""
+        if not node.is_retired:
+            node.is_retired = True
+            del self._nodes[node.address]
+            self._retired.add(node)
+            self.release(node)
+
+    def release(self, node: Node) -> None:
+        if node in self._retired and not node.links:
+            self._retired.remove(node)
+            self._close_channel(node)
+
+    async def close(self) -> None:
+        self.is_closed = True
+        self.tokens.close()
+        for task in self._tasks:
+            task.cancel()
+        for node in (*self._nodes.values(), *self._retired):
+            node.is_retired = True
+            for link in node.links:
+                link.cancel()
+            self._close_channel(node)
+        self._nodes.clear()
+        self._retired.clear()
+        if pending := self._tasks | self._closings:
+            await asyncio.wait(pending)
+
+    def _close_channel(self, node: Node) -> None:
+        closing = asyncio.create_task(node.channel.close(None))
+        self._closings.add(closing)
+        closing.add_done_callback(self._closings.discard)
+
+    def _nodes_up(self) -> list[Node]:
+        for node in list(self._nodes.values()):
+            if node.is_up and node.channel.get_state() is not grpc.ChannelConnectivity.READY:
+                self.retire(node)
+        return [node for node in self._nodes.values() if node.is_up]
+
+    async def _refresh_periodically(self) -> None:
+        while True:
+            await asyncio.sleep(_DISCOVER_INTERVAL_S)
+            self.refresh()
+
+    def _start_probe(self, address: str) -> None:
+        if self.is_closed:
+            return
+        if address not in self._nodes:
+            self._nodes[address] = Node(address, self._credentials)
+        node = self._nodes[address]
+        if node.probe is None:
+            node.probe = self.spawn(self._probe(node))
+
+    async def _probe(self, node: Node) -> None:
+        token = Token(None)
+        try:
+            with contextlib.suppress(Error):  # Without a token, the response still shows that the node is alive.
+                token = await self.tokens.get()
+            if node.is_retired:
+                return
+            with Link(self, node, token) as link:
+                node.view = await link.unary(DISCOVER, DiscoverRequest(), DiscoverResponse)
+            node.is_up = token.was_accepted = True
+            self.last_failure = None
+            self._learn(node.view)
+        except Error as error:
+            node.is_up = not is_transport_failure(error)
+            if not node.is_up:
+                self.last_failure = error
+            # Other calls decide about a token that was never accepted.
+            if error.code is StatusCode.UNAUTHENTICATED and token.was_accepted:
+                self.tokens.discard(token)
+        finally:
+            node.probe = None
+
+    def _learn(self, view: DiscoverResponse) -> None:
+        # A node without a quorum may have been removed, or may not have joined yet.
+        if self._discovery is False or (self._members and not view.has_quorum):
+            return
+        members = [node.grpc_addr for node in view.nodes if node.grpc_addr]
+        self._is_behind_proxy = not (self._discovery or self._members or set(members) & set(self._given))
+        if self._is_behind_proxy:
+            return
+        known = {*self._given, *self._members}
+        self._members = [address for address in members if not self._is_loopback_only or _is_loopback(address)]
+        for node in list(self._nodes.values()):
+            if node.address not in self._members and node.address not in self._given:
+                self.retire(node)
+        for address in set(self._members) - known:
+            self._start_probe(address)

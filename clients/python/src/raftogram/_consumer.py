@@ -1,0 +1,167 @@
+"""A named reader that resumes from its read marks on the server."""
+
+import contextlib
+import hashlib
+import inspect
+import itertools
+from collections.abc import Callable, Iterable
+from typing import TYPE_CHECKING, Any, Self
+
+from raftogram._calls import call
+from raftogram._cluster import DISCOVER, Cluster
+from raftogram._consumer_sources import AllChannels, Batches, Gap, one_channel
+from raftogram._errors import CursorTrimmedError, Error
+from raftogram._feed import AsyncFeed
+from raftogram._marks import Marks
+from raftogram._messages import Kind, Message, fields_of, mentions
+from raftogram._retry import log
+from raftogram.v1.cluster_pb2 import DiscoverRequest, DiscoverResponse
+from raftogram.v1.messaging_pb2 import File
+
+if TYPE_CHECKING:
+    from raftogram._async_client import AsyncClient
+
+# How long closing waits for the cluster if the program is being interrupted.
+INTERRUPTED_CLOSE_S = 2.0
+
+
+def close_timeout(raised: BaseException | None) -> float | None:
+    return None if raised is None or isinstance(raised, Exception) else INTERRUPTED_CLOSE_S
+
+
+class BaseDelivery(Message):
+    def __init__(self, message: Message, marks: Marks) -> None:
+        super().__init__(*fields_of(message))
+        self._marks = marks
+        self._reply_numbers = itertools.count(1)
+
+    @property
+    def mentions(self) -> bool:
+        """Whether this is someone else's message with `@` and the consumer's name."""
+        return mentions(self, self._marks.reader_id)
+
+    def ack(self) -> None:
+        """Finishes with this message. Asking for the next one does so too, so it is needed only before `break`."""
+        self._marks.advance(self.channel_id, self.sequence)
+
+    def _next_reply(self) -> dict[str, Any]:
+        name = self._marks.reader_id
+        key = f"{name}\n{self.channel_id}\n{self.sequence}\n{next(self._reply_numbers)}"
+        return {
+            "author_id": name,
+            "client_message_id": "re-" + hashlib.sha256(key.encode()).hexdigest()[:32],
+            "target_sequence": self.sequence if self.kind is Kind.MESSAGE else 0,
+        }
+
+
+class AsyncDelivery(BaseDelivery):
+    """A message from an `AsyncConsumer`."""
+
+    def __init__(self, message: Message, marks: Marks, client: "AsyncClient") -> None:
+        super().__init__(message, marks)
+        self._client = client
+
+    async def reply(
+        self, payload: str | bytes, *, files: Iterable[File | str] = (), timeout: float | None = None
+    ) -> int:
+        """Sends a reply. If this message is delivered again, its nth reply is still stored only once."""
+        return await self._client.send(self.channel_id, payload, files=files, timeout=timeout, **self._next_reply())
+
+
+class Inbox(AsyncFeed[Message | Gap]):
+    """What both kinds of consumer share. `hold` and `finish` may be called from any thread."""
+
+    marks: Marks
+
+    def __init__(self, cluster: Cluster, opened: set["Inbox"], channel_id: str | None, name: str, timeout: float):
+        super().__init__(cluster, self._read(channel_id, name))
+        self._opened = opened
+        self._timeout = timeout
+        self._held: tuple[str, int] | None = None
+
+    def hold(self, item: Message | Gap) -> None:
+        """Notes what the caller is working on."""
+        if isinstance(item, Message):
+            self._held = item.channel_id, item.sequence
+        elif isinstance(item, CursorTrimmedError):
+            self._held = item.channel_id, item.first_sequence - 1
+
+    def finish(self) -> None:
+        held, self._held = self._held, None
+        if held is not None:
+            self.marks.advance(*held)
+
+    async def close(self, timeout: float | None = None) -> None:
+        await super().close()
+        if self in self._opened:
+            try:
+                await self.marks.close(self._timeout if timeout is None else timeout)
+            finally:
+                self._opened.discard(self)
+
+    async def close_after(self, raised: BaseException | None) -> None:
+        """Closes without hiding the exception that has ended the consumer."""
+        try:
+            await self.close(close_timeout(raised))
+        except Error as error:
+            if raised is None:
+                raise
+            log.warning("read marks were not written, so some messages will be delivered again: %s", error)
+
+    async def _read(self, channel_id: str | None, name: str) -> Batches:
+        cluster, timeout = self._cluster, self._timeout
+        name = name or (await call(cluster, DISCOVER, DiscoverRequest(), DiscoverResponse, timeout)).subject
+        if not name:
+            raise ValueError("a consumer needs a name if the cluster has no authentication")
+        self.marks = Marks(cluster, name)
+        self._opened.add(self)
+        if channel_id is None:
+            source = AllChannels(cluster, self.marks, timeout).batches()
+        else:
+            source = one_channel(cluster, self.marks, channel_id, timeout)
+        async with contextlib.aclosing(source):
+            async for batch in source:
+                self.marks.raise_failure()
+                yield batch
+
+
+class AsyncConsumer:
+    """An async iterator over unfinished messages. It opens at `async with`, or else at the first iteration."""
+
+    def __init__(self, client: "AsyncClient", inbox: Inbox, on_gap: Callable[[Gap], object] | None) -> None:
+        self._client = client
+        self._inbox = inbox
+        self._on_gap = on_gap
+
+    def __aiter__(self) -> Self:
+        return self
+
+    async def __anext__(self) -> AsyncDelivery:
+        while True:
+            self._inbox.finish()
+            item = await anext(self._inbox)
+            if isinstance(item, Message):
+                self._inbox.hold(item)
+                return AsyncDelivery(item, self._inbox.marks, self._client)
+            try:
+                if self._on_gap is not None:
+                    result = self._on_gap(item)
+                    if inspect.isawaitable(result):
+                        await result
+                elif isinstance(item, CursorTrimmedError):
+                    raise item
+            except BaseException as raised:
+                await self._inbox.close_after(raised)
+                raise
+            self._inbox.hold(item)
+
+    async def __aenter__(self) -> Self:
+        await self._inbox.__aenter__()
+        return self
+
+    async def __aexit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
+        await self._inbox.close_after(raised)
+
+    async def close(self, timeout: float | None = None) -> None:
+        """Ends the iteration and writes the read marks. The current message stays unfinished."""
+        await self._inbox.close(timeout)

@@ -1,0 +1,85 @@
+"""Writes a consumer's read marks in the background."""
+
+import asyncio
+import threading
+
+from raftogram._calls import MESSENGER, call
+from raftogram._cluster import Cluster
+from raftogram._errors import ClosedError, ClusterChangedError, DeadlineExceededError, Error
+from raftogram._retry import log
+from raftogram.v1 import messaging_pb2 as pb
+
+_MERGE_INTERVAL_S = 0.05
+_CONCURRENT_WRITES_MAX = 32
+
+
+class Marks:
+    """`advance` may be called from any thread. Everything else runs in the event loop."""
+
+    def __init__(self, cluster: Cluster, reader_id: str) -> None:
+        self.reader_id = reader_id
+        self.cluster_id: str | None = None
+        self._cluster = cluster
+        self._loop = asyncio.get_running_loop()
+        self._writer: asyncio.Task[None] | None = None
+        self._failure: Error | None = None
+        self._lock = threading.Lock()  # for the attributes below
+        self._unwritten: dict[str, int] = {}
+        self._is_closed = False
+
+    def advance(self, channel_id: str, sequence: int) -> None:
+        with self._lock:
+            if self._is_closed:
+                return
+            if not self._unwritten:
+                self._loop.call_soon_threadsafe(self._start)
+            self._unwritten[channel_id] = max(sequence, self._unwritten.get(channel_id, 0))
+
+    def raise_failure(self) -> None:
+        """Reports, once, that the server has rejected a mark."""
+        failure, self._failure = self._failure, None
+        if failure is not None:
+            raise failure
+
+    async def close(self, timeout: float) -> None:
+        """Writes the remaining marks."""
+        with self._lock:
+            self._is_closed = True
+        self._start()
+        if self._writer is not None:
+            try:
+                await asyncio.wait([self._writer], timeout=timeout)
+            finally:
+                self._writer.cancel()
+        if self._unwritten:
+            self._unwritten.clear()
+            if self._cluster.is_closed:
+                raise ClosedError()
+            raise DeadlineExceededError(self._cluster.last_failure, outcome_unknown=True)
+        self.raise_failure()
+
+    def _start(self) -> None:
+        if self._unwritten and not self._cluster.is_closed and (self._writer is None or self._writer.done()):
+            self._writer = self._cluster.spawn(self._write_all())
+
+    async def _write_all(self) -> None:
+        while self._unwritten:
+            with self._lock:
+                marks = list(self._unwritten.items())
+            for start in range(0, len(marks), _CONCURRENT_WRITES_MAX):
+                await asyncio.gather(*(self._write(*mark) for mark in marks[start : start + _CONCURRENT_WRITES_MAX]))
+            if not self._is_closed:
+                await asyncio.sleep(_MERGE_INTERVAL_S)
+
+    async def _write(self, channel_id: str, sequence: int) -> None:
+        request = pb.MarkReadRequest(channel_id=channel_id, reader_id=self.reader_id, sequence=sequence)
+        try:
+            await call(self._cluster, MESSENGER + "MarkRead", request, pb.MarkReadResponse, None, self.cluster_id)
+        except Error as error:
+            log.debug("the read mark of %r was not written: %s", channel_id, error)
+            # The consumer learns of these when it reads.
+            if not isinstance(error, ClusterChangedError) and error.reason not in ("CHANNEL_NOT_FOUND", "FORBIDDEN"):
+                self._failure = error
+        with self._lock:
+            if self._unwritten.get(channel_id) == sequence:
+                del self._unwritten[channel_id]

@@ -1,0 +1,101 @@
+"""Messages as the caller sees them, and the rule for mentions."""
+
+import dataclasses
+import datetime
+import enum
+import re
+from typing import Any
+
+from raftogram.v1 import messaging_pb2 as pb
+
+
+class Kind(enum.IntEnum):
+    MESSAGE = 0
+    EDIT = 1
+    DELETE = 2
+    REACTION = 3
+    JOINED = 4
+    LEFT = 5
+
+    @classmethod
+    def _missing_(cls, value: object) -> "Kind | None":
+        """A kind from a later release must not end a subscription."""
+        if not isinstance(value, int):
+            return None
+        kind = int.__new__(cls, value)
+        kind._name_, kind._value_ = f"KIND_{value}", value
+        return kind
+
+
+@dataclasses.dataclass(slots=True)
+class Message:
+    channel_id: str
+    sequence: int
+    author_id: str
+    payload: bytes
+    client_message_id: str
+    timestamp_unix_ms: int
+    kind: Kind
+    target_sequence: int
+    is_deleted: bool
+    is_from_hook: bool
+    files: tuple[pb.File, ...]
+
+    @property
+    def text(self) -> str:
+        """The payload as UTF-8, with U+FFFD in place of invalid bytes."""
+        return self.payload.decode(errors="replace")
+
+    @property
+    def time(self) -> datetime.datetime:
+        return datetime.datetime.fromtimestamp(self.timestamp_unix_ms / 1000, datetime.UTC)
+
+
+@dataclasses.dataclass(slots=True)
+class SearchHit:
+    """`text` is the current text, and `message` is the original, without its payload if it was edited."""
+
+    message: Message
+    text: str
+
+
+@dataclasses.dataclass(slots=True)
+class SearchPage:
+    """If `is_partial` is true, hits may be missing."""
+
+    hits: list[SearchHit]
+    is_partial: bool
+
+
+def to_message(channel_id: str, stored: pb.StoredMessage) -> Message:
+    return Message(
+        channel_id,
+        stored.sequence,
+        stored.author_id,
+        stored.payload,
+        stored.client_message_id,
+        stored.timestamp_unix_ms,
+        Kind(stored.kind),
+        stored.target_sequence,
+        stored.is_deleted,
+        stored.is_from_hook,
+        tuple(stored.files),
+    )
+
+
+def fields_of(message: Message) -> list[Any]:
+    return [getattr(message, field.name) for field in dataclasses.fields(Message)]
+
+
+# What a name may not touch: anything but these signs, which are those of node/chat/mentions.c.
+_WORD = (
+    r"[^\x00-/:-@\[-^`{-\xbf\xd7\xf7\u2000-\u206f\u20a0-\u2bff\u3000-\u3004\u3008-\u3020\ufe10-\ufe6f"
+    r"\uff01-\uff0f\uff1a-\uff20\uff3b-\uff40\uff5b-\uff65\ufff0-\uffff\U0001f000-\U0001faff]"
+)
+
+
+def mentions(message: Message, name: str) -> bool:
+    if message.kind is not Kind.MESSAGE or message.is_deleted or message.author_id == name:
+        return False
+    pattern = rf"(?<!{_WORD})(?<!/)@{re.escape(name)}(?!-?{_WORD})"
+    return re.search(pattern, message.text, re.ASCII | re.IGNORECASE) is not None

@@ -1,0 +1,187 @@
+"""Repeats a call or a stream on other nodes."""
+
+import asyncio
+import logging
+import random
+import time
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
+from typing import TypeVar
+
+import grpc
+from google.protobuf.message import Message as Proto
+from grpc import StatusCode
+
+from raftogram._cluster import Cluster, Link
+from raftogram._errors import (
+    TOKEN_UNAVAILABLE,
+    ClusterChangedError,
+    DeadlineExceededError,
+    Error,
+    is_transient,
+    may_be_stored,
+)
+
+T = TypeVar("T")
+P = TypeVar("P", bound=Proto)
+
+log = logging.getLogger("raftogram")
+
+_IMMEDIATE_RETRIES = 2
+_BACKOFF_MIN_S = 0.01
+_BACKOFF_MAX_S = 1.0
+# The backoff is this share of the time since the first failure, so it adds little to an outage of any length.
+_BACKOFF_SHARE = 1 / 8
+_HEARTBEAT_HEADERS = {"raftogram-heartbeat-ms": "1000"}
+
+
+class Retry:
+    """The attempts of one operation.
+
+    With `is_endless`, the operation belongs to an open subscription or consumer, and outlasts a failing token function.
+    """
+
+    def __init__(self, cluster: Cluster, *, prefers_leader: bool = True, is_endless: bool = False) -> None:
+        self.is_endless = is_endless
+        self.last_failure: Error | None = None
+        self._cluster = cluster
+        self._prefers_leader = prefers_leader
+        self._link: Link | None = None
+        self._failures: dict[str, int] = {}
+        self._failure_count = 0
+        self._failing_since = 0.0
+        self._has_renewed = False
+        self._timer: asyncio.Timeout | None = None
+        self._timeout: float | None = None
+
+    async def connect(self) -> Link:
+        self._link = None
+        self._link = await self._cluster.connect(self._failures, prefers_leader=self._prefers_leader)
+        return self._link
+
+    def succeeded(self) -> None:
+        """Forgets the failures."""
+        self._failures.clear()
+        self._failure_count = 0
+        self._has_renewed = False
+        self.last_failure = None
+        self.progressed()
+
+    def progressed(self) -> None:
+        """Restarts the timeout of `run`."""
+        if self._timer is not None and self._timeout is not None and not self._timer.expired():
+            self._timer.reschedule(asyncio.get_running_loop().time() + self._timeout)
+
+    async def recover(self, error: Error) -> bool:
+        """Prepares the next attempt, or returns False if the error is final."""
+        if error.reason.startswith("TOKEN_") and self._link is not None:
+            may_retry = not self._has_renewed and self._cluster.tokens.discard(self._link.token)
+            self._has_renewed = True
+        else:
+            may_retry = is_transient(error) or (self.is_endless and error.reason == TOKEN_UNAVAILABLE)
+        if not may_retry:
+            return False
+        log.debug("retrying after %s", error)
+        self.last_failure = error
+        if self._link is not None:
+            address = self._link.node.address
+            self._failures[address] = self._failures.get(address, 0) + 1
+        self._failure_count += 1
+        if self._failure_count == 1:
+            self._failing_since = time.monotonic()
+        elif self._failure_count > _IMMEDIATE_RETRIES:
+            delay = max(_BACKOFF_MIN_S, (time.monotonic() - self._failing_since) * _BACKOFF_SHARE)
+            await asyncio.sleep(min(delay, _BACKOFF_MAX_S) * random.uniform(0.5, 1))
+        self._cluster.refresh()
+        return True
+
+    async def run(
+        self,
+        attempt: Callable[[Link], Awaitable[T]],
+        timeout: float | None,
+        *,
+        is_write: bool = False,
+        is_idempotent: bool = True,
+    ) -> T:
+        """Makes attempts until one succeeds, an error is final, or `timeout` passes."""
+        unknown_count = 0
+        self._timeout = timeout
+        timer = self._timer = asyncio.timeout(timeout)
+        try:
+            async with timer:
+                while True:
+                    is_sent = False
+                    try:
+                        with await self.connect() as link:
+                            is_sent = is_write
+                            unknown_count += is_sent
+                            return await attempt(link)
+                    except Error as error:
+                        unknown_count -= is_sent and not may_be_stored(error)
+                        if (unknown_count and not is_idempotent) or not await self.recover(error):
+                            error.outcome_unknown = unknown_count > 0
+                            raise
+        except TimeoutError:
+            if not timer.expired():
+                raise
+            cause = self.last_failure
+            raise DeadlineExceededError(cause, outcome_unknown=unknown_count > 0) from cause
+        finally:
+            self._timer = None
+
+
+class Stream:
+    """Subscribe or WatchChannels, across failures. It fails if the cluster id changes."""
+
+    def __init__(self, cluster: Cluster, cluster_id: str | None, timeout: float | None) -> None:
+        self.cluster_id = cluster_id
+        self.was_open = False
+        self._cluster = cluster
+        self._timeout = timeout
+
+    async def read(
+        self, path: str, request: Callable[[], Proto], response: type[P]
+    ) -> AsyncGenerator[P | dict[str, str], None]:
+        """Yields the headers whenever a stream opens, and its responses. Only the first opening has a timeout."""
+        retry = Retry(self._cluster, prefers_leader=False)
+        deadline = None if self._timeout is None else asyncio.get_running_loop().time() + self._timeout
+
+        def opening() -> asyncio.Timeout:
+            return asyncio.timeout_at(None if self.was_open else deadline)
+
+        try:
+            while True:
+                retry.is_endless = self.was_open
+                try:
+                    async with opening():
+                        link = await retry.connect()
+                    with link:
+                        call = link.start("unary_stream", path, response, request(), timeout=None, **_HEARTBEAT_HEADERS)
+                        responses: AsyncIterator[P] = aiter(call)
+                        async with opening():
+                            item = await link.unless_silent(anext(responses, None))
+                        if item is not None:
+                            yield self._accept(await call.initial_metadata())
+                        while item is not None:
+                            yield item
+                            item = await link.unless_silent(anext(responses, None))
+                            # Not before: a stream that fails as soon as it opens must back off.
+                            retry.succeeded()
+                    raise Error("the node has ended the stream", StatusCode.UNAVAILABLE)
+                except Error as error:
+                    async with opening():
+                        if not await retry.recover(error):
+                            raise
+        except TimeoutError:
+            raise DeadlineExceededError(retry.last_failure) from retry.last_failure
+
+    def _accept(self, metadata: "grpc.aio.Metadata") -> dict[str, str]:
+        headers = {key: value for key, value in metadata if isinstance(value, str)}
+        cluster_id = headers.get("raftogram-cluster-id")
+        if cluster_id is None:
+            message = "the response lacks raftogram-cluster-id: the node is too old, or a proxy removes the header"
+            raise Error(message, StatusCode.UNAVAILABLE)
+        if self.cluster_id and self.cluster_id != cluster_id:
+            raise ClusterChangedError()
+        self.cluster_id = cluster_id
+        self.was_open = True
+        return headers

@@ -1,0 +1,239 @@
+"""The queue of messages to send. One batch is in flight at a time, which keeps their order across retries."""
+
+import asyncio
+import collections
+import concurrent.futures
+import contextlib
+import copy
+import itertools
+import math
+import secrets
+import threading
+import time
+from collections.abc import Iterable, Sequence
+
+from grpc import StatusCode
+
+from raftogram._calls import MESSENGER
+from raftogram._cluster import Cluster, Link
+from raftogram._errors import ClosedError, DeadlineExceededError, Error, may_be_stored
+from raftogram._messages import Kind
+from raftogram._retry import Retry
+from raftogram.v1 import messaging_pb2 as pb
+
+QUEUE_MESSAGES_MAX = 10_000
+QUEUE_BYTES_MAX = 32 << 20
+_BATCH_MESSAGES_MAX = 1000
+_BATCH_BYTES_MAX = 1 << 20
+_FRAMING_BYTES = 5  # of a message in a batch: its tag and length
+_EXPIRY_INTERVAL_S = 0.02
+
+Future = asyncio.Future[int] | concurrent.futures.Future[int]
+
+
+class _Pending:
+    __slots__ = ("deadline", "future", "request", "size", "unknown_count")
+
+    def __init__(self, request: pb.SendMessageRequest, future: Future, deadline: float) -> None:
+        self.request = request
+        self.future = future
+        self.deadline = deadline
+        self.size = request.ByteSize() + _FRAMING_BYTES
+        self.unknown_count = 0  # attempts that may have been stored, including one in flight
+
+    def fail(self, error: Error) -> None:
+        if not self.future.done():
+            own = copy.copy(error)
+            own.__cause__ = error.__cause__
+            own.outcome_unknown = self.unknown_count > 0
+            with contextlib.suppress(concurrent.futures.InvalidStateError):  # Another thread has just cancelled it.
+                self.future.set_exception(own)
+
+
+class Sender:
+    """`add` may be called from any thread. Everything else runs in the event loop."""
+
+    def __init__(self, cluster: Cluster, timeout: float) -> None:
+        self._cluster = cluster
+        self._timeout = timeout
+        self._id_prefix = secrets.token_urlsafe(12)
+        self._ids = itertools.count()
+        self._retry = Retry(cluster)
+        self._batch: list[_Pending] = []
+        self._batch_limit = _BATCH_MESSAGES_MAX
+        self._progress = asyncio.Event()
+        self._timer: asyncio.TimerHandle | None = None
+        self._lock = threading.Lock()  # for the attributes below
+        self._queue: collections.deque[_Pending] = collections.deque()
+        self._queue_bytes = 0
+        self._next_expiry = math.inf
+        self._is_running = False
+        self._is_closed = False
+
+    def add(
+        self,
+        loop: asyncio.AbstractEventLoop,
+        future: Future,
+        channel_id: str,
+        payload: str | bytes,
+        author_id: str,
+        client_message_id: str,
+        kind: Kind,
+        target_sequence: int,
+        files: Iterable[pb.File | str],
+        timeout: float | None,
+    ) -> bool:
+        """Queues a message. If it returns False, the queue is over its limit and the caller must wait for `future`."""
+        request = pb.SendMessageRequest(
+            channel_id=channel_id,
+            payload=payload.encode() if isinstance(payload, str) else payload,
+            author_id=author_id,
+            client_message_id=client_message_id or f"{self._id_prefix}{next(self._ids):x}",
+        )
+        if kind or target_sequence or files:
+            request.kind = pb.MessageKind.ValueType(kind)
+            request.target_sequence = target_sequence
+            request.file_ids.extend(file.file_id if isinstance(file, pb.File) else file for file in files)
+        pending = _Pending(request, future, time.monotonic() + (self._timeout if timeout is None else timeout))
+        call_soon = loop.call_soon if isinstance(future, asyncio.Future) else loop.call_soon_threadsafe
+        with self._lock:
+            if self._is_closed:
+                raise ClosedError()
+            self._queue.append(pending)
+            self._queue_bytes += pending.size
+            if pending.deadline < self._next_expiry:
+                self._next_expiry = pending.deadline
+                call_soon(self._set_timer)
+            if not self._is_running:
+                self._is_running = True
+                call_soon(self._start)
+            return len(self._queue) <= QUEUE_MESSAGES_MAX and self._queue_bytes <= QUEUE_BYTES_MAX
+
+    async def flush(self) -> None:
+        for pending in self._unfinished():
+            while not pending.future.done():
+                self._progress.clear()
+                await self._progress.wait()
+
+    def close(self) -> None:
+        with self._lock:
+            self._is_closed = True
+        if self._timer is not None:
+            self._timer.cancel()
+        for pending in self._unfinished():
+            pending.fail(ClosedError())
+        self._progress.set()
+
+    def _unfinished(self) -> list[_Pending]:
+        with self._lock:
+            return [*self._batch, *self._queue]
+
+    def _start(self) -> None:
+        if not self._is_closed:
+            self._cluster.spawn(self._run())
+
+    async def _run(self) -> None:
+        while True:
+            with self._lock:
+                if not self._queue:
+                    self._is_running = False
+                    break
+            try:
+                with await self._retry.connect() as link:
+                    await self._send_batch(link)
+            except Error as error:
+                await self._recover(error)
+            self._progress.set()
+        self._retry.succeeded()
+
+    async def _send_batch(self, link: Link) -> None:
+        batch = self._batch = self._take_batch()
+        if not batch:
+            return
+        results: Sequence[pb.SendMessageResponse]
+        if len(batch) == 1:  # It may be larger than a batch may be.
+            results = [await link.unary(MESSENGER + "SendMessage", batch[0].request, pb.SendMessageResponse)]
+        else:
+            request = pb.SendMessagesRequest(messages=[pending.request for pending in batch])
+            results = (await link.unary(MESSENGER + "SendMessages", request, pb.SendMessagesResponse)).results
+        if len(results) != len(batch):
+            raise Error(f"{len(results)} results for {len(batch)} messages", StatusCode.INTERNAL)
+        self._batch = []
+        self._batch_limit = min(2 * self._batch_limit, _BATCH_MESSAGES_MAX)
+        self._retry.succeeded()
+        for pending, result in zip(batch, results, strict=True):
+            try:
+                pending.future.set_result(result.sequence)
+            except (asyncio.InvalidStateError, concurrent.futures.InvalidStateError):
+                pass  # It has expired or was cancelled.
+
+    def _take_batch(self) -> list[_Pending]:
+        batch: list[_Pending] = []
+        expired = []
+        size = 0
+        now = time.monotonic()
+        with self._lock:
+            while self._queue and len(batch) < self._batch_limit:
+                if batch and size + self._queue[0].size > _BATCH_BYTES_MAX:
+                    break
+                pending = self._queue.popleft()
+                self._queue_bytes -= pending.size
+                if pending.deadline <= now:
+                    expired.append(pending)
+                elif not pending.future.done():
+                    pending.unknown_count += 1
+                    size += pending.size
+                    batch.append(pending)
+        self._time_out(expired)
+        return batch
+
+    async def _recover(self, error: Error) -> None:
+        batch = self._batch
+        if not may_be_stored(error):
+            for pending in batch:
+                pending.unknown_count -= 1
+        item = int(error.metadata.get("item", -1))
+        is_too_old = error.reason == "MEMBER_TOO_OLD" and len(batch) > 1
+        is_final = not is_too_old and not await self._retry.recover(error)
+        if is_final:
+            self._retry.succeeded()
+            if not batch or error.code is StatusCode.UNAUTHENTICATED:
+                rejected = self._unfinished()
+            elif 0 <= item < len(batch):
+                rejected = [batch[item]]
+            else:
+                rejected = batch if len(batch) == 1 else []
+            for pending in rejected:
+                pending.fail(error)
+        # A smaller batch isolates a rejected message, and gets over a slow link in time.
+        if batch and (is_final or is_too_old or error.code is StatusCode.DEADLINE_EXCEEDED):
+            self._batch_limit = max(1, len(batch) // 2)
+        with self._lock:
+            self._batch = []
+            self._keep([*batch, *self._queue])
+
+    def _keep(self, messages: list[_Pending]) -> None:
+        self._queue = collections.deque(pending for pending in messages if not pending.future.done())
+        self._queue_bytes = sum(pending.size for pending in self._queue)
+
+    def _set_timer(self) -> None:
+        """One timer serves all deadlines."""
+        if self._timer is not None:
+            self._timer.cancel()
+        if self._next_expiry < math.inf and not self._is_closed:
+            delay = max(self._next_expiry - time.monotonic(), _EXPIRY_INTERVAL_S)
+            self._timer = asyncio.get_running_loop().call_later(delay, self._expire)
+
+    def _expire(self) -> None:
+        now = time.monotonic()
+        self._time_out([pending for pending in self._unfinished() if pending.deadline <= now])
+        with self._lock:
+            self._keep(list(self._queue))
+            deadlines = (pending.deadline for pending in (*self._batch, *self._queue) if not pending.future.done())
+            self._next_expiry = min(deadlines, default=math.inf)
+        self._set_timer()
+        self._progress.set()
+
+    def _time_out(self, expired: list[_Pending]) -> None:
+        for pending in expired:
+            pending.fail(DeadlineExceededError(self._retry.last_failure))

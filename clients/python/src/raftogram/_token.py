@@ -1,0 +1,67 @@
+"""The caller's token, and its renewal."""
+
+import asyncio
+import inspect
+import re
+from collections.abc import Awaitable, Callable
+
+from grpc import StatusCode
+
+from raftogram._errors import TOKEN_UNAVAILABLE, UnauthenticatedError
+
+TokenFunction = Callable[[], str | Awaitable[str]]
+
+_FUNCTION_TIMEOUT_S = 30
+
+
+class Token:
+    """One result of the token function. Its identity tells renewals apart even if they return the same text."""
+
+    def __init__(self, text: str | None) -> None:
+        self.metadata: tuple[tuple[str, str], ...] = (("raftogram-forward", "1"),)
+        self.was_accepted = False
+        if text is not None:
+            if not isinstance(text, str) or not re.fullmatch(r"[!-~]+", text.strip()):
+                raise ValueError("a token must be a non-empty str of printable ASCII, without 'Bearer '")
+            self.metadata += (("authorization", f"Bearer {text.strip()}"),)
+
+
+class Tokens:
+    def __init__(self, source: str | TokenFunction | None) -> None:
+        self._function = source if callable(source) else None
+        self._current = None if callable(source) else Token(source)
+        self._renewal: asyncio.Task[Token | Exception] | None = None
+
+    async def get(self) -> Token:
+        if self._current is not None:
+            return self._current
+        if self._renewal is None:
+            self._renewal = asyncio.create_task(self._renew())
+        result = await asyncio.shield(self._renewal)
+        if isinstance(result, Exception):
+            message = f"the token function failed: {result!r}"
+            raise UnauthenticatedError(message, StatusCode.UNAUTHENTICATED, TOKEN_UNAVAILABLE) from result
+        return result
+
+    def discard(self, rejected: Token) -> bool:
+        """Returns whether the next token will be a newer one."""
+        if self._function is not None and self._current is rejected:
+            self._current = None
+        return self._function is not None
+
+    def close(self) -> None:
+        if self._renewal is not None:
+            self._renewal.cancel()
+
+    async def _renew(self) -> Token | Exception:
+        assert self._function is not None
+        try:
+            async with asyncio.timeout(_FUNCTION_TIMEOUT_S):
+                result = self._function()
+                text = await result if inspect.isawaitable(result) else result
+            self._current = Token(text or "")
+            return self._current
+        except Exception as error:
+            return error
+        finally:
+            self._renewal = None

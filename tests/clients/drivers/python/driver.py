@@ -1,0 +1,262 @@
+"""Exposes the Python library to the scenarios: `driver.py sync` or `driver.py asyncio`. See ../../README.md.
+
+Both modes run the same code. In the first, each call of the blocking client gets a thread.
+"""
+
+import asyncio
+import concurrent.futures
+import contextlib
+import inspect
+import json
+import sys
+from collections.abc import Awaitable, Callable
+from pathlib import Path
+from typing import Any
+
+import raftogram
+from raftogram.v1.messaging_pb2 import SetTopicRequest
+from raftogram.v1.messaging_pb2_grpc import MessengerStub
+
+IS_SYNC = {"sync": True, "asyncio": False}[sys.argv[1]]
+THREADS_MAX = 1000
+LINE_BYTES_MAX = 256 << 20
+ERROR_TYPES = [
+    (raftogram.CursorTrimmedError, "trimmed"),
+    (raftogram.ClusterChangedError, "clusterChanged"),
+    (raftogram.AccessLostError, "accessLost"),
+    (raftogram.Error, "error"),
+]
+
+Json = dict[str, Any]
+Client = raftogram.Client | raftogram.AsyncClient
+
+clients: dict[str, Client] = {}
+readers: dict[int, "Reader"] = {}
+
+
+def emit(line: Json) -> None:
+    sys.stdout.write(json.dumps(line) + "\n")
+    sys.stdout.flush()
+
+
+async def run(function: Callable[..., Any], *args: Any, **kwargs: Any) -> Any:
+    if IS_SYNC:
+        return await asyncio.to_thread(function, *args, **kwargs)
+    result = function(*args, **kwargs)
+    return await result if inspect.isawaitable(result) else result
+
+
+async def collect(items: Any) -> list[Any]:
+    return await asyncio.to_thread(lambda: list(items)) if IS_SYNC else [item async for item in items]
+
+
+def describe_error(error: BaseException) -> Json:
+    if not isinstance(error, raftogram.Error):
+        return {"type": "foreign", "message": repr(error)}
+    return {
+        "type": next(name for kind, name in ERROR_TYPES if isinstance(error, kind)),
+        "code": error.code.name,
+        "reason": error.reason,
+        "unknown": error.outcome_unknown,
+        "message": str(error),
+        "channel": getattr(error, "channel_id", None),
+        "first": getattr(error, "first_sequence", None),
+        "last": getattr(error, "last_sequence", None),
+    }
+
+
+def describe(message: raftogram.Message) -> Json:
+    return {
+        "channel": message.channel_id,
+        "sequence": message.sequence,
+        "author": message.author_id,
+        "text": message.text,
+        "id": message.client_message_id,
+        "kind": message.kind.name,
+        "target": message.target_sequence,
+        "isDeleted": message.is_deleted,
+        "files": [file.file_id for file in message.files],
+    }
+
+
+def connect(request: Json) -> None:
+    def read_token() -> str:
+        with open(request["tokenFile"] + ".calls", "ab") as calls:
+            calls.write(b".")
+        return Path(request["tokenFile"]).read_text()
+
+    clients[request["client"]] = (raftogram.Client if IS_SYNC else raftogram.AsyncClient)(
+        request["addresses"],
+        tls=raftogram.TLS(request["caFile"]) if request.get("caFile") else False,
+        token=read_token if request.get("tokenFile") else request.get("token"),
+        discovery=request.get("discovery"),
+    )
+
+
+async def send(client: Client, messages: list[Json], timeout: float | None) -> list[Json]:
+    arguments = [
+        {
+            "channel_id": message.get("channel", ""),
+            "payload": message.get("text", ""),
+            "author_id": message.get("author", ""),
+            "client_message_id": message.get("id", ""),
+            "kind": raftogram.Kind[message.get("kind", "MESSAGE")],
+            "target_sequence": message.get("target", 0),
+            "files": message.get("files", ()),
+            "timeout": timeout,
+        }
+        for message in messages
+    ]
+    sends: list[Awaitable[int]]
+    if IS_SYNC and len(messages) > 1:
+        futures = await run(lambda: [client.submit(**each) for each in arguments])
+        sends = [asyncio.wrap_future(future) for future in futures]
+    else:
+        sends = [run(client.send, **each) for each in arguments]
+    results = await asyncio.gather(*sends, return_exceptions=True)
+    return [{"sequence": each} if isinstance(each, int) else {"error": describe_error(each)} for each in results]
+
+
+class Reader:
+    """A subscription or a consumer."""
+
+    def __init__(self, request: Json) -> None:
+        self.request = request
+        self.source: Any = None
+        self.steps = asyncio.Semaphore(0)
+        self.is_cancelled = False
+        readers[request["id"]] = self
+
+    async def read(
+        self, to_event: Callable[[Any], Awaitable[Json]], start: Callable[..., Any], *args: Any, **kwargs: Any
+    ) -> None:
+        async with contextlib.AsyncExitStack() as stack:
+            self.source = await run(start, *args, **kwargs)
+            if IS_SYNC:
+                stack.push_async_exit(lambda *exception: run(self.source.__exit__, *exception))
+            else:
+                await stack.enter_async_context(self.source)
+            while not self.is_cancelled and (message := await run(next if IS_SYNC else anext, self.source, None)):
+                emit({"id": self.request["id"], "event": await to_event(message)})
+                if self.request.get("step"):
+                    await self.steps.acquire()
+
+    async def cancel(self) -> None:
+        self.is_cancelled = True
+        self.steps.release()
+        if self.source is not None:
+            await run(self.source.close)
+
+
+async def subscribe(client: Client, request: Json, timeout: float | None) -> None:
+    async def to_event(message: raftogram.Message) -> Json:
+        return {"message": describe(message)}
+
+    options = {"after": request.get("after"), "cluster_id": request.get("clusterId"), "timeout": timeout}
+    await Reader(request).read(to_event, client.subscribe, request["channel"], **options)
+
+
+async def consume(client: Client, request: Json, timeout: float | None) -> None:
+    async def to_event(message: raftogram.Delivery | raftogram.AsyncDelivery) -> Json:
+        replies = [await run(message.reply, text) for text in request.get("replies", []) if message.mentions]
+        return {"message": describe(message), "mentions": message.mentions, "replies": replies}
+
+    def on_gap(error: raftogram.Error) -> None:
+        emit({"id": request["id"], "event": {"gap": describe_error(error)}})
+
+    options = {"name": request.get("name", ""), "on_gap": on_gap if request.get("onGap") else None, "timeout": timeout}
+    await Reader(request).read(to_event, client.consume, request.get("channel"), **options)
+
+
+async def perform(request: Json) -> object:
+    if request["op"] == "connect":
+        connect(request)
+        return {}
+    client, channel = clients[request["client"]], request.get("channel", "")
+    timeout = request["timeoutMs"] / 1000 if request.get("timeoutMs") else None
+
+    def call(function: Callable[..., Any], *args: Any, **kwargs: Any) -> Awaitable[Any]:
+        return run(function, *args, timeout=timeout, **kwargs)
+
+    match request["op"]:
+        case "close":
+            await call(client.close)
+        case "send":
+            return await send(client, request["messages"], timeout)
+        case "subscribe":
+            await subscribe(client, request, timeout)
+        case "consume":
+            await consume(client, request, timeout)
+        case "position":
+            source = readers[request["target"]].source
+            return {"cursor": source.cursor, "clusterId": source.cluster_id} if source else {}
+        case "continue":
+            readers[request["target"]].steps.release()
+        case "cancel":
+            await readers[request["target"]].cancel()
+        case "history":
+            messages = await collect(client.history(channel, after=request.get("after", 0), timeout=timeout))
+            return [describe(message) for message in messages]
+        case "createChannel":
+            await call(client.create_channel, channel)
+        case "channels":
+            channels = await collect(client.channels(request.get("prefix", ""), timeout=timeout))
+            return [each.channel_id for each in channels]
+        case "createPrivate":
+            created = await call(client.create_private_channel, request.get("name", ""), request.get("members", []))
+            return {"channel": created.channel_id}
+        case "openDirect":
+            return {"channel": (await call(client.open_direct, request.get("users", []))).channel_id}
+        case "addMembers":
+            await call(client.add_members, channel, request["users"])
+        case "removeMember":
+            await call(client.remove_member, channel, request.get("user", ""))
+        case "members":
+            return [member.user_id for member in await collect(client.members(channel, timeout=timeout))]
+        case "upload":
+            options = {"name": request.get("name", ""), "content_type": request.get("contentType", "")}
+            file = await call(client.upload, channel, request["path"], **options)
+            return {"id": file.file_id, "size": file.size, "sha256": file.sha256}
+        case "download":
+            Path(request["path"]).write_bytes(await call(client.download, request["file"]))
+        case "search":
+            pages = await collect(client.search(request["query"], channel_id=channel, timeout=timeout))
+            hits = [hit for page in pages for hit in page.hits]
+            return [{"channel": h.message.channel_id, "sequence": h.message.sequence, "text": h.text} for h in hits]
+        case "kvSet":
+            await call(client.kv_set, request["key"], request.get("value", ""))
+        case "kvDelete":
+            await call(client.kv_delete, request["key"])
+        case "kvGet":
+            value = await call(client.kv_get, request["key"])
+            return {"found": value is not None, "value": value}
+        case "rawSetTopic":
+            topic = SetTopicRequest(channel_id=channel, topic=request["topic"])
+            stub = MessengerStub(client.grpc_channel)
+            return {"topic": (await call(stub.SetTopic, topic)).channel.topic}
+        case op:
+            raise ValueError(f"unknown op {op}")
+    return {}
+
+
+async def respond(request: Json) -> None:
+    try:
+        emit({"id": request["id"], "result": await perform(request)})
+    except Exception as error:
+        emit({"id": request["id"], "error": describe_error(error)})
+
+
+async def main() -> None:
+    loop = asyncio.get_running_loop()
+    loop.set_default_executor(concurrent.futures.ThreadPoolExecutor(THREADS_MAX))
+    lines = asyncio.StreamReader(limit=LINE_BYTES_MAX)
+    await loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(lines), sys.stdin)
+    tasks = set()
+    async for line in lines:
+        task = asyncio.create_task(respond(json.loads(line)))
+        tasks.add(task)
+        task.add_done_callback(tasks.discard)
+    await asyncio.gather(*(run(client.close, 0) for client in clients.values()))
+
+
+asyncio.run(main())
