@@ -46,7 +46,8 @@ describe('calls to a follower', { concurrency: 4 }, () => {
 
   test('history, search and channels go through all pages', async () => {
     const channel = await scene.channel(numbered(MANY).map((text) => `needle ${text}`));
-    const listed = await Promise.all(numbered(MANY).map(() => scene.channel([], 'listed')));
+    const listed = [];
+    while (listed.length < MANY) listed.push(...await Promise.all(numbered(100).map(() => scene.channel([], 'listed'))));
     await scene.each(async (driver) => {
       const client = await connect(driver, 'reader');
       const history = async (after) => (await client.call('history', { channel, after })).map(({ sequence }) => sequence);

@@ -33,16 +33,13 @@ describe('a consumer', { concurrency: 4 }, () => {
   async function guest(driver, isOfAll) {
     const client = await scene.connect(driver, { role: 'guest' });
     const channel = await scene.privateChannel(client.subject);
-    const offset = (await scene.stored(channel)).length;
-    return { client, channel, offset, scope: isOfAll ? {} : { channel } };
+    return { client, channel, scope: isOfAll ? {} : { channel } };
   }
 
   for (const [kind, isOfAll] of [['of one channel', false], ['of all channels', true]]) {
     scene.test(`${kind} does not answer twice after kill -9`, async (driver) => {
       const subject = scene.name('bot');
       const channel = await scene.privateChannel(subject);
-      const offset = (await scene.stored(channel)).length;
-      await scene.call('MarkRead', { channelId: channel, readerId: subject, sequence: offset });
       await scene.say(channel, `@${subject} ping`);
       const fields = { ...isOfAll ? {} : { channel }, replies: ['pong', 'again'] };
 
@@ -54,20 +51,19 @@ describe('a consumer', { concurrency: 4 }, () => {
       } finally {
         await doomed.kill();
       }
-      assert.equal(await scene.mark(channel, subject), offset, 'the message was not finished');
+      assert.equal(await scene.mark(channel, subject), 0, 'the message was not finished');
 
       const second = (await scene.connect(driver, { subject, role: 'guest' })).start('consume', fields);
       await second.received(`@${subject} ping`);
       await second.cancel();
-      for (const { events } of [first, second]) assert.deepEqual(events[0].replies, [offset + 2, offset + 3]);
-      const answers = (await scene.stock.all(channel)).slice(offset + 1);
+      for (const { events } of [first, second]) assert.deepEqual(events[0].replies, [2, 3]);
+      const answers = (await scene.stock.all(channel)).slice(1);
       assert.deepEqual(answers.map(({ authorId, payload, clientMessageId }) => [authorId, payload.toString(), clientMessageId]),
-        fields.replies.map((text, i) => [subject, text, replyId(subject, channel, offset + 1, i + 1)]));
+        fields.replies.map((text, i) => [subject, text, replyId(subject, channel, 1, i + 1)]));
     });
 
     scene.test(`${kind} marks what is finished, and resumes there`, async (driver) => {
-      const { client, channel, offset, scope } = await guest(driver, isOfAll);
-      await scene.call('MarkRead', { channelId: channel, readerId: client.subject, sequence: offset });
+      const { client, channel, scope } = await guest(driver, isOfAll);
       await scene.say(channel, ...numbered(5));
       const first = client.start('consume', { ...scope, step: true });
       for (const text of numbered(2)) {
@@ -77,20 +73,20 @@ describe('a consumer', { concurrency: 4 }, () => {
       await first.received('m3');
       await first.cancel();
       assert.deepEqual(first.texts, numbered(3));
-      assert.equal(await scene.mark(channel, client.subject), offset + 2, 'closing flushes the mark');
+      assert.equal(await scene.mark(channel, client.subject), 2, 'closing flushes the mark');
 
       const second = client.start('consume', scope);
-      await until('the mark to be written in the background', async () => await scene.mark(channel, client.subject) === offset + 5);
+      await until('the mark to be written in the background', async () => await scene.mark(channel, client.subject) === 5);
       await second.cancel();
       assert.deepEqual(second.texts, ['m3', 'm4', 'm5']);
     });
 
     scene.test(`${kind} ends at a trimmed mark, unless it has a gap handler`, async (driver) => {
-      const { client, channel, offset, scope } = await guest(driver, isOfAll);
+      const { client, channel, scope } = await guest(driver, isOfAll);
       await scene.say(channel, ...numbered(5));
-      await scene.call('MarkRead', { channelId: channel, readerId: client.subject, sequence: offset + 1 });
-      await scene.purge(channel, offset + 3);
-      const trimmed = { type: 'trimmed', channel, first: offset + 4, last: offset + 5 };
+      await scene.call('MarkRead', { channelId: channel, readerId: client.subject, sequence: 1 });
+      await scene.purge(channel, 3);
+      const trimmed = { type: 'trimmed', channel, first: 4, last: 5 };
       const strict = client.start('consume', scope);
       assertError(await strict.error(), trimmed);
       assert.deepEqual(strict.events, []);

@@ -13,19 +13,13 @@ export class Traffic {
   /** `options` are those of `Scene.connect()`. */
   static async start(scene, driver, route, options) {
     const traffic = new Traffic();
-    // A guest sees only this channel. Its first messages say who has joined.
-    const client = await scene.connect(driver, { role: 'guest', ...options });
-    const channel = await scene.privateChannel(client.subject);
-    const offset = (await scene.stored(channel)).length;
-    Object.assign(traffic, { scene, client, channel, offset, name: `${driver.name}, ${route}` });
+    // A guest can read only this channel. A name has one mark, so the second consumer is another subject.
+    const connect = () => scene.connect(driver, { role: 'guest', ...options });
+    const [client, other] = [await connect(), await connect()];
+    const channel = await scene.privateChannel(client.subject, other.subject);
+    Object.assign(traffic, { scene, client, channel, name: `${driver.name}, ${route}` });
     traffic.subscription = client.start('subscribe', { channel, after: 0 });
-    traffic.readers = [traffic.subscription, client.start('consume', { channel })];
-    await traffic.readers[1].until('the first message', () => traffic.readers[1].events.length > 0);
-    // A name has one mark, so the second consumer needs another subject.
-    traffic.other = await scene.connect(driver, { role: 'guest', ...options });
-    await scene.call('AddChannelMembers', { channelId: channel, userIds: [traffic.other.subject] });
-    traffic.offset += 1;
-    traffic.readers.push(traffic.other.start('consume'));
+    traffic.readers = [traffic.subscription, client.start('consume', { channel }), other.start('consume')];
     traffic.sending = traffic.#send().catch((error) => { traffic.failure = error; });
     await traffic.progress();
     return traffic;
@@ -41,7 +35,7 @@ export class Traffic {
   }
 
   #read(reader, count) {
-    return reader.until(`message ${count} in ${reader.op}`, () => reader.events.at(-1)?.message.sequence >= this.offset + count);
+    return reader.until(`message ${count} in ${reader.op}`, () => reader.events.at(-1)?.message.sequence >= count);
   }
 
   /** Waits until messages that are sent from now on have been acknowledged and have reached every reader. */
@@ -67,8 +61,8 @@ export class Traffic {
     for (const reader of this.readers) await this.#read(reader, count);
     const stored = await this.scene.stored(this.channel);
     always(() => {
-      assert.deepEqual(this.results.map(({ sequence }) => sequence), sequences(count, this.offset + 1), `${this.name}: acknowledged`);
-      assert.deepEqual(stored.slice(this.offset), numbered(count), `${this.name}: stored`);
+      assert.deepEqual(this.results.map(({ sequence }) => sequence), sequences(count), `${this.name}: acknowledged`);
+      assert.deepEqual(stored, numbered(count), `${this.name}: stored`);
       for (const reader of this.readers) assert.deepEqual(reader.texts, stored, `${this.name}: ${reader.op}`);
     });
   }
