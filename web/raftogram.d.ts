@@ -11,11 +11,18 @@ export class RaftogramError extends Error {
   status: string;
   reason: string;
   data: Record<string, unknown>;
+  /** An attempt of the write may have been stored. */
+  outcomeUnknown: boolean;
+  /** Of a send that was queued. Pass it to try again without storing the message twice. */
+  clientMessageId?: string;
+  constructor(message: string, details?: { code?: number; data?: Record<string, unknown> });
 }
 /** A node answered with an error. */
 export class RpcError extends RaftogramError {}
 /** There was no answer. */
-export class ConnectionError extends RaftogramError {}
+export class ConnectionError extends RaftogramError {
+  constructor(message: string, code: number, reason: string);
+}
 
 /** Only the server writes JOINED and LEFT: the author made the change, and the payload is the member's id. */
 export type MessageKind = 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
@@ -165,6 +172,8 @@ export interface Subscription {
   readonly state: 'waiting' | 'live' | 'ended';
   /** The last sequence received; null until a live-only subscription knows where it begins. */
   readonly lastSequence: string | null;
+  /** The last sequence of the channel when the subscription last became live. */
+  readonly endSequence?: string;
   close(): void;
 }
 
@@ -321,6 +330,9 @@ export interface AccountMethods {
   RevokeToken: [{ tokenId: string }, object];
 }
 
+/** A string, a URL, or the location of a page. */
+export type Address = string | { href: string };
+
 export interface Options {
   WebSocket?: unknown;
   /** For files, in place of the global one. */
@@ -354,7 +366,7 @@ export interface Events {
 }
 
 export class Client {
-  constructor(addresses: string | URL | Location | Array<string | URL>, options?: Options);
+  constructor(addresses: Address | Address[], options?: Options);
   readonly state: Events['state']['state'];
   readonly hello: Record<string, unknown> | null;
   readonly leader: Events['leader'] | null;
@@ -380,6 +392,7 @@ export class Client {
   register(params: AccountMethods['Register'][0], options?: CallOptions): Promise<LoginResult>;
   /** Asks the node again who this client is; the `identity` event has the result. */
   refreshIdentity(): void;
+  /** Messages are stored in the order of the calls. */
   send(message: NewMessage, options?: Omit<CallOptions, 'retry'>): Promise<Sent>;
   /** Resolves when a majority has the file on disk. Attach it with `fileIds`. */
   upload(file: NewFile, options?: TransferOptions): Promise<StoredFile>;
@@ -395,9 +408,9 @@ export class Client {
   close(): void;
 }
 
-export function connect(addresses?: string | URL | Location | Array<string | URL>, options?: Options): Client;
+export function connect(addresses?: Address | Address[], options?: Options): Client;
 export function isPassing(error: RaftogramError): boolean;
-export function socketUrl(address: string | URL | Location): string;
+export function socketUrl(address: Address): string;
 export function newClientMessageId(): string;
 export function base64FromBytes(bytes: Uint8Array): string;
 export function payloadBytes(message: { text?: string; payload?: string }): Uint8Array;

@@ -1,13 +1,5 @@
 // A client of raftogram: JSON-RPC 2.0 over the WebSocket that every node serves on /ws.
-//
-//   import { connect } from './raftogram.js';
-//
-//   const client = connect('http://127.0.0.1:8080');
-//   await client.call('CreateChannel', { channelId: 'general', name: 'General' });
-//   client.subscribe('general', { afterSequence: 0, encoding: 'text' }, {
-//     onMessages: (messages) => messages.forEach((m) => console.log(m.sequence, m.text)),
-//   });
-//   await client.send({ channelId: 'general', authorId: 'ann', text: 'hello' });
+// The package in clients/js builds on this file, and its README describes both.
 //
 // The client keeps one connection and makes a new one when it is lost, with jittered backoff and on
 // whichever node of the cluster answers. Subscriptions go on after their last message, without a
@@ -39,7 +31,7 @@ const statusName = (code) =>
 
 // The error of every rejected promise of this module. `code` is a gRPC status number or one of the
 // negative codes of JSON-RPC, `status` its name, `reason` distinguishes cases (CHANNEL_NOT_FOUND),
-// `data` has what else the node reported.
+// `data` has what else the node reported. `outcomeUnknown` is true if an attempt of a write may have been stored.
 export class RaftogramError extends Error {
   constructor(message, { code, data = {} } = {}) {
     super(message);
@@ -48,6 +40,7 @@ export class RaftogramError extends Error {
     this.data = data ?? {};
     this.status = this.data.status ?? statusName(code);
     this.reason = this.data.reason ?? '';
+    this.outcomeUnknown = false;
   }
 }
 
@@ -68,10 +61,12 @@ const DEFAULTS = Object.freeze({
   fetch: undefined, // for files; globalThis.fetch when absent, or XMLHttpRequest for a browser's uploads
   clusterId: '', // refuse any other cluster; if empty, taken from the first hello
   followPeers: true, // also use the nodes that hello names
+  acceptsPeer: () => true, // (url, peers): whether to use this one
   // ({reason, tokenUrl}) => a token, or a promise of one, for nodes that want to know who calls.
   // `reason` is TOKEN_MISSING, TOKEN_INVALID, TOKEN_EXPIRED, USER_DISABLED, or TOKEN_EXPIRING a minute
   // before the end. If Authenticate has just rejected a token, that token is the second argument.
   getToken: undefined,
+  rejectionsMax: Infinity, // after this many rejected tokens in a row, all that waits fails
   connectTimeoutMs: 5000, // from the attempt to hello
   callTimeoutMs: 15000, // how long a call may wait for a connection and its answer
   sendTimeoutMs: 30000, // how long send() keeps trying
@@ -84,16 +79,13 @@ const DEFAULTS = Object.freeze({
   stableMs: 5000, // a connection or subscription that lived as long resets its backoff
   quorumPatienceMs: 4000, // after this long without a quorum another node is used
   quorumPatienceMaxMs: 30000,
-  callsMax: 1000, // calls that wait or are in flight
-  queueBytesMax: 16 * 1024 * 1024, // total size, in UTF-16 units
+  callsMax: 1000, // calls that wait or are in flight, and as many sends
+  queueBytesMax: 16 * 1024 * 1024, // total size of each kind, in UTF-16 units
   random: Math.random,
 });
 
 const URLS_MAX = 64;
-// So many sends go by themselves; those that come while these are in flight wait and go together,
-// in batches of at most:
-const SENDS_ALONE = 16;
-const BATCH_MESSAGES = 500;
+const BATCH_MESSAGES = 1000;
 const BATCH_UNITS = 256 * 1024; // UTF-16 units of JSON
 const UPLOAD_PIECE_BYTES = 64 * 1024;
 const BLOB_PIECE_BYTES = 4 * 1024 * 1024; // a download becomes Blobs as it arrives, which a browser can move to disk
@@ -105,15 +97,18 @@ const CLOSE_NORMAL = 1000;
 const CLOSE_GOING_AWAY = 1001;
 const CLOSE_OVERLOADED = 1013;
 const CLOSE_LOGGED_OUT = 4401;
+const METHOD_NOT_FOUND = -32601;
 const LOGIN_ID = 'login'; // of the calls of Authenticate; the others have numbers
 
 const ANONYMOUS = Symbol('an option: the client makes its calls without Authenticate');
 
 // Durations are measured by a monotonic clock.
 const now = () => performance.now();
+// Runs after the code that is ready to run, without the delay of a timer.
+const soon = globalThis.setImmediate ?? globalThis.queueMicrotask;
 
 const READS = new Set([
-  'ReadHistory', 'ReadRelated', 'ListChannels', 'ListUnread', 'GetPresence', 'Status', 'Read',
+  'ReadHistory', 'ReadRelated', 'ListChannels', 'ListUnread', 'GetPresence', 'Status', 'Read', 'ListKeys', 'Discover',
   'WhoAmI', 'GetUsers', 'ListUsers', 'ListTokens', 'ListChannelMembers', 'ReadReplies', 'SearchMessages', 'ListHooks',
 ]);
 const IDEMPOTENT = new Set([
@@ -137,6 +132,7 @@ function isRepeatable(method, params) {
 function isWorthRepeating(error, repeatable) {
   if (error.reason === 'MEMBER_TOO_OLD') return false; // for as long as an upgrade takes
   if (error.reason === 'ACCOUNT_CHANGED') return true; // nothing was written
+  if (error.reason === 'TOKEN_EXPIRED') return error instanceof RpcError;
   if (error.code === Status.UNAVAILABLE) return error.reason !== 'CLOSED';
   if (!repeatable || error.reason === 'CLUSTER_CHANGED') return false;
   if (error.code === Status.RESOURCE_EXHAUSTED) return error.reason === 'OVERLOADED';
@@ -159,7 +155,13 @@ function isFinal(error) {
   ].includes(error.code) || error.code < 0;
 }
 
-const frameOf = ({ id, method, params }) => JSON.stringify({ jsonrpc: '2.0', id, method, params });
+// Returns whether a call that has failed may have been stored all the same.
+const mayHaveRun = (call, error) => Boolean(call.wasLost ||
+  (error instanceof RpcError ? error.reason === 'COMMIT_UNKNOWN' || (!error.reason && error.code > 0) : call.wasSent));
+
+// One error may end many calls, so what concerns only one of them goes into a copy.
+const copyError = (error, fields) =>
+  Object.assign(Object.setPrototypeOf(new Error(error.message), Object.getPrototypeOf(error)), error, fields);
 
 function jitteredBackoff(attempt, minMs, maxMs, random) {
   const ceiling = Math.min(maxMs, minMs * 2 ** Math.min(attempt, 30));
@@ -196,16 +198,23 @@ function publicSocketUrl(publicUrl) {
   }
 }
 
-// Node.js 18 has no global crypto.
-const crypto = globalThis.crypto ?? (await import('node:crypto')).webcrypto;
+// Node.js 18 has no global crypto. The name is computed, so that bundlers do not look for the module.
+const crypto = globalThis.crypto ?? (await import(/* @vite-ignore */ /* webpackIgnore: true */ ['node', 'crypto'].join(':'))).webcrypto;
+const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
+const randomBytes = new Uint8Array(4096); // drawn for many ids at once
+let randomUsed = 0;
 
 // Returns 128 random bits. crypto.randomUUID() is missing on plain http pages.
 export function newClientMessageId() {
-  const bytes = crypto.getRandomValues(new Uint8Array(16));
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
+  if (randomUsed === 0) crypto.getRandomValues(randomBytes);
+  let id = '';
+  for (let i = 0; i < 16; i += 1) id += HEX[randomBytes[randomUsed + i]];
+  randomUsed = (randomUsed + 16) % randomBytes.length;
+  return id;
 }
 
 export function base64FromBytes(bytes) {
+  if (globalThis.Buffer) return Buffer.from(bytes).toString('base64');
   let binary = '';
   for (let i = 0; i < bytes.length; i += 0x8000) {
     binary += String.fromCharCode(...bytes.subarray(i, i + 0x8000));
@@ -363,9 +372,13 @@ export class Client {
   #calls = new Map(); // id -> call, in the order made
   #queueBytes = 0;
   #nextId = 1;
-  #sendsAlone = 0; // in flight
-  #waitingSends = new Set(); // {message, units, resolve, reject}, in the order made
-  #isBatchSent = false;
+  #sends = new Set(); // those that have not ended, in the order made
+  #sendUnits = 0;
+  #sendsBySignal = new WeakMap();
+  #sendState = 'idle'; // due, sent (a batch is in flight), paused
+  #sendTimer = null;
+  #sendAttempt = 0;
+  #batchMax = BATCH_MESSAGES;
   #canBatch = true;
   #subscriptions = new Set();
   #subscriptionsById = new Map();
@@ -375,10 +388,14 @@ export class Client {
   #leader = null;
   #token = '';
   #tokensTried = 0; // since the last stable connection
+  #rejections = 0; // of tokens, in a row
+  #loginError = null; // why nothing waits for the token that is being asked for
   #tokenRound = 0; // counts the changes of the token: a late result of getToken() is dropped
   #anonymousClients = new Set();
   #renewedAt = -Infinity;
   #renewTimer = null;
+  #failure = ''; // why the last attempt to connect has failed, if that is known
+  #wantedUrl = ''; // where to move between two batches
 
   constructor(addresses, options = {}) {
     this.#options = { ...DEFAULTS, ...options };
@@ -420,6 +437,21 @@ export class Client {
   // A load balancer may give a new connection to another node.
   get #hasOtherNodes() { return this.#nodes.length > 1 || (this.isProxied && this.#hello.peers?.length > 1); }
 
+  // A call is in flight that cannot be repeated on another connection.
+  get #isCommitted() { return [...this.#calls.values()].some((call) => call.isSent && !call.repeatable); }
+
+  // For the modules in clients/js. It is not part of the API.
+  [Symbol.for('raftogram.link')]() {
+    return {
+      lastHeard: () => this.#lastHeard,
+      isBusy: () => this.#calls.size + this.#subscriptions.size > 0,
+      pendingUnits: () => this.#queueBytes,
+      learn: (peers, clusterId) => { this.#learnPeers(Object.assign(this.#hello, { peers })); this.#checkCluster(clusterId); },
+      leave: () => this.#lost({ avoid: true }),
+      moveTo: (url) => { this.#wantedUrl = url; },
+    };
+  }
+
   on(name, handler) {
     if (!this.#listeners.has(name)) this.#listeners.set(name, new Set());
     this.#listeners.get(name).add(handler);
@@ -441,11 +473,13 @@ export class Client {
     if (WITHOUT_TOKEN.has(method) && !this.#options[ANONYMOUS] && this.#state !== 'closed') {
       return this.#callAnonymously(method, params, { timeoutMs, retry, signal });
     }
-    const tried = { id: 0 }; // the call now in the queue or in flight
+    const tried = { id: 0, isInDoubt: false }; // the call now in the queue or in flight
     const cancel = () => this.#take(tried.id)?.reject(this.#cancelledError());
     signal?.addEventListener('abort', cancel);
     try {
       return await this.#repeat({ method, params, timeoutMs, retry, signal, tried });
+    } catch (error) {
+      throw tried.isInDoubt && !READS.has(method) ? copyError(error, { outcomeUnknown: true }) : error;
     } finally {
       signal?.removeEventListener('abort', cancel);
     }
@@ -474,7 +508,7 @@ export class Client {
   // Asks the node again who this client is, for example after a change of roles. See the event `identity`.
   refreshIdentity() { if (this.#state === 'open' && this.#token) this.#authenticate(); }
 
-  async #repeat({ method, params, revise, timeoutMs, retry, signal, tried = {} }) {
+  async #repeat({ method, params, timeoutMs, retry, signal, tried }) {
     const repeatable = isRepeatable(method, params);
     const deadline = now() + timeoutMs;
     let clusterId = '';
@@ -484,13 +518,14 @@ export class Client {
       const remainingMs = deadline - now();
       const tryMs = retry && repeatable
         ? Math.min(remainingMs, this.#options.attemptTimeoutMs) : remainingMs;
+      const call = { method, params, repeatable, isMovable, timeoutMs: tryMs };
       try {
         return await new Promise((resolve, reject) => {
-          const call = { method, params, revise, repeatable, isMovable, resolve, reject, timeoutMs: tryMs };
-          this.#enqueue(call);
+          this.#enqueue(Object.assign(call, { resolve, reject }));
           tried.id = call.id;
         });
       } catch (error) {
+        tried.isInDoubt ||= mayHaveRun(call, error);
         const { backoffMinMs, repeatMaxMs, random } = this.#options;
         const pauseMs = jitteredBackoff(attempt, backoffMinMs, repeatMaxMs, random);
         const isLate = now() + pauseMs >= deadline;
@@ -509,18 +544,24 @@ export class Client {
 
   // Sends {channelId, authorId, text or payload (bytes or base64), fileIds?, clientMessageId?} and resolves
   // to {sequence, deduplicated, clientMessageId} once a majority has it on disk. It keeps trying
-  // for timeoutMs, or until `signal`. To try again after that, pass the same clientMessageId. When
-  // many are made at once, the later ones wait for the first and go to the node in batches.
-  // No later send overtakes a batch. A send that goes by itself may be overtaken when it is repeated.
-  async send(message, { timeoutMs = this.#options.sendTimeoutMs, signal } = {}) {
-    const params = { ...message };
-    params.clientMessageId ||= newClientMessageId();
-    if (params.payload instanceof Uint8Array) params.payload = base64FromBytes(params.payload);
-    const isAlone = this.#sendsAlone < SENDS_ALONE && this.#waitingSends.size === 0 && !this.#isBatchSent;
-    const result = isAlone || !this.#canBatch
-      ? await this.#sendAlone(params, { timeoutMs, signal })
-      : await this.#sendLater(params, { timeoutMs, signal });
-    return { ...result, clientMessageId: params.clientMessageId };
+  // for timeoutMs, or until `signal`. To try again after that, pass the error's clientMessageId.
+  // Messages are stored in the order of the calls; those that wait go to the node together.
+  send(message, { timeoutMs = this.#options.sendTimeoutMs, signal } = {}) {
+    return new Promise((resolve, reject) => {
+      const params = { ...message, clientMessageId: message.clientMessageId || newClientMessageId() };
+      if (params.payload instanceof Uint8Array) params.payload = base64FromBytes(params.payload);
+      const send = { json: JSON.stringify(params), clientMessageId: params.clientMessageId, signal, resolve, reject };
+      const { callsMax, queueBytesMax } = this.#options;
+      if (signal?.aborted) throw this.#cancelledError();
+      if (this.#state === 'closed') throw this.#closedError();
+      if (this.#sends.size >= callsMax || this.#sendUnits + send.json.length > queueBytesMax) throw this.#queueFullError();
+      if (signal) this.#sendsOf(signal).add(send);
+      send.timer = setTimeout(() => this.#endSend(send,
+        (!send.call && send.refusal) || (send.call || send.isInDoubt ? this.#timeoutError('SendMessage') : this.#notConnectedError())), timeoutMs);
+      this.#sends.add(send);
+      this.#sendUnits += send.json.length;
+      if (this.#sendState === 'idle') this.#planBatch();
+    });
   }
 
   // Stores {channelId, data (a Blob, bytes or a string), name, contentType} and resolves to {fileId, name,
@@ -614,14 +655,15 @@ export class Client {
   }
 
   close() {
+    if (this.#sendState === 'due') this.#sendBatch(); // for callers that do not wait for their sends
     if (this.#state === 'closed') return;
     clearTimeout(this.#retryTimer);
+    clearTimeout(this.#sendTimer);
     this.#state = 'closed';
     this.#detach(CLOSE_NORMAL);
     for (const client of this.#anonymousClients) client.close();
     for (const subscription of [...this.#subscriptions]) this.#forget(subscription);
-    this.#rejectCalls(() => true, this.#closedError());
-    for (const send of [...this.#waitingSends]) send.reject(this.#closedError());
+    this.#rejectAll(this.#closedError());
     this.#setState('closed');
   }
 
@@ -647,8 +689,13 @@ export class Client {
     return new ConnectionError('the call was given up', Status.CANCELLED, 'CANCELLED');
   }
 
-  #noTokenError(reason) {
-    return new ConnectionError('the node wants a token: pass getToken to connect()', Status.UNAUTHENTICATED, reason);
+  #timeoutError(method) {
+    return new ConnectionError(`no answer to ${method} in time`, Status.DEADLINE_EXCEEDED, 'TIMEOUT');
+  }
+
+  #notConnectedError() {
+    const message = this.#state === 'open' ? 'it could not be sent in time' : `no node can be reached${this.#failure}`;
+    return new ConnectionError(message, Status.UNAVAILABLE, 'NOT_CONNECTED');
   }
 
   #clusterChangedError(previous, current) {
@@ -682,7 +729,8 @@ export class Client {
       if (this.#openedAt === 0) this.#settleCertificate(this.#nodes[this.#position]);
       this.#lost({ avoid: [CLOSE_GOING_AWAY, CLOSE_OVERLOADED].includes(event.code) });
     };
-    socket.onerror = () => {}; // a close follows
+    socket.onerror = (event) => { this.#failure = event?.message ? `: ${event.message}` : ''; }; // a close follows
+    socket.onprogress = () => { this.#lastHeard = now(); }; // part of a frame; see clients/js/src/node_socket.js
     this.#watchTimer = setTimeout(
       () => this.#lost({ avoid: true }), this.#options.connectTimeoutMs);
   }
@@ -709,6 +757,7 @@ export class Client {
     if (!socket) return;
     socket.onmessage = null;
     socket.onclose = null;
+    socket.onprogress = null;
     socket.onerror = () => {};
     socket.close(code);
   }
@@ -774,8 +823,7 @@ export class Client {
     const { quorumPatienceMs, quorumPatienceMaxMs } = this.#options;
     const patienceMs = Math.min(quorumPatienceMaxMs, quorumPatienceMs * 2 ** this.#quorumRounds);
     this.#quorumTimer = setTimeout(() => {
-      const isCommitted = [...this.#calls.values()].some((call) => call.isSent && !call.repeatable);
-      if (!this.#hasOtherNodes || isCommitted) {
+      if (!this.#hasOtherNodes || this.#isCommitted) {
         this.#watchQuorum();
         return;
       }
@@ -808,7 +856,7 @@ export class Client {
     else if (method === 'messages') this.#delivered(params);
     else if (method === 'channels') this.#channelsChanged(params);
     else if (method === 'ended') this.#ended(params);
-    else if (method === 'tokenExpiring') this.#planRenewal();
+    else if (method === 'tokenExpiring') this.#planRenewal(Number(params.inMs) || 0);
     else if (method === 'rolesChanged') this.#emit('identity', params);
     else if (method === 'presence') this.#noticed(params, 'onPresence');
     else if (method === 'signal') this.#noticed(params, 'onSignal');
@@ -831,6 +879,7 @@ export class Client {
   #enter() {
     const hello = this.#hello;
     this.#state = 'open';
+    this.#failure = '';
     for (const call of [...this.#calls.values()]) this.#transmit(call);
     for (const subscription of [...this.#subscriptions]) this.#ask(subscription);
     if (this.#state === 'open') this.#setState('open');
@@ -847,12 +896,14 @@ export class Client {
 
   #authenticated({ result, error }) {
     if (result) {
+      this.#rejections = 0;
       this.#emit('identity', result);
       if (this.#state === 'connecting') this.#enter();
     } else if (error.code === Status.UNAUTHENTICATED) {
       const rejectedToken = this.#token;
       this.#token = '';
-      this.#askForToken(error.data?.reason ?? 'TOKEN_INVALID', rejectedToken);
+      this.#rejections += 1;
+      this.#askForToken(error.data?.reason ?? 'TOKEN_INVALID', rejectedToken, error.message);
     } else {
       this.#lost({ avoid: true, reason: error.data?.reason });
     }
@@ -871,8 +922,8 @@ export class Client {
 
   // Who has to look for a token may take longer than a node waits: the connection ends meanwhile.
   // Each further token is tried after a longer pause, of which the time in getToken() is a part.
-  async #askForToken(reason, rejectedToken) {
-    const { getToken, backoffMinMs, backoffMaxMs, random } = this.#options;
+  async #askForToken(reason, rejectedToken, why = 'the node wants a token: pass getToken to connect()') {
+    const { getToken, rejectionsMax, backoffMinMs, backoffMaxMs, random } = this.#options;
     this.#resetBackoffIfStable();
     const dueAt = this.#tokensTried === 0
       ? 0 : now() + jitteredBackoff(this.#tokensTried, backoffMinMs, backoffMaxMs, random);
@@ -882,14 +933,17 @@ export class Client {
     this.#detach(CLOSE_NORMAL);
     this.#requeue();
     for (const subscription of this.#subscriptions) this.#pause(subscription);
-    if (!getToken) this.#rejectCalls(() => true, this.#noTokenError(reason));
+    const isHopeless = !getToken || (rejectedToken && this.#rejections >= rejectionsMax);
+    this.#loginError = isHopeless ? new ConnectionError(why, Status.UNAUTHENTICATED, reason) : null;
+    if (isHopeless) this.#rejectAll(this.#loginError, rejectionsMax < Infinity);
+    if (this.#state === 'closed') return; // by a handler
     this.#setState('login', { reason });
     const round = this.#tokenRound;
     let token = '';
     try {
       token = await getToken?.({ reason, tokenUrl }, rejectedToken) ?? '';
-    } catch {
-      // It is asked for again after a pause.
+    } catch (error) {
+      this.#failure = `: no token: ${error?.message}`; // it is asked for again after a pause
     }
     if (this.#state !== 'login' || round !== this.#tokenRound) return;
     this.#token = token;
@@ -902,8 +956,8 @@ export class Client {
   }
 
   // If the new token also ends within a minute, the node reports that again at once.
-  #planRenewal() {
-    const pauseMs = Math.max(0, this.#renewedAt + this.#options.backoffMaxMs - now());
+  #planRenewal(leftMs) {
+    const pauseMs = Math.max(0, this.#renewedAt + Math.max(this.#options.backoffMaxMs, leftMs / 2) - now());
     clearTimeout(this.#renewTimer);
     this.#renewTimer = setTimeout(() => this.#renewToken(), pauseMs);
   }
@@ -926,6 +980,7 @@ export class Client {
     const hadQuorum = this.#leader?.hasQuorum;
     this.#leader = { role, leaderId, hasQuorum };
     this.#watchQuorum();
+    if (this.#sendState !== 'sent' && (hasQuorum || this.#sendState === 'idle')) this.#planBatch();
     this.#emit('leader', this.#leader);
     if (hasQuorum && hadQuorum === false) {
       for (const subscription of [...this.#subscriptions]) this.#ask(subscription);
@@ -946,7 +1001,7 @@ export class Client {
         continue; // an address that no one could call
       }
       const isKnown = kept.some((node) => node.url === url || (nodeId && node.nodeId === nodeId));
-      if (!isKnown) learnt.push({ url, nodeId, isGiven: false });
+      if (!isKnown && this.#options.acceptsPeer(url, peers)) learnt.push({ url, nodeId, isGiven: false });
     }
     // Each client has an order of its own, so that the clients of a dead node spread over the
     // others.
@@ -964,107 +1019,94 @@ export class Client {
   }
 
   #changeCluster(previous, current) {
-    const error = this.#clusterChangedError(previous, current);
-    this.#rejectCalls(() => true, error);
-    for (const send of [...this.#waitingSends]) send.reject(error);
-    for (const subscription of [...this.#subscriptions]) this.#forget(subscription, error);
+    this.#rejectAll(this.#clusterChangedError(previous, current), true);
     this.#emit('clusterChanged', { previous, current });
   }
 
   // ---- sends ------------------------------------------------------------------------------------
 
-  async #sendAlone(message, { timeoutMs, signal }) {
-    this.#sendsAlone += 1;
-    try {
-      return await this.call('SendMessage', message, { timeoutMs, signal, retry: true });
-    } finally {
-      this.#sendsAlone -= 1;
-      this.#sendWaiting();
+  // A signal gets one listener, however many sends share it.
+  #sendsOf(signal) {
+    if (!this.#sendsBySignal.has(signal)) {
+      const sends = new Set();
+      this.#sendsBySignal.set(signal, sends);
+      signal.addEventListener('abort', () => sends.forEach((send) => this.#endSend(send, this.#cancelledError())));
     }
+    return this.#sendsBySignal.get(signal);
   }
 
-  // The promise ends by its own time and signal, whatever becomes of its batch.
-  #sendLater(message, { timeoutMs, signal }) {
-    return new Promise((resolve, reject) => {
-      const deadline = now() + timeoutMs;
-      const send = { message, deadline, signal, units: JSON.stringify(message).length, wasSent: false };
-      const cancel = () => send.reject(this.#cancelledError());
-      const end = (settle) => (value) => {
-        send.isEnded = true;
-        clearTimeout(send.timer);
-        signal?.removeEventListener('abort', cancel);
-        if (this.#waitingSends.delete(send)) this.#queueBytes -= send.units;
-        settle(value);
-      };
-      send.resolve = end(resolve);
-      send.reject = end(reject);
-      const { callsMax, queueBytesMax } = this.#options;
-      const isFull = this.#calls.size + this.#waitingSends.size >= callsMax ||
-        this.#queueBytes + send.units > queueBytesMax;
-      if (signal?.aborted || this.#state === 'closed' || isFull) {
-        reject(signal?.aborted ? this.#cancelledError()
-          : isFull ? this.#queueFullError() : this.#closedError());
-        return;
-      }
-      signal?.addEventListener('abort', cancel);
-      send.timer = setTimeout(() => send.reject(send.wasSent
-        ? new ConnectionError('no answer in time', Status.DEADLINE_EXCEEDED, 'TIMEOUT')
-        : new ConnectionError('it could not be sent in time', Status.UNAVAILABLE, 'NOT_CONNECTED')),
-      timeoutMs);
-      this.#waitingSends.add(send);
-      this.#queueBytes += send.units;
-    });
+  // A send ends by its own time and signal, whatever becomes of its batch.
+  #endSend(send, error, result) {
+    if (!this.#sends.delete(send)) return;
+    const { clientMessageId } = send;
+    this.#sendUnits -= send.json.length;
+    this.#sendsBySignal.get(send.signal)?.delete(send);
+    clearTimeout(send.timer);
+    if (error) send.reject(copyError(error, { clientMessageId, outcomeUnknown: Boolean(send.isInDoubt || send.call) }));
+    else send.resolve({ ...result, clientMessageId });
   }
 
-  #sendWaiting() {
-    if (this.#isBatchSent || this.#waitingSends.size === 0 || this.#state === 'closed') return;
-    const unitsMax = Math.min(BATCH_UNITS, (Number(this.#hello?.maxFrameBytes) || Infinity) / 4);
+  #planBatch() {
+    clearTimeout(this.#sendTimer);
+    this.#sendState = 'due';
+    soon(() => { if (this.#sendState === 'due') this.#sendBatch(); });
+  }
+
+  // Only one batch is in flight: a second one could be stored although the first has failed.
+  #sendBatch() {
+    this.#sendState = 'idle';
+    if (this.#wantedUrl && this.#state === 'open' && !this.#isCommitted) this.#move();
+    if (this.#state !== 'open' || this.#sends.size === 0) return;
+    const unitsMax = Math.min(BATCH_UNITS, (Number(this.#hello.maxFrameBytes) || Infinity) / 4);
+    const call = { repeatable: true, isBound: true, timeoutMs: this.#options.attemptTimeoutMs };
     const batch = [];
     let units = 0;
-    for (const send of this.#waitingSends) {
-      units += send.units;
-      if (batch.length > 0 && (batch.length === BATCH_MESSAGES || units > unitsMax)) break;
+    for (const send of this.#sends) {
+      units += send.json.length + 1;
+      if (batch.length > 0 && (!this.#canBatch || batch.length === this.#batchMax || units > unitsMax)) break;
+      send.call = call;
       batch.push(send);
     }
-    for (const send of batch) {
-      this.#waitingSends.delete(send);
-      this.#queueBytes -= send.units;
-      send.wasSent = true;
-    }
-    this.#isBatchSent = true;
-    this.#sendBatch(batch).finally(() => {
-      this.#isBatchSent = false;
-      this.#sendWaiting();
-    });
+    const isSingle = batch.length === 1;
+    call.method = isSingle ? 'SendMessage' : 'SendMessages';
+    call.json = isSingle ? batch[0].json : `{"messages":[${batch.map((send) => send.json)}]}`;
+    call.reject = (error) => this.#batchFailed(batch, call, error);
+    call.resolve = (result) => {
+      batch.forEach((send, i) => this.#endSend(send, null, isSingle ? result : result.results[i]));
+      this.#sendAttempt = 0;
+      this.#batchMax = Math.min(BATCH_MESSAGES, this.#batchMax * 2);
+      this.#planBatch();
+    };
+    this.#sendState = 'sent';
+    this.#enqueue(call);
   }
 
-  // Sends that were aborted or timed out are left out whenever the batch is transmitted.
-  async #sendBatch(sends) {
-    let batch = sends; // as last transmitted
-    const revise = () => {
-      batch = batch.filter((send) => !send.isEnded);
-      return batch.length > 0 ? { messages: batch.map((send) => send.message) } : null;
-    };
-    const timeoutMs = Math.max(...batch.map((send) => send.deadline)) - now();
-    if (batch.length > 1 && this.#canBatch) {
-      try {
-        const { results } = await this.#repeat(
-          { method: 'SendMessages', params: revise(), revise, timeoutMs, retry: true });
-        batch.forEach((send, i) => send.resolve(results[i]));
-        return;
-      } catch (error) {
-        // An older node, or one faulty message, for which none was stored: each goes by itself.
-        this.#canBatch = error.code !== Status.UNIMPLEMENTED && !(error.code < 0);
-        if (this.#canBatch && error.data.item === undefined && error.reason !== 'MEMBER_TOO_OLD') {
-          batch.forEach((send) => send.reject(error));
-          return;
-        }
-      }
+  #batchFailed(batch, call, error) {
+    const isInDoubt = mayHaveRun(call, error);
+    const refusal = error instanceof RpcError && error;
+    for (const send of batch) Object.assign(send, { call: null, refusal, isInDoubt: send.isInDoubt || isInDoubt });
+    if (isWorthRepeating(error, true)) {
+      const { backoffMinMs, repeatMaxMs, random } = this.#options;
+      this.#sendState = 'paused'; // until then, or until a node reports a leader
+      this.#sendTimer = setTimeout(() => this.#sendBatch(), jitteredBackoff(this.#sendAttempt, backoffMinMs, repeatMaxMs, random));
+      this.#sendAttempt += 1;
+      return;
     }
-    revise();
-    await Promise.all(batch.map((send) => this.call('SendMessage', send.message, {
-      timeoutMs: send.deadline - now(), retry: true, signal: send.signal,
-    }).then(send.resolve, send.reject)));
+    // Nothing was stored. Smaller batches isolate the cause, and keep many rejections cheap.
+    const culprit = batch[batch.length === 1 ? 0 : error.data.item];
+    if (culprit) this.#endSend(culprit, error);
+    else if (error.code === Status.UNIMPLEMENTED || error.code === METHOD_NOT_FOUND) this.#canBatch = false;
+    this.#batchMax = Math.ceil(batch.length / 2);
+    this.#planBatch();
+  }
+
+  #move() {
+    const position = this.#nodes.findIndex(({ url }) => url === this.#wantedUrl);
+    this.#wantedUrl = '';
+    if (position < 0 || position === this.#position) return;
+    this.#position = position;
+    this.#lost({ avoid: false });
+    this.wake();
   }
 
   // ---- files ------------------------------------------------------------------------------------
@@ -1121,10 +1163,9 @@ export class Client {
         if (signal?.aborted) end(this.#cancelledError());
         else if (this.#state === 'closed') end(this.#closedError());
         else if (this.#state === 'open') end();
-        else if (this.#state === 'login' && !this.#options.getToken) end(this.#noTokenError('TOKEN_MISSING'));
+        else if (this.#state === 'login' && this.#loginError) end(this.#loginError);
       };
-      const timer = setTimeout(
-        () => end(new ConnectionError('no node can be reached', Status.UNAVAILABLE, 'NOT_CONNECTED')), deadline - now());
+      const timer = setTimeout(() => end(this.#notConnectedError()), deadline - now());
       const stopListening = this.on('state', check);
       signal?.addEventListener('abort', check);
       check();
@@ -1177,7 +1218,7 @@ export class Client {
 
   // call: {method, params, repeatable, resolve, reject, timeoutMs, isBound?, isMovable?}; a bound
   // one ends with the connection, unanswered; a movable one leaves a node whose disk is damaged.
-  // An optional revise() returns the params for each transmission, never larger ones; null cancels the call.
+  // A batch of sends has `json` in place of params, and has passed the limits of its own queue.
   #enqueue(call) {
     if (this.#state === 'closed') {
       call.reject(this.#closedError());
@@ -1185,20 +1226,17 @@ export class Client {
     }
     call.id = this.#nextId;
     this.#nextId += 1;
-    const { id, method, params } = call;
-    call.frame = frameOf({ id, method, params });
+    const { id, method, params, json } = call;
+    call.frame = `{"jsonrpc":"2.0","id":${id},"method":${JSON.stringify(method)},"params":${json ?? JSON.stringify(params)}}`;
     const { callsMax, queueBytesMax } = this.#options;
-    if (this.#calls.size >= callsMax || this.#queueBytes + call.frame.length > queueBytesMax) {
+    if (!json && (this.#calls.size >= callsMax || this.#queueBytes + call.frame.length > queueBytesMax)) {
       call.reject(this.#queueFullError());
       return;
     }
     this.#calls.set(id, call);
     this.#queueBytes += call.frame.length;
     call.timer = setTimeout(() => {
-      this.#take(id)?.reject(call.wasSent
-        ? new ConnectionError(
-          `no answer to ${method} in time`, Status.DEADLINE_EXCEEDED, 'TIMEOUT')
-        : new ConnectionError('no node can be reached', Status.UNAVAILABLE, 'NOT_CONNECTED'));
+      this.#take(id)?.reject(call.wasSent ? this.#timeoutError(method) : this.#notConnectedError());
       this.#leaveIfMute(call);
     }, Math.max(0, call.timeoutMs));
     if (this.#state === 'open') this.#transmit(call);
@@ -1234,15 +1272,10 @@ export class Client {
         Status.INVALID_ARGUMENT, 'FRAME_TOO_LARGE'));
       return;
     }
-    const params = call.revise?.();
-    if (params === null) {
-      this.#take(call.id).reject(this.#cancelledError());
-      return;
-    }
     call.isSent = true;
     call.wasSent = true;
     call.sentAt = now();
-    this.#socket.send(params ? frameOf({ ...call, params }) : call.frame);
+    this.#socket.send(call.frame);
   }
 
   #answered({ id, result, error }) {
@@ -1266,11 +1299,17 @@ export class Client {
     }
   }
 
+  #rejectAll(error, withSubscriptions = false) {
+    this.#rejectCalls(() => true, error);
+    for (const send of this.#sends) this.#endSend(send, error);
+    for (const subscription of withSubscriptions ? [...this.#subscriptions] : []) this.#forget(subscription, error);
+  }
+
   #requeue() {
     this.#rejectCalls((call) => call.isBound || (call.isSent && !call.repeatable),
       new ConnectionError(
         'the connection was lost: the outcome is unknown', Status.ABORTED, 'CONNECTION_LOST'));
-    for (const call of this.#calls.values()) call.isSent = false;
+    for (const call of this.#calls.values()) Object.assign(call, { isSent: false, wasLost: call.wasSent });
   }
 
   // ---- subscriptions ----------------------------------------------------------------------------
@@ -1318,6 +1357,7 @@ export class Client {
       this.#sendUnsubscribe(result.subscription);
       return;
     }
+    this.#clusterId ||= result.clusterId ?? ''; // hello has none before the first election
     subscription.id = result.subscription;
     subscription.liveSince = now();
     if (subscription instanceof ChannelWatch) {
@@ -1325,7 +1365,8 @@ export class Client {
       subscription.unconfirmed = new Set(subscription.channels.keys());
     } else {
       subscription.isGreeted = false; // no presence has come on this connection
-      subscription.cursor ??= BigInt(result.lastSequence ?? 0);
+      subscription.endSequence = String(result.lastSequence ?? 0);
+      subscription.cursor ??= BigInt(subscription.endSequence);
     }
     this.#subscriptionsById.set(subscription.id, subscription);
     this.#setSubscriptionState(subscription, 'live');

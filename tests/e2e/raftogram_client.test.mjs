@@ -573,7 +573,7 @@ test('a node that leaves calls unanswered is left for another', async () => {
   const { client } = await opened(['ws://a/ws', 'ws://b/ws'], { network, attemptTimeoutMs: 30 });
   client.send({ channelId: 'general', text: 'x' }).catch(() => {});
   await until('the other node', () => client.hello.nodeId === 'node2');
-  await network.request('SendMessage', 2); // the same send, there
+  await network.request('SendMessage'); // the same send, there
 });
 
 test('a clock set forward does not make a node seem mute', async () => {
@@ -757,77 +757,120 @@ test('client message ids differ', () => {
 
 const sendMany = (client, count, options) =>
   Array.from({ length: count }, (_, i) => client.send({ channelId: 'general', text: `m${i}` }, options));
+const outcomes = (sends) => Promise.all(sends.map((send) => send.then(({ sequence }) => sequence, ({ reason }) => reason)));
+const textsOf = ({ params }) => (params.messages ?? [params]).map(({ text }) => text);
 
-test('sends beyond the first 16 wait and go together, and each gets its own answer', async () => {
+// Answers every send from now on, except those for which `refuse(texts)` returns an error. Returns what is stored.
+function storing(network, refuse = () => null) {
+  const stored = [];
+  const socket = network.last;
+  socket.send = (frame) => queueMicrotask(() => {
+    const request = JSON.parse(frame);
+    const error = refuse(textsOf(request));
+    const results = error ? [] : textsOf(request).map((text) => ({ sequence: String(stored.push(text)) }));
+    socket.sent.push(request);
+    if (error) socket.deliver({ jsonrpc: '2.0', id: request.id, error });
+    else socket.answer(request, request.method === 'SendMessage' ? results[0] : { results });
+  });
+  return stored;
+}
+
+test('sends that are made at once go together, and each gets its own answer', async () => {
   const { network, client } = await opened();
-  const sends = sendMany(client, 40);
-  await network.request('SendMessage', 16);
-  await delay(5);
-  assert.equal(network.last.calls('SendMessage').length, 16);
-  network.last.answer(await network.request('SendMessage'), { sequence: '1' });
-  const batch = await network.request('SendMessages');
-  assert.deepEqual(batch.params.messages.map((message) => message.text), Array.from({ length: 24 }, (_, i) => `m${16 + i}`));
-  assert.ok(batch.params.messages.every((message) => message.clientMessageId));
-  network.last.calls('SendMessage').slice(1).forEach((call, i) => network.last.answer(call, { sequence: String(2 + i) }));
-  network.last.answer(batch, { results: batch.params.messages.map((_, i) => ({ sequence: String(17 + i) })) });
-  const answers = await Promise.all(sends);
+  storing(network);
+  const answers = await Promise.all(sendMany(client, 40));
   assert.deepEqual(answers.map((answer) => answer.sequence), Array.from({ length: 40 }, (_, i) => String(i + 1)));
+  assert.deepEqual(network.last.sent.map(({ params }) => params.messages.map((message) => message.clientMessageId)),
+    [answers.map((answer) => answer.clientMessageId)]);
   assert.equal(new Set(answers.map((answer) => answer.clientMessageId)).size, 40);
 });
 
-test('a faulty message of a batch fails alone', async () => {
+test('a single send that is repeated is not overtaken', async () => {
   const { network, client } = await opened();
-  const sends = sendMany(client, 19);
-  sends.forEach((send) => send.catch(() => {}));
-  network.last.answer(await network.request('SendMessage', 1), { sequence: '1' });
-  const batch = await network.request('SendMessages');
-  network.last.deliver({ jsonrpc: '2.0', id: batch.id, error: { code: 5, message: 'no', data: { reason: 'CHANNEL_NOT_FOUND', item: '1' } } });
-  await network.request('SendMessage', 19);
-  network.last.calls('SendMessage').slice(16).forEach((call, i) => (i === 1
-    ? network.last.fail(call, 5, 'CHANNEL_NOT_FOUND') : network.last.answer(call, { sequence: String(i) })));
-  await assert.rejects(sends[17], { reason: 'CHANNEL_NOT_FOUND' });
-  assert.equal((await sends[16]).sequence, '0');
-  assert.equal((await sends[18]).sequence, '2');
+  const first = client.send({ channelId: 'general', text: 'first' });
+  const request = await network.request('SendMessage');
+  const stored = storing(network);
+  const second = client.send({ channelId: 'general', text: 'second' });
+  await new Promise(setImmediate);
+  network.last.fail(request, Status.RESOURCE_EXHAUSTED, 'OVERLOADED');
+  await Promise.all([first, second]);
+  assert.deepEqual(stored, ['first', 'second']);
 });
+
+for (const [how, data] of [['names it', (item) => ({ item: String(item) })], ['does not name it', () => ({})]]) {
+  test(`a faulty message of a batch fails alone if the error ${how}`, async () => {
+    const { network, client } = await opened();
+    storing(network, (texts) => texts.includes('m2') && { code: -32602, message: 'no', data: { reason: 'INVALID_FIELD', ...data(texts.indexOf('m2')) } });
+    assert.deepEqual(await outcomes(sendMany(client, 5)), ['1', '2', 'INVALID_FIELD', '3', '4']);
+    await Promise.all(sendMany(client, 2));
+    assert.equal(network.last.sent.at(-1).method, 'SendMessages');
+  });
+}
 
 test('a node that knows no batches gets every message by itself', async () => {
   const { network, client } = await opened();
-  const sends = sendMany(client, 18);
-  network.last.answer(await network.request('SendMessage', 1), { sequence: '1' });
-  network.last.fail(await network.request('SendMessages'), -32601, 'METHOD_NOT_FOUND');
-  await network.request('SendMessage', 18);
-  const late = client.send({ channelId: 'general', text: 'late' });
-  await network.request('SendMessage', 19);
-  network.last.calls('SendMessage').slice(1).forEach((call) => network.last.answer(call, { sequence: '2' }));
-  await Promise.all([...sends, late]);
+  const stored = storing(network, (texts) => texts.length > 1 && { code: -32601, message: 'no such method' });
+  await Promise.all(sendMany(client, 4));
+  assert.deepEqual(stored, ['m0', 'm1', 'm2', 'm3']);
   assert.equal(network.last.calls('SendMessages').length, 1);
 });
 
 test('a send that waits for a batch ends by its own signal, time and the end of the client', async () => {
   const { network, client } = await opened();
-  const sends = sendMany(client, 16);
-  sends.forEach((send) => send.catch(() => {}));
+  const [flying] = sendMany(client, 1);
+  await network.request('SendMessage');
   const controller = new AbortController();
   const cancelled = client.send({ channelId: 'general', text: 'c' }, { signal: controller.signal });
   const late = client.send({ channelId: 'general', text: 'l' }, { timeoutMs: 20 });
   const left = client.send({ channelId: 'general', text: 'e' });
   controller.abort();
-  await assert.rejects(cancelled, { reason: 'CANCELLED' });
-  await assert.rejects(late, { reason: 'NOT_CONNECTED' });
+  await assert.rejects(cancelled, { reason: 'CANCELLED', outcomeUnknown: false });
+  await assert.rejects(late, { reason: 'NOT_CONNECTED', outcomeUnknown: false });
   client.close();
-  await assert.rejects(left, { reason: 'CLOSED' });
-  assert.equal(network.last.calls('SendMessages').length, 0);
+  await assert.rejects(flying, { reason: 'CLOSED', outcomeUnknown: true });
+  await assert.rejects(left, { reason: 'CLOSED', outcomeUnknown: false });
+  assert.equal(network.last.sent.length, 1);
 });
+
+test('a send just before close is still transmitted', async () => {
+  const { network, client } = await opened();
+  const sent = outcomes(sendMany(client, 1));
+  client.close();
+  assert.deepEqual([await sent, network.last.sent.map(textsOf)], [['CLOSED'], [['m0']]]);
+});
+
+test('the queue of sends is bounded', async () => {
+  const { network, client } = await opened('ws://a/ws', { callsMax: 2 });
+  storing(network);
+  assert.deepEqual(await outcomes(sendMany(client, 3)), ['1', '2', 'QUEUE_FULL']);
+});
+
+for (const [method, write] of [
+  ['SendMessage', (client) => client.send({ channelId: 'general', text: 'x' })],
+  ['SetTopic', (client) => client.call('SetTopic', { channelId: 'general' }, { retry: true })],
+]) {
+  test(`the outcome of ${method} is unknown if any attempt may have been stored`, async () => {
+    for (const [fail, outcomeUnknown] of [
+      [(socket, request) => socket.fail(request, Status.UNAVAILABLE, 'NO_QUORUM'), false],
+      [(socket, request) => socket.fail(request, Status.UNAUTHENTICATED, 'TOKEN_EXPIRED'), false],
+      [(socket, request) => socket.fail(request, Status.ABORTED, 'COMMIT_UNKNOWN'), true],
+      [(socket) => socket.drop(), true],
+    ]) {
+      const { network, client } = await opened();
+      const rejected = assert.rejects(write(client), { name: 'RpcError', reason: 'FORBIDDEN', outcomeUnknown });
+      fail(network.last, await network.request(method));
+      const again = await until('the repeat', () => network.sockets.flatMap((socket) => socket.calls(method))[1]);
+      network.last.fail(again, Status.PERMISSION_DENIED, 'FORBIDDEN');
+      await rejected;
+    }
+  });
+}
 
 // A batch of a, b and c is in flight and nothing else; b has been aborted since.
 async function batchInFlight() {
   const { network, client } = await opened();
-  const alone = sendMany(client, 16);
   const controller = new AbortController();
-  const sends = ['a', 'b', 'c'].map((text) => client.send({ channelId: 'general', text }, text === 'b' ? { signal: controller.signal } : {})
-    .then(({ sequence }) => sequence, ({ reason }) => reason));
-  network.last.calls('SendMessage').forEach((call) => network.last.answer(call, { sequence: '1' }));
-  await Promise.all(alone);
+  const sends = outcomes(['a', 'b', 'c'].map((text) => client.send({ channelId: 'general', text }, text === 'b' ? { signal: controller.signal } : {})));
   const batch = await network.request('SendMessages');
   controller.abort();
   return { network, client, sends, batch };
@@ -835,12 +878,10 @@ async function batchInFlight() {
 
 test('a later send does not overtake a batch that is repeated', async () => {
   const { network, client, batch } = await batchInFlight();
+  const stored = storing(network);
   network.last.fail(batch, Status.UNAVAILABLE, 'NO_QUORUM');
-  client.send({ channelId: 'general', text: 'later' }).catch(() => {});
-  const again = await network.request('SendMessages', 2);
-  assert.equal(network.last.calls('SendMessage').length, 16);
-  network.last.answer(again, { results: [{}, {}] });
-  assert.equal((await network.request('SendMessage', 17)).params.text, 'later');
+  await client.send({ channelId: 'general', text: 'later' });
+  assert.deepEqual(stored, ['a', 'c', 'later']);
 });
 
 for (const cause of ['an error', 'a lost connection']) {
@@ -849,15 +890,16 @@ for (const cause of ['an error', 'a lost connection']) {
     if (cause === 'an error') network.last.fail(batch, Status.UNAVAILABLE, 'NO_QUORUM');
     else network.last.drop();
     const again = await until('the repeat', () => network.sockets.flatMap((socket) => socket.calls('SendMessages'))[1]);
-    assert.deepEqual(again.params.messages.map(({ text }) => text), ['a', 'c']);
+    assert.deepEqual(textsOf(again), ['a', 'c']);
     network.last.answer(again, { results: [{ sequence: '17' }, { sequence: '18' }] });
-    assert.deepEqual(await Promise.all(sends), ['17', 'CANCELLED', '18']);
+    assert.deepEqual(await sends, ['17', 'CANCELLED', '18']);
   });
 }
 
 test('an aborted send is left out when its batch is taken apart', async () => {
-  const { network, batch } = await batchInFlight();
+  const { network, sends, batch } = await batchInFlight();
+  const stored = storing(network);
   network.last.fail(batch, -32601, 'METHOD_NOT_FOUND');
-  await network.request('SendMessage', 18);
-  assert.deepEqual(network.last.calls('SendMessage').slice(16).map(({ params }) => params.text), ['a', 'c']);
+  await sends;
+  assert.deepEqual(stored, ['a', 'c']);
 });
