@@ -1,0 +1,42 @@
+// Which addresses a client uses, and which of them may get its token.
+import { socketUrl } from '../../../web/raftogram.js';
+
+const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/;
+
+/**
+ * Returns the WebSocket URL. The path of an http or https address is a proxy's prefix, unless the address is a page's.
+ * @param {import('./index.js').Address} address
+ * @param {boolean} hasTls the scheme of a bare host:port
+ */
+export function urlOf(address, hasTls) {
+  if (typeof address !== 'string' && !(address instanceof URL)) return socketUrl(address);
+  const text = String(address);
+  const url = new URL(text.includes('://') ? text : `${hasTls ? 'https' : 'http'}://${text}`);
+  if (!/^(http|ws)s?:$/.test(url.protocol)) throw new TypeError(`${text}: use http, https, ws or wss`);
+  if (hasTls && !isEncrypted(url)) throw new TypeError(`${text}: the option tls needs https or wss`);
+  if (url.protocol.startsWith('ws')) return socketUrl(url);
+  return `${url.protocol.replace('http', 'ws')}//${url.host}${url.pathname.replace(/\/*$/, '/ws')}`;
+}
+
+/** @param {URL} url */
+const isEncrypted = (url) => url.protocol === 'https:' || url.protocol === 'wss:';
+
+/** @param {string} url */
+export const keepsSecrets = (url) => isEncrypted(new URL(url)) || LOOPBACK.test(new URL(url).hostname);
+
+/**
+ * Returns whether a WebSocket URL leads directly to the member with this address.
+ * @param {string} url
+ * @param {string} [httpAddr]
+ */
+export function isAddressOf(url, httpAddr) {
+  const given = new URL(url);
+  try {
+    const own = new URL(`${given.protocol}//${httpAddr}/ws`);
+    const isLocal = [given, own].some(({ hostname }) => hostname === 'localhost') &&
+      [given, own].every(({ hostname }) => LOOPBACK.test(hostname));
+    return given.port === own.port && given.pathname === own.pathname && (isLocal || given.hostname === own.hostname);
+  } catch {
+    return false;
+  }
+}

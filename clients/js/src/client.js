@@ -1,0 +1,196 @@
+// The package's client: web/raftogram.js, plus what programs need and the web UI does not.
+import { Client as Core } from '../../../web/raftogram.js';
+import { isAddressOf, keepsSecrets, urlOf } from './addresses.js';
+import { Consumer } from './consumer.js';
+import { typed } from './errors.js';
+import { greeterWith } from './greeting.js';
+import { KeyValue } from './kv.js';
+import { LeaderSeeker } from './leader.js';
+import { paged } from './paged.js';
+import { MessageStream } from './stream.js';
+import { Watchdog } from './watchdog.js';
+
+/**
+ * @typedef {import('./index.js').CallOptions} CallOptions
+ * @typedef {import('./index.js').Options} Options
+ * @typedef {{nodeId: string, httpAddr: string}} Peer
+ *
+ * @typedef {object} Link the core's connection
+ * @property {() => number} lastHeard
+ * @property {() => boolean} isBusy a call or a subscription waits for the node
+ * @property {() => number} pendingUnits the size of the calls that wait
+ * @property {(peers: Peer[], clusterId: string) => void} learn
+ * @property {() => void} leave
+ * @property {(url: string) => void} moveTo takes effect between two batches
+ *
+ * @typedef {object} Platform
+ * @property {boolean} seesProgress the WebSocket reports the bytes of an unfinished frame
+ * @property {number} probeAfterMs
+ * @property {(bytes: Uint8Array) => Promise<Uint8Array>} sha256
+ */
+
+const DEFAULTS = Object.freeze({
+  preferLeader: true,
+  callTimeoutMs: 15000,
+  backoffMinMs: 10,
+  backoffMaxMs: 1000,
+  quorumPatienceMs: 1500,
+  rejectionsMax: 2,
+  callsMax: 100000,
+  queueBytesMax: 64 * 1024 * 1024,
+});
+
+/** @param {unknown} error @returns {never} */
+const throwTyped = (error) => { throw typed(error); };
+
+/** @param {string} url */
+const plainTextError = (url) =>
+  new TypeError(`${url} would get credentials without TLS: use https, or set allowPlaintextToken`);
+
+/**
+ * @param {string[]} urls
+ * @param {Options} options
+ */
+function coreOptions(urls, { token, ...options }) {
+  const given = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
+  const getToken = typeof token === 'string' ? token && (() => token) : token;
+  return {
+    ...DEFAULTS,
+    ...given,
+    getToken: getToken || options.getToken,
+    /** @param {string} url @param {Peer[]} peers */
+    acceptsPeer(url, peers) {
+      const isDirect = urls.some((own) => peers.some(({ httpAddr }) => isAddressOf(own, httpAddr)));
+      return isDirect || options.followPeers === true;
+    },
+  };
+}
+
+export class Client extends Core {
+  #platform;
+  #watchdog;
+  #seeker;
+  #closing = new AbortController();
+  /** @type {Set<Consumer>} */
+  #consumers = new Set();
+  #subject = '';
+  #transfers = 0;
+  #protect;
+
+  /**
+   * @param {import('./index.js').Address | import('./index.js').Address[]} addresses
+   * @param {Options} options
+   * @param {Platform} platform
+   */
+  constructor(addresses, options, platform) {
+    const urls = [addresses ?? []].flat().map((address) => urlOf(address, Boolean(options.tls)));
+    const settings = coreOptions(urls, options);
+    let hasSecret = false;
+    /** Called before any credential is used. @param {string[]} known */
+    const protect = (known) => {
+      hasSecret = !options.allowPlaintextToken;
+      const exposed = hasSecret && known.find((url) => !keepsSecrets(url));
+      if (exposed) throw plainTextError(exposed);
+    };
+    if (settings.getToken) protect(urls);
+    super(urls, {
+      ...settings,
+      /** @param {string} url @param {Peer[]} peers */
+      acceptsPeer: (url, peers) => settings.acceptsPeer(url, peers) && (!hasSecret || keepsSecrets(url)),
+    });
+    /** @type {Link} */
+    const link = /** @type {any} */ (this)[Symbol.for('raftogram.link')]();
+    const greet = greeterWith(options.WebSocket ?? /** @type {any} */ (globalThis).WebSocket, this.#closing.signal);
+    this.#platform = platform;
+    this.#protect = protect;
+    this.#watchdog = new Watchdog(this, link, platform, greet);
+    this.#seeker = settings.preferLeader ? new LeaderSeeker(this, link, greet) : null;
+    /** @type {import('./index.js').KeyValue} */
+    this.kv = new KeyValue(this, settings.callTimeoutMs);
+    this.on('identity', ({ subject }) => { this.#subject = subject; });
+  }
+
+  /** @param {string} method @param {any} [params] @param {CallOptions} [options] @returns {Promise<any>} */
+  async call(method, params, options) {
+    if (method === 'Login' || method === 'Register') this.#protect(this.nodes.map(({ url }) => url));
+    try {
+      return await super.call(method, params, { ...options, retry: options?.retry ?? true });
+    } catch (error) {
+      throw typed(error, params?.channelId);
+    }
+  }
+
+  /** @type {Core['send']} */
+  send(message, options) {
+    if (this.#transfers === 0) this.#seeker?.consider(); // a move would restart them
+    return super.send(message, options).catch(throwTyped);
+  }
+
+  /** @type {Core['upload']} */
+  upload(file, options) { return this.#transfer(super.upload(file, options)); }
+
+  /** @type {Core['download']} */
+  download(fileId, options) { return this.#transfer(super.download(fileId, options)); }
+
+  /** @template T @param {Promise<T>} transfer */
+  #transfer(transfer) {
+    this.#transfers += 1;
+    return transfer.catch(throwTyped).finally(() => { this.#transfers -= 1; });
+  }
+
+  /**
+   * @param {string} channelId
+   * @param {import('./index.js').StreamOptions} [options]
+   * @param {import('./index.js').SubscriptionHandlers} [handlers]
+   * @returns {any}
+   */
+  subscribe(channelId, options = {}, handlers = undefined) {
+    return handlers ? super.subscribe(channelId, options, handlers) : new MessageStream(this, channelId, options);
+  }
+
+  /** @param {import('./index.js').ConsumeOptions} [options] @returns {import('./index.js').Consumer} */
+  consume(options = {}) {
+    return new Consumer({ client: this, subject: () => this.#subject, sha256: this.#platform.sha256, consumers: this.#consumers }, options);
+  }
+
+  /** @type {import('./index.js').Client['history']} */
+  history(channelId, { afterSequence, fromTimeUnixMs, encoding = 'text', ...options } = {}) {
+    const start = { afterSequence: afterSequence?.toString(), fromTimeUnixMs };
+    return paged(this, 'ReadHistory', 'messages', { channelId, encoding, ...start },
+      ({ sequence }) => ({ afterSequence: sequence, fromTimeUnixMs: undefined }), options);
+  }
+
+  /** @type {import('./index.js').Client['channels']} */
+  channels({ prefix, ...options } = {}) {
+    return paged(this, 'ListChannels', 'channels', { prefix }, ({ channelId }) => ({ afterChannelId: channelId }), options);
+  }
+
+  /** @type {import('./index.js').Client['members']} */
+  members(channelId, options = {}) {
+    return paged(this, 'ListChannelMembers', 'members', { channelId }, ({ userId }) => ({ afterUserId: userId }), options);
+  }
+
+  /** @type {import('./index.js').Client['createChannel']} */
+  createChannel(channelId, { name, retention, ...options } = {}) {
+    return this.call('CreateChannel', { channelId, name, retention }, options);
+  }
+
+  /** @type {import('./index.js').Client['createPrivateChannel']} */
+  async createPrivateChannel(params, options) { return (await this.call('CreatePrivateChannel', params, options)).channel; }
+
+  /** @type {import('./index.js').Client['openDirect']} */
+  async openDirect(userIds, options) { return (await this.call('OpenDirect', { userIds }, options)).channel; }
+
+  /** @type {import('./index.js').Client['addMembers']} */
+  async addMembers(channelId, userIds, options) { await this.call('AddChannelMembers', { channelId, userIds }, options); }
+
+  /** @type {import('./index.js').Client['removeMember']} */
+  async removeMember(channelId, userId, options) { await this.call('RemoveChannelMember', { channelId, userId }, options); }
+
+  async close() {
+    if (this.#consumers.size > 0) await Promise.allSettled([...this.#consumers].map((consumer) => consumer.close()));
+    this.#closing.abort();
+    this.#watchdog.close();
+    super.close();
+  }
+}

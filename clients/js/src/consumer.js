@@ -1,0 +1,147 @@
+// A named reader that continues at its read marks.
+import { payloadBytes } from '../../../web/raftogram.js';
+import { isMentioned } from '../../../web/references.js';
+import { ClusterChangedError, cancelledError } from './errors.js';
+import { Marks } from './marks.js';
+import { allChannels, oneChannel } from './sources.js';
+
+/**
+ * @typedef {import('./index.js').StoredMessage} StoredMessage
+ *
+ * @typedef {object} Host
+ * @property {import('./index.js').Client} client
+ * @property {() => string} subject
+ * @property {import('./client.js').Platform['sha256']} sha256
+ * @property {Set<Consumer>} consumers those that the client must flush before it closes
+ */
+
+const REPLY_ID_BYTES = 16;
+
+export class Consumer {
+  #host;
+  #options;
+  #clusterId = '';
+  #controller = new AbortController();
+  #marks;
+  #iterator = this.#iterate();
+
+  /** @param {Host} host @param {import('./index.js').ConsumeOptions} options */
+  constructor(host, options) {
+    this.#host = host;
+    this.#options = options;
+    const readerId = options.name ?? '';
+    this.#marks = new Marks((channelId, sequence, signal) => this.#call('MarkRead', { channelId, readerId, sequence }, signal));
+  }
+
+  [Symbol.asyncIterator]() { return this.#iterator; }
+
+  close() {
+    this.#controller.abort();
+    return this.#marks.flush();
+  }
+
+  get #name() { return this.#options.name || this.#host.subject(); }
+
+  // The sequences of one cluster must not become marks or reply ids in another.
+  #checkCluster() {
+    this.#clusterId ||= this.#host.client.clusterId;
+    if (this.#clusterId !== this.#host.client.clusterId) throw new ClusterChangedError();
+    return this.#clusterId;
+  }
+
+  /** @param {string} method @param {object} params @param {AbortSignal} signal */
+  async #call(method, params, signal) {
+    this.#checkCluster();
+    const result = await this.#host.client.call(method, params, { signal });
+    this.#checkCluster();
+    return result;
+  }
+
+  #source() {
+    const { name = '', channelId, encoding = 'text', onGap } = this.#options;
+    const { signal } = this.#controller;
+    /** @type {import('./sources.js').Reader} */
+    const reader = {
+      client: this.#host.client,
+      readerId: name,
+      encoding,
+      signal,
+      call: (method, params) => this.#call(method, params, signal),
+      clusterId: () => this.#checkCluster(),
+      drop: async (error) => { await onGap?.(error); },
+      skip: async (error) => {
+        if (!onGap) throw error;
+        await onGap(error);
+        const cursor = String(BigInt(error.firstSequence) - 1n);
+        this.#marks.advance(error.channelId, cursor);
+        return cursor;
+      },
+    };
+    return channelId === undefined ? allChannels(reader) : oneChannel(reader, channelId);
+  }
+
+  async* #iterate() {
+    const { signal } = this.#options;
+    const stop = () => this.#controller.abort();
+    const isStopped = () => this.#controller.signal.aborted;
+    if (signal?.aborted) throw cancelledError();
+    signal?.addEventListener('abort', stop);
+    this.#host.consumers.add(this);
+    try {
+      for await (const [channelId, message] of this.#source()) {
+        if (isStopped()) break;
+        // A loop that ends with break or an exception does not return here, so its message comes again.
+        yield this.#delivery(channelId, message);
+        this.#marks.advance(channelId, message.sequence);
+      }
+    } catch (error) {
+      if (!isStopped()) throw error;
+    } finally {
+      signal?.removeEventListener('abort', stop);
+      await this.close().catch(() => {}); // it must not hide the error that has ended the loop
+      this.#host.consumers.delete(this);
+    }
+    if (signal?.aborted) throw cancelledError();
+  }
+
+  /**
+   * @param {string} channelId
+   * @param {StoredMessage} message
+   * @returns {import('./index.js').Delivery}
+   */
+  #delivery(channelId, message) {
+    const name = this.#name;
+    const { kind, isDeleted, authorId, sequence } = message;
+    const mentionsMe = kind === 'MESSAGE' && !isDeleted && authorId !== name &&
+      isMentioned(message.text ?? new TextDecoder().decode(payloadBytes(message)), name);
+    let replies = 0;
+    let previous = Promise.resolve('');
+    return {
+      ...message,
+      channelId,
+      mentionsMe,
+      finish: () => this.#marks.advance(channelId, sequence),
+      reply: async (content, options) => {
+        replies += 1;
+        const text = [name, channelId, sequence, replies].join('\n');
+        // Digests may complete in any order, and replies must keep theirs.
+        previous = previous.then(() => this.#replyId(text));
+        const clientMessageId = await previous;
+        this.#checkCluster();
+        return this.#host.client.send({
+          authorId: this.#options.name,
+          targetSequence: kind === 'MESSAGE' ? sequence : undefined,
+          ...(typeof content === 'string' ? { text: content } : content),
+          channelId,
+          clientMessageId,
+        }, options);
+      },
+    };
+  }
+
+  /** @param {string} text */
+  async #replyId(text) {
+    const digest = await this.#host.sha256(new TextEncoder().encode(text));
+    return `re-${Array.from(digest.subarray(0, REPLY_ID_BYTES), (byte) => byte.toString(16).padStart(2, '0')).join('')}`;
+  }
+}

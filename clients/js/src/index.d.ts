@@ -1,0 +1,144 @@
+// Types of the package. Sequences and other 64-bit integers are strings, as in protobuf's JSON.
+import * as core from '../../../web/raftogram.js';
+
+export {
+  ConnectionError, RaftogramError, RpcError, Status, base64FromBytes, isPassing, newClientMessageId, payloadBytes, socketUrl,
+} from '../../../web/raftogram.js';
+export type {
+  AccountMethods, Address, CallOptions, Channel, ChannelChange, ChannelMember, ChannelWatch, ChannelWatchHandlers,
+  ConversationMethods, Events, Hook, HookMethods, LoginResult, MessageKind, NewFile, NewMessage, PagedMethods, Presence,
+  Retention, SearchHit, SearchPage, SearchParams, Sent, Signal, StoredFile, StoredMessage, SubscribeOptions, Subscription,
+  SubscriptionHandlers, Token, TransferOptions, UnreadRow, User,
+} from '../../../web/raftogram.js';
+
+/** Messages were removed before they were read. To continue, start after `firstSequence` minus 1. */
+export class CursorTrimmedError extends core.RaftogramError {
+  constructor(channelId: string, firstSequence: string, lastSequence: string);
+  channelId: string;
+  firstSequence: string;
+  lastSequence: string;
+}
+
+/** The cluster was restored or replaced, so saved sequences are no longer valid. */
+export class ClusterChangedError extends core.RaftogramError {
+  constructor(message?: string);
+}
+
+/** The channel was deleted, or the caller may no longer read it. */
+export class AccessLostError extends core.RaftogramError {
+  constructor(channelId: string, cause: { code: number; reason: string });
+  channelId: string;
+}
+
+/** In PEM, as for tls.connect() of Node.js. */
+export interface TlsOptions {
+  ca?: string | Uint8Array | Array<string | Uint8Array>;
+  cert?: string | Uint8Array;
+  key?: string | Uint8Array;
+  servername?: string;
+}
+
+export interface Options extends core.Options {
+  /** A function is called when a node needs a token, before the token expires, and after a rejection. */
+  token?: string | core.Options['getToken'];
+  /** Node.js only. */
+  tls?: TlsOptions;
+  /** Allows credentials without TLS to other addresses than loopback ones. */
+  allowPlaintextToken?: boolean;
+  /** Whether to use the members' own addresses. Default: only if a given address is one of them. */
+  followPeers?: boolean;
+  /** Whether a client that sends moves to the leader. Default: in Node.js. */
+  preferLeader?: boolean;
+  /** Limit of the sends that wait, and of the other calls. */
+  callsMax?: number;
+  queueBytesMax?: number;
+}
+
+export interface StreamOptions {
+  /** Default: 0, all messages that the channel still has. */
+  afterSequence?: string | number | bigint;
+  /** New messages only. */
+  liveOnly?: boolean;
+  /** The cluster that `afterSequence` came from. */
+  clusterId?: string;
+  /** Default: "text". */
+  encoding?: '' | 'text' | 'base64';
+  signal?: AbortSignal;
+}
+
+export interface MessageStream extends AsyncIterable<core.StoredMessage> {
+  readonly channelId: string;
+  /** The cursor: the last sequence that was yielded. With `liveOnly`, null until the stream has opened. */
+  readonly lastSequence: string | null;
+  /** Empty until the stream has opened, unless it was given. */
+  readonly clusterId: string;
+  /** Resolves when a node has first accepted the subscription. */
+  readonly opened: Promise<void>;
+  close(): void;
+}
+
+export interface ConsumeOptions {
+  /** The reader id. Default: the caller's subject. */
+  name?: string;
+  /** Default: all channels that the reader may read, new ones included. */
+  channelId?: string;
+  /** With it, the consumer continues after trimmed messages. It is also told when one of all channels is lost. */
+  onGap?(error: CursorTrimmedError | AccessLostError): unknown;
+  /** Default: "text". */
+  encoding?: '' | 'text' | 'base64';
+  signal?: AbortSignal;
+}
+
+export interface Delivery extends core.StoredMessage {
+  channelId: string;
+  /** Someone else has written `@` and the consumer's name in this MESSAGE. */
+  mentionsMe: boolean;
+  /** Stores the nth reply to a message only once, even if the message is delivered again. */
+  reply(content: string | Omit<core.NewMessage, 'channelId' | 'clientMessageId'>, options?: Omit<core.CallOptions, 'retry'>): Promise<core.Sent>;
+  /** Needed only before leaving the loop: asking for the next message finishes this one. */
+  finish(): void;
+}
+
+export interface Consumer extends AsyncIterable<Delivery> {
+  /** Ends the loop. Resolves when the marks of the finished messages are stored. */
+  close(): Promise<void>;
+}
+
+export interface KeyValue {
+  get(key: string, options?: core.CallOptions): Promise<string | undefined>;
+  set(key: string, value: string, options?: core.CallOptions): Promise<void>;
+  delete(key: string, options?: core.CallOptions): Promise<void>;
+  keys(options?: { prefix?: string } & core.CallOptions): AsyncGenerator<string, void>;
+}
+
+export interface HistoryOptions extends core.CallOptions {
+  afterSequence?: string | number | bigint;
+  fromTimeUnixMs?: string | number;
+  /** Default: "text". */
+  encoding?: '' | 'text' | 'base64';
+}
+
+/** In this client, `retry` is on by default. */
+export interface Client extends core.Client {
+  subscribe(channelId: string, options?: StreamOptions): MessageStream;
+  subscribe(channelId: string, options?: core.SubscribeOptions, handlers?: core.SubscriptionHandlers): core.Subscription;
+  consume(options?: ConsumeOptions): Consumer;
+  /** Oldest first, up to the end of the channel. */
+  history(channelId: string, options?: HistoryOptions): AsyncGenerator<core.StoredMessage, void>;
+  channels(options?: { prefix?: string } & core.CallOptions): AsyncGenerator<core.Channel, void>;
+  members(channelId: string, options?: core.CallOptions): AsyncGenerator<core.ChannelMember, void>;
+  /** `created` is false if the channel existed. */
+  createChannel(channelId: string, options?: { name?: string; retention?: core.Retention } & core.CallOptions):
+    Promise<{ channelId: string; name: string; created: boolean }>;
+  createPrivateChannel(params: core.ConversationMethods['CreatePrivateChannel'][0], options?: core.CallOptions): Promise<core.Channel>;
+  /** Finds or creates the direct channel of the caller and these users. */
+  openDirect(userIds: string[], options?: core.CallOptions): Promise<core.Channel>;
+  addMembers(channelId: string, userIds: string[], options?: core.CallOptions): Promise<void>;
+  removeMember(channelId: string, userId: string, options?: core.CallOptions): Promise<void>;
+  readonly kv: KeyValue;
+  /** Stores the marks of the consumers first. Sends and calls that still wait fail with CLOSED. */
+  close(): Promise<void>;
+}
+
+/** Returns at once; calls wait for the connection. In a page, the default address is the page's host. */
+export function connect(addresses?: core.Address | core.Address[], options?: Options): Client;

@@ -1,0 +1,24 @@
+// The entry point for Node.js.
+import { createHash } from 'node:crypto';
+import { Client } from './client.js';
+import { fetchWith } from './node_fetch.js';
+import { socketClassWith } from './node_socket.js';
+
+export * from './index.js';
+
+const CONNECT_TIMEOUT_MS = 3000; // the kernel still accepts the connections of a frozen node
+
+/** @type {typeof import('./index.js').connect} */
+export function connect(addresses = [], { tls, ...options } = {}) {
+  return new Client(addresses, {
+    ...options,
+    tls,
+    connectTimeoutMs: options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS,
+    WebSocket: options.WebSocket ?? socketClassWith(tls),
+    fetch: options.fetch ?? (tls && fetchWith(tls)),
+  }, {
+    seesProgress: !options.WebSocket,
+    probeAfterMs: 1000,
+    sha256: async (bytes) => createHash('sha256').update(bytes).digest(),
+  });
+}

@@ -1,0 +1,29 @@
+// The WebSocket for Node.js. Unlike the built-in one, ws takes TLS options and shows the bytes of an unfinished frame.
+// @ts-expect-error: ws has no types of its own.
+import WebSocket from 'ws';
+
+const CLOSE_WAIT_MS = 1000;
+
+/** @param {import('./index.js').TlsOptions} [tls] */
+export function socketClassWith(tls) {
+  return class extends WebSocket {
+    /** @type {(() => void) | null} */
+    onprogress = null;
+
+    /** @param {string} url @param {string[]} protocols */
+    constructor(url, protocols) {
+      super(url, protocols, { ...tls, perMessageDeflate: false });
+      super.once('upgrade', (/** @type {import('node:http').IncomingMessage} */ { socket }) => {
+        // An earlier listener would take the first bytes away from ws.
+        super.once('open', () => socket.on('data', () => this.onprogress?.()));
+      });
+    }
+
+    /** @param {number} [code] */
+    close(code) {
+      super.close(code);
+      // A frozen node never confirms, and ws would keep the process alive for 30 s.
+      setTimeout(() => super.terminate(), CLOSE_WAIT_MS).unref();
+    }
+  };
+}

@@ -1,0 +1,144 @@
+// Where a consumer's messages come from: one channel, or all that it may read. Both yield [channelId, message].
+import { Status } from '../../../web/raftogram.js';
+import { AccessLostError, CursorTrimmedError, gapAfterZero, typed } from './errors.js';
+import { MessageStream } from './stream.js';
+import { Wakeup, persist } from './waiting.js';
+
+/**
+ * @typedef {AsyncGenerator<[string, import('./index.js').StoredMessage], void>} Source
+ *
+ * @typedef {object} Reader
+ * @property {import('./index.js').Client} client
+ * @property {string} readerId
+ * @property {'' | 'text' | 'base64'} encoding
+ * @property {AbortSignal} signal ends the source with CANCELLED
+ * @property {(method: string, params: object) => Promise<any>} call fails on any cluster but the first
+ * @property {() => string} clusterId of the first response
+ * @property {(error: CursorTrimmedError) => Promise<string>} skip returns the cursor after the gap, or throws
+ * @property {(error: AccessLostError) => Promise<void>} drop
+ */
+
+const PAGE_MESSAGES = 500;
+
+/**
+ * A mark only grows, so marking 0 just returns it.
+ * @param {Reader} reader
+ * @param {string} channelId
+ * @returns {Promise<string>}
+ */
+async function readMark({ call, readerId }, channelId) {
+  return (await persist(() => call('MarkRead', { channelId, readerId, sequence: '0' }))).sequence;
+}
+
+/**
+ * @param {Reader} reader
+ * @param {string} channelId
+ * @returns {Source}
+ */
+export async function* oneChannel(reader, channelId) {
+  const { client, encoding, signal } = reader;
+  for (let afterSequence = await readMark(reader, channelId); ;) {
+    try {
+      const stream = new MessageStream(client, channelId, { afterSequence, clusterId: reader.clusterId(), encoding, signal });
+      for await (const message of stream) yield [channelId, message];
+      return;
+    } catch (error) {
+      if (!(error instanceof CursorTrimmedError)) throw typed(error, channelId, true);
+      afterSequence = await reader.skip(error);
+    }
+  }
+}
+
+/**
+ * @typedef {object} Position
+ * @property {string | undefined} cursor undefined until the mark is known
+ * @property {string} endAtStart
+ * @property {string} end
+ */
+
+/**
+ * Channels take turns, a page at a time.
+ * @param {Reader} reader
+ * @returns {Source}
+ */
+export async function* allChannels(reader) {
+  const { client, readerId, signal } = reader;
+  /** @type {Map<string, Position>} */
+  const positions = new Map();
+  /** @type {Set<string>} channels that have changed, or have more to read */
+  const due = new Set();
+  const wakeup = new Wakeup();
+  const wake = () => wakeup.wake();
+  let failure = null;
+  let wasOpen = false;
+  const watch = client.watchChannels({ readerId }, {
+    onChanges(changes) {
+      wasOpen = true;
+      reader.clusterId();
+      for (const change of changes) {
+        const { channelId } = change.channel;
+        if (!change.isGone) {
+          const end = change.channel.lastSequence;
+          const known = positions.get(channelId) ?? { cursor: change.unread?.readSequence, endAtStart: end };
+          positions.set(channelId, Object.assign(known, { end }));
+        }
+        if (positions.has(channelId)) due.add(channelId);
+      }
+      wake();
+    },
+    onEnd(error) { failure = typed(error, '', wasOpen); },
+    onState: wake,
+  });
+  signal.addEventListener('abort', wake);
+  try {
+    while (!signal.aborted && watch.state !== 'ended') {
+      const [channelId] = due;
+      if (channelId === undefined) {
+        await wakeup.wait();
+        continue;
+      }
+      due.delete(channelId);
+      const position = /** @type {Position} */ (positions.get(channelId));
+      try {
+        if (!watch.channels.has(channelId)) throw new AccessLostError(channelId, { code: Status.NOT_FOUND, reason: 'CHANNEL_NOT_FOUND' });
+        const { messages, hasMore } = await readPage(reader, channelId, position);
+        if (hasMore) due.add(channelId);
+        for (const message of messages) {
+          position.cursor = message.sequence;
+          yield [channelId, message];
+        }
+      } catch (cause) {
+        const error = typed(cause, channelId, true);
+        if (error instanceof CursorTrimmedError) {
+          position.cursor = await reader.skip(error);
+          due.add(channelId);
+        } else if (error instanceof AccessLostError && error.code !== Status.UNAUTHENTICATED) {
+          positions.delete(channelId);
+          due.delete(channelId);
+          await reader.drop(error);
+        } else {
+          throw error;
+        }
+      }
+    }
+    if (failure) throw failure;
+  } finally {
+    signal.removeEventListener('abort', wake);
+    watch.close();
+  }
+}
+
+/**
+ * @param {Reader} reader
+ * @param {string} channelId
+ * @param {Position} position
+ * @returns {Promise<{messages: import('./index.js').StoredMessage[], hasMore: boolean}>}
+ */
+async function readPage(reader, channelId, position) {
+  const afterSequence = position.cursor ??= await readMark(reader, channelId);
+  if (BigInt(afterSequence) >= BigInt(position.end)) return { messages: [], hasMore: false };
+  const page = await persist(() => reader.call('ReadHistory', { channelId, afterSequence, limit: PAGE_MESSAGES, encoding: reader.encoding }));
+  const gap = afterSequence === '0' && gapAfterZero(channelId, page.messages, position.endAtStart, position.end);
+  if (gap) throw gap;
+  return page;
+}

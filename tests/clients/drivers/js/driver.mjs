@@ -1,0 +1,134 @@
+// Exposes the JavaScript package to the scenarios. The protocol is in ../../README.md.
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { AccessLostError, ClusterChangedError, CursorTrimmedError, RaftogramError, connect } from '../../../../clients/js/src/node.js';
+
+const clients = new Map();
+const readers = new Map(); // by the id of their request
+
+const write = (line) => process.stdout.write(`${JSON.stringify(line)}\n`);
+
+function errorOf(error) {
+  const types = [[CursorTrimmedError, 'trimmed'], [ClusterChangedError, 'clusterChanged'], [AccessLostError, 'accessLost'], [RaftogramError, 'error']];
+  return {
+    type: types.find(([type]) => error instanceof type)?.[1] ?? 'foreign',
+    code: error.status,
+    reason: error.reason,
+    unknown: error.outcomeUnknown,
+    message: error.message,
+    channel: error.channelId,
+    first: Number(error.firstSequence ?? 0),
+    last: Number(error.lastSequence ?? 0),
+  };
+}
+
+const messageOf = (channel, message) => ({
+  channel,
+  sequence: Number(message.sequence),
+  author: message.authorId,
+  text: message.text ?? '',
+  id: message.clientMessageId,
+  kind: message.kind,
+  target: Number(message.targetSequence),
+  isDeleted: message.isDeleted,
+  files: message.files?.map(({ fileId }) => fileId),
+});
+
+async function list(items, convert) {
+  const all = [];
+  for await (const item of items) all.push(convert(item));
+  return all;
+}
+
+// Emits an event for each message of a subscription or a consumer.
+async function read({ id, step }, source, eventOf) {
+  const reader = { source, permits: 0, isCancelled: false, wake() {} };
+  readers.set(id, reader);
+  for await (const message of source) {
+    write({ id, event: await eventOf(message) });
+    if (!step) continue;
+    while (reader.permits === 0 && !reader.isCancelled) await new Promise((resolve) => { reader.wake = resolve; });
+    if (reader.permits === 0) break;
+    reader.permits -= 1;
+  }
+}
+
+const OPS = {
+  connect(_, { client, addresses, caFile, token, tokenFile, discovery }) {
+    const readToken = () => {
+      appendFileSync(`${tokenFile}.calls`, '.');
+      return readFileSync(tokenFile, 'utf8').trim();
+    };
+    clients.set(client, connect(addresses, {
+      tls: caFile ? { ca: readFileSync(caFile) } : undefined, token: tokenFile ? readToken : token, followPeers: discovery,
+    }));
+  },
+  close: (client) => client.close(),
+  send: (client, { messages }, options) => Promise.all(messages.map(({ channel, text, id, author, kind, target, files }) =>
+    client.send({ channelId: channel, text, clientMessageId: id, authorId: author, kind, targetSequence: target, fileIds: files }, options)
+      .then(({ sequence }) => ({ sequence: Number(sequence) }), (error) => ({ error: errorOf(error) })))),
+  subscribe(client, request) {
+    const { channel, after, clusterId } = request;
+    const stream = client.subscribe(channel, { afterSequence: after, liveOnly: after === undefined, clusterId });
+    return read(request, stream, (message) => ({ message: messageOf(channel, message) }));
+  },
+  consume(client, request) {
+    const { id, name, channel, replies = [], onGap } = request;
+    const consumer = client.consume({ name, channelId: channel, onGap: onGap ? (error) => write({ id, event: { gap: errorOf(error) } }) : undefined });
+    return read(request, consumer, async (message) => {
+      const sequences = [];
+      for (const text of message.mentionsMe ? replies : []) sequences.push(Number((await message.reply(text)).sequence));
+      return { message: messageOf(message.channelId, message), mentions: message.mentionsMe, replies: sequences };
+    });
+  },
+  position(_, { target }) {
+    const { lastSequence, clusterId } = readers.get(target).source;
+    return { cursor: Number(lastSequence), clusterId };
+  },
+  continue(_, { target }) {
+    readers.get(target).permits += 1;
+    readers.get(target).wake();
+  },
+  async cancel(_, { target }) {
+    const reader = readers.get(target);
+    reader.isCancelled = true;
+    reader.wake();
+    await reader.source.close();
+  },
+  history: (client, { channel, after }, options) =>
+    list(client.history(channel, { afterSequence: after, ...options }), (message) => messageOf(channel, message)),
+  async createChannel(client, { channel }, options) { await client.createChannel(channel, options); },
+  channels: (client, { prefix }, options) => list(client.channels({ prefix, ...options }), ({ channelId }) => channelId),
+  createPrivate: async (client, { name, members }, options) =>
+    ({ channel: (await client.createPrivateChannel({ name, memberIds: members }, options)).channelId }),
+  openDirect: async (client, { users }, options) => ({ channel: (await client.openDirect(users, options)).channelId }),
+  addMembers: (client, { channel, users }, options) => client.addMembers(channel, users, options),
+  removeMember: (client, { channel, user }, options) => client.removeMember(channel, user, options),
+  members: (client, { channel }, options) => list(client.members(channel, options), ({ userId }) => userId),
+  async upload(client, { channel, name, contentType, path }, options) {
+    const { fileId, size, sha256 } = await client.upload({ channelId: channel, name, contentType, data: readFileSync(path) }, options);
+    return { id: fileId, size: Number(size), sha256 };
+  },
+  async download(client, { file, path }, options) {
+    writeFileSync(path, new Uint8Array(await (await client.download(file, options)).arrayBuffer()));
+  },
+  search: async (client, { query, channel }, options) => (await list(client.search({ query, channelId: channel }, options), ({ hits }) => hits))
+    .flat().map(({ channelId, message, text }) => ({ channel: channelId, sequence: Number(message.sequence), text })),
+  kvSet: (client, { key, value }, options) => client.kv.set(key, value, options),
+  kvDelete: (client, { key }, options) => client.kv.delete(key, options),
+  async kvGet(client, { key }, options) {
+    const value = await client.kv.get(key, options);
+    return { found: value !== undefined, value };
+  },
+  rawSetTopic: async (client, { channel, topic }, options) =>
+    ({ topic: (await client.call('SetTopic', { channelId: channel, topic }, options)).channel.topic }),
+};
+
+createInterface({ input: process.stdin }).on('close', () => process.exit(0)).on('line', async (line) => {
+  const request = JSON.parse(line);
+  try {
+    write({ id: request.id, result: await OPS[request.op](clients.get(request.client), request, { timeoutMs: request.timeoutMs }) ?? {} });
+  } catch (error) {
+    write({ id: request.id, error: errorOf(error) });
+  }
+});
