@@ -160,10 +160,13 @@ export interface Signal {
 }
 
 export interface SubscriptionHandlers {
+  /** In order, each sequence once. */
   onMessages?(messages: StoredMessage[], subscription: Subscription): void;
   onState?(state: 'waiting' | 'live' | 'ended', subscription: Subscription): void;
+  /** It has ended permanently: for example, there is no such channel. */
   onEnd?(error: RaftogramError, subscription: Subscription): void;
   onPresence?(presence: Presence, subscription: Subscription): void;
+  /** What SendSignal has sent. */
   onSignal?(signal: Signal, subscription: Subscription): void;
 }
 
@@ -223,7 +226,7 @@ export type ChannelChange =
   { channel: { channelId: string }; unread?: undefined; isGone: true };
 
 export interface ChannelWatchHandlers {
-  /** `watch.channels` already has these changes. */
+  /** `watch.channels` already has these changes. They are empty if only `watch.isComplete` has changed. */
   onChanges?(changes: ChannelChange[], watch: ChannelWatch): void;
   onState?(state: 'waiting' | 'live' | 'ended', watch: ChannelWatch): void;
   onEnd?(error: RaftogramError, watch: ChannelWatch): void;
@@ -357,11 +360,20 @@ export interface CallOptions {
 }
 
 export interface Events {
+  /** login: a token is awaited. */
   state: { state: 'connecting' | 'login' | 'open' | 'waiting' | 'closed'; url: string; nodeId: string; retryInMs?: number; reason?: string };
+  /** The node's greeting, on every new connection. */
   hello: Record<string, unknown>;
+  /** At hello, and whenever it changes. */
   leader: { role: string; leaderId: string; hasQuorum: boolean };
+  /**
+   * Who the node says that this client is. It comes before waiting calls are sent, so a handler can abort those of
+   * another user, and again when the roles of the account change.
+   */
   identity: { subject: string; roles: string[]; expiresUnixMs: string; grants: object[]; allRoles?: string[] };
+  /** Saved sequences are no longer valid. */
   clusterChanged: { previous: string; current: string };
+  /** One that this client does not know. */
   notification: { method: string; params: Record<string, unknown> };
 }
 
@@ -377,6 +389,11 @@ export class Client {
   readonly isProxied: boolean;
   /** Returns what takes the handler off again. */
   on<Name extends keyof Events>(name: Name, handler: (event: Events[Name]) => void): () => void;
+  /**
+   * Waits for a connection if there is none. If the connection is lost during the call, it is repeated if that is safe,
+   * and otherwise rejects with CONNECTION_LOST. With `retry`, a read that finds damage on the disk of one node is
+   * repeated once on each other node. A call that was not sent when its `signal` aborts is never sent.
+   */
   call<Method extends keyof AccountMethods>(
     method: Method, params?: AccountMethods[Method][0], options?: CallOptions): Promise<AccountMethods[Method][1]>;
   call<Method extends keyof ConversationMethods>(
@@ -392,7 +409,10 @@ export class Client {
   register(params: AccountMethods['Register'][0], options?: CallOptions): Promise<LoginResult>;
   /** Asks the node again who this client is; the `identity` event has the result. */
   refreshIdentity(): void;
-  /** Messages are stored in the order of the calls. */
+  /**
+   * Resolves when a majority has the message on disk, and keeps trying until `timeoutMs` or `signal`. Messages are
+   * stored in the order of the calls; those that wait go to the node together.
+   */
   send(message: NewMessage, options?: Omit<CallOptions, 'retry'>): Promise<Sent>;
   /** Resolves when a majority has the file on disk. Attach it with `fileIds`. */
   upload(file: NewFile, options?: TransferOptions): Promise<StoredFile>;
@@ -401,7 +421,10 @@ export class Client {
   /** Reads each page when it is asked for. */
   search(params: SearchParams, options?: CallOptions): AsyncGenerator<SearchPage, void>;
   subscribe(channelId: string, options?: SubscribeOptions, handlers?: SubscriptionHandlers): Subscription;
-  /** Follows the channels that `readerId` (default: the caller) may read, across reconnects. */
+  /**
+   * Follows the channels that `readerId` (default: the caller) may read. After a reconnect the list is read again, and
+   * what is missing from it is reported as gone. A node of a release without WatchChannels ends it with the code -32601.
+   */
   watchChannels(options?: { readerId?: string; prefix?: string }, handlers?: ChannelWatchHandlers): ChannelWatch;
   unsubscribe(subscription: Subscription | ChannelWatch): void;
   wake(): void;

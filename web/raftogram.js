@@ -1,5 +1,5 @@
 // A client of raftogram: JSON-RPC 2.0 over the WebSocket that every node serves on /ws.
-// The package in clients/js builds on this file, and its README describes both.
+// Its API is described in raftogram.d.ts and in the README of clients/js, the package that builds on this file.
 //
 // The client keeps one connection and makes a new one when it is lost, with jittered backoff and on
 // whichever node of the cluster answers. Subscriptions go on after their last message, without a
@@ -61,7 +61,7 @@ const DEFAULTS = Object.freeze({
   fetch: undefined, // for files; globalThis.fetch when absent, or XMLHttpRequest for a browser's uploads
   clusterId: '', // refuse any other cluster; if empty, taken from the first hello
   followPeers: true, // also use the nodes that hello names
-  acceptsPeer: () => true, // (url, peers): whether to use this one
+  acceptsPeer: ({ isKnown }) => !isKnown, // whether to use this one of them
   // ({reason, tokenUrl}) => a token, or a promise of one, for nodes that want to know who calls.
   // `reason` is TOKEN_MISSING, TOKEN_INVALID, TOKEN_EXPIRED, USER_DISABLED, or TOKEN_EXPIRING a minute
   // before the end. If Authenticate has just rejected a token, that token is the second argument.
@@ -302,16 +302,11 @@ async function receiveFile({ url, headers, signal, progress, fetch }, received) 
   }
 }
 
-// A subscription to one channel, created by Client.subscribe(). Read its fields; call its close().
-class Subscription {
-  constructor(client, channelId, options, handlers) {
+// What a subscription and a watch share.
+class Feed {
+  constructor(client, handlers) {
     this.client = client;
-    this.channelId = channelId;
-    this.encoding = options.encoding;
-    this.userId = options.presence ? options.userId ?? '' : null; // null: without presence
     this.handlers = handlers;
-    // The last sequence received; null until a live-only subscription knows where it begins.
-    this.cursor = options.liveOnly ? null : BigInt(options.afterSequence ?? 0);
     this.id = null; // its id at the node, on the current connection
     this.state = 'waiting'; // live, ended
     this.attempt = 0;
@@ -320,42 +315,35 @@ class Subscription {
     this.isAsking = false;
   }
 
+  close() { this.client.unsubscribe(this); }
+}
+
+// A subscription to one channel, created by Client.subscribe(). Read its fields; call its close().
+class Subscription extends Feed {
+  constructor(client, channelId, options, handlers) {
+    super(client, handlers);
+    this.channelId = channelId;
+    this.encoding = options.encoding;
+    this.userId = options.presence ? options.userId ?? '' : null; // null: without presence
+    // The last sequence received; null until a live-only subscription knows where it begins.
+    this.cursor = options.liveOnly ? null : BigInt(options.afterSequence ?? 0);
+  }
+
   // The last sequence received, as the messages have it.
   get lastSequence() { return this.cursor === null ? null : String(this.cursor); }
-
-  close() { this.client.unsubscribe(this); }
 }
 
 // The channels that a reader may read, created by Client.watchChannels(). Read its fields; call its close().
-class ChannelWatch {
+class ChannelWatch extends Feed {
   constructor(client, params, handlers) {
-    this.client = client;
+    super(client, handlers);
     this.params = params;
-    this.handlers = handlers;
     this.channels = new Map(); // channelId -> {channel, unread}
     this.isComplete = false; // the current subscription has listed every channel
     this.unconfirmed = new Set(); // ids from an earlier subscription that the current one has not listed yet
-    this.id = null; // this and the rest as in Subscription
-    this.state = 'waiting';
-    this.attempt = 0;
-    this.liveSince = 0;
-    this.timer = null;
-    this.isAsking = false;
   }
-
-  close() { this.client.unsubscribe(this); }
 }
 
-// Events, with on(name, handler), which returns what takes the handler off again:
-//   state           {state, url, nodeId, retryInMs}; state is connecting, login (a token is awaited),
-//                   open, waiting or closed
-//   hello           the node's greeting, on every new connection
-//   leader          {role, leaderId, hasQuorum}, at hello and whenever it changes
-//   identity        {subject, roles, expiresUnixMs, grants}: who the node says that this client is.
-//                   It comes before waiting calls are sent, so a handler can abort those of another user,
-//                   and again when the roles of the account change
-//   clusterChanged  {previous, current}; what was remembered of sequences is worthless now
-//   notification    {method, params}, one that this client does not know
 export class Client {
   #options;
   #nodes = []; // {url, nodeId, isGiven}: where to connect
@@ -458,11 +446,6 @@ export class Client {
     return () => this.#listeners.get(name).delete(handler);
   }
 
-  // Calls a method and resolves to its result. It waits for a connection if there is none. If the
-  // connection is lost during a call, the call is repeated if that is safe; otherwise it rejects
-  // with CONNECTION_LOST. With `retry` it is also repeated after errors for which that is safe. A
-  // read that finds damage on the disk of one node is repeated once on each other node. An
-  // AbortSignal in `signal` ends the call with CANCELLED: if it was not sent by then, it never is.
   async call(method, params = {}, {
     timeoutMs = this.#options.callTimeoutMs, retry = false, signal,
   } = {}) {
@@ -542,10 +525,6 @@ export class Client {
     }
   }
 
-  // Sends {channelId, authorId, text or payload (bytes or base64), fileIds?, clientMessageId?} and resolves
-  // to {sequence, deduplicated, clientMessageId} once a majority has it on disk. It keeps trying
-  // for timeoutMs, or until `signal`. To try again after that, pass the error's clientMessageId.
-  // Messages are stored in the order of the calls; those that wait go to the node together.
   send(message, { timeoutMs = this.#options.sendTimeoutMs, signal } = {}) {
     return new Promise((resolve, reject) => {
       const params = { ...message, clientMessageId: message.clientMessageId || newClientMessageId() };
@@ -607,16 +586,6 @@ export class Client {
     } while (pageToken);
   }
 
-  // Follows a channel: the messages after `afterSequence` (0: all), or with liveOnly those from
-  // now on. Handlers, all optional:
-  //   onMessages(messages, subscription)  in order, each sequence once
-  //   onState(state, subscription)        waiting, live, ended
-  //   onEnd(error, subscription)          it ended for good (no such channel, another cluster)
-  // With `presence` the user `userId` is in the channel as long as the subscription is open (without
-  // one nobody is), and there are two more:
-  //   onPresence({joined, left, count, isFirst}, subscription)  who came and went; the first one of
-  //                                       each connection names all who are there
-  //   onSignal({userId, kind, data}, subscription)  what SendSignal sent; data is base64
   subscribe(channelId, {
     afterSequence, liveOnly = false, encoding = '', presence = false, userId,
   } = {}, handlers = {}) {
@@ -625,11 +594,6 @@ export class Client {
     return this.#start(new Subscription(this, channelId, options, handlers));
   }
 
-  // Follows the list of channels that `readerId` (default: the caller) may read, in `watch.channels`.
-  // After a reconnect the list is read again, and what is missing from it is reported as gone.
-  // Handlers, all optional: onState and onEnd as for subscribe(), and
-  //   onChanges(changes, watch)  [{channel, unread, isGone}]; empty if only `watch.isComplete` changed
-  // A node of a release without WatchChannels ends it with the code -32601.
   watchChannels({ readerId = '', prefix = '' } = {}, handlers = {}) {
     if (this.#state === 'closed') throw this.#closedError();
     return this.#start(new ChannelWatch(this, { readerId, prefix }, handlers));
@@ -1000,8 +964,9 @@ export class Client {
       } catch {
         continue; // an address that no one could call
       }
-      const isKnown = kept.some((node) => node.url === url || (nodeId && node.nodeId === nodeId));
-      if (!isKnown && this.#options.acceptsPeer(url, peers)) learnt.push({ url, nodeId, isGiven: false });
+      if (kept.some((node) => node.url === url)) continue;
+      const isKnown = kept.some((node) => nodeId && node.nodeId === nodeId);
+      if (this.#options.acceptsPeer({ url, httpAddr, peers, isKnown })) learnt.push({ url, nodeId, isGiven: false });
     }
     // Each client has an order of its own, so that the clients of a dead node spread over the
     // others.

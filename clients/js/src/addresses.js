@@ -22,7 +22,7 @@ export function urlOf(address, hasTls) {
 const isEncrypted = (url) => url.protocol === 'https:' || url.protocol === 'wss:';
 
 /** @param {string} url */
-export const keepsSecrets = (url) => isEncrypted(new URL(url)) || LOOPBACK.test(new URL(url).hostname);
+const keepsSecrets = (url) => isEncrypted(new URL(url)) || LOOPBACK.test(new URL(url).hostname);
 
 /**
  * Returns whether a WebSocket URL leads directly to the member with this address.
@@ -38,5 +38,36 @@ export function isAddressOf(url, httpAddr) {
     return given.port === own.port && given.pathname === own.pathname && (isLocal || given.hostname === own.hostname);
   } catch {
     return false;
+  }
+}
+
+// Decides which of the members' addresses a client uses beside the given ones.
+export class AddressPolicy {
+  #given;
+  #allowsPlaintext;
+  #followsPeers;
+  #hasSecret = false;
+
+  /** @param {string[]} given @param {import('./index.js').Options} options */
+  constructor(given, { followPeers, allowPlaintextToken }) {
+    this.#given = given;
+    this.#allowsPlaintext = allowPlaintextToken;
+    this.#followsPeers = followPeers === true;
+  }
+
+  /** Call it before a token or password is used. @param {string[]} urls all that the client knows */
+  requireSecrecy(urls) {
+    if (this.#allowsPlaintext) return;
+    this.#hasSecret = true;
+    const exposed = urls.find((url) => !keepsSecrets(url));
+    if (exposed) throw new TypeError(`${exposed} would get credentials without TLS: use https, or set allowPlaintextToken`);
+  }
+
+  /** @param {{url: string, httpAddr: string, peers: import('./client.js').Peer[]}} member */
+  accepts({ url, httpAddr, peers }) {
+    const isGiven = (/** @type {string} */ address) => this.#given.some((given) => isAddressOf(given, address));
+    // It stays true when the given members are replaced.
+    this.#followsPeers ||= peers.some((peer) => isGiven(peer.httpAddr));
+    return this.#followsPeers && !isGiven(httpAddr) && (!this.#hasSecret || keepsSecrets(url));
   }
 }

@@ -1,6 +1,6 @@
 // The package's client: web/raftogram.js, plus what programs need and the web UI does not.
 import { Client as Core } from '../../../web/raftogram.js';
-import { isAddressOf, keepsSecrets, urlOf } from './addresses.js';
+import { AddressPolicy, urlOf } from './addresses.js';
 import { Consumer } from './consumer.js';
 import { typed } from './errors.js';
 import { greeterWith } from './greeting.js';
@@ -43,27 +43,11 @@ const DEFAULTS = Object.freeze({
 /** @param {unknown} error @returns {never} */
 const throwTyped = (error) => { throw typed(error); };
 
-/** @param {string} url */
-const plainTextError = (url) =>
-  new TypeError(`${url} would get credentials without TLS: use https, or set allowPlaintextToken`);
-
-/**
- * @param {string[]} urls
- * @param {Options} options
- */
-function coreOptions(urls, { token, ...options }) {
+/** @param {Options} options */
+function withDefaults({ token, ...options }) {
   const given = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
   const getToken = typeof token === 'string' ? token && (() => token) : token;
-  return {
-    ...DEFAULTS,
-    ...given,
-    getToken: getToken || options.getToken,
-    /** @param {string} url @param {Peer[]} peers */
-    acceptsPeer(url, peers) {
-      const isDirect = urls.some((own) => peers.some(({ httpAddr }) => isAddressOf(own, httpAddr)));
-      return isDirect || options.followPeers === true;
-    },
-  };
+  return { ...DEFAULTS, ...given, getToken: getToken || options.getToken };
 }
 
 export class Client extends Core {
@@ -75,7 +59,7 @@ export class Client extends Core {
   #consumers = new Set();
   #subject = '';
   #transfers = 0;
-  #protect;
+  #policy;
 
   /**
    * @param {import('./index.js').Address | import('./index.js').Address[]} addresses
@@ -84,25 +68,15 @@ export class Client extends Core {
    */
   constructor(addresses, options, platform) {
     const urls = [addresses ?? []].flat().map((address) => urlOf(address, Boolean(options.tls)));
-    const settings = coreOptions(urls, options);
-    let hasSecret = false;
-    /** Called before any credential is used. @param {string[]} known */
-    const protect = (known) => {
-      hasSecret = !options.allowPlaintextToken;
-      const exposed = hasSecret && known.find((url) => !keepsSecrets(url));
-      if (exposed) throw plainTextError(exposed);
-    };
-    if (settings.getToken) protect(urls);
-    super(urls, {
-      ...settings,
-      /** @param {string} url @param {Peer[]} peers */
-      acceptsPeer: (url, peers) => settings.acceptsPeer(url, peers) && (!hasSecret || keepsSecrets(url)),
-    });
+    const settings = withDefaults(options);
+    const policy = new AddressPolicy(urls, options);
+    if (settings.getToken) policy.requireSecrecy(urls);
+    super(urls, { ...settings, acceptsPeer: policy.accepts.bind(policy) });
     /** @type {Link} */
     const link = /** @type {any} */ (this)[Symbol.for('raftogram.link')]();
     const greet = greeterWith(options.WebSocket ?? /** @type {any} */ (globalThis).WebSocket, this.#closing.signal);
     this.#platform = platform;
-    this.#protect = protect;
+    this.#policy = policy;
     this.#watchdog = new Watchdog(this, link, platform, greet);
     this.#seeker = settings.preferLeader ? new LeaderSeeker(this, link, greet) : null;
     /** @type {import('./index.js').KeyValue} */
@@ -112,7 +86,7 @@ export class Client extends Core {
 
   /** @param {string} method @param {any} [params] @param {CallOptions} [options] @returns {Promise<any>} */
   async call(method, params, options) {
-    if (method === 'Login' || method === 'Register') this.#protect(this.nodes.map(({ url }) => url));
+    if (method === 'Login' || method === 'Register') this.#policy.requireSecrecy(this.nodes.map(({ url }) => url));
     try {
       return await super.call(method, params, { ...options, retry: options?.retry ?? true });
     } catch (error) {
