@@ -117,7 +117,7 @@ func (s *source) next() []byte {
 		return chunk
 	}
 	chunk := make([]byte, uploadChunkBytes)
-	n, err := io.ReadAtLeast(s.content, chunk, 1)
+	n, err := s.content.Read(chunk)
 	if s.isAtEnd = err == io.EOF; !s.isAtEnd {
 		s.err = err
 	}

@@ -92,10 +92,13 @@ func (ns *nodes) pick(failures map[*node]int) (*node, *link) {
 	return best, best.link.acquire()
 }
 
-// hasBetter reports whether writes should move away from the node.
-func (ns *nodes) hasBetter(n *node) bool {
+// hasBetter reports whether writes should move away from this node and link.
+func (ns *nodes) hasBetter(n *node, l *link) bool {
 	ns.mu.Lock()
 	defer ns.mu.Unlock()
+	if l != n.link {
+		return true
+	}
 	if ns.leader != nil {
 		return ns.leader != n
 	}

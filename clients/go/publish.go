@@ -23,7 +23,11 @@ type publishStream = grpc.BidiStreamingClient[pb.PublishRequest, pb.PublishRespo
 // run sends the queue over one Publish stream after another, until the client is closed.
 func (s *sender) run() {
 	ctx := s.client.ctx
-	r := &retry{client: s.client}
+	r := &retry{client: s.client, onFailure: func(e *Error) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.last = e
+	}}
 	for ctx.Err() == nil {
 		s.mu.Lock()
 		isIdle := !s.hasWaiting()
@@ -61,9 +65,6 @@ func (s *sender) recover(a *attempt, r *retry, e *Error) {
 		suspects = s.frames[0]
 	}
 	s.requeue(e.mayBeStored())
-	if e.isTransient() && a.ctx.Err() == nil || context.Cause(a.ctx) == errSilent {
-		s.last = e
-	}
 	s.mu.Unlock()
 
 	if e = r.failed(s.client.ctx, a, e); e == nil {
@@ -150,7 +151,7 @@ func (s *sender) nextFrame(a *attempt, number uint64) []*pb.SendMessageRequest {
 	if isOnTrial || len(s.frames) >= framesInFlightMax || !s.hasWaiting() {
 		return nil
 	}
-	if s.waiting[0].size > frameBytesMax || number > 1 && s.client.nodes.hasBetter(a.node) {
+	if s.waiting[0].size > frameBytesMax || number > 1 && s.client.nodes.hasBetter(a.node, a.link) {
 		if len(s.frames) == 0 {
 			a.cancel(errReleased)
 		}

@@ -31,6 +31,7 @@ type retry struct {
 	client      *Client
 	limit       time.Duration // for failures without progress; 0: none
 	isAnonymous bool
+	onFailure   func(*Error) // optional; is told of each error that is retried
 
 	failures     map[*node]int
 	count        int
@@ -142,6 +143,9 @@ func (r *retry) backOff(ctx context.Context, e *Error) *Error {
 		r.failingSince = time.Now()
 	}
 	r.last = e
+	if r.onFailure != nil {
+		r.onFailure(e)
+	}
 	if r.limit > 0 && time.Since(r.failingSince) >= r.limit {
 		return interrupted(context.DeadlineExceeded, e)
 	}
@@ -158,7 +162,7 @@ func (r *retry) backOff(ctx context.Context, e *Error) *Error {
 
 // progressed forgets the failures so far.
 func (r *retry) progressed() {
-	*r = retry{client: r.client, limit: r.limit, isAnonymous: r.isAnonymous}
+	*r = retry{client: r.client, limit: r.limit, isAnonymous: r.isAnonymous, onFailure: r.onFailure}
 }
 
 // expect gives the node nodeTimeout from now for its next response.

@@ -111,12 +111,11 @@ func describeError(err error) object {
 		"type": "error", "code": code.Code(e.Code).String(), "reason": e.Reason,
 		"unknown": errors.Is(err, raftogram.ErrOutcomeUnknown), "message": err.Error(),
 	}
-	switch e := err.(type) {
-	case *raftogram.TrimmedError:
+	if e, ok := errors.AsType[*raftogram.TrimmedError](err); ok {
 		out["type"], out["channel"], out["first"], out["last"] = "trimmed", e.Channel, e.First, e.Last
-	case *raftogram.AccessLostError:
+	} else if e, ok := errors.AsType[*raftogram.AccessLostError](err); ok {
 		out["type"], out["channel"] = "accessLost", e.Channel
-	case *raftogram.ClusterChangedError:
+	} else if _, ok := errors.AsType[*raftogram.ClusterChangedError](err); ok {
 		out["type"] = "clusterChanged"
 	}
 	return out
