@@ -84,7 +84,7 @@ func (k *consumer) readAll(ctx context.Context) error {
 			continue
 		}
 		channel := change.Channel.GetChannelId()
-		messages, hasMore, err := k.fetch(reading, positions, change)
+		messages, hasMore, err := k.fetch(reading, w, positions, change)
 		switch failure := err.(type) {
 		case nil:
 		case *TrimmedError:
@@ -126,7 +126,7 @@ func (k *consumer) readAll(ctx context.Context) error {
 }
 
 // fetch reads the next page of a channel that has changed.
-func (k *consumer) fetch(ctx context.Context, positions map[string]*position,
+func (k *consumer) fetch(ctx context.Context, w *watch, positions map[string]*position,
 	change *pb.ChannelChange) (messages []*pb.StoredMessage, hasMore bool, err error) {
 	channel, end := change.Channel.GetChannelId(), change.Channel.GetLastSequence()
 	if change.IsGone {
@@ -150,10 +150,10 @@ func (k *consumer) fetch(ctx context.Context, positions map[string]*position,
 	err = k.client.call(ctx, policy{isRead: true}, func(a *attempt, _ grpc.CallOption) (err error) {
 		request := &pb.ReadHistoryRequest{ChannelId: channel, AfterSequence: at.sequence, Limit: consumerPageSize}
 		page, err = pb.NewMessengerClient(a.link.conn).ReadHistory(a.ctx, request)
-		if err != nil && asError(err).isTransient() {
+		if w.feed.isOpen.Load() || err != nil && asError(err).isTransient() {
 			return err
 		}
-		// Even an error means nothing if it comes from another cluster.
+		// Without the watch to vouch for the cluster, the page or the error may come from a restored one.
 		return cmp.Or(k.checkCluster(a.ctx, a.link.conn), err)
 	})
 	if err != nil {
