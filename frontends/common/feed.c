@@ -266,6 +266,7 @@ int feed_add(struct feed *feed, struct feed_source *source, ProtobufCMessage *re
         .closed = on_closed,
         .context = source,
         .format = format,
+        .is_personal = source->is_personal,
     };
     source->feed = feed;
     source->format = format;

@@ -17,6 +17,7 @@ struct feed_source {
     struct feed *feed;
     struct dispatch_subscription *subscription;
     enum dispatch_page_format format;
+    bool is_personal; /* the owner's, before feed_add(): see dispatch_subscription_events */
     /* Written by the reader's thread, which then posts `task`. */
     struct net_task task;
     atomic_uint news;

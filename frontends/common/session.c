@@ -133,6 +133,19 @@ static void on_done(struct dispatch_login *dispatch)
     net_post(login->session->loop, &login->task);
 }
 
+struct dispatch_credential client_credential(const struct client_session *session,
+                                             const struct net_connection *net)
+{
+    const struct tls_connection *tls = net_tls(net);
+    const struct tls_client *client = tls != NULL ? tls_connection_client(tls) : NULL;
+    return (struct dispatch_credential){
+        .certificate = client != NULL ? client->name : "",
+        .certificate_expires_ms = client != NULL ? client->expires_ms : 0,
+        .address = session->address,
+        .is_private = session->is_private,
+    };
+}
+
 bool client_login(struct client_session *session, const struct dispatch_credential *credential,
                   struct dispatch_status *status)
 {

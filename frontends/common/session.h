@@ -67,6 +67,9 @@ void client_session_unref(struct client_session *session);
 /* Replaces the principal, and takes ownership of it. Accepts NULL. */
 void client_set_principal(struct client_session *session, struct principal *principal);
 
+/* Returns a credential with what the connection itself shows: its address and its certificate. */
+struct dispatch_credential client_credential(const struct client_session *session,
+                                             const struct net_connection *net);
 /* Checks a credential, and makes its principal the session's. Returns true if `status` has the
  * result. Otherwise `logged_in` follows, unless the login is cancelled. */
 bool client_login(struct client_session *session, const struct dispatch_credential *credential,

@@ -32,15 +32,9 @@ void identity_locate(struct session *session)
 
 struct dispatch_credential identity_credential(const struct session *session)
 {
-    const struct tls_connection *tls = net_tls(session->http.net);
-    const struct tls_client *client = tls != NULL ? tls_connection_client(tls) : NULL;
-    return (struct dispatch_credential){
-        .certificate = client != NULL ? client->name : "",
-        .certificate_expires_ms = client != NULL ? client->expires_ms : 0,
-        .authorization = session->http.filter.head.authorization,
-        .address = session->client.address,
-        .is_private = session->client.is_private,
-    };
+    struct dispatch_credential credential = client_credential(&session->client, session->http.net);
+    credential.authorization = session->http.filter.head.authorization;
+    return credential;
 }
 
 static bool shows_none(const struct session *session)

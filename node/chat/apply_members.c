@@ -233,6 +233,10 @@ int apply_change_conversation(struct chat *chat, const struct command *command,
             rc = step.entry_count > 0 ? append_notices(chat, &step)
                                       : apply_touch_channel(chat, channel);
         }
+        if (rc == 0 && command->kind == COMMAND_SET_TOPIC) {
+            channel_news_add(&chat->news, (struct channel_news_item){
+                                              .stored_id = channel_id(channel), .is_topic = true});
+        }
     }
     rc = finish(chat, &step, rc, out);
     channel->pins--;

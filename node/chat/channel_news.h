@@ -15,6 +15,7 @@ struct channel_news_item {
     struct bytes stored_id;
     const uint8_t *subject; /* the key of the one subject whom it concerns; NULL: all readers */
     bool may_be_gone;       /* the channel was deleted, or the subject has left it */
+    bool is_topic;          /* its topic was set; an ordinary item follows or precedes */
 };
 
 /* Counts a watcher in or out. Changes are recorded from the next batch on. Any thread. */

@@ -165,7 +165,7 @@ int unread_row_load(struct dispatch *dispatch, struct channel_info *info, struct
     uint64_t mark;
     struct unread_counts unread = {0};
     int rc = read_mark(dispatch->chat, info, reader_id, &mark);
-    while (rc == 0) {
+    while (rc == 0 && budget != NULL) {
         rc = unread_count(dispatch->unread, info, mark, reader_id, budget, &unread);
         if (rc != ERR_TRIMMED) {
             break;

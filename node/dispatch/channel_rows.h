@@ -26,8 +26,8 @@ void channel_row_finish(struct channel_row *row);
 /* For `applied`: fills in the channel of a command's result. False: the call has been ended. */
 bool channel_row_of_result(struct work *work, struct channel_info *info, struct channel_row *out);
 
-/* `budget` is that of unread_count(). Errors: ERR_NOT_FOUND as above, ERR_BUSY (the budget is
- * spent), those of the store. */
+/* `budget` is that of unread_count(); NULL: nothing is counted.
+ * Errors: ERR_NOT_FOUND as above, ERR_BUSY (the budget is spent), those of the store. */
 int unread_row_load(struct dispatch *dispatch, struct channel_info *info, struct bytes reader_id,
                     size_t *budget, Raftogram__V1__UnreadRow *out);
 

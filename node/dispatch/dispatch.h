@@ -271,6 +271,9 @@ enum dispatch_page_format {
     DISPATCH_PAGE_JSON,     /* {"messages":[…]} */
     /* The same, with `text` in place of `payload` where the payload is UTF-8. */
     DISPATCH_PAGE_JSON_TEXT,
+    /* For a frontend with a format of its own: dispatch_page_rows(). The "encoded" page has only a
+     * size. Not for WatchChannels. */
+    DISPATCH_PAGE_ROWS,
 };
 
 /* Callbacks of a subscription. They run on the thread of one reader, one at a time:
@@ -299,6 +302,10 @@ struct dispatch_subscription_events {
     void (*closed)(void *context);
     void *context;
     enum dispatch_page_format format;
+    /* For WatchChannels: a watcher that public messages do not wake. It lists the private channels
+     * of which the reader is a member. Of a public channel it tells only when the topic or the
+     * reader's mark is set. Its rows have the mark, but no counts. */
+    bool is_personal;
 };
 
 /* Opens a subscription. Takes ownership of `request`, also on error. It is a SubscribeRequest, or a
@@ -333,6 +340,16 @@ void dispatch_messages_json(struct Raftogram__V1__StoredMessage *const *messages
 struct bytes dispatch_page_encoded(struct message_page *page, enum dispatch_page_format format);
 /* Returns the number of messages in the encoded page. */
 size_t dispatch_page_count(struct message_page *page, enum dispatch_page_format format);
+/* The messages of a page in DISPATCH_PAGE_ROWS, which all its readers share. */
+struct dispatch_rows {
+    size_t count;
+    struct Raftogram__V1__StoredMessage *const *list;
+    /* What one thread of the frontend has made of them, for the page's other readers. NULL at
+     * first. `free_memo` runs with the page's last reference, on any thread. */
+    void *memo;
+    void (*free_memo)(void *memo);
+};
+struct dispatch_rows *dispatch_page_rows(struct message_page *page);
 struct message_page *dispatch_page_ref(struct message_page *page);
 void dispatch_page_unref(struct message_page *page);
 
@@ -345,7 +362,7 @@ struct presence_notice; /* shared between subscribers; counted references */
 
 struct dispatch_presence_events {
     /* Delivers a notice. Any thread, also inside dispatch_presence_open(); must only signal, and
-     * keeps the notice by dispatch_notice_ref(). */
+     * keeps the notice by dispatch_notice_ref(). NULL: the user is only shown to others. */
     void (*notice)(void *context, struct presence_notice *notice);
     void *context;
     const void *connection; /* as dispatch_call.connection: its own signals are not delivered */
@@ -365,11 +382,18 @@ int dispatch_presence_open(struct dispatch *dispatch, const struct dispatch_call
                            struct dispatch_presence **out);
 /* No event runs after it. Accepts NULL. */
 void dispatch_presence_close(struct dispatch_presence *presence);
+/* Appends the users in the channel now, as GetPresence lists them, each with a NUL after it. */
+void dispatch_presence_list(struct dispatch_presence *presence, struct buf *out);
+/* For one without `notice`: false once its caller has left the private channel. */
+bool dispatch_presence_may_know(struct dispatch_presence *presence);
 
 /* Returns "presence" or "signal". */
 const char *dispatch_notice_method(const struct presence_notice *notice);
 /* Returns the members of the notification as JSON, without braces and `subscription`. */
 struct bytes dispatch_notice_members(const struct presence_notice *notice);
+/* False: it is no signal. The texts are valid as long as the notice. */
+bool dispatch_notice_signal(const struct presence_notice *notice, const char **user_id,
+                            const char **kind);
 struct presence_notice *dispatch_notice_ref(struct presence_notice *notice);
 void dispatch_notice_unref(struct presence_notice *notice);
 

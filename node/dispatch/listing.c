@@ -162,7 +162,7 @@ int reach_list(struct chat *chat, const struct reach_lister *lister, struct byte
             .out = out,
             .limit = limit};
         buf_reset(&ids);
-        rc = list_public(chat, &search);
+        rc = lister->is_personal ? 0 : list_public(chat, &search);
         if (rc == 0 && lister->sees_own && chat_has_conversations(chat)) {
             rc = chat_list_private(chat, lister->sees_all ? NULL : lister->reader, after, prefix,
                                    limit + 1, &ids);

@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#define JWT_BYTES_MIN 86 /* the shortest signature alone has so many */
+
 bool dispatch_wants_login(const struct dispatch *dispatch)
 {
     return access_is_on(dispatch);
@@ -25,6 +27,17 @@ bool dispatch_is_password(struct bytes authorization)
 {
     struct bytes secret;
     return auth_split_header(authorization, &secret) == AUTH_SCHEME_BASIC;
+}
+
+bool dispatch_is_token(struct bytes secret)
+{
+    size_t dots = 0;
+    for (size_t i = 0; i < secret.size; i++) {
+        dots += ((const char *)secret.data)[i] == '.';
+    }
+    /* A JWT has three parts, and begins with the base64 of "{". */
+    return auth_is_account_token(secret) || (dots == 2 && secret.size >= JWT_BYTES_MIN &&
+                                             bytes_has_prefix(secret, bytes_of_text("e")));
 }
 
 struct principal *dispatch_keep_principal(struct principal *principal)

@@ -25,6 +25,8 @@ uint64_t dispatch_accounts_version(const struct dispatch *dispatch);
 
 /* True for an authorization header that takes a while to verify: a name and a password. */
 bool dispatch_is_password(struct bytes authorization);
+/* True if a secret has the form of a token: for protocols with one field for it or a password. */
+bool dispatch_is_token(struct bytes secret);
 
 /* What a client shows. Only read during the call of dispatch_login(). */
 struct dispatch_credential {

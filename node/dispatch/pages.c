@@ -185,13 +185,48 @@ static void destroy_encoding(struct page_encoding *encoding)
     free(encoding);
 }
 
+struct rows_encoding {
+    struct page_encoding encoding;
+    struct dispatch_rows rows;
+};
+
+static void destroy_rows(struct page_encoding *encoding)
+{
+    struct rows_encoding *own = CONTAINER_OF(encoding, struct rows_encoding, encoding);
+    if (own->rows.memo != NULL) {
+        own->rows.free_memo(own->rows.memo);
+    }
+    stored_messages_destroy(encoding->data);
+    free(own);
+}
+
+static struct page_encoding *encode_rows(struct message_page *page)
+{
+    struct stored_messages *messages = stored_messages_create(page);
+    struct rows_encoding *own = messages != NULL ? malloc(sizeof(*own)) : NULL;
+    if (own == NULL) {
+        stored_messages_destroy(messages);
+        return NULL;
+    }
+    *own = (struct rows_encoding){
+        .encoding = {.destroy = destroy_rows, .data = messages, .count = messages->count},
+        .rows = {.count = messages->count, .list = messages->list}};
+    for (size_t i = 0; i < page->count; i++) {
+        own->encoding.size += message_page_bytes(page->messages[i]);
+    }
+    return page_encoding(page, DISPATCH_PAGE_ROWS, &own->encoding);
+}
+
 struct page_encoding *dispatch_encode_page(struct message_page *page,
                                            enum dispatch_page_format format)
 {
-    static_assert(DISPATCH_PAGE_JSON_TEXT < PAGE_ENCODINGS_MAX, "a slot for each format");
+    static_assert(DISPATCH_PAGE_ROWS < PAGE_ENCODINGS_MAX, "a slot for each format");
     struct page_encoding *encoding = page_encoding(page, format, NULL);
     if (encoding != NULL) {
         return encoding;
+    }
+    if (format == DISPATCH_PAGE_ROWS) {
+        return encode_rows(page);
     }
     struct buf text = {0};
     struct stored_messages *messages = stored_messages_create(page);
@@ -238,6 +273,13 @@ size_t dispatch_page_count(struct message_page *page, enum dispatch_page_format 
     const struct page_encoding *encoding = page_encoding(page, format, NULL);
     CHECK(encoding != NULL);
     return encoding->count;
+}
+
+struct dispatch_rows *dispatch_page_rows(struct message_page *page)
+{
+    struct page_encoding *encoding = page_encoding(page, DISPATCH_PAGE_ROWS, NULL);
+    CHECK(encoding != NULL);
+    return &CONTAINER_OF(encoding, struct rows_encoding, encoding)->rows;
 }
 
 struct message_page *dispatch_page_ref(struct message_page *page)

@@ -164,8 +164,11 @@ void dispatch_take_note(struct dispatch *dispatch, int from, struct bytes bytes)
 /* ---- for frontends ---- */
 
 /* The subscription ends at its LEFT, but a slow reader gets there late. */
-static bool is_still_member(struct dispatch_presence *presence)
+bool dispatch_presence_may_know(struct dispatch_presence *presence)
 {
+    if (presence->private_id[0] == '\0') {
+        return true;
+    }
     struct chat *chat = presence->dispatch->chat;
     uint64_t applied = chat_applied(chat);
     if (presence->member_as_of != 0 && chat_removal_index(chat) <= presence->member_as_of) {
@@ -179,7 +182,7 @@ static bool is_still_member(struct dispatch_presence *presence)
 static void notify(struct presence_watcher *watcher, struct presence_notice *notice)
 {
     struct dispatch_presence *presence = CONTAINER_OF(watcher, struct dispatch_presence, watcher);
-    if (presence->private_id[0] == '\0' || is_still_member(presence)) {
+    if (presence->events.notice != NULL && dispatch_presence_may_know(presence)) {
         presence->events.notice(presence->events.context, notice);
     }
 }
@@ -265,6 +268,18 @@ void dispatch_presence_close(struct dispatch_presence *presence)
     free(presence);
 }
 
+void dispatch_presence_list(struct dispatch_presence *presence, struct buf *out)
+{
+    struct dispatch_presences *presences = &presence->dispatch->presences;
+    struct presence_list list;
+    pthread_mutex_lock(&presences->lock);
+    presence_get(presences->presence, presence_channel_id(&presence->watcher), &list);
+    for (size_t i = 0; i < list.name_count; i++) {
+        buf_append(out, list.names[i], strlen(list.names[i]) + 1);
+    }
+    pthread_mutex_unlock(&presences->lock);
+}
+
 const char *dispatch_notice_method(const struct presence_notice *notice)
 {
     return notice->method;
@@ -273,6 +288,17 @@ const char *dispatch_notice_method(const struct presence_notice *notice)
 struct bytes dispatch_notice_members(const struct presence_notice *notice)
 {
     return buf_bytes(&notice->members);
+}
+
+bool dispatch_notice_signal(const struct presence_notice *notice, const char **user_id,
+                            const char **kind)
+{
+    if (notice->signal.size == 0) {
+        return false;
+    }
+    *user_id = (const char *)notice->signal.data;
+    *kind = *user_id + strlen(*user_id) + 1;
+    return true;
 }
 
 struct presence_notice *dispatch_notice_ref(struct presence_notice *notice)

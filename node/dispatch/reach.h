@@ -46,6 +46,7 @@ struct reach_lister {
     bool sees_all;     /* every private channel */
     bool sees_own;     /* the reader's private channels */
     bool is_privileged;
+    bool is_personal; /* reach_list() leaves the public channels out */
     uint8_t reader[ACCOUNT_KEY_BYTES];
 };
 

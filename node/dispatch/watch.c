@@ -13,9 +13,10 @@
 
 struct watches {
     struct ordered by_reader;
-    struct list wide;   /* watchers that see every private channel */
-    struct list narrow; /* the others */
-    struct list due;    /* those that have something to send */
+    struct list wide;     /* watchers that see every private channel */
+    struct list personal; /* see dispatch_subscription_events.is_personal */
+    struct list narrow;   /* the others */
+    struct list due;      /* those that have something to send */
 };
 
 int watches_create(struct watches **out)
@@ -25,6 +26,7 @@ int watches_create(struct watches **out)
         return ERR_NOMEM;
     }
     list_init(&watches->wide);
+    list_init(&watches->personal);
     list_init(&watches->narrow);
     list_init(&watches->due);
     *out = watches;
@@ -181,6 +183,12 @@ static int tell(struct dispatch *dispatch, const struct channel_news_item *item)
     if (item->subject != NULL) {
         return note_at_reader(&telling, item->subject, NULL);
     }
+    if (item->is_topic) {
+        if (!conversation_is_marked(item->stored_id)) {
+            note_at_all(&dispatch->watches->personal, item);
+        }
+        return 0;
+    }
     note_at_all(&dispatch->watches->wide, item);
     if (!conversation_is_marked(item->stored_id)) {
         note_at_all(&dispatch->watches->narrow, item);
@@ -237,7 +245,21 @@ static void file(struct watch *watch)
 {
     struct watches *watches = watches_of(watch);
     list_remove(&watch->link);
-    list_push_back(watch->lister.sees_all ? &watches->wide : &watches->narrow, &watch->link);
+    list_push_back(watch->lister.is_personal ? &watches->personal
+                   : watch->lister.sees_all  ? &watches->wide
+                                             : &watches->narrow,
+                   &watch->link);
+}
+
+static void open_lister(const struct watch *watch, const struct dispatch_caller *caller,
+                        struct reach_lister *out)
+{
+    reach_open_lister(watch->subscription->reader->dispatch, caller, watch_reader_id(watch), out);
+    if (watch->subscription->events.is_personal) {
+        out->is_personal = true;
+        out->sees_all = false;
+        out->is_privileged = out->is_privileged && out->is_for_other;
+    }
 }
 
 int watch_open(struct dispatch_subscription *subscription, const struct dispatch_caller *caller)
@@ -254,7 +276,7 @@ int watch_open(struct dispatch_subscription *subscription, const struct dispatch
     watch->phase = WATCH_LISTING;
     list_init(&watch->link);
     list_init(&watch->due_link);
-    reach_open_lister(dispatch, caller, watch_reader_id(watch), &watch->lister);
+    open_lister(watch, caller, &watch->lister);
     memcpy(watch->key, watch->lister.reader, ACCOUNT_KEY_BYTES);
     store_u64_be(watch->key + ACCOUNT_KEY_BYTES, (uintptr_t)watch);
     watch->by_reader.key = (struct bytes){watch->key, sizeof(watch->key)};
@@ -278,7 +300,7 @@ static bool have_same_rights(const struct reach_lister *a, const struct reach_li
 void watch_renew(struct watch *watch, const struct dispatch_caller *caller)
 {
     struct reach_lister now;
-    reach_open_lister(watch->subscription->reader->dispatch, caller, watch_reader_id(watch), &now);
+    open_lister(watch, caller, &now);
     if (have_same_rights(&watch->lister, &now)) {
         reach_close_lister(&now);
         return;

@@ -24,7 +24,7 @@ struct watch {
     struct dispatch_subscription *subscription;
     struct ordered_node by_reader;
     uint8_t key[ACCOUNT_KEY_BYTES + sizeof(uint64_t)]; /* the reader's, and this address */
-    struct list link;                                  /* in watches.narrow or .wide */
+    struct list link;                                  /* in one list of the watches */
     struct list due_link;                              /* in watches.due */
     struct reach_lister lister;
     struct reach_lister former; /* during WATCH_FORMER */

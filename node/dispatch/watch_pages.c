@@ -76,7 +76,7 @@ static int count_unread(struct draft *draft, struct change *change)
     bool has_whole_turn = draft->budget == COUNTING_BUDGET;
     uint64_t begin_ns = clock_monotonic_ns(clock_system());
     int rc = unread_row_load(draft->dispatch, &change->info, bytes_of_text(watch_reader_id(watch)),
-                             &draft->budget, &change->unread);
+                             watch->lister.is_personal ? NULL : &draft->budget, &change->unread);
     if (rc == 0) {
         change->message.unread = &change->unread;
         watch->counting_ns = life == watch->counted_life ? 0 : watch->counting_ns;

@@ -24,6 +24,7 @@ void presence_notice_unref(struct presence_notice *notice)
 {
     if (notice != NULL && atomic_fetch_sub(&notice->references, 1) == 1) {
         buf_finish(&notice->members);
+        buf_finish(&notice->signal);
         free(notice);
     }
 }
@@ -43,7 +44,7 @@ static struct presence_notice *create_notice(const char *method, struct bytes ch
 /* Frees a notice that lacks memory, and returns NULL. */
 static struct presence_notice *check_notice(struct presence_notice *notice)
 {
-    if (notice != NULL && buf_failed(&notice->members)) {
+    if (notice != NULL && (buf_failed(&notice->members) || buf_failed(&notice->signal))) {
         presence_notice_unref(notice);
         return NULL;
     }
@@ -187,6 +188,10 @@ static struct presence_notice *create_signal(const struct presence_signal *signa
         buf_append_text(&notice->members, ",\"data\":\"");
         base64_append(&notice->members, signal->data, BASE64_PADDED);
         buf_append_byte(&notice->members, '"');
+        buf_append(&notice->signal, signal->user_id.data, signal->user_id.size);
+        buf_append_byte(&notice->signal, 0);
+        buf_append(&notice->signal, signal->kind.data, signal->kind.size);
+        buf_append_byte(&notice->signal, 0);
     }
     return check_notice(notice);
 }

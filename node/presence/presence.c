@@ -50,6 +50,11 @@ void presence_leave(struct presence *presence, struct presence_watcher *watcher)
     }
 }
 
+struct bytes presence_channel_id(const struct presence_watcher *watcher)
+{
+    return bytes_of_text(watcher->channel->id);
+}
+
 static int compare_names(const void *a, const void *b)
 {
     return strcmp(*(const char *const *)a, *(const char *const *)b);

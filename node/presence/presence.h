@@ -32,6 +32,7 @@ struct presence_notice {
     const char *method; /* "presence" or "signal" */
     /* The members of the notification but `subscription`, as JSON without braces. */
     struct buf members;
+    struct buf signal; /* its user and its kind, each with a NUL; empty in other notices */
 };
 
 struct presence_notice *presence_notice_ref(struct presence_notice *notice);
@@ -79,6 +80,8 @@ void presence_destroy(struct presence *presence);
 int presence_join(struct presence *presence, struct bytes channel_id, struct bytes user_id,
                   struct presence_watcher *watcher);
 void presence_leave(struct presence *presence, struct presence_watcher *watcher);
+/* A view; valid until the watcher leaves. */
+struct bytes presence_channel_id(const struct presence_watcher *watcher);
 
 /* Delivers to all watchers of the channel on all nodes, except those of the same user and those of
  * `connection`. In a channel with many watchers some signals are dropped. Errors: ERR_NOMEM,

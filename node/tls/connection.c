@@ -259,6 +259,9 @@ static ssize_t greet(struct tls_connection *connection)
     if (connection->port->protocol != TLS_NODES) {
         warn(connection, "it does not speak TLS");
     }
+    if (connection->port->protocol == TLS_IRC) {
+        return 0;
+    }
     if (connection->port->protocol != TLS_HTTP1) {
         connection->state = TLS_PLAIN;
     } else {

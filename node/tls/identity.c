@@ -58,13 +58,14 @@ static bool use_cas(SSL_CTX *context, const struct tls_material *material)
 static int select_protocol(SSL *ssl, const unsigned char **out, unsigned char *out_size,
                            const unsigned char *in, unsigned in_size, void *context)
 {
-    static const unsigned char http1[] = "\x08http/1.1";
-    static const unsigned char http2[] = "\x02h2";
+    static const char *const lists[] = {[TLS_HTTP1] = "\x08http/1.1",
+                                        [TLS_HTTP2] = "\x02h2",
+                                        [TLS_NODES] = "\x02h2",
+                                        [TLS_IRC] = "\x03irc"};
     const enum tls_protocol *protocol = SSL_get_app_data(ssl);
-    bool is_http2 = *protocol != TLS_HTTP1;
+    const unsigned char *list = (const unsigned char *)lists[*protocol];
     unsigned char *chosen;
-    int rc = SSL_select_next_proto(&chosen, out_size, is_http2 ? http2 : http1,
-                                   is_http2 ? sizeof(http2) - 1 : sizeof(http1) - 1, in, in_size);
+    int rc = SSL_select_next_proto(&chosen, out_size, list, 1u + list[0], in, in_size);
     *out = chosen;
     return rc == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_ALERT_FATAL;
 }
