@@ -1,8 +1,80 @@
-/* The IRC port. */
+/* The IRC frontend: its port and its metrics. */
 #include "base/errors.h"
-#include "dispatch/frontend.h"
+#include "base/log.h"
+#include "client.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+
+#define CONNECTION_BYTES 4096 /* an idle client in one channel */
+
+struct irc_stats {
+    uint64_t irc_connections;
+    uint64_t irc_connections_opened_total;
+    uint64_t irc_lines_received_total;
+    uint64_t irc_messages_sent_total;
+};
+
+#define ROW(type, field, help) METRIC_ROW(METRIC_##type, irc_stats, field, #field, help)
+
+static const struct metric metric_rows[] = {
+    ROW(GAUGE, irc_connections, "Connections to the IRC port."),
+    ROW(COUNTER, irc_connections_opened_total, "IRC connections ever opened."),
+    ROW(COUNTER, irc_lines_received_total, "Lines received from IRC clients."),
+    ROW(COUNTER, irc_messages_sent_total, "Chat messages delivered to IRC clients."),
+};
+
+static void read_stats(void *context, void *figures)
+{
+    const struct irc_service *service = context;
+    *(struct irc_stats *)figures = (struct irc_stats){
+        .irc_connections = net_port_connections(service->host.port),
+        .irc_connections_opened_total = service->connections_total,
+        .irc_lines_received_total = service->lines_total,
+        .irc_messages_sent_total = service->messages_total,
+    };
+}
+
+static void on_round(void *context, bool is_begin)
+{
+    client_host_round(&((struct irc_service *)context)->host, is_begin);
+}
+
+static int open_port(struct irc_service *service, char *error, size_t error_size)
+{
+    const struct frontend_options *options = &service->options;
+    const struct net_port_options port_options = {
+        .name = "irc",
+        .loop_count = 1,
+        .tls = options->tls,
+        .tls_protocol = TLS_IRC,
+        .policy = &net_policy_for_clients,
+        .connections_max = options->max_connections,
+        .connection_bytes = CONNECTION_BYTES,
+        .memory = options->memory,
+        .on_round = on_round,
+        .context = service,
+    };
+    const struct net_listener_options listener = {.address = options->irc_bind_addr,
+                                                  .open = irc_client_open};
+    struct net_port *port;
+    struct listen_fault fault;
+    int rc = net_port_create(&port_options, &port);
+    if (rc != 0) {
+        return rc;
+    }
+    client_host_init(&service->host, options, port);
+    rc = net_port_listen(port, &listener, &fault, NULL);
+    if (rc != 0) {
+        listen_explain(&fault, listener.address, "IRC", "irc.bind_addr", error, error_size);
+    } else {
+        rc = net_port_start(port);
+    }
+    if (rc != 0) {
+        net_port_destroy(port);
+    }
+    return rc;
+}
 
 static int start(const struct frontend_options *options, void **out, char *error, size_t error_size)
 {
@@ -10,8 +82,47 @@ static int start(const struct frontend_options *options, void **out, char *error
         *out = NULL;
         return 0;
     }
-    snprintf(error, error_size, "IRC is not served yet; remove irc.bind_addr");
-    return ERR_INVALID;
+    snprintf(error, error_size, "%s: cannot serve IRC: out of memory or descriptors; free some",
+             options->irc_bind_addr);
+    struct irc_service *service = calloc(1, sizeof(*service));
+    if (service == NULL) {
+        return ERR_NOMEM;
+    }
+    service->options = *options;
+    service->name = options->irc_network_name;
+    service->started_ms = clock_wall_ms(clock_system());
+    int rc = open_port(service, error, error_size);
+    if (rc != 0) {
+        free(service);
+        return rc;
+    }
+    service->metrics = (struct metric_source){
+        .rows = metric_rows,
+        .row_count = sizeof(metric_rows) / sizeof(metric_rows[0]),
+        .size = sizeof(struct irc_stats),
+        .read = read_stats,
+        .context = service,
+    };
+    dispatch_add_metrics(options->dispatch, &service->metrics);
+    log_info("irc", "listening", LOG_STR("event", "listening"),
+             LOG_STR("address", options->irc_bind_addr),
+             LOG_STR("tls", options->tls != NULL ? "on" : "off"));
+    *out = service;
+    return 0;
 }
 
-const struct frontend frontend_irc = {.start = start};
+static void close_frontend(void *instance)
+{
+    net_port_close(((struct irc_service *)instance)->host.port);
+}
+
+static void stop(void *instance, uint32_t grace_ms)
+{
+    struct irc_service *service = instance;
+    net_port_stop(service->host.port, grace_ms);
+    dispatch_remove_metrics(service->host.dispatch, &service->metrics);
+    net_port_destroy(service->host.port);
+    free(service);
+}
+
+const struct frontend frontend_irc = {.start = start, .close = close_frontend, .stop = stop};

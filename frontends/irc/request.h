@@ -37,8 +37,9 @@ struct irc_request {
     /* What the request is about: see irc_resolve(). */
     char channel_id[IRC_ID_SIZE];
     char target[IRC_NAME_SIZE];
-    void *state; /* the command's own; see irc_state() */
+    void *state;                       /* the command's own; see irc_state() */
     void (*finish_state)(void *state); /* runs before `state` is freed; may be NULL */
+    uint64_t patience_ns;              /* how long each call is repeated; IRC_RETRY_NS at first */
 
     /* request.c */
     bool is_pending; /* a call or a wait */
@@ -61,15 +62,18 @@ struct irc_request {
 
 /* Returns NULL without memory, and closes the connection. irc_run() must follow. */
 struct irc_request *irc_request_create(struct irc_client *client);
-/* Runs a step, and ends the request unless the step has started a call or a wait. */
+/* Runs a step, and ends the request unless the step has started a call or a wait. Accepts a NULL
+ * request. */
 void irc_run(struct irc_request *request, irc_step *step);
 /* Allocates request->state, zeroed. Returns NULL without memory, and closes the connection. */
 void *irc_state(struct irc_request *request, size_t size);
 
 /* Calls a method as the client. `message` is copied. The call is repeated while there is no leader
- * or no capacity, for up to IRC_RETRY_NS. `done` never runs inside this function. */
+ * or no capacity, for up to patience_ns. `done` never runs inside this function. */
 void irc_call(struct irc_request *request, enum dispatch_method_id method,
               const ProtobufCMessage *message, irc_done *done);
+/* Returns a copy that dispatch can own, or NULL without memory. */
+ProtobufCMessage *irc_copy_message(const ProtobufCMessage *message);
 /* True if the same call may succeed later on this node. */
 bool irc_is_transient(const struct dispatch_status *status);
 bool irc_has_reason(const struct dispatch_status *status, const char *reason);

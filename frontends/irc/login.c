@@ -1,0 +1,224 @@
+/* Who is at the other end: SASL PLAIN, PASS, or a client certificate. Dispatch ends the client's
+ * watch when its credential ends, and that closes the connection (channels.c). */
+#include "base/base64.h"
+#include "client.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define PIECE_BYTES 400
+#define SASL_BYTES_MAX (24u << 10) /* the base64 of the largest token and two names */
+#define FAILED_LOGINS_MAX 10
+
+static void wipe(struct buf *secret)
+{
+    if (secret->data != NULL) {
+        explicit_bzero(secret->data, secret->size);
+    }
+    buf_finish(secret);
+}
+
+static void end_sasl(struct irc_client *client)
+{
+    struct irc_handshake *handshake = client->handshake;
+    net_give_arriving(client->service->host.port, NET_MESSAGES, handshake->sasl_bytes);
+    wipe(&handshake->sasl);
+    handshake->sasl_bytes = 0;
+    handshake->is_in_sasl = false;
+}
+
+void irc_end_handshake(struct irc_client *client)
+{
+    if (client->handshake != NULL) {
+        end_sasl(client);
+        wipe(&client->handshake->pass);
+        free(client->handshake);
+        client->handshake = NULL;
+    }
+}
+
+/* ---- checking a credential ---- */
+
+void irc_logged_in(struct client_session *session, const struct dispatch_status *status)
+{
+    struct irc_client *client = CONTAINER_OF(session, struct irc_client, session);
+    client->handshake->status = *status;
+    irc_poll(client);
+}
+
+static bool is_checked(const struct irc_request *request)
+{
+    return request->client->session.login == NULL;
+}
+
+/* `secret` is a token, the password of `name`, or empty for the connection's certificate. */
+static void check(struct irc_request *request, struct bytes name, struct bytes secret,
+                  irc_step *then)
+{
+    struct irc_client *client = request->client;
+    struct dispatch_credential credential = client_credential(&client->session, client->net);
+    struct buf pair = {0};
+    struct buf header = {0};
+    if (dispatch_is_token(secret)) {
+        credential.token = secret;
+    } else if (secret.size > 0) {
+        buf_printf(&pair, "%.*s:", (int)name.size, (const char *)name.data);
+        buf_append(&pair, secret.data, secret.size);
+        buf_append_text(&header, "Basic ");
+        base64_append(&header, buf_bytes(&pair), BASE64_PADDED);
+        credential.authorization = buf_bytes(&header);
+    }
+    (void)client_login(&client->session, &credential, &client->handshake->status);
+    wipe(&pair);
+    wipe(&header);
+    irc_wait(request, is_checked, NET_NEVER, then);
+}
+
+/* Returns true if the login has succeeded: the nick is then the subject. */
+static bool take_subject(struct irc_client *client)
+{
+    const struct principal *principal = client->session.caller.principal;
+    return principal != NULL && irc_set_user(client, dispatch_identify(principal).subject, "");
+}
+
+/* ---- PASS ---- */
+
+void irc_pass(struct irc_request *request)
+{
+    if (request->client->is_registered) {
+        irc_numeric(request, 462, ":You may not reregister");
+        return;
+    }
+    wipe(&request->client->handshake->pass);
+    buf_append_text(&request->client->handshake->pass, request->line->params[0]);
+}
+
+static void on_pass_checked(struct irc_request *request)
+{
+    struct irc_client *client = request->client;
+    const struct dispatch_status *status = &client->handshake->status;
+    if (take_subject(client)) {
+        client->handshake->then(request);
+        return;
+    }
+    const char *reason = irc_has_reason(status, "TOKEN_MISSING")
+                             ? "This server needs a login: use SASL PLAIN, or PASS user:password"
+                             : status->message;
+    /* After 464 a client does not try again. */
+    if (status->code == DISPATCH_UNAUTHENTICATED) {
+        irc_numeric(request, 464, ":%s", reason);
+    }
+    irc_close(client, reason);
+}
+
+void irc_log_in(struct irc_request *request, irc_step *then)
+{
+    struct irc_client *client = request->client;
+    if (client->session.caller.principal != NULL ||
+        (client->user_id != NULL && !dispatch_wants_login(client->session.host->dispatch))) {
+        then(request);
+        return;
+    }
+    const char *pass = buf_text(&client->handshake->pass);
+    const char *colon = strchr(pass, ':');
+    const struct bytes name = colon != NULL
+                                  ? (struct bytes){pass, (size_t)(colon - pass)}
+                                  : bytes_of_text(client->user_id != NULL ? client->user_id : "");
+    client->handshake->then = then;
+    check(request, name, bytes_of_text(colon != NULL ? colon + 1 : pass), on_pass_checked);
+}
+
+/* ---- SASL ---- */
+
+static void fail_sasl(struct irc_request *request, int numeric, const char *reason)
+{
+    struct irc_client *client = request->client;
+    end_sasl(client);
+    net_set_idle(client->net, true);
+    irc_numeric(request, numeric, ":SASL authentication failed: %s", reason);
+    if (++client->handshake->failed_logins >= FAILED_LOGINS_MAX) {
+        irc_close(client, "Too many failed logins");
+    }
+}
+
+static void on_sasl_checked(struct irc_request *request)
+{
+    struct irc_client *client = request->client;
+    if (!take_subject(client)) {
+        fail_sasl(request, 904, client->handshake->status.message);
+        return;
+    }
+    irc_numeric(request, 900, "%s" IRC_MASK " %s :You are now logged in as %s", client->nick,
+                client->nick, client->nick);
+    irc_numeric(request, 903, ":SASL authentication successful");
+}
+
+/* RFC 4616: the identity to act as, the name and the secret, with NULs between them. */
+static void check_plain(struct irc_request *request)
+{
+    struct irc_client *client = request->client;
+    struct buf plain = {0};
+    const char *parts[3] = {0};
+    size_t count = 0;
+    (void)base64_parse(buf_bytes(&client->handshake->sasl), BASE64_ANY, &plain);
+    const char *text = buf_text(&plain);
+    size_t at = 0;
+    for (; count < 3 && at <= plain.size && !buf_failed(&plain); at += strlen(text + at) + 1) {
+        parts[count++] = text + at;
+    }
+    end_sasl(client);
+    if (count < 3 || at <= plain.size || parts[2][0] == '\0') {
+        fail_sasl(request, 904, "malformed PLAIN message");
+    } else if (parts[0][0] != '\0' && strcmp(parts[0], parts[1]) != 0) {
+        fail_sasl(request, 904, "nobody can act as another user");
+    } else if (!dispatch_wants_login(client->session.host->dispatch)) {
+        fail_sasl(request, 904, "this server has no logins");
+    } else if (irc_admit(client)) {
+        check(request, bytes_of_text(parts[1]), bytes_of_text(parts[2]), on_sasl_checked);
+    }
+    wipe(&plain);
+}
+
+static void take_piece(struct irc_request *request, const char *piece)
+{
+    struct irc_handshake *handshake = request->client->handshake;
+    size_t size = strcmp(piece, "+") == 0 ? 0 : strlen(piece);
+    if (size > PIECE_BYTES || handshake->sasl_bytes + size > SASL_BYTES_MAX) {
+        fail_sasl(request, 905, "the message is too long");
+        return;
+    }
+    if (!net_take_arriving(request->client->service->host.port, NET_MESSAGES, handshake->sasl_bytes,
+                           size)) {
+        irc_close(request->client, "Out of memory");
+        return;
+    }
+    handshake->sasl_bytes += size;
+    buf_append(&handshake->sasl, piece, size);
+    if (size < PIECE_BYTES) {
+        check_plain(request);
+    }
+}
+
+void irc_authenticate(struct irc_request *request)
+{
+    struct irc_client *client = request->client;
+    const char *param = request->line->params[0];
+    if (client->session.caller.principal != NULL) {
+        irc_numeric(request, 907, ":You have already authenticated");
+    } else if (client->is_registered) {
+        irc_numeric(request, 462, ":You may not reregister");
+    } else if ((client->caps & IRC_CAP_SASL) == 0) {
+        irc_numeric(request, 904, ":Request the capability sasl first");
+    } else if (strcmp(param, "*") == 0) {
+        end_sasl(client);
+        irc_numeric(request, 906, ":SASL authentication aborted");
+    } else if (client->handshake->is_in_sasl) {
+        take_piece(request, param);
+    } else if (irc_name_equal(param, "PLAIN")) {
+        client->handshake->is_in_sasl = true;
+        irc_reply_lines(request, bytes_of_text("AUTHENTICATE +\r\n"));
+    } else {
+        irc_numeric(request, 908, "PLAIN :are available SASL mechanisms");
+        fail_sasl(request, 904, "unknown mechanism");
+    }
+}

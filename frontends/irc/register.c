@@ -1,0 +1,275 @@
+/* Registration: CAP, NICK, USER and the welcome. */
+#include "client.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define CAP_VERSION_WITH_VALUES 302
+
+static const struct {
+    const char *name;
+    enum irc_cap bit;
+} capabilities[] = {
+    {"batch", IRC_CAP_BATCH},
+    {"cap-notify", IRC_CAP_NOTIFY},
+    {"draft/chathistory", IRC_CAP_CHATHISTORY},
+    {"draft/message-redaction", IRC_CAP_REDACTION},
+    {"draft/read-marker", IRC_CAP_READ_MARKER},
+    {"echo-message", IRC_CAP_ECHO_MESSAGE},
+    {"labeled-response", IRC_CAP_LABELED_RESPONSE},
+    {"message-tags", IRC_CAP_MESSAGE_TAGS},
+    {"multi-prefix", IRC_CAP_MULTI_PREFIX},
+    {"sasl", IRC_CAP_SASL},
+    {"server-time", IRC_CAP_SERVER_TIME},
+};
+
+#define CAPABILITY_COUNT (sizeof(capabilities) / sizeof(capabilities[0]))
+
+/* ---- the welcome ---- */
+
+void irc_motd(struct irc_request *request)
+{
+    irc_numeric(request, 422, ":There is no message of the day");
+}
+
+void irc_reply_isupport(struct irc_request *request)
+{
+    const struct irc_service *service = request->client->service;
+    irc_numeric(
+        request, 5,
+        "AWAYLEN=300 CASEMAPPING=ascii CHANLIMIT=#:%u CHANMODES=b,,,is CHANNELLEN=%d CHANTYPES=# "
+        "ELIST=M NETWORK=%s NICKLEN=%d PREFIX=(ov)@+ SAFELIST :are supported by this server",
+        service->options.max_subscriptions, IRC_NAME_BYTES_MAX, service->name, IRC_NAME_BYTES_MAX);
+    irc_numeric(request, 5,
+                "CHATHISTORY=100 CLIENTTAGDENY=*,-typing,-reply,-draft/reply,-draft/react "
+                "MSGREFTYPES=msgid,timestamp TOPICLEN=%d TARGMAX=JOIN:,PART:,PRIVMSG:1,NOTICE:1,"
+                "TAGMSG:1,NAMES:1,LIST:,WHOIS:1,KICK:1 :are supported by this server",
+                IRC_TOPIC_BYTES_MAX);
+}
+
+static void welcome(struct irc_request *request)
+{
+    struct irc_client *client = request->client;
+    const struct irc_service *service = client->service;
+    char started[IRC_TIME_SIZE];
+    client->is_registered = true;
+    client->heard_ns = irc_now_ns(client);
+    irc_end_handshake(client);
+    irc_index_client(client, true);
+    irc_numeric(request, 1, ":Welcome to the %s network, %s", service->name, client->nick);
+    irc_numeric(request, 2, ":Your host is %s, running raftogram-" RAFTOGRAM_VERSION,
+                service->name);
+    irc_numeric(request, 3, ":This server was started at %s",
+                irc_time_format(service->started_ms, started));
+    irc_numeric(request, 4, "%s raftogram-" RAFTOGRAM_VERSION " i biosv", service->name);
+    irc_reply_isupport(request);
+    irc_motd(request);
+    irc_channels_tick(client);
+}
+
+static bool is_listed(const struct irc_request *request)
+{
+    return request->client->is_listed;
+}
+
+/* With logins the welcome waits for the list of direct channels: whatever is sent after it is new.
+ */
+static void take_seat(struct irc_request *request)
+{
+    struct irc_client *client = request->client;
+    struct client_session *session = &client->session;
+    struct dispatch_status status;
+    if (!dispatch_take_seat(session->host->dispatch, &session->caller, &session->seat, &status)) {
+        irc_close(client, status.message);
+        return;
+    }
+    irc_watch(client);
+    if (session->caller.principal != NULL) {
+        irc_wait(request, is_listed, NET_NEVER, welcome);
+    } else {
+        welcome(request);
+    }
+}
+
+bool irc_admit(struct irc_client *client)
+{
+    if (!net_admit(client->net)) {
+        irc_close(client, "Too many connections");
+    }
+    return !client->is_closing;
+}
+
+static void try_to_register(struct irc_request *request)
+{
+    struct irc_client *client = request->client;
+    const struct irc_handshake *handshake = client->handshake;
+    if (handshake->is_negotiating || !handshake->has_user || !handshake->has_nick) {
+        return;
+    }
+    if (handshake->is_in_sasl) {
+        irc_numeric(request, 906, ":SASL authentication aborted");
+    }
+    if (irc_admit(client)) {
+        irc_log_in(request, take_seat);
+    }
+}
+
+/* ---- NICK and USER ---- */
+
+bool irc_set_user(struct irc_client *client, const char *user_id, const char *spelling)
+{
+    char name[IRC_NAME_SIZE];
+    irc_name_of_user(bytes_of_text(user_id), name);
+    char *id = strdup(user_id);
+    char *nick = strdup(irc_name_equal(name, spelling) ? spelling : name);
+    if (id == NULL || nick == NULL) {
+        free(id);
+        free(nick);
+        irc_close(client, "Out of memory");
+        return false;
+    }
+    free(client->user_id);
+    free(client->nick);
+    client->user_id = id;
+    client->nick = nick;
+    return true;
+}
+
+static void change_nick(struct irc_request *request)
+{
+    struct irc_client *client = request->client;
+    char old_nick[IRC_NAME_SIZE];
+    char old_id[IRC_ID_SIZE];
+    char id[IRC_ID_SIZE];
+    snprintf(old_nick, sizeof(old_nick), "%s", client->nick);
+    snprintf(old_id, sizeof(old_id), "%s", client->user_id);
+    (void)irc_name_to_user(request->line->params[0], id);
+    irc_index_client(client, false);
+    (void)irc_set_user(client, id, request->line->params[0]);
+    irc_index_client(client, true);
+    if (strcmp(old_nick, client->nick) == 0) {
+        return;
+    }
+    irc_reply_from(request, old_nick, "NICK %s", client->nick);
+    irc_reply_end(request);
+    irc_rooms_rename(client, old_id);
+    if (strcmp(old_id, id) != 0) {
+        LIST_FOR_EACH (link, &client->channels) {
+            struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
+            channel->mark = channel->told_mark = 0; /* they were another reader's */
+        }
+        irc_watch(client);
+    }
+}
+
+void irc_nick(struct irc_request *request)
+{
+    struct irc_client *client = request->client;
+    const char *nick = request->line->params[0];
+    char id[IRC_ID_SIZE];
+    bool is_valid = irc_name_to_user(nick, id) == 0 && id[0] != '\0';
+    bool wants_login = dispatch_wants_login(client->session.host->dispatch);
+    if (nick[0] == '\0') {
+        irc_numeric(request, 431, ":No nickname given");
+    } else if (!is_valid && !wants_login) {
+        irc_numeric(request, 432, "%s :Erroneous nickname", irc_word(nick));
+    } else if (!client->is_registered) {
+        client->handshake->has_nick = true;
+        if (client->session.caller.principal != NULL || !is_valid ||
+            irc_set_user(client, id, nick)) {
+            try_to_register(request);
+        }
+    } else if (!wants_login) {
+        irc_store_marks(request, change_nick);
+    } else if (!irc_name_equal(nick, client->nick)) {
+        irc_numeric(request, 432, "%s :Your nickname is your user id", irc_word(nick));
+    }
+}
+
+void irc_user(struct irc_request *request)
+{
+    if (request->client->is_registered) {
+        irc_numeric(request, 462, ":You may not reregister");
+    } else if (request->line->params[3][0] == '\0') {
+        irc_numeric(request, 461, "USER :Not enough parameters");
+    } else {
+        request->client->handshake->has_user = true;
+        try_to_register(request);
+    }
+}
+
+/* ---- CAP ---- */
+
+static void reply_cap(struct irc_request *request, const char *subcommand, const char *list)
+{
+    const char *nick = request->client->nick;
+    irc_reply(request, "CAP %s %s :%s", nick != NULL ? nick : "*", subcommand, list);
+}
+
+static void list_caps(struct irc_request *request, const char *subcommand, unsigned caps,
+                      bool has_values)
+{
+    struct buf list = {0};
+    for (size_t i = 0; i < CAPABILITY_COUNT; i++) {
+        if ((caps & capabilities[i].bit) != 0) {
+            buf_printf(&list, "%s%s%s", list.size > 0 ? " " : "", capabilities[i].name,
+                       has_values && capabilities[i].bit == IRC_CAP_SASL ? "=PLAIN" : "");
+        }
+    }
+    reply_cap(request, subcommand, buf_text(&list));
+    buf_finish(&list);
+}
+
+static unsigned find_cap(struct bytes name)
+{
+    for (size_t i = 0; i < CAPABILITY_COUNT; i++) {
+        if (bytes_equal(name, bytes_of_text(capabilities[i].name))) {
+            return capabilities[i].bit;
+        }
+    }
+    return 0;
+}
+
+static void request_caps(struct irc_request *request)
+{
+    const char *list = request->line->params[1];
+    unsigned caps = request->client->caps;
+    for (const char *at = list + strspn(list, " "); *at != '\0'; at += strspn(at, " ")) {
+        bool is_removed = *at == '-';
+        const struct bytes name = {at + is_removed, strcspn(at + is_removed, " ")};
+        unsigned bit = find_cap(name);
+        if (bit == 0) {
+            reply_cap(request, "NAK", list);
+            return;
+        }
+        caps = is_removed ? caps & ~bit : caps | bit;
+        at += is_removed + name.size;
+    }
+    reply_cap(request, "ACK", list);
+    request->client->caps = caps;
+}
+
+void irc_cap(struct irc_request *request)
+{
+    struct irc_client *client = request->client;
+    const char *subcommand = request->line->params[0];
+    bool is_list = irc_name_equal(subcommand, "LS");
+    bool is_request = irc_name_equal(subcommand, "REQ");
+    if (!client->is_registered) {
+        client->handshake->is_negotiating |= is_list || is_request;
+    }
+    if (is_list) {
+        list_caps(request, "LS", ~0u,
+                  strtoul(request->line->params[1], NULL, 10) >= CAP_VERSION_WITH_VALUES);
+    } else if (is_request) {
+        request_caps(request);
+    } else if (irc_name_equal(subcommand, "LIST")) {
+        list_caps(request, "LIST", client->caps, false);
+    } else if (!irc_name_equal(subcommand, "END")) {
+        irc_numeric(request, 410, "%s :Invalid CAP command", irc_word(subcommand));
+    } else if (!client->is_registered) {
+        client->handshake->is_negotiating = false;
+        try_to_register(request);
+    }
+}

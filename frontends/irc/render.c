@@ -1,0 +1,189 @@
+/* Turns a stored message into lines. */
+#include "client.h"
+#include "text.h"
+
+#include <string.h>
+
+/* The lines of one message. */
+struct lines {
+    struct buf *out;
+    unsigned caps;
+    const Raftogram__V1__StoredMessage *message;
+    struct bytes channel_id;
+    const char *target;
+    char nick[IRC_NAME_SIZE];
+    char time[IRC_TIME_SIZE];
+    bool has_begun;
+};
+
+static void begin_tag(struct lines *lines, size_t line_begin, const char *key, const char *value)
+{
+    buf_append_byte(lines->out, lines->out->size == line_begin ? '@' : ';');
+    buf_append_text(lines->out, key);
+    buf_append_text(lines->out, value);
+}
+
+/* Appends a line up to its target. Returns how many bytes are left for its text. */
+static size_t begin_line(struct lines *lines, const char *command)
+{
+    const Raftogram__V1__StoredMessage *message = lines->message;
+    struct buf *out = lines->out;
+    size_t begin = out->size;
+    char msgid[IRC_MSGID_SIZE];
+    if ((lines->caps & IRC_CAP_SERVER_TIME) != 0) {
+        begin_tag(lines, begin, "time=", lines->time);
+    }
+    if ((lines->caps & IRC_CAP_MESSAGE_TAGS) != 0 && !lines->has_begun) {
+        begin_tag(lines, begin,
+                  "msgid=", irc_msgid_format(lines->channel_id, message->sequence, msgid));
+        if (message->target_sequence != 0 && message->kind != RAFTOGRAM__V1__MESSAGE_KIND__DELETE) {
+            irc_msgid_format(lines->channel_id, message->target_sequence, msgid);
+            begin_tag(lines, begin, "+draft/reply=", msgid);
+        }
+        if (message->kind == RAFTOGRAM__V1__MESSAGE_KIND__REACTION) {
+            begin_tag(lines, begin, "+draft/react=", "");
+            irc_tag_append_value(out, (struct bytes){message->payload.data, message->payload.len});
+        }
+    }
+    lines->has_begun = true;
+    const char *const parts[] = {":", lines->nick, IRC_MASK, " ", command, " ", lines->target};
+    size_t left = IRC_LINE_BYTES_MAX - strlen(" :\r\n");
+    buf_append_text(out, out->size > begin ? " " : "");
+    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+        size_t size = strlen(parts[i]);
+        buf_append(out, parts[i], size);
+        left -= size;
+    }
+    return left;
+}
+
+static void append_text(struct lines *lines, const char *command, struct bytes payload)
+{
+    struct irc_text text;
+    irc_text_init(&text, payload);
+    for (bool has_more = true; has_more;) {
+        size_t budget = begin_line(lines, command);
+        buf_append_text(lines->out, " :");
+        has_more = irc_text_next(&text, budget, lines->out);
+        buf_append_text(lines->out, "\r\n");
+    }
+}
+
+/* Says in words what IRC has no command for. */
+static void append_note(struct lines *lines, const char *before, struct bytes text,
+                        const char *after)
+{
+    struct buf note = {0};
+    buf_append_text(&note, before);
+    buf_append(&note, text.data, text.size);
+    buf_append_text(&note, after);
+    append_text(lines, "NOTICE", buf_bytes(&note));
+    buf_finish(&note);
+}
+
+static bool is_notice(const Raftogram__V1__StoredMessage *message)
+{
+    const char *id = message->client_message_id;
+    const char *suffix = strrchr(id, '-');
+    return strncmp(id, IRC_ID_PREFIX, strlen(IRC_ID_PREFIX)) == 0 &&
+           strcmp(suffix, IRC_NOTICE_SUFFIX) == 0;
+}
+
+static void append_message(struct lines *lines, struct bytes payload, const char *public_url)
+{
+    const Raftogram__V1__StoredMessage *message = lines->message;
+    const char *command = is_notice(message) ? "NOTICE" : "PRIVMSG";
+    if (payload.size > 0 || message->n_files == 0) {
+        append_text(lines, command, payload);
+    }
+    for (size_t i = 0; i < message->n_files; i++) {
+        const Raftogram__V1__File *file = message->files[i];
+        struct buf text = {0};
+        buf_printf(&text, "[file] %s (%llu bytes) %sv1/files/%s", file->name,
+                   (unsigned long long)file->size, public_url[0] != '\0' ? public_url : "/",
+                   file->file_id);
+        append_text(lines, command, buf_bytes(&text));
+        buf_finish(&text);
+    }
+}
+
+static void append_deletion(struct lines *lines)
+{
+    char msgid[IRC_MSGID_SIZE];
+    if ((lines->caps & IRC_CAP_REDACTION) == 0) {
+        append_text(lines, "NOTICE", bytes_of_text("[deleted a message]"));
+        return;
+    }
+    (void)begin_line(lines, "REDACT");
+    buf_printf(lines->out, " %s\r\n",
+               irc_msgid_format(lines->channel_id, lines->message->target_sequence, msgid));
+}
+
+static void append_membership(struct lines *lines, struct bytes member)
+{
+    char name[IRC_NAME_SIZE];
+    bool is_added = lines->message->kind == RAFTOGRAM__V1__MESSAGE_KIND__JOINED;
+    if (!is_added && bytes_equal(member, bytes_of_text(lines->message->author_id))) {
+        append_text(lines, "NOTICE", bytes_of_text("[is no longer a member]"));
+    } else {
+        append_note(lines, is_added ? "[added " : "[removed ",
+                    bytes_of_text(irc_name_of_user(member, name)), "]");
+    }
+}
+
+void irc_render(struct buf *out, const struct irc_client *client, const char *channel_id,
+                const char *target, const Raftogram__V1__StoredMessage *message)
+{
+    const struct bytes payload = {message->payload.data, message->payload.len};
+    bool is_to_reader = target[0] != '#' && strcmp(message->author_id, client->user_id) != 0;
+    struct lines lines = {.out = out,
+                          .caps = client->caps,
+                          .message = message,
+                          .channel_id = bytes_of_text(channel_id),
+                          .target = is_to_reader ? client->nick : target};
+    if (message->is_deleted) {
+        return;
+    }
+    irc_name_of_user(bytes_of_text(message->author_id), lines.nick);
+    if ((client->caps & IRC_CAP_SERVER_TIME) != 0) {
+        irc_time_format(message->timestamp_unix_ms, lines.time);
+    }
+    switch (message->kind) {
+    case RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE:
+        append_message(&lines, payload, client->service->options.public_url);
+        break;
+    case RAFTOGRAM__V1__MESSAGE_KIND__EDIT:
+        if (payload.size > 0) { /* else the reader may not see its target */
+            append_note(&lines, "[edited] ", payload, "");
+        }
+        break;
+    case RAFTOGRAM__V1__MESSAGE_KIND__DELETE:
+        append_deletion(&lines);
+        break;
+    case RAFTOGRAM__V1__MESSAGE_KIND__REACTION:
+        if ((client->caps & IRC_CAP_MESSAGE_TAGS) != 0) {
+            (void)begin_line(&lines, "TAGMSG");
+            buf_append_text(out, "\r\n");
+        } else {
+            append_note(&lines, "[reacted with ", payload, "]");
+        }
+        break;
+    case RAFTOGRAM__V1__MESSAGE_KIND__JOINED:
+    case RAFTOGRAM__V1__MESSAGE_KIND__LEFT:
+        append_membership(&lines, payload);
+        break;
+    default:
+        break;
+    }
+}
+
+void irc_reply_message(struct irc_request *request, const Raftogram__V1__StoredMessage *message)
+{
+    struct buf lines = {0};
+    irc_render(&lines, request->client, request->channel_id, request->target, message);
+    if (buf_failed(&lines)) {
+        irc_close(request->client, "Out of memory");
+    }
+    irc_reply_lines(request, buf_bytes(&lines));
+    buf_finish(&lines);
+}

@@ -1,0 +1,250 @@
+/* Writes lines: their sources, labels and batches. */
+#include "client.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define TEXT_BYTES_MAX (IRC_LINE_BYTES_MAX - 2)
+#define WORD_BYTES_MAX IRC_NAME_BYTES_MAX
+
+/* One byte more than a line has, to see where a character is cut. */
+struct text {
+    char data[TEXT_BYTES_MAX + 2];
+};
+
+#define FORMAT(text, format)                                            \
+    do {                                                                \
+        va_list arguments;                                              \
+        va_start(arguments, format);                                    \
+        vsnprintf((text).data, sizeof((text).data), format, arguments); \
+        va_end(arguments);                                              \
+    } while (0)
+
+const char *irc_word(const char *param)
+{
+    const struct bytes bytes = bytes_of_text(param);
+    bool is_word = bytes.size > 0 && bytes.size <= WORD_BYTES_MAX && param[0] != ':' &&
+                   strchr(param, ' ') == NULL && bytes_is_utf8(bytes);
+    return is_word ? param : "*";
+}
+
+/* `mask` is empty for the server. */
+static void append_line(struct buf *out, unsigned caps, const char *name, const char *mask,
+                        const char *text)
+{
+    char time[IRC_TIME_SIZE];
+    if (mask[0] != '\0' && (caps & IRC_CAP_SERVER_TIME) != 0) {
+        buf_printf(out, "@time=%s ", irc_time_format(clock_wall_ms(clock_system()), time));
+    }
+    buf_printf(out, ":%s%s ", name, mask);
+    size_t room = TEXT_BYTES_MAX - (strlen(name) + strlen(mask) + 2);
+    size_t size = strcspn(text, "\r\n");
+    if (size > room) {
+        for (size = room; size > 0 && ((uint8_t)text[size] & 0xc0) == 0x80; size--) {
+        }
+    }
+    buf_append(out, text, size);
+    buf_append_text(out, "\r\n");
+}
+
+static void append_from(struct buf *out, const struct irc_client *client, const char *nick,
+                        const char *text)
+{
+    append_line(out, client->caps, nick != NULL ? nick : client->service->name,
+                nick != NULL ? IRC_MASK : "", text);
+}
+
+void irc_append_line(struct buf *out, unsigned caps, const char *nick, const char *format, ...)
+{
+    struct text text;
+    FORMAT(text, format);
+    append_line(out, caps, nick, IRC_MASK, text.data);
+}
+
+void irc_write(struct irc_client *client, struct buf *lines)
+{
+    if (!client->is_closing && buf_failed(lines)) {
+        client->is_closing = true;
+        net_close(client->net);
+    } else if (!client->is_closing) {
+        net_write(client->net, buf_bytes(lines));
+    }
+    buf_finish(lines);
+}
+
+void irc_tell(struct irc_client *client, const char *nick, const char *format, ...)
+{
+    struct text text;
+    struct buf line = {0};
+    FORMAT(text, format);
+    append_from(&line, client, nick, text.data);
+    irc_write(client, &line);
+}
+
+/* ---- labels and batches ---- */
+
+/* Adds the label, or else the batch unless it is 0, to the line's tags. */
+static void write_tagged(struct irc_client *client, const char *label, unsigned batch,
+                         struct bytes line)
+{
+    struct buf out = {0};
+    const char *data = line.data;
+    size_t skipped = 0;
+    if (label != NULL) {
+        buf_append_text(&out, "@label=");
+        irc_tag_append_value(&out, bytes_of_text(label));
+    } else if (batch != 0) {
+        buf_printf(&out, "@batch=%u", batch);
+    }
+    if (out.size > 0) {
+        skipped = data[0] == '@';
+        buf_append_byte(&out, skipped > 0 ? ';' : ' ');
+    }
+    buf_append(&out, data + skipped, line.size - skipped);
+    irc_write(client, &out);
+}
+
+static void write_labeled(struct irc_request *request, const char *text)
+{
+    struct buf line = {0};
+    append_from(&line, request->client, NULL, text);
+    if (!buf_failed(&line)) {
+        write_tagged(request->client, request->label, 0, buf_bytes(&line));
+    }
+    buf_finish(&line);
+}
+
+/* The first line of a labeled response is held until it is known whether a second one follows. */
+static void reply_line(struct irc_request *request, struct bytes line)
+{
+    struct irc_client *client = request->client;
+    if (request->label != NULL && request->held.size == 0) {
+        buf_append(&request->held, line.data, line.size);
+        return;
+    }
+    if (request->label != NULL) {
+        if ((client->caps & IRC_CAP_BATCH) != 0) {
+            char text[48];
+            request->label_batch = ++client->batch_count;
+            snprintf(text, sizeof(text), "BATCH +%u labeled-response", request->label_batch);
+            write_labeled(request, text);
+        }
+        write_tagged(client, NULL, request->label_batch, buf_bytes(&request->held));
+        request->label = NULL;
+    }
+    write_tagged(client, NULL, request->batch != 0 ? request->batch : request->label_batch, line);
+}
+
+void irc_reply_lines(struct irc_request *request, struct bytes lines)
+{
+    const char *end;
+    while (lines.size > 0 && (end = memchr(lines.data, '\n', lines.size)) != NULL) {
+        size_t size = (size_t)(end + 1 - (const char *)lines.data);
+        reply_line(request, (struct bytes){lines.data, size});
+        lines = (struct bytes){end + 1, lines.size - size};
+    }
+}
+
+void irc_reply_end(struct irc_request *request)
+{
+    irc_batch_end(request);
+    if (request->label != NULL && request->held.size > 0) {
+        write_tagged(request->client, request->label, 0, buf_bytes(&request->held));
+    } else if (request->label != NULL) {
+        write_labeled(request, "ACK");
+    } else if (request->label_batch != 0) {
+        irc_tell(request->client, NULL, "BATCH -%u", request->label_batch);
+    }
+    request->label = NULL;
+    request->label_batch = 0;
+    buf_finish(&request->held);
+}
+
+void irc_batch_begin(struct irc_request *request, const char *format, ...)
+{
+    struct text text;
+    FORMAT(text, format);
+    if ((request->client->caps & IRC_CAP_BATCH) != 0) {
+        unsigned batch = ++request->client->batch_count;
+        irc_reply(request, "BATCH +%u %s", batch, text.data);
+        request->batch = batch;
+    }
+}
+
+void irc_batch_end(struct irc_request *request)
+{
+    unsigned batch = request->batch;
+    request->batch = 0;
+    if (batch != 0) {
+        irc_reply(request, "BATCH -%u", batch);
+    }
+}
+
+/* ---- replies ---- */
+
+void irc_reply_from(struct irc_request *request, const char *nick, const char *format, ...)
+{
+    struct text text;
+    struct buf line = {0};
+    FORMAT(text, format);
+    append_from(&line, request->client, nick, text.data);
+    irc_reply_lines(request, buf_bytes(&line));
+    buf_finish(&line);
+}
+
+void irc_reply(struct irc_request *request, const char *format, ...)
+{
+    struct text text;
+    FORMAT(text, format);
+    irc_reply_from(request, NULL, "%s", text.data);
+}
+
+void irc_numeric(struct irc_request *request, int numeric, const char *format, ...)
+{
+    const char *nick = request->client->nick;
+    struct text text;
+    FORMAT(text, format);
+    irc_reply(request, "%03d %s %s", numeric, nick != NULL ? nick : "*", text.data);
+}
+
+void irc_reply_status(struct irc_request *request, const struct dispatch_status *status, int denied)
+{
+    const char *target = irc_word(request->target);
+    if (irc_has_reason(status, "CHANNEL_NOT_FOUND") && target[0] == '#') {
+        irc_numeric(request, 403, "%s :No such channel", target);
+    } else if (irc_has_reason(status, "CHANNEL_NOT_FOUND") ||
+               irc_has_reason(status, "USER_NOT_FOUND")) {
+        irc_numeric(request, 401, "%s :No such nick", target);
+    } else if (status->code == DISPATCH_PERMISSION_DENIED && denied != 0) {
+        irc_numeric(request, denied, "%s :%s", target, status->message);
+    } else {
+        irc_reply(request, "FAIL %s %s %s :%s",
+                  request->line != NULL ? request->line->command : "*",
+                  status->reason != NULL ? status->reason : dispatch_code_name(status->code),
+                  target, status->message);
+    }
+}
+
+void irc_reply_names(struct irc_request *request, char *const *user_ids, size_t count)
+{
+    struct irc_client *client = request->client;
+    const struct irc_channel *channel = irc_find_channel(client, request->channel_id);
+    char symbol = channel != NULL && channel->is_private ? '@' : '=';
+    size_t used = strlen(": 353  =  :") + strlen(client->service->name) + strlen(client->nick) +
+                  strlen(request->target);
+    struct buf names = {0};
+    for (size_t i = 0; i <= count; i++) {
+        char name[IRC_NAME_SIZE];
+        const char *nick = i == count ? ""
+                           : strcmp(user_ids[i], client->user_id) == 0
+                               ? client->nick
+                               : irc_name_of_user(bytes_of_text(user_ids[i]), name);
+        if (names.size > 0 && (i == count || used + names.size + strlen(nick) > TEXT_BYTES_MAX)) {
+            irc_numeric(request, 353, "%c %s :%s", symbol, request->target, buf_text(&names) + 1);
+            buf_reset(&names);
+        }
+        buf_printf(&names, " %s", nick);
+    }
+    buf_finish(&names);
+    irc_numeric(request, 366, "%s :End of /NAMES list", request->target);
+}

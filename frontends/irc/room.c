@@ -1,0 +1,466 @@
+/* Rooms: the clients of this node that are in one channel, and the users whom they know to be
+ * there. A room watches the channel's presence once for all of them, and turns the differences into
+ * JOIN and PART lines, and signals into +typing. */
+#include "base/unconst.h"
+#include "client.h"
+#include "text.h"
+
+#include <search.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define USERS_MAX                                                                  \
+    1000 /* that presence lists; while a channel has so many, nothing is announced \
+          */
+/* A larger room announces its own clients like all others: in batches, a moment later. */
+#define PROMPT_MEMBERS_MAX 100
+
+struct irc_room {
+    const char *id; /* first: the key of the tree */
+    struct irc_service *service;
+    struct dispatch_presence *watcher;
+    atomic_uint references; /* one while it has members, and one for each notice on its way */
+    struct list members;
+    size_t member_count;
+    struct buf users; /* sorted, each with a NUL */
+    uint64_t sequence;
+};
+
+struct delivery {
+    struct net_task task;
+    struct irc_room *room;
+    struct presence_notice *notice;
+};
+
+#define FOR_EACH_USER(id, users)                       \
+    for (const char *id = (const char *)(users)->data; \
+         id != NULL && id < (const char *)(users)->data + (users)->size; id += strlen(id) + 1)
+
+static struct irc_channel *member_of(struct list *link)
+{
+    return LIST_ENTRY(link, struct irc_channel, room_link);
+}
+
+static bool has_user(const struct buf *users, const char *user_id)
+{
+    FOR_EACH_USER(id, users)
+    {
+        if (strcmp(id, user_id) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static size_t count_users(const struct buf *users)
+{
+    size_t count = 0;
+    FOR_EACH_USER(id, users)
+    {
+        count++;
+    }
+    return count;
+}
+
+/* Notes what the members were told by other lines. `added` may be NULL. */
+static void replace_user(struct irc_room *room, const char *removed, const char *added)
+{
+    struct buf users = {0};
+    FOR_EACH_USER(id, &room->users)
+    {
+        int order = added != NULL ? strcmp(added, id) : 1;
+        if (order <= 0) {
+            buf_append(&users, added, strlen(added) + 1);
+            added = NULL;
+        }
+        if (order != 0 && strcmp(id, removed) != 0) {
+            buf_append(&users, id, strlen(id) + 1);
+        }
+    }
+    buf_append(&users, added, added != NULL ? strlen(added) + 1 : 0);
+    buf_finish(&room->users);
+    room->users = users;
+}
+
+/* ---- telling the members ---- */
+
+/* A member that does not read is told nothing, and gets the names anew when it does. */
+static bool is_told_of_users(struct irc_channel *member)
+{
+    if (member->peer != NULL || !dispatch_presence_may_know(member->presence)) {
+        return false;
+    }
+    if (irc_is_backlogged(member->client)) {
+        member->has_stale_names = member->client->has_stale_names = true;
+    }
+    return !member->has_stale_names && member->refusal == NULL;
+}
+
+/* Appends a line for each user who is in only one of the lists, except for `skipped`. */
+static void append_changes(struct buf *out, const struct irc_room *room, const struct buf *now,
+                           unsigned caps, const char *skipped)
+{
+    char name[IRC_NAME_SIZE];
+    char nick[IRC_NAME_SIZE];
+    const struct buf *before = &room->users;
+    irc_name_of_channel(bytes_of_text(room->id), name);
+    for (size_t old_at = 0, new_at = 0; old_at < before->size || new_at < now->size;) {
+        const char *old_id = old_at < before->size ? (const char *)before->data + old_at : NULL;
+        const char *new_id = new_at < now->size ? (const char *)now->data + new_at : NULL;
+        int order = old_id == NULL ? 1 : new_id == NULL ? -1 : strcmp(old_id, new_id);
+        const char *id = order < 0 ? old_id : new_id;
+        if (order != 0 && strcmp(id, skipped) != 0) {
+            irc_append_line(out, caps, irc_name_of_user(bytes_of_text(id), nick), "%s %s",
+                            order < 0 ? "PART" : "JOIN", name);
+        }
+        old_at += order <= 0 ? strlen(old_id) + 1 : 0;
+        new_at += order >= 0 ? strlen(new_id) + 1 : 0;
+    }
+}
+
+/* True if the lines have one from the client's own user. */
+static bool is_source(const struct irc_client *client, const struct buf *lines)
+{
+    char nick[IRC_NAME_SIZE];
+    char source[IRC_NAME_SIZE + 2];
+    int size = snprintf(source, sizeof(source), ":%s!",
+                        irc_name_of_user(bytes_of_text(client->user_id), nick));
+    return memmem(lines->data, lines->size, source, (size_t)size) != NULL;
+}
+
+static void tell_changes(struct irc_room *room, const struct buf *now)
+{
+    struct buf shared[2] = {0}; /* without and with the time */
+    append_changes(&shared[0], room, now, 0, "");
+    append_changes(&shared[1], room, now, IRC_CAP_SERVER_TIME, "");
+    for (struct list *link = room->members.next; shared[0].size > 0 && link != &room->members;
+         link = link->next) {
+        struct irc_client *client = member_of(link)->client;
+        const struct buf *lines = &shared[(client->caps & IRC_CAP_SERVER_TIME) != 0];
+        if (!is_told_of_users(member_of(link))) {
+            continue;
+        }
+        if (buf_failed(lines) || is_source(client, &shared[0])) {
+            struct buf own = {0};
+            append_changes(&own, room, now, client->caps, client->user_id);
+            irc_write(client, &own);
+        } else {
+            net_write(client->net, buf_bytes(lines));
+        }
+    }
+    buf_finish(&shared[0]);
+    buf_finish(&shared[1]);
+}
+
+static void update(struct irc_room *room)
+{
+    struct buf now = {0};
+    dispatch_presence_list(room->watcher, &now);
+    if (buf_failed(&now) ||
+        (count_users(&now) >= USERS_MAX && count_users(&room->users) >= USERS_MAX)) {
+        buf_finish(&now);
+        return;
+    }
+    tell_changes(room, &now);
+    buf_finish(&room->users);
+    room->users = now;
+}
+
+static void tell_typing(struct irc_room *room, const char *user_id, const char *state)
+{
+    char nick[IRC_NAME_SIZE];
+    char name[IRC_NAME_SIZE];
+    irc_name_of_user(bytes_of_text(user_id), nick);
+    irc_name_of_channel(bytes_of_text(room->id), name);
+    LIST_FOR_EACH (link, &room->members) {
+        struct irc_channel *member = member_of(link);
+        struct irc_client *client = member->client;
+        if ((client->caps & IRC_CAP_MESSAGE_TAGS) != 0 && strcmp(client->user_id, user_id) != 0 &&
+            !irc_is_backlogged(client) && dispatch_presence_may_know(member->presence)) {
+            struct buf line = {0};
+            irc_append_typing(&line, client, nick, member->peer != NULL ? client->nick : name,
+                              state);
+            irc_write(client, &line);
+        }
+    }
+}
+
+void irc_announce_topic(struct irc_request *request, const char *topic)
+{
+    struct irc_channel *channel = irc_find_channel(request->client, request->channel_id);
+    struct buf text = {0};
+    irc_text_append_short(&text, bytes_of_text(topic), IRC_LINE_BYTES_MAX);
+    irc_reply_from(request, request->client->nick, "TOPIC %s :%s", request->target,
+                   buf_text(&text));
+    buf_finish(&text);
+    if (channel == NULL || channel->room == NULL) {
+        return;
+    }
+    (void)irc_note_topic(channel, topic);
+    LIST_FOR_EACH (link, &channel->room->members) {
+        if (dispatch_presence_may_know(member_of(link)->presence)) {
+            irc_tell_topic(member_of(link), request->client->nick, topic);
+        }
+    }
+}
+
+/* ---- names ---- */
+
+void irc_room_names(struct irc_request *request, const struct irc_channel *channel)
+{
+    char *ids[USERS_MAX + 1] = {request->client->user_id};
+    size_t count = 1;
+    FOR_EACH_USER(id, &channel->room->users)
+    {
+        if (count <= USERS_MAX && strcmp(id, ids[0]) != 0) {
+            ids[count++] = unconst(id);
+        }
+    }
+    irc_reply_names(request, ids, count);
+}
+
+static void send_stale_names(struct irc_request *request)
+{
+    LIST_FOR_EACH (link, &request->client->channels) {
+        struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
+        if (channel->has_stale_names && channel->room != NULL &&
+            dispatch_presence_may_know(channel->presence)) {
+            snprintf(request->channel_id, sizeof(request->channel_id), "%s", channel->id);
+            irc_channel_name(channel, request->target);
+            irc_room_names(request, channel);
+        }
+        channel->has_stale_names = false;
+    }
+}
+
+void irc_refresh_names(struct irc_client *client)
+{
+    if (client->has_stale_names) {
+        client->has_stale_names = false;
+        irc_run(irc_request_create(client), send_stale_names);
+    }
+}
+
+/* ---- the life of a room ---- */
+
+static int compare_rooms(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+static void unref(struct irc_room *room)
+{
+    if (--room->references == 0) {
+        buf_finish(&room->users);
+        free(room);
+    }
+}
+
+static void run_delivery(struct net_task *task)
+{
+    struct delivery *delivery = CONTAINER_OF(task, struct delivery, task);
+    const char *user_id;
+    const char *kind;
+    if (dispatch_notice_signal(delivery->notice, &user_id, &kind)) {
+        if (irc_typing_of_signal(kind) != NULL) {
+            tell_typing(delivery->room, user_id, irc_typing_of_signal(kind));
+        }
+    } else if (delivery->room->member_count > 0) {
+        update(delivery->room);
+    }
+    dispatch_notice_unref(delivery->notice);
+    unref(delivery->room);
+    free(delivery);
+}
+
+/* Any thread. */
+static void on_notice(void *context, struct presence_notice *notice)
+{
+    struct irc_room *room = context;
+    struct delivery *delivery = calloc(1, sizeof(*delivery));
+    if (delivery != NULL) {
+        delivery->task.run = run_delivery;
+        delivery->room = room;
+        delivery->notice = dispatch_notice_ref(notice);
+        room->references++;
+        net_post(net_port_loop(room->service->host.port, 0), &delivery->task);
+    }
+}
+
+static void close_room(struct irc_room *room)
+{
+    dispatch_presence_close(room->watcher);
+    (void)tdelete(room, &room->service->rooms, compare_rooms);
+    unref(room);
+}
+
+/* The room's watcher has no caller. Each member's own presence says what that member may know. */
+static struct irc_room *open_room(struct irc_service *service, const char *id)
+{
+    struct irc_room *const *found = tfind((const void *)&id, &service->rooms, compare_rooms);
+    if (found != NULL) {
+        return *found;
+    }
+    struct irc_room *room = calloc(1, sizeof(*room) + strlen(id) + 1);
+    if (room == NULL) {
+        return NULL;
+    }
+    room->id = memcpy(room + 1, id, strlen(id));
+    room->service = service;
+    room->references = 1;
+    list_init(&room->members);
+    const struct dispatch_caller nobody = {0};
+    const struct dispatch_presence_events events = {.notice = on_notice, .context = room};
+    if (tsearch(room, &service->rooms, compare_rooms) == NULL ||
+        dispatch_presence_open(service->host.dispatch, &nobody, id, "", &events, &room->watcher) !=
+            0) {
+        close_room(room);
+        return NULL;
+    }
+    return room;
+}
+
+/* ---- members ---- */
+
+/* Replaces the presence that shows the client's user. */
+static bool show(struct irc_channel *channel, struct dispatch_status *status)
+{
+    static const struct dispatch_presence_events silent = {0};
+    const struct client_session *session = &channel->client->session;
+    struct dispatch_presence *before = channel->presence;
+    char *name;
+    if (!dispatch_presence_allow(session->host->dispatch, &session->caller, channel->id,
+                                 channel->client->user_id, &name, status)) {
+        return false;
+    }
+    int rc = dispatch_presence_open(session->host->dispatch, &session->caller, channel->id, name,
+                                    &silent, &channel->presence);
+    free(name);
+    if (rc != 0) {
+        client_set_overloaded(status, "too many users are present");
+        return false;
+    }
+    dispatch_presence_close(before);
+    return true;
+}
+
+bool irc_room_enter(struct irc_channel *channel, struct dispatch_status *status)
+{
+    if (!show(channel, status)) {
+        return false;
+    }
+    struct irc_room *room = open_room(channel->client->service, channel->id);
+    if (room == NULL) {
+        dispatch_presence_close(channel->presence);
+        channel->presence = NULL;
+        client_set_overloaded(status, "out of memory");
+        return false;
+    }
+    if (room->member_count < PROMPT_MEMBERS_MAX) {
+        update(room);
+    }
+    channel->room = room;
+    room->member_count++;
+    list_push_back(&room->members, &channel->room_link);
+    return true;
+}
+
+/* QUIT removes a user from all channels, so it is sent only for the last that two share. */
+static bool sees_elsewhere(const struct irc_channel *member, const char *user_id)
+{
+    LIST_FOR_EACH (link, &member->client->channels) {
+        const struct irc_channel *other = LIST_ENTRY(link, struct irc_channel, link);
+        if (other != member && other->room != NULL && other->peer == NULL &&
+            has_user(&other->room->users, user_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void tell_departure(struct irc_room *room, const struct irc_client *client,
+                           enum irc_departure how, const char *reason)
+{
+    char name[IRC_NAME_SIZE];
+    irc_name_of_channel(bytes_of_text(room->id), name);
+    LIST_FOR_EACH (link, &room->members) {
+        struct irc_channel *member = member_of(link);
+        /* The others learn of a removal from the channel's messages. */
+        if (how == IRC_KICKED || !is_told_of_users(member)) {
+            continue;
+        }
+        if (how == IRC_QUIT && !sees_elsewhere(member, client->user_id)) {
+            irc_tell(member->client, client->nick, "QUIT :%s", reason);
+        } else {
+            irc_tell(member->client, client->nick, "PART %s%s%s", name,
+                     reason[0] != '\0' ? " :" : "", reason);
+        }
+    }
+    replace_user(room, client->user_id, NULL);
+}
+
+void irc_room_leave(struct irc_channel *channel, enum irc_departure how, const char *reason)
+{
+    struct irc_room *room = channel->room;
+    if (room == NULL) {
+        return;
+    }
+    dispatch_presence_close(channel->presence);
+    channel->presence = NULL;
+    channel->room = NULL;
+    list_remove(&channel->room_link);
+    if (--room->member_count == 0) {
+        close_room(room);
+    } else if (room->member_count < PROMPT_MEMBERS_MAX) {
+        struct buf now = {0};
+        const char *user_id = channel->client->user_id;
+        dispatch_presence_list(room->watcher, &now);
+        if (!buf_failed(&now) && has_user(&room->users, user_id) && !has_user(&now, user_id)) {
+            tell_departure(room, channel->client, how, reason);
+        }
+        buf_finish(&now);
+    }
+}
+
+/* Other connections with the old nick must not take the line for their own. They and their user
+ * stay, which the update then announces. */
+void irc_rooms_rename(struct irc_client *client, const char *old_id)
+{
+    struct dispatch_status status;
+    char old_nick[IRC_NAME_SIZE];
+    irc_name_of_user(bytes_of_text(old_id), old_nick);
+    client->announcement = ++client->service->announcement;
+    LIST_FOR_EACH (link, &client->channels) {
+        struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
+        if (channel->room == NULL || !show(channel, &status)) {
+            continue;
+        }
+        LIST_FOR_EACH (member_link, &channel->room->members) {
+            struct irc_channel *member = member_of(member_link);
+            struct irc_client *other = member->client;
+            if (other->announcement != client->announcement && is_told_of_users(member) &&
+                strcmp(other->user_id, old_id) != 0) {
+                other->announcement = client->announcement;
+                irc_tell(other, old_nick, "NICK %s", client->nick);
+            }
+        }
+        replace_user(channel->room, old_id, client->user_id);
+        update(channel->room);
+    }
+}
+
+uint64_t irc_room_sequence(const struct irc_room *room)
+{
+    return room->sequence;
+}
+
+void irc_room_note_sequence(struct irc_room *room, uint64_t sequence)
+{
+    room->sequence = irc_max(room->sequence, sequence);
+}
+
+size_t irc_room_size(const struct irc_room *room)
+{
+    return room->member_count;
+}

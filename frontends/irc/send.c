@@ -1,0 +1,479 @@
+/* PRIVMSG, NOTICE and TAGMSG.
+ *
+ * The lines that arrive together are one command, and are stored as one batch. Nothing more is read
+ * until that is done, so TCP slows a paste down. Each message has a client message id, which makes
+ * a repeated call safe. An echo comes through the feed, so it has its place among the others. */
+#include "base/array.h"
+#include "base/random.h"
+#include "base/unconst.h"
+#include "client.h"
+#include "text.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define BATCH_MESSAGES_MAX 1000
+#define BATCH_BYTES_MAX (256u << 10)
+#define TYPING_PATIENCE_NS NS_PER_S
+
+/* The web UI knows the first kind, and ignores the others. */
+static const struct {
+    const char *state;
+    const char *kind;
+} typings[] = {{"active", "typing"}, {"paused", "typing-paused"}, {"done", "typing-done"}};
+
+#define TYPING_COUNT (sizeof(typings) / sizeof(typings[0]))
+
+struct item {
+    Raftogram__V1__SendMessageRequest message; /* first; its texts follow the item */
+    const char *target;
+    bool is_notice;
+};
+
+struct sending {
+    struct net_task task; /* submits what was gathered */
+    struct irc_request *request;
+    Raftogram__V1__SendMessageRequest **messages; /* of items */
+    size_t count;
+    size_t capacity;
+    size_t bytes; /* taken from the budget */
+    size_t done;
+    size_t limit; /* of the next batch: small after an error, since more may follow */
+    irc_done *failed;
+};
+
+static struct item *item_at(const struct sending *sending, size_t at)
+{
+    return CONTAINER_OF(sending->messages[at], struct item, message);
+}
+
+static void finish_sending(void *state)
+{
+    struct sending *sending = state;
+    budget_give(sending->request->client->service->host.memory, sending->bytes);
+    for (size_t i = 0; i < sending->count; i++) {
+        free(item_at(sending, i));
+    }
+    free((void *)sending->messages);
+}
+
+bool irc_is_own(const struct irc_client *client, const Raftogram__V1__StoredMessage *message)
+{
+    /* Anybody can copy an id, to hide a message from its first sender. */
+    return client->send_count > 0 &&
+           strncmp(message->client_message_id, client->send_prefix, strlen(client->send_prefix)) ==
+               0 &&
+           (client->session.caller.principal == NULL ||
+            strcmp(message->author_id, client->user_id) == 0);
+}
+
+struct irc_request *irc_echoed_command(const struct irc_client *client,
+                                       const Raftogram__V1__StoredMessage *message)
+{
+    struct irc_request *command = client->command;
+    if (command == NULL || command->label == NULL || command->finish_state != finish_sending) {
+        return NULL;
+    }
+    const struct sending *sending = command->state;
+    bool is_same = strcmp(sending->messages[0]->client_message_id, message->client_message_id) == 0;
+    return is_same ? command : NULL;
+}
+
+/* ---- storing ---- */
+
+static irc_step submit;
+
+static void select_item(struct irc_request *request, const struct item *item)
+{
+    snprintf(request->channel_id, sizeof(request->channel_id), "%s", item->message.channel_id);
+    snprintf(request->target, sizeof(request->target), "%s", item->target);
+}
+
+static void report(struct irc_request *request, const struct dispatch_status *status,
+                   bool is_notice)
+{
+    bool is_refusal =
+        status->code == DISPATCH_NOT_FOUND || status->code == DISPATCH_PERMISSION_DENIED;
+    if (!is_notice || !is_refusal) { /* RFC 2812, 3.3.2: a NOTICE is not answered */
+        irc_reply_status(request, status, request->target[0] == '#' ? 404 : 531);
+    }
+}
+
+static void on_refused(struct irc_request *request, const struct dispatch_status *status)
+{
+    struct sending *sending = request->state;
+    if (status->has_item && status->item > 0) {
+        sending->limit = status->item; /* those before it go first */
+        submit(request);
+        return;
+    }
+    size_t end = status->has_item ? sending->done + 1 : sending->count;
+    for (; sending->done < end; sending->done++) {
+        const struct item *item = item_at(sending, sending->done);
+        select_item(request, item);
+        if (sending->failed != NULL) {
+            sending->failed(request, status, NULL);
+        } else {
+            report(request, status, item->is_notice);
+        }
+    }
+    sending->limit = 1;
+    submit(request);
+}
+
+/* For a channel that the client has not joined. The stored time is not known here. */
+static void echo_directly(struct irc_request *request, const struct item *item, uint64_t sequence)
+{
+    Raftogram__V1__StoredMessage message = RAFTOGRAM__V1__STORED_MESSAGE__INIT;
+    message.sequence = sequence;
+    message.author_id = item->message.author_id;
+    message.payload = item->message.payload;
+    message.client_message_id = item->message.client_message_id;
+    message.timestamp_unix_ms = clock_wall_ms(clock_system());
+    message.kind = item->message.kind;
+    message.target_sequence = item->message.target_sequence;
+    select_item(request, item);
+    irc_reply_message(request, &message);
+}
+
+static void on_stored(struct irc_request *request, const struct dispatch_status *status,
+                      const void *response)
+{
+    const Raftogram__V1__SendMessagesResponse *stored = response;
+    struct sending *sending = request->state;
+    if (stored == NULL) {
+        on_refused(request, status);
+        return;
+    }
+    bool wants_echo =
+        (request->client->caps & IRC_CAP_ECHO_MESSAGE) != 0 || sending->failed != NULL;
+    uint64_t awaited = 0;
+    for (size_t i = 0; i < stored->n_results; i++) {
+        const struct item *item = item_at(sending, sending->done++);
+        const struct irc_channel *channel =
+            irc_find_channel(request->client, item->message.channel_id);
+        uint64_t sequence = stored->results[i]->sequence;
+        if (channel != NULL && channel->room != NULL) {
+            irc_room_note_sequence(channel->room, sequence);
+        }
+        if (wants_echo && (channel == NULL || !channel->is_wanted)) {
+            echo_directly(request, item, sequence);
+        } else if (wants_echo) {
+            awaited = irc_max(awaited, sequence);
+        }
+    }
+    sending->limit = 2 * stored->n_results;
+    if (awaited != 0) {
+        select_item(request, item_at(sending, sending->done - 1));
+        irc_wait_delivered(request, awaited, submit);
+    } else {
+        submit(request);
+    }
+}
+
+/* A batch with echoes has one channel, so that they arrive in the order of the lines. */
+static void submit(struct irc_request *request)
+{
+    const struct sending *sending = request->state;
+    bool wants_echo = (request->client->caps & IRC_CAP_ECHO_MESSAGE) != 0;
+    Raftogram__V1__SendMessagesRequest batch = RAFTOGRAM__V1__SEND_MESSAGES_REQUEST__INIT;
+    batch.messages = sending->messages + sending->done;
+    while (sending->done + batch.n_messages < sending->count && batch.n_messages < sending->limit &&
+           (!wants_echo || strcmp(batch.messages[batch.n_messages]->channel_id,
+                                  batch.messages[0]->channel_id) == 0)) {
+        batch.n_messages++;
+    }
+    if (batch.n_messages > 0) {
+        irc_call(request, DISPATCH_SEND_MESSAGES, &batch.base, on_stored);
+    }
+}
+
+/* What a client has written just before it went away is stored too. */
+static void run_gathered(struct net_task *task)
+{
+    struct irc_request *request = CONTAINER_OF(task, struct sending, task)->request;
+    request->client->is_gathering = false;
+    request->is_pending = false;
+    submit(request);
+}
+
+/* ---- gathering ---- */
+
+/* Adds a message for the request's target. `draft` has its kind, payload and target sequence. */
+static bool add_item(struct irc_request *request, const Raftogram__V1__SendMessageRequest *draft,
+                     bool is_notice)
+{
+    struct irc_client *client = request->client;
+    struct sending *sending = request->state;
+    char id[64];
+    if (client->send_count++ == 0) {
+        uint64_t random;
+        random_bytes(&random, sizeof(random));
+        snprintf(client->send_prefix, sizeof(client->send_prefix), IRC_ID_PREFIX "%016" PRIx64 "-",
+                 random);
+    }
+    snprintf(id, sizeof(id), "%s%" PRIu64 "%s", client->send_prefix, client->send_count,
+             is_notice ? IRC_NOTICE_SUFFIX : "");
+    size_t bytes = sizeof(struct item) + strlen(id) + strlen(request->channel_id) +
+                   strlen(request->target) + 3 + draft->payload.len;
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+    int rc = ARRAY_RESERVE(&sending->messages, sending->count, &sending->capacity);
+    struct item *item = rc == 0 ? malloc(bytes) : NULL;
+    if (item == NULL) {
+        irc_close(client, "Out of memory");
+        return false;
+    }
+    *item = (struct item){.message = *draft, .is_notice = is_notice};
+    item->message.author_id = client->user_id;
+    item->message.client_message_id = (char *)(item + 1);
+    item->message.channel_id = stpcpy(item->message.client_message_id, id) + 1;
+    char *target = stpcpy(item->message.channel_id, request->channel_id) + 1;
+    item->target = target;
+    item->message.payload.data = (uint8_t *)stpcpy(target, request->target) + 1;
+    if (draft->payload.len > 0) {
+        memcpy(item->message.payload.data, draft->payload.data, draft->payload.len);
+    }
+    budget_take_over(client->service->host.memory, bytes);
+    sending->bytes += bytes;
+    sending->messages[sending->count++] = &item->message;
+    struct irc_channel *channel =
+        request->target[0] != '#' ? irc_find_channel(client, request->channel_id) : NULL;
+    if (channel != NULL) {
+        irc_open_direct(channel);
+    }
+    return true;
+}
+
+/* Starts a send with its first message. It is submitted after this iteration's input. */
+static void begin(struct irc_request *request, const Raftogram__V1__SendMessageRequest *draft,
+                  bool is_notice, irc_done *failed)
+{
+    struct sending *sending = irc_state(request, sizeof(*sending));
+    if (sending == NULL) {
+        return;
+    }
+    sending->task.run = run_gathered;
+    sending->request = request;
+    sending->limit = BATCH_MESSAGES_MAX;
+    sending->failed = failed;
+    request->finish_state = finish_sending;
+    if (add_item(request, draft, is_notice)) {
+        request->is_pending = true;
+        request->client->is_gathering = request->label == NULL && failed == NULL;
+        net_post(request->client->session.loop, &sending->task);
+    }
+}
+
+static uint64_t replied_sequence(const struct irc_request *request, const struct irc_line *line)
+{
+    const char *msgid = irc_line_tag(line, "+draft/reply");
+    msgid = msgid != NULL ? msgid : irc_line_tag(line, "+reply");
+    return msgid != NULL ? irc_msgid_parse(msgid, bytes_of_text(request->channel_id)) : 0;
+}
+
+static void tell_away(struct irc_request *request)
+{
+    char user_id[IRC_ID_SIZE];
+    const struct irc_client *other = irc_name_to_user(request->target, user_id) == 0
+                                         ? irc_find_client(request->client->service, user_id)
+                                         : NULL;
+    if (other != NULL && other->away != NULL) {
+        irc_numeric(request, 301, "%s :%s", request->target, other->away);
+    }
+}
+
+/* Begins or extends the send with a PRIVMSG or NOTICE. False: its text is not a message. */
+static bool add_text(struct irc_request *request, const struct irc_line *line)
+{
+    Raftogram__V1__SendMessageRequest draft = RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;
+    struct buf payload = {0};
+    bool is_notice = strcmp(line->command, "NOTICE") == 0;
+    bool is_message = irc_text_to_payload(bytes_of_text(line->params[1]), &payload);
+    draft.payload = (ProtobufCBinaryData){payload.size, payload.data};
+    draft.target_sequence = replied_sequence(request, line);
+    if (buf_failed(&payload)) {
+        irc_close(request->client, "Out of memory");
+    } else if (is_message && request->state == NULL) {
+        if (!is_notice) {
+            tell_away(request);
+        }
+        begin(request, &draft, is_notice, NULL);
+    } else if (is_message) {
+        (void)add_item(request, &draft, is_notice);
+    }
+    buf_finish(&payload);
+    return is_message;
+}
+
+bool irc_gather(struct irc_client *client, const struct irc_line *line)
+{
+    struct irc_request *request = client->command;
+    const struct sending *sending = request->state;
+    return sending->count < BATCH_MESSAGES_MAX && sending->bytes < BATCH_BYTES_MAX &&
+           !budget_is_short(client->service->host.memory) &&
+           (strcmp(line->command, "PRIVMSG") == 0 || strcmp(line->command, "NOTICE") == 0) &&
+           irc_line_tag(line, "label") == NULL && line->params[1][0] != '\0' &&
+           irc_resolve(request, line->params[0]) == 0 && add_text(request, line);
+}
+
+void irc_send_deletion(struct irc_request *request, uint64_t sequence, irc_done *failed)
+{
+    Raftogram__V1__SendMessageRequest draft = RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;
+    draft.kind = RAFTOGRAM__V1__MESSAGE_KIND__DELETE;
+    draft.target_sequence = sequence;
+    if (request->finish_state != NULL) {
+        request->finish_state(request->state);
+    }
+    free(request->state);
+    request->state = NULL;
+    request->finish_state = NULL;
+    begin(request, &draft, false, failed);
+}
+
+/* ---- TAGMSG ---- */
+
+const char *irc_typing_of_signal(const char *kind)
+{
+    for (size_t i = 0; i < TYPING_COUNT; i++) {
+        if (strcmp(typings[i].kind, kind) == 0) {
+            return typings[i].state;
+        }
+    }
+    return NULL;
+}
+
+void irc_append_typing(struct buf *out, const struct irc_client *client, const char *nick,
+                       const char *target, const char *state)
+{
+    char time[IRC_TIME_SIZE];
+    buf_printf(out, "@+typing=%s", state);
+    if ((client->caps & IRC_CAP_SERVER_TIME) != 0) {
+        buf_printf(out, ";time=%s", irc_time_format(clock_wall_ms(clock_system()), time));
+    }
+    buf_printf(out, " :%s" IRC_MASK " TAGMSG %s\r\n", nick, target);
+}
+
+static void on_signalled(struct irc_request *request, const struct dispatch_status *status,
+                         const void *response)
+{
+    const struct irc_client *client = request->client;
+    const unsigned needed = IRC_CAP_ECHO_MESSAGE | IRC_CAP_MESSAGE_TAGS;
+    if (response != NULL && (client->caps & needed) == needed) {
+        struct buf line = {0};
+        irc_append_typing(&line, client, client->nick, request->target,
+                          irc_line_tag(request->line, "+typing"));
+        irc_reply_lines(request, buf_bytes(&line));
+        buf_finish(&line);
+    } else if (response == NULL && !irc_is_transient(status)) {
+        report(request, status, false);
+    }
+}
+
+/* Other tags are dropped, as CLIENTTAGDENY says. */
+static void send_tags(struct irc_request *request)
+{
+    const char *reaction = irc_line_tag(request->line, "+draft/react");
+    const char *typing = irc_line_tag(request->line, "+typing");
+    if (reaction != NULL) {
+        Raftogram__V1__SendMessageRequest draft = RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;
+        draft.kind = RAFTOGRAM__V1__MESSAGE_KIND__REACTION;
+        draft.payload = (ProtobufCBinaryData){strlen(reaction), unconst(reaction)};
+        draft.target_sequence = replied_sequence(request, request->line);
+        if (draft.target_sequence != 0) {
+            begin(request, &draft, false, NULL);
+        } else {
+            irc_reply(request,
+                      "FAIL TAGMSG UNKNOWN_MSGID %s :+draft/reply must name a message here",
+                      request->target);
+        }
+        return;
+    }
+    for (size_t i = 0; typing != NULL && request->channel_id[0] != '\0' && i < TYPING_COUNT; i++) {
+        if (strcmp(typings[i].state, typing) == 0) {
+            Raftogram__V1__SendSignalRequest signal = RAFTOGRAM__V1__SEND_SIGNAL_REQUEST__INIT;
+            signal.channel_id = request->channel_id;
+            signal.user_id = request->client->user_id;
+            signal.kind = unconst(typings[i].kind);
+            request->patience_ns = TYPING_PATIENCE_NS;
+            irc_call(request, DISPATCH_SEND_SIGNAL, &signal.base, on_signalled);
+        }
+    }
+}
+
+/* ---- the commands ---- */
+
+static bool is_notice(const struct irc_request *request)
+{
+    return strcmp(request->line->command, "NOTICE") == 0;
+}
+
+static void refuse_ctcp(struct irc_request *request)
+{
+    if (!is_notice(request)) {
+        irc_reply(request, "FAIL PRIVMSG UNSUPPORTED_CTCP %s :The only CTCP here is ACTION",
+                  request->target);
+    }
+}
+
+static void on_direct_opened(struct irc_request *request, const struct dispatch_status *status,
+                             const void *response)
+{
+    const Raftogram__V1__OpenDirectResponse *opened = response;
+    if (opened == NULL) {
+        report(request, status, is_notice(request));
+    } else if (irc_add_private(request->client, opened->channel) != NULL &&
+               irc_resolve(request, request->line->params[0]) == 0 &&
+               !add_text(request, request->line)) {
+        refuse_ctcp(request);
+    }
+}
+
+static void open_direct(struct irc_request *request, char *user_id)
+{
+    Raftogram__V1__OpenDirectRequest open = RAFTOGRAM__V1__OPEN_DIRECT_REQUEST__INIT;
+    open.n_user_ids = 1;
+    open.user_ids = &user_id;
+    irc_call(request, DISPATCH_OPEN_DIRECT, &open.base, on_direct_opened);
+}
+
+static void refuse_target(struct irc_request *request, const char *name)
+{
+    if (name[0] == '\0') {
+        irc_numeric(request, 411, ":No recipient given (%s)", request->line->command);
+    } else if (strchr(name, ',') != NULL) {
+        irc_numeric(request, 407, "%s :Too many targets", request->target);
+    } else if (name[0] == '#') {
+        irc_numeric(request, 403, "%s :No such channel", request->target);
+    } else {
+        irc_numeric(request, 401, "%s :%s", request->target,
+                    request->client->session.caller.principal != NULL
+                        ? "No such nick"
+                        : "Direct messages need logins, which this server does not have");
+    }
+}
+
+void irc_send(struct irc_request *request)
+{
+    const struct irc_line *line = request->line;
+    const char *name = line->params[0];
+    bool has_text = strcmp(line->command, "TAGMSG") != 0;
+    char user_id[IRC_ID_SIZE];
+    bool is_known = irc_resolve(request, name) == 0;
+    bool is_new_direct = !is_known && request->client->session.caller.principal != NULL &&
+                         irc_name_to_user(name, user_id) == 0 && user_id[0] != '\0';
+    if (has_text && name[0] != '\0' && line->params[1][0] == '\0') {
+        if (!is_notice(request)) {
+            irc_numeric(request, 412, ":No text to send");
+        }
+    } else if (!is_known && !is_new_direct) {
+        if (!is_notice(request)) {
+            refuse_target(request, name);
+        }
+    } else if (!has_text) {
+        send_tags(request);
+    } else if (is_new_direct) {
+        open_direct(request, user_id);
+    } else if (!add_text(request, line)) {
+        refuse_ctcp(request);
+    }
+}

@@ -1,0 +1,161 @@
+// The IRC port with logins: credentials, direct messages and private channels.
+import assert from 'node:assert/strict';
+import { after, afterEach, before, test } from 'node:test';
+import { Team } from './lib/accounts.mjs';
+import { until } from './lib/cluster.mjs';
+import { base64 } from './lib/conversations.mjs';
+import { ALL_CAPS, IrcClient } from './lib/irc.mjs';
+import { PASSWORD } from './lib/logins.mjs';
+
+let team;
+const users = {};
+const clients = [];
+
+const tokenOf = (headers) => headers.authorization.replace('Bearer ', '');
+const commandsOf = (lines) => lines.map(({ command }) => command);
+const brief = ({ nick, command, params }) => [nick, command, ...params].join(' ');
+const say = (user, channelId, text, more) => team.call(users[user], 'SendMessage', { channelId, payload: base64(text), ...more });
+const direct = async (user, ...userIds) => (await team.call(users[user], 'OpenDirect', { userIds })).channel.channelId;
+
+function connect(node = 0) {
+  clients.push(new IrcClient(team.cluster.nodes[node].irc));
+  return clients.at(-1);
+}
+
+async function open(user, { node = 0, caps = [] } = {}) {
+  const client = connect(node);
+  await client.register(user, { caps, sasl: tokenOf(users[user]) });
+  return client;
+}
+
+before(async () => {
+  team = await Team.create({ irc: true, auth: '    talker: {channels: {"*": [read, send]}, conversations: [create]}' });
+  await team.start();
+  for (const user of ['ann', 'ben', 'cat', 'dan', 'eve']) users[user] = await team.join(user, ['talker']);
+});
+afterEach(() => clients.splice(0).forEach((client) => client.close()));
+after(() => team.destroy());
+
+test('the nick is the subject of a password or of any token, by SASL or PASS', async () => {
+  const longToken = team.issuer.token('Service 1', ['member', ...Array.from({ length: 60 }, (_, i) => `unknown-role-${i}`)]);
+  const attempts = [['ann', { sasl: PASSWORD }, 'ann'], ['x', { sasl: longToken }, '%53ervice%201'], ['x', { pass: `ben:${PASSWORD}` }, 'ben'],
+    ['x', { pass: tokenOf(users.cat) }, 'cat']];
+  for (const [nick, options, expected] of attempts) {
+    const client = connect();
+    await client.register(nick, options);
+    assert.equal(client.nick, expected);
+    assert.deepEqual(commandsOf(await client.ask('NICK other', 'AUTHENTICATE PLAIN')), ['432', '907']);
+  }
+});
+
+test('a missing or wrong PASS closes the connection, and SASL may be tried again', async () => {
+  for (const lines of [[], ['PASS ann:wrong-password']]) {
+    const client = connect();
+    client.send(...lines, 'NICK ann', 'USER u 0 * :u', 'JOIN #a');
+    await client.closed();
+    assert.deepEqual(commandsOf(client.lines), ['464', 'ERROR']);
+  }
+  const client = connect();
+  await client.requestCaps(['sasl']);
+  assert.deepEqual(commandsOf(await client.ask('AUTHENTICATE SCRAM-SHA-1', 'AUTHENTICATE PLAIN', 'AUTHENTICATE *', 'AUTHENTICATE PLAIN',
+    `AUTHENTICATE ${'A'.repeat(401)}`, 'AUTHENTICATE PLAIN', 'AUTHENTICATE !!')),
+  ['908', '904', 'AUTHENTICATE', '906', 'AUTHENTICATE', '905', 'AUTHENTICATE', '904']);
+  assert.equal((await client.authenticate('ann', 'wrong-password')).command, '904');
+  assert.equal((await client.authenticate('ann', PASSWORD, 'ben')).command, '904');
+  assert.equal((await client.authenticate('ann', PASSWORD, 'ann')).command, '903');
+});
+
+test('the connection ends with its credential, also outside all channels', async () => {
+  const session = await team.login('ann');
+  const client = connect(1);
+  await client.register('ann', { sasl: tokenOf(session) });
+  await team.call(session, 'Logout');
+  await client.closed();
+  assert.equal(client.lines.at(-1).command, 'ERROR');
+});
+
+test('permissions decide about creating and sending', async () => {
+  const client = connect();
+  await client.register('x', { sasl: team.issuer.token('lurker', ['reader']) });
+  assert.deepEqual(commandsOf(await client.ask('JOIN #missing', 'JOIN #a', 'PRIVMSG #a :hi', 'PRIVMSG ann :hi')),
+    ['403', 'JOIN', '353', '366', '404', '531']);
+});
+
+test('direct messages arrive without JOIN, on every connection of both users', async () => {
+  const [ann, annToo] = [await open('ann', { caps: ALL_CAPS }), await open('ann', { node: 1 })];
+  const ben = await open('ben', { node: 2, caps: ['message-tags'] });
+  const [echo, refusal] = await ann.ask('@label=1 PRIVMSG Ben :hello', 'PRIVMSG nobody :hello');
+  assert.deepEqual([brief(echo), echo.tags.label, refusal.command], ['ann PRIVMSG ben hello', '1', '401']);
+  assert.equal((await ben.next('PRIVMSG')).tags.msgid, echo.tags.msgid);
+  ann.send('@+typing=active TAGMSG ben');
+  assert.equal(brief(await ben.next('TAGMSG')), 'ann TAGMSG ben');
+  await ben.ask('PRIVMSG ann :hi');
+  await say('ben', await direct('ben', 'ann'), 'from the page');
+  const all = ['ann PRIVMSG ben hello', 'ben PRIVMSG ann hi', 'ben PRIVMSG ann from the page'];
+  for (const [client, expected] of [[ann, all], [annToo, all], [ben, [all[0], all[2]]]]) {
+    await client.seen(/from the page/);
+    assert.deepEqual(client.of(['PRIVMSG', 'JOIN', 'PART']).map(brief), expected);
+  }
+});
+
+test('a note to oneself is delivered, beside its labeled echo', async () => {
+  const client = await open('eve', { caps: ALL_CAPS });
+  assert.deepEqual((await client.ask('@label=1 PRIVMSG eve :note')).map(({ text, tags }) => [text, tags.label]), [['note', '1'], ['note', undefined]]);
+});
+
+test('unread direct messages are replayed to a plain client only', async () => {
+  const channelId = await direct('cat', 'dan');
+  await say('cat', channelId, 'read');
+  await say('cat', channelId, 'unread');
+  await team.call(users.dan, 'MarkRead', { channelId, sequence: 1 });
+  const [modern, plain] = [await open('dan', { caps: ALL_CAPS }), await open('dan')];
+  await say('cat', channelId, 'new');
+  for (const [client, expected] of [[modern, ['new']], [plain, ['unread', 'new']]]) {
+    await client.seen(/:new$/);
+    assert.deepEqual(client.of('PRIVMSG').map(({ text }) => text), expected);
+  }
+  await modern.seen(/MARKREAD cat timestamp=/);
+});
+
+test('a direct channel that was set aside for newer ones wakes up again', async () => {
+  const others = Array.from({ length: 34 }, (_, i) => `bot${i}`);
+  await Promise.all(others.map((userId) => team.call(team.root, 'CreateBot', { userId })));
+  const client = await open('cat', { caps: ['draft/chathistory'] });
+  await client.ask(...others.map((nick) => `PRIVMSG ${nick} :hello`));
+  const channelId = await direct('cat', 'bot0');
+  await until('the oldest to be left', async () => (await team.call(users.cat, 'GetPresence', { channelId })).count === 0);
+  await say('cat', channelId, 'again');
+  assert.equal(brief(await client.next('PRIVMSG')), 'cat PRIVMSG bot0 again');
+});
+
+test('a direct channel of three is joined by the server', async () => {
+  const client = await open('eve');
+  const channelId = await direct('ann', 'ben', 'eve');
+  await say('ann', channelId, 'all of us');
+  await client.seen(/all of us/);
+  assert.deepEqual(client.of(['JOIN', 'PRIVMSG']).map(brief).filter((line) => line.includes('#')),
+    [`eve JOIN #${channelId}`, `ann PRIVMSG #${channelId} all of us`]);
+  await client.ask(`PART #${channelId}`);
+  await say('ben', channelId, 'come back');
+  assert.deepEqual(commandsOf(await client.readThrough('PRIVMSG')), ['JOIN', '353', '366', 'PRIVMSG']);
+});
+
+test('a private channel is absent until one is added, and from the removal on', async () => {
+  const { channelId } = (await team.call(users.ann, 'CreatePrivateChannel', {})).channel;
+  const [ann, ben] = [await open('ann', { caps: ALL_CAPS }), await open('ben', { node: 1, caps: ALL_CAPS })];
+  const never = channelId.replace(/.$/, (last) => (last === 'a' ? 'b' : 'a'));
+  const probe = async (id) => (await ben.ask(`JOIN #${id}`, `PRIVMSG #${id} :x`, `@+typing=active TAGMSG #${id}`)).map(({ raw }) => raw.replace(id, 'ID'));
+  assert.deepEqual(await probe(channelId), await probe(never));
+  await ann.join(`#${channelId}`);
+  await team.call(users.ann, 'AddChannelMembers', { channelId, userIds: ['ben'] });
+  assert.deepEqual((await ben.next('INVITE')).params, ['ben', `#${channelId}`]);
+  assert.equal((await ann.next('NOTICE')).text, '[added ben]');
+  await ben.join(`#${channelId}`);
+  await say('ann', channelId, 'inside');
+  await team.call(users.ann, 'RemoveChannelMember', { channelId, userId: 'ben' });
+  await say('ann', channelId, 'secret');
+  for (const client of [ann, ben]) assert.deepEqual((await client.next('KICK')).params.slice(0, 2), [`#${channelId}`, 'ben']);
+  await ann.seen(/secret/);
+  await ben.sync();
+  assert.deepEqual(ben.of(['PRIVMSG', 'KICK']).map(({ nick, command }) => `${nick} ${command}`), ['ann PRIVMSG', 'ann KICK']);
+});
