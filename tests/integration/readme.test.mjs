@@ -233,8 +233,8 @@ describe('the documents', () => {
     const saved = await shell(save);
     assert.equal(saved.code, 0, saved.stderr);
     // Word for word, with ports of its own in place of those of conf/local.
-    const ports = await freePorts(9);
-    const own = (text) => [7000, 9000, 8080].reduce((all, base, i) => [0, 1, 2].reduce((some, n) =>
+    const ports = await freePorts(12);
+    const own = (text) => [7000, 9000, 8080, 6667].reduce((all, base, i) => [0, 1, 2].reduce((some, n) =>
       some.replaceAll(new RegExp(`\\b${base + n}\\b`, 'g'), ports[3 * i + n]), all), text);
     const cwd = join(folder, 'drill');
     mkdirSync(join(cwd, 'conf/local'), { recursive: true });
