@@ -198,6 +198,7 @@ def fan_out_lines(case: str, senders: str) -> list[Comparison | Amount]:
 def idle_lines(row: str, ratio_goal: float | None, kib_goal: float | None) -> list[Comparison | Amount]:
     return [Comparison(row, "delivery, p50 us", lambda run: (run["alone"]["p50Us"], run["beside"]["p50Us"]),
                        ratio_goal, 0),
+            Comparison(row, "delivery, CPU us", lambda run: (run["alone"]["cpuUs"], run["beside"]["cpuUs"]), None, 0),
             Amount(row, "KiB of RSS a client", "bytesEach", kib_goal, unit=1024, relation="at most")]
 
 
