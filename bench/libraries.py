@@ -118,7 +118,7 @@ class Section:
                     else:
                         result[system] = with_cpu(service.cluster,
                                                   lambda: self.send_to_raftogram(language, service, self.load))
-                    time.sleep(goals.SETTLE_SECONDS)
+                        time.sleep(goals.SETTLE_SECONDS)
         return rounds
 
     def kills(self, language: str) -> list[Result]:
