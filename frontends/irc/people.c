@@ -1,0 +1,352 @@
+/* WHO, WHOIS, ISON and USERHOST.
+ *
+ * Dispatch knows who is present in a channel, but not where a user is. So a client learns of those
+ * who are present in a channel that it has joined, on any node and protocol. It can also ask for an
+ * account by name. A connection to this node is disclosed only for somebody whom the client knows
+ * of in one of these ways, or if there are no logins. */
+#include "queries.h"
+#include "text.h"
+
+#include "raftogram/v1/accounts.pb-c.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define PEOPLE_MAX 100 /* for one command, except for WHO of a channel */
+#define USERHOST_MAX 5
+#define REAL_NAME_SIZE 129
+
+struct person {
+    char user_id[IRC_ID_SIZE]; /* empty: the nick is invalid, or a hash that has not been matched */
+    char nick[IRC_NAME_SIZE];
+    char real_name[REAL_NAME_SIZE];
+    bool has_account;
+    bool is_present;
+};
+
+struct search {
+    const char *mask; /* NULL: only those who are already in `people` are wanted */
+    size_t joined_at;
+    char channel[IRC_NAME_SIZE];
+    char channels[IRC_LINE_BYTES_MAX / 2]; /* where the first person is present, as far as fits */
+    irc_step *reply;
+    size_t count;
+    size_t capacity;
+    struct person people[];
+};
+
+static void search_next_channel(struct irc_request *request);
+
+static const struct irc_client *find_connection(const struct irc_request *request,
+                                                const struct person *person)
+{
+    const struct irc_client *client = request->client;
+    if (strcmp(person->user_id, client->user_id) == 0) {
+        return client;
+    }
+    bool may_know =
+        person->is_present || person->has_account || client->session.caller.principal == NULL;
+    return may_know ? irc_find_client(client->service, person->user_id) : NULL;
+}
+
+static bool is_online(const struct irc_request *request, const struct person *person)
+{
+    return person->is_present || find_connection(request, person) != NULL;
+}
+
+static const char *away_of(const struct irc_request *request, const struct person *person)
+{
+    const struct irc_client *connection = find_connection(request, person);
+    return connection != NULL ? connection->away : NULL;
+}
+
+/* The client's own nick may differ in case from what others see. */
+static const char *nick_of(const struct irc_request *request, const struct person *person)
+{
+    const struct irc_client *client = request->client;
+    return strcmp(person->user_id, client->user_id) == 0 ? client->nick : person->nick;
+}
+
+static const char *real_name_of(const struct person *person)
+{
+    return person->real_name[0] != '\0' ? person->real_name : person->nick;
+}
+
+static void set_user(struct person *person, const char *user_id)
+{
+    (void)snprintf(person->user_id, sizeof(person->user_id), "%s", user_id);
+    irc_name_of_user(bytes_of_text(user_id), person->nick);
+}
+
+/* ---- the search ---- */
+
+static struct search *create_search(struct irc_request *request, size_t capacity, irc_step *reply)
+{
+    struct search *search = irc_state(request, sizeof(*search) + capacity * sizeof(struct person));
+    if (search != NULL) {
+        search->capacity = capacity;
+        search->reply = reply;
+    }
+    return search;
+}
+
+static void add_nick(struct search *search, struct bytes nick)
+{
+    char user_id[IRC_ID_SIZE];
+    if (search->count == search->capacity || nick.size == 0 || nick.size > IRC_NAME_BYTES_MAX) {
+        return;
+    }
+    struct person *person = &search->people[search->count++];
+    memcpy(person->nick, nick.data, nick.size);
+    if (irc_name_to_user(person->nick, user_id) == 0) {
+        set_user(person, user_id);
+    }
+}
+
+static struct person *find_person(struct search *search, const char *nick)
+{
+    for (size_t i = 0; i < search->count; i++) {
+        if (irc_name_equal(search->people[i].nick, nick)) {
+            return &search->people[i];
+        }
+    }
+    bool is_wanted = search->mask != NULL && search->count < search->capacity &&
+                     irc_mask_matches(bytes_of_text(search->mask), nick);
+    return is_wanted ? &search->people[search->count++] : NULL;
+}
+
+static void on_presence(struct irc_request *request, const struct dispatch_status *status,
+                        const void *response)
+{
+    struct search *search = request->state;
+    const Raftogram__V1__GetPresenceResponse *presence = response;
+    for (size_t i = 0; presence != NULL && i < presence->n_user_ids; i++) {
+        char nick[IRC_NAME_SIZE];
+        const char *user_id = presence->user_ids[i];
+        struct person *person = find_person(search, irc_name_of_user(bytes_of_text(user_id), nick));
+        if (person != NULL) {
+            set_user(person, user_id);
+            person->is_present = true;
+        }
+        size_t size = strlen(search->channels);
+        size_t left = sizeof(search->channels) - size;
+        if (person == search->people && strlen(search->channel) + 1 < left) {
+            (void)snprintf(search->channels + size, left, "%s%s", size > 0 ? " " : "",
+                           search->channel);
+        }
+    }
+    search_next_channel(request);
+}
+
+/* Where accounts are not enabled, the call fails and nobody has one. */
+static void on_accounts(struct irc_request *request, const struct dispatch_status *status,
+                        const void *response)
+{
+    struct search *search = request->state;
+    const Raftogram__V1__GetUsersResponse *accounts = response;
+    for (size_t i = 0; accounts != NULL && i < accounts->n_users; i++) {
+        struct person *person = find_person(search, accounts->users[i]->user_id);
+        if (person != NULL) {
+            struct buf name = {0};
+            irc_text_append_short(&name, bytes_of_text(accounts->users[i]->display_name),
+                                  REAL_NAME_SIZE - 1);
+            (void)snprintf(person->real_name, sizeof(person->real_name), "%s", buf_text(&name));
+            buf_finish(&name);
+            person->has_account = true;
+        }
+    }
+    if (irc_is_transient(status)) {
+        irc_reply_status(request, status, 0);
+    }
+    search->reply(request);
+}
+
+static void search_accounts(struct irc_request *request)
+{
+    struct search *search = request->state;
+    char *user_ids[PEOPLE_MAX];
+    Raftogram__V1__GetUsersRequest get = RAFTOGRAM__V1__GET_USERS_REQUEST__INIT;
+    get.user_ids = user_ids;
+    for (size_t i = 0; i < search->count; i++) {
+        if (search->people[i].user_id[0] != '\0') {
+            user_ids[get.n_user_ids++] = search->people[i].user_id;
+        }
+    }
+    if (get.n_user_ids > 0 && request->client->session.caller.principal != NULL) {
+        irc_call(request, DISPATCH_GET_USERS, &get.base, on_accounts);
+    } else {
+        search->reply(request);
+    }
+}
+
+static void search_next_channel(struct irc_request *request)
+{
+    struct search *search = request->state;
+    const char *channel_id = irc_joined_id(request->client, search->joined_at++);
+    if (channel_id != NULL) {
+        irc_name_of_channel(bytes_of_text(channel_id), search->channel);
+        irc_get_presence(request, channel_id, on_presence);
+    } else {
+        search_accounts(request);
+    }
+}
+
+/* ---- WHO ---- */
+
+static void reply_who_row(struct irc_request *request, const char *channel,
+                          const struct person *person)
+{
+    irc_numeric(request, 352, "%s " IRC_USER " " IRC_HOST " %s %s %c :0 %s", channel,
+                request->client->service->name, nick_of(request, person),
+                away_of(request, person) != NULL ? 'G' : 'H', real_name_of(person));
+}
+
+static void end_who(struct irc_request *request)
+{
+    irc_numeric(request, 315, "%s :End of WHO list", irc_word(request->line->params[0]));
+}
+
+static void reply_who(struct irc_request *request)
+{
+    const struct search *search = request->state;
+    for (size_t i = 0; i < search->count; i++) {
+        if (is_online(request, &search->people[i])) {
+            reply_who_row(request, "*", &search->people[i]);
+        }
+    }
+    end_who(request);
+}
+
+static void on_who_presence(struct irc_request *request, const struct dispatch_status *status,
+                            const void *response)
+{
+    const Raftogram__V1__GetPresenceResponse *presence = response;
+    struct person person = {.is_present = true};
+    for (size_t i = 0; presence != NULL && i < presence->n_user_ids; i++) {
+        set_user(&person, presence->user_ids[i]);
+        reply_who_row(request, request->target, &person);
+    }
+    if (irc_is_transient(status)) {
+        irc_reply_status(request, status, 0);
+    }
+    end_who(request);
+}
+
+void irc_run_who(struct irc_request *request)
+{
+    const char *mask = request->line->params[0];
+    if (strcmp(request->line->params[1], "o") == 0) {
+        end_who(request); /* there are no operators */
+        return;
+    }
+    if (mask[0] == '#') {
+        if (irc_resolve(request, mask) == 0) {
+            irc_get_presence(request, request->channel_id, on_who_presence);
+        } else {
+            end_who(request);
+        }
+        return;
+    }
+    mask = mask[0] == '\0' || strcmp(mask, "0") == 0 ? "*" : mask;
+    bool is_mask = strpbrk(mask, "*?") != NULL;
+    struct search *search = create_search(request, is_mask ? PEOPLE_MAX : 1, reply_who);
+    if (search == NULL) {
+        return;
+    }
+    const char *nick = is_mask ? request->client->nick : mask;
+    if (irc_mask_matches(bytes_of_text(mask), nick)) {
+        add_nick(search, bytes_of_text(nick));
+    }
+    search->mask = is_mask ? mask : NULL;
+    search_next_channel(request);
+}
+
+/* ---- WHOIS ---- */
+
+/* The nick is last: a server may come before it. */
+static const char *whois_nick(const struct irc_line *line)
+{
+    return line->params[line->param_count > 1 ? 1 : 0];
+}
+
+static void reply_whois(struct irc_request *request)
+{
+    const struct search *search = request->state;
+    const struct person *person = &search->people[0];
+    const char *asked = irc_word(whois_nick(request->line));
+    const char *nick = nick_of(request, person);
+    const char *away = away_of(request, person);
+    if (person->has_account || is_online(request, person)) {
+        irc_numeric(request, 311, "%s " IRC_USER " " IRC_HOST " * :%s", nick, real_name_of(person));
+    } else {
+        irc_numeric(request, 401, "%s :No such nick", asked);
+    }
+    if (search->channels[0] != '\0') {
+        irc_numeric(request, 319, "%s :%s", nick, search->channels);
+    }
+    if (away != NULL) {
+        irc_numeric(request, 301, "%s :%s", nick, away);
+    }
+    if (person->has_account) {
+        irc_numeric(request, 330, "%s %s :is the account", nick, person->user_id);
+    }
+    irc_numeric(request, 318, "%s :End of /WHOIS list", asked);
+}
+
+void irc_run_whois(struct irc_request *request)
+{
+    const char *nick = whois_nick(request->line);
+    if (nick[0] == '\0') {
+        irc_numeric(request, 431, ":No nickname given");
+    } else if (create_search(request, 1, reply_whois) != NULL) {
+        add_nick(request->state, bytes_of_text(nick));
+        search_next_channel(request);
+    }
+}
+
+/* ---- ISON and USERHOST ---- */
+
+static void reply_online(struct irc_request *request)
+{
+    const struct search *search = request->state;
+    bool is_ison = strcmp(request->line->command, "ISON") == 0;
+    struct buf list = {0};
+    for (size_t i = 0; i < search->count; i++) {
+        const struct person *person = &search->people[i];
+        if (!is_online(request, person)) {
+            continue;
+        }
+        buf_printf(&list, "%s%s", list.size > 0 ? " " : "", nick_of(request, person));
+        if (!is_ison) {
+            buf_printf(&list, "=%c" IRC_USER "@" IRC_HOST, away_of(request, person) ? '-' : '+');
+        }
+    }
+    irc_numeric(request, is_ison ? 303 : 302, ":%s", buf_text(&list));
+    buf_finish(&list);
+}
+
+/* Some clients send all nicks as one parameter. */
+static void search_nicks(struct irc_request *request, size_t capacity)
+{
+    if (create_search(request, capacity, reply_online) == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < request->line->param_count; i++) {
+        for (const char *at = request->line->params[i]; *at != '\0'; at += strspn(at, " ")) {
+            size_t size = strcspn(at, " ");
+            add_nick(request->state, (struct bytes){at, size});
+            at += size;
+        }
+    }
+    search_next_channel(request);
+}
+
+void irc_run_ison(struct irc_request *request)
+{
+    search_nicks(request, PEOPLE_MAX);
+}
+
+void irc_run_userhost(struct irc_request *request)
+{
+    search_nicks(request, USERHOST_MAX);
+}
