@@ -1,17 +1,19 @@
 // Exposes the JavaScript package to the scenarios. The protocol is in ../../README.md.
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { AccessLostError, ClusterChangedError, CursorTrimmedError, RaftogramError, connect } from '../../../../clients/js/src/node.js';
+import { AccessLostError, ClusterChangedError, CursorTrimmedError, RaftogramError, connect } from 'raftogram';
 
 const clients = new Map();
 const readers = new Map(); // by the id of their request
 
+/** @param {object} line */
 const write = (line) => process.stdout.write(`${JSON.stringify(line)}\n`);
 
+/** @param {any} error */
 function errorOf(error) {
-  const types = [[CursorTrimmedError, 'trimmed'], [ClusterChangedError, 'clusterChanged'], [AccessLostError, 'accessLost'], [RaftogramError, 'error']];
+  const types = { trimmed: CursorTrimmedError, clusterChanged: ClusterChangedError, accessLost: AccessLostError, error: RaftogramError };
   return {
-    type: types.find(([type]) => error instanceof type)?.[1] ?? 'foreign',
+    type: Object.entries(types).find(([, type]) => error instanceof type)?.[0] ?? 'foreign',
     code: error.status,
     reason: error.reason,
     unknown: error.outcomeUnknown,
@@ -22,6 +24,7 @@ function errorOf(error) {
   };
 }
 
+/** @param {string} channel @param {import('raftogram').StoredMessage} message */
 const messageOf = (channel, message) => ({
   channel,
   sequence: Number(message.sequence),
@@ -34,25 +37,33 @@ const messageOf = (channel, message) => ({
   files: message.files?.map(({ fileId }) => fileId),
 });
 
+/** @template T, U @param {AsyncIterable<T>} items @param {(item: T) => U} convert */
 async function list(items, convert) {
   const all = [];
   for await (const item of items) all.push(convert(item));
   return all;
 }
 
-// Emits an event for each message of a subscription or a consumer.
+/**
+ * Emits an event for each message of a subscription or a consumer.
+ * @template T
+ * @param {{id: number, step?: boolean}} request
+ * @param {AsyncIterable<T>} source
+ * @param {(message: T) => object} eventOf
+ */
 async function read({ id, step }, source, eventOf) {
   const reader = { source, permits: 0, isCancelled: false, wake() {} };
   readers.set(id, reader);
   for await (const message of source) {
     write({ id, event: await eventOf(message) });
     if (!step) continue;
-    while (reader.permits === 0 && !reader.isCancelled) await new Promise((resolve) => { reader.wake = resolve; });
+    while (reader.permits === 0 && !reader.isCancelled) await new Promise((resolve) => { reader.wake = () => resolve(null); });
     if (reader.permits === 0) break;
     reader.permits -= 1;
   }
 }
 
+/** @type {Record<string, (client: import('raftogram').Client, request: any, options: {timeoutMs?: number}) => unknown>} */
 const OPS = {
   connect(_, { client, addresses, caFile, token, tokenFile, discovery }) {
     const readToken = () => {
@@ -64,7 +75,7 @@ const OPS = {
     }));
   },
   close: (client) => client.close(),
-  send: (client, { messages }, options) => Promise.all(messages.map(({ channel, text, id, author, kind, target, files }) =>
+  send: (client, { messages }, options) => Promise.all(messages.map((/** @type {any} */ { channel, text, id, author, kind, target, files }) =>
     client.send({ channelId: channel, text, clientMessageId: id, authorId: author, kind, targetSequence: target, fileIds: files }, options)
       .then(({ sequence }) => ({ sequence: Number(sequence) }), (error) => ({ error: errorOf(error) })))),
   subscribe(client, request) {
