@@ -92,7 +92,7 @@ def tsc(files: list[Path], exempt: set[Path]) -> list[Job]:
         NODE_MODULES / ".bin/tsc", "--allowJs", "--checkJs", "--strict", "--noEmit", "--skipLibCheck",
         "--pretty", "false", "--target", "es2022", "--module", "nodenext", "--maxNodeModuleJsDepth", "0",
     ]
-    browser = [file for file in files if file.parts[0] == "web"]
+    browser = [file for file in files if file.parts[0] == "web" or file.match("examples/*/public/*")]
     node = [file for file in files if file not in browser]
     environments = [
         (browser, ["--lib", "es2023,dom,dom.iterable,dom.asynciterable"]),

@@ -17,7 +17,7 @@ export default [
       'prefer-const': ['error', { destructuring: 'all' }],
     },
   },
-  { ignores: ['web/**'], languageOptions: { globals: globals.nodeBuiltin } },
+  { ignores: ['web/**', 'examples/*/public/**'], languageOptions: { globals: globals.nodeBuiltin } },
   // The end-to-end tests pass functions to the browser.
-  { files: ['web/**', 'tests/e2e/**'], languageOptions: { globals: globals.browser } },
+  { files: ['web/**', 'examples/*/public/**', 'tests/e2e/**'], languageOptions: { globals: globals.browser } },
 ];
