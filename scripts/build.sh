@@ -44,5 +44,5 @@ do_format() {
 do_clean() {
     rm -rf "$BUILD" "$BUILD_ASAN" "$BUILD_TSAN" "$BUILD_FUZZ" "$BUILD_PACKAGE" "$BUILD_RELEASE"
     rm -rf "$BUILD_COMPAT" "$BUILD_LINT" "$TOOLS"
-    rm -rf tests/integration/node_modules tests/e2e/node_modules scripts/lint/node_modules
+    rm -rf node_modules tests/integration/node_modules tests/e2e/node_modules scripts/lint/node_modules
 }

@@ -222,15 +222,26 @@ do_setup() {
     )
     ensure "${missing[@]}"
     setup_tools
+    setup_js_client
     setup_lint
     say "setup: everything is installed"
 }
 
-# The stock clients of the integration tests serve here too.
-ensure_node_modules() {
+ensure_node() {
     local missing
     mapfile -t missing < <(missing_node)
     ensure "${missing[@]}"
+}
+
+# The dependencies of the JavaScript library, whose package.json is the one at the root.
+setup_js_client() {
+    ensure_node
+    [[ -d node_modules/ws ]] || npm install --no-package-lock --no-audit --no-fund
+}
+
+# The stock clients of the integration tests serve here too.
+ensure_node_modules() {
+    setup_js_client
     [[ -d tests/integration/node_modules ]] ||
         (cd tests/integration && npm ci --no-audit --no-fund)
 }
