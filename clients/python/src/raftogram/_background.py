@@ -32,7 +32,7 @@ class Background:
         if threading.current_thread() is self._thread:
             raise RuntimeError("a future's callback must not wait for the client: it runs in the client's own thread")
 
-    def run(self, work: Coroutine[Any, Any, T], timeout: float | None = None) -> T:
+    def run(self, work: Coroutine[Any, Any, T]) -> T:
         """Waits for a coroutine, and cancels it if the wait is interrupted."""
         try:
             self.check_may_block()
@@ -41,7 +41,7 @@ class Background:
             work.close()
             raise
         try:
-            return future.result(timeout)
+            return future.result()
         finally:
             future.cancel()
 

@@ -2,6 +2,7 @@
 
 import atexit
 import concurrent.futures
+import contextlib
 import functools
 import time
 from collections.abc import Callable, Coroutine, Iterable, Iterator
@@ -45,15 +46,17 @@ class _Feed(Generic[T]):
 
     def _next(self, timeout: float | None) -> T:
         deadline = None if timeout is None else time.monotonic() + timeout
+        is_late = False
         while True:
             try:
                 return self._feed._take()
             except IndexError:
-                pass
-            # Only taking the batch is skipped by a timeout or Ctrl-C. The fetch continues, for the next wait.
-            self._background.run(self._feed._wait(), None if deadline is None else deadline - time.monotonic())
+                if is_late:
+                    raise TimeoutError(f"no message within {timeout} s") from None
+            self._background.run(self._feed._wait(None if deadline is None else deadline - time.monotonic()))
             if not self._feed._collect():
                 raise StopIteration
+            is_late = deadline is not None and time.monotonic() >= deadline
 
 
 class Subscription(_Feed[Message]):
@@ -141,10 +144,10 @@ class Consumer:
 class _SendFuture(concurrent.futures.Future[int]):
     def cancel(self) -> bool:
         """Also wakes `concurrent.futures.wait`, which otherwise is an executor's job."""
-        with self._condition:
-            if not self.cancelled() and super().cancel():
+        if not self.cancelled() and super().cancel():
+            with contextlib.suppress(RuntimeError):  # Another thread has cancelled it at the same time.
                 self.set_running_or_notify_cancel()
-            return self.cancelled()
+        return self.cancelled()
 
 
 def _blocking(

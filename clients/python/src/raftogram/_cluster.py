@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import ipaddress
+import logging
 import random
 import re
 import time
@@ -26,7 +27,14 @@ DISCOVER = "/raftogram.v1.Cluster/Discover"
 _DISCOVER_INTERVAL_S = 10.0
 _LEADERLESS_INTERVAL_S = 0.5
 _LIVENESS_INTERVAL_S = 1.0
+_PROBE_PATIENCE_S = 0.1
 _RESPONSE_BYTES_MAX = 32 << 20
+
+
+def _is_not_a_lost_wake_up(record: logging.LogRecord) -> bool:
+    """All event loops of a process read gRPC's one wake-up socket. One that comes second logs a harmless error."""
+    is_blocking_error = record.exc_info is not None and record.exc_info[0] is BlockingIOError
+    return not (is_blocking_error and "PollerCompletionQueue._handle_events" in str(record.msg))
 
 
 def _is_loopback(address: str) -> bool:
@@ -73,6 +81,10 @@ class Node:
         self.rank = random.random()
 
     @property
+    def is_connected(self) -> bool:
+        return self.channel.get_state() is grpc.ChannelConnectivity.READY
+
+    @property
     def is_leader(self) -> bool:
         return self.view.has_quorum and self.view.node_id == self.view.leader_id
 
@@ -84,6 +96,7 @@ class Link:
         self.node = node
         self.token = token
         self.call: Any = None
+        self.has_moved = False  # Set by a transfer, whose progress shows that the node is alive.
         self._cluster = cluster
         node.links.add(self)
 
@@ -141,12 +154,15 @@ class Link:
 
     async def _watch(self) -> None:
         while True:
+            self.has_moved = False
             await asyncio.sleep(_LIVENESS_INTERVAL_S)
+            if self.has_moved:
+                continue
             try:
                 with Link(self._cluster, self.node, self.token) as link:
                     await link.unary(DISCOVER, DiscoverRequest(), DiscoverResponse)
             except Error as error:
-                if is_transport_failure(error):
+                if is_transport_failure(error) and not self.has_moved:
                     self.cancel()
                     return
 
@@ -165,7 +181,7 @@ def _is_cancelling() -> bool:
 
 
 class Cluster:
-    """Attempts go only to nodes that have responded to Discover on their present connection.
+    """Attempts go only over established connections, which a call of Discover (a probe) opens and checks.
 
     So a node that is down costs an attempt no time, and does not make the outcome of a write unknown.
     """
@@ -202,6 +218,7 @@ class Cluster:
         loop = asyncio.get_running_loop()
         if self._loop is None:
             self._loop = loop
+            logging.getLogger("asyncio").addFilter(_is_not_a_lost_wake_up)
             self.spawn(self._refresh_periodically())
         elif self._loop is not loop:
             raise RuntimeError("an AsyncClient works only in the event loop that used it first")
@@ -226,15 +243,8 @@ class Cluster:
         except asyncio.CancelledError as raised:
             self.raise_if_closed_under(raised)
             raise
-        while not (nodes := self._nodes_up()):
-            self.refresh()
-            probes = [node.probe for node in self._nodes.values() if node.probe]
-            await asyncio.wait(probes, return_when=asyncio.FIRST_COMPLETED)
-            self.check_usable()
-            if not self._nodes_up():
-                raise Error(
-                    self.last_failure.message if self.last_failure else "no node can be reached", StatusCode.UNAVAILABLE
-                )
+        self.check_usable()
+        nodes = self._nodes_up() or await self._wait_for_nodes()
 
         def cost(node: Node) -> tuple[int, bool, bool, float]:
             is_detour = prefers_leader and not node.is_leader
@@ -285,9 +295,22 @@ class Cluster:
         self._closings.add(closing)
         closing.add_done_callback(self._closings.discard)
 
+    async def _wait_for_nodes(self) -> list[Node]:
+        while True:
+            self.refresh()
+            probes = [node.probe for node in self._nodes.values() if node.probe]
+            done, _ = await asyncio.wait(probes, timeout=_PROBE_PATIENCE_S, return_when=asyncio.FIRST_COMPLETED)
+            self.check_usable()
+            # A connection will do if its probe takes long: a proxy may have passed that to a frozen node.
+            if nodes := self._nodes_up() or [node for node in self._nodes.values() if node.is_connected and not done]:
+                return nodes
+            if done:
+                message = self.last_failure.message if self.last_failure else "no node can be reached"
+                raise Error(message, StatusCode.UNAVAILABLE)
+
     def _nodes_up(self) -> list[Node]:
         for node in list(self._nodes.values()):
-            if node.is_up and node.channel.get_state() is not grpc.ChannelConnectivity.READY:
+            if node.is_up and not node.is_connected:
                 self.retire(node)
         return [node for node in self._nodes.values() if node.is_up]
 
@@ -302,7 +325,9 @@ class Cluster:
         if address not in self._nodes:
             self._nodes[address] = Node(address, self._credentials)
         node = self._nodes[address]
-        if node.probe is None:
+        # With one proxy there is nothing to choose, and a probe that it passes to a frozen node costs the connection.
+        is_pointless = self._is_behind_proxy and len(self._given) == 1 and node.is_up
+        if node.probe is None and not is_pointless:
             node.probe = self.spawn(self._probe(node))
 
     async def _probe(self, node: Node) -> None:
@@ -332,8 +357,9 @@ class Cluster:
         if self._discovery is False or (self._members and not view.has_quorum):
             return
         members = [node.grpc_addr for node in view.nodes if node.grpc_addr]
-        self._is_behind_proxy = not (self._discovery or self._members or set(members) & set(self._given))
-        if self._is_behind_proxy:
+        is_direct = self._discovery or self._members or set(members) & set(self._given)
+        self._is_behind_proxy = not is_direct and view.has_quorum
+        if not is_direct:
             return
         known = {*self._given, *self._members}
         self._members = [address for address in members if not self._is_loopback_only or _is_loopback(address)]

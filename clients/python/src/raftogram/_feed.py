@@ -66,14 +66,14 @@ class AsyncFeed(Generic[T]):
         with contextlib.suppress(RuntimeError):  # Another task is closing it already.
             await self._batches.aclose()
 
-    async def _wait(self) -> None:
-        """Waits until the next batch can be collected."""
+    async def _wait(self, timeout: float | None = None) -> None:
+        """Waits until the next batch can be collected. If the wait ends earlier, the fetch continues."""
         if self._is_finished:
             return
         if self._fetch is None:
             self._cluster.check_usable()
             self._fetch = self._cluster.spawn(_next_batch(self._batches))
-        await asyncio.wait([self._fetch])
+        await asyncio.wait([self._fetch], timeout=timeout)
 
     # A blocking client calls the next two in the thread that iterates.
 

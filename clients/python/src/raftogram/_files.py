@@ -7,6 +7,7 @@ import io
 from collections.abc import AsyncIterator
 from typing import IO
 
+import grpc
 from grpc import StatusCode
 
 from raftogram._calls import MESSENGER
@@ -29,10 +30,12 @@ async def upload(cluster: Cluster, header: pb.UploadFileRequest, file: IO[bytes]
         # Not a request iterator: gRPC would swallow an error from reading the file.
         call = link.start("stream_unary", MESSENGER + "UploadFile", pb.File)
         file.seek(start)
-        with contextlib.suppress(asyncio.InvalidStateError):  # The node has ended the call, and its status says why.
+        # A write fails once the call has ended. Only the response has the node's status.
+        with contextlib.suppress(asyncio.InvalidStateError, grpc.aio.AioRpcError):
             await call.write(header)
             while data := file.read(_CHUNK_BYTES):
                 await call.write(pb.UploadFileRequest(data=data))
+                link.has_moved = True
                 if file.tell() > furthest:
                     furthest = file.tell()
                     retry.progressed()
@@ -63,6 +66,7 @@ async def download(cluster: Cluster, file_id: str, target: IO[bytes], timeout: f
                 target.write(data)
                 digest.update(data)
                 offset += len(data)
+                link.has_moved = True
                 retry.succeeded()
 
     await retry.run(lambda link: link.while_alive(transfer(link)), timeout)

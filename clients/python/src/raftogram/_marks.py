@@ -31,9 +31,10 @@ class Marks:
         with self._lock:
             if self._is_closed:
                 return
-            if not self._unwritten:
-                self._loop.call_soon_threadsafe(self._start)
+            was_idle = not self._unwritten
             self._unwritten[channel_id] = max(sequence, self._unwritten.get(channel_id, 0))
+        if was_idle:
+            self._loop.call_soon_threadsafe(self._start)
 
     def raise_failure(self) -> None:
         """Reports, once, that the server has rejected a mark."""

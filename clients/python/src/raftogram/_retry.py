@@ -31,6 +31,7 @@ _BACKOFF_MIN_S = 0.01
 _BACKOFF_MAX_S = 1.0
 # The backoff is this share of the time since the first failure, so it adds little to an outage of any length.
 _BACKOFF_SHARE = 1 / 8
+_UNREACHABLE_BACKOFF_SHARE = 1 / 2  # Each of these attempts opens a connection to every node.
 _HEARTBEAT_HEADERS = {"raftogram-heartbeat-ms": "1000"}
 
 
@@ -42,6 +43,7 @@ class Retry:
 
     def __init__(self, cluster: Cluster, *, prefers_leader: bool = True, is_endless: bool = False) -> None:
         self.is_endless = is_endless
+        self.has_fresh_token = False
         self.last_failure: Error | None = None
         self._cluster = cluster
         self._prefers_leader = prefers_leader
@@ -49,7 +51,6 @@ class Retry:
         self._failures: dict[str, int] = {}
         self._failure_count = 0
         self._failing_since = 0.0
-        self._has_renewed = False
         self._timer: asyncio.Timeout | None = None
         self._timeout: float | None = None
 
@@ -62,7 +63,7 @@ class Retry:
         """Forgets the failures."""
         self._failures.clear()
         self._failure_count = 0
-        self._has_renewed = False
+        self.has_fresh_token = False
         self.last_failure = None
         self.progressed()
 
@@ -73,11 +74,12 @@ class Retry:
 
     async def recover(self, error: Error) -> bool:
         """Prepares the next attempt, or returns False if the error is final."""
-        if error.reason.startswith("TOKEN_") and self._link is not None:
-            may_retry = not self._has_renewed and self._cluster.tokens.discard(self._link.token)
-            self._has_renewed = True
+        if error.code is StatusCode.UNAUTHENTICATED and error.reason != "LOGIN_FAILED" and self._link is not None:
+            may_retry = not self.has_fresh_token and self._cluster.tokens.discard(self._link.token)
+            self.has_fresh_token = True
         else:
             may_retry = is_transient(error) or (self.is_endless and error.reason == TOKEN_UNAVAILABLE)
+            self.has_fresh_token = False  # It may expire during an outage.
         if not may_retry:
             return False
         log.debug("retrying after %s", error)
@@ -89,7 +91,8 @@ class Retry:
         if self._failure_count == 1:
             self._failing_since = time.monotonic()
         elif self._failure_count > _IMMEDIATE_RETRIES:
-            delay = max(_BACKOFF_MIN_S, (time.monotonic() - self._failing_since) * _BACKOFF_SHARE)
+            share = _UNREACHABLE_BACKOFF_SHARE if self._link is None else _BACKOFF_SHARE
+            delay = max(_BACKOFF_MIN_S, (time.monotonic() - self._failing_since) * share)
             await asyncio.sleep(min(delay, _BACKOFF_MAX_S) * random.uniform(0.5, 1))
         self._cluster.refresh()
         return True
@@ -160,6 +163,7 @@ class Stream:
                         async with opening():
                             item = await link.unless_silent(anext(responses, None))
                         if item is not None:
+                            retry.has_fresh_token = False
                             yield self._accept(await call.initial_metadata())
                         while item is not None:
                             yield item

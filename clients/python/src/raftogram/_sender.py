@@ -25,6 +25,7 @@ QUEUE_MESSAGES_MAX = 10_000
 QUEUE_BYTES_MAX = 32 << 20
 _BATCH_MESSAGES_MAX = 1000
 _BATCH_BYTES_MAX = 1 << 20
+_SLOW_BATCH_BYTES = 64 << 10  # If a smaller batch times out, its size was not the cause.
 _FRAMING_BYTES = 5  # of a message in a batch: its tag and length
 _EXPIRY_INTERVAL_S = 0.02
 
@@ -135,6 +136,8 @@ class Sender:
     async def _run(self) -> None:
         while True:
             with self._lock:
+                while self._queue and self._queue[0].future.done():
+                    self._queue_bytes -= self._queue.popleft().size
                 if not self._queue:
                     self._is_running = False
                     break
@@ -145,6 +148,7 @@ class Sender:
                 await self._recover(error)
             self._progress.set()
         self._retry.succeeded()
+        self._progress.set()
 
     async def _send_batch(self, link: Link) -> None:
         batch = self._batch = self._take_batch()
@@ -206,15 +210,13 @@ class Sender:
             for pending in rejected:
                 pending.fail(error)
         # A smaller batch isolates a rejected message, and gets over a slow link in time.
-        if batch and (is_final or is_too_old or error.code is StatusCode.DEADLINE_EXCEEDED):
+        is_slow = error.code is StatusCode.DEADLINE_EXCEEDED and sum(p.size for p in batch) > _SLOW_BATCH_BYTES
+        if batch and (is_final or is_too_old or is_slow):
             self._batch_limit = max(1, len(batch) // 2)
         with self._lock:
             self._batch = []
-            self._keep([*batch, *self._queue])
-
-    def _keep(self, messages: list[_Pending]) -> None:
-        self._queue = collections.deque(pending for pending in messages if not pending.future.done())
-        self._queue_bytes = sum(pending.size for pending in self._queue)
+            self._queue.extendleft(reversed(batch))
+            self._queue_bytes += sum(pending.size for pending in batch)
 
     def _set_timer(self) -> None:
         """One timer serves all deadlines."""
@@ -228,7 +230,8 @@ class Sender:
         now = time.monotonic()
         self._time_out([pending for pending in self._unfinished() if pending.deadline <= now])
         with self._lock:
-            self._keep(list(self._queue))
+            self._queue = collections.deque(pending for pending in self._queue if not pending.future.done())
+            self._queue_bytes = sum(pending.size for pending in self._queue)
             deadlines = (pending.deadline for pending in (*self._batch, *self._queue) if not pending.future.done())
             self._next_expiry = min(deadlines, default=math.inf)
         self._set_timer()
