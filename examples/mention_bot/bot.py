@@ -1,10 +1,10 @@
-"""Replies to every message that mentions @echo, in all channels. After a restart, it continues where it stopped."""
+"""Replies to every message that mentions @greeter, in all channels. After a restart, it continues where it stopped."""
 
 import os
 
 import raftogram
 
 with raftogram.Client(os.environ.get("RAFTOGRAM_ADDR", "127.0.0.1:9000")) as client:
-    for message in client.consume(name="echo", on_gap=print):
+    for message in client.consume(name="greeter", on_gap=print):
         if message.mentions:
-            message.reply(f"{message.author_id} said: {message.text}")
+            message.reply(f"Hello, {message.author_id}!")

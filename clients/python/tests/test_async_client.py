@@ -1,0 +1,89 @@
+"""The client for asyncio."""
+
+import asyncio
+
+import pytest
+from conftest import PATIENCE_S
+
+import raftogram
+from raftogram.v1 import messaging_pb2 as pb
+from raftogram.v1.messaging_pb2_grpc import MessengerStub
+
+
+def run(node, body, **options):
+    async def main():
+        async with asyncio.timeout(PATIENCE_S), raftogram.AsyncClient(node.address, **options) as client:
+            await body(client)
+        # Those of gRPC itself have no frame, and end a moment later.
+        assert [task for task in asyncio.all_tasks() if task.get_stack()] == [asyncio.current_task()]
+
+    asyncio.run(main())
+
+
+def test_a_cancelled_wait_loses_nothing(node):
+    async def body(client):
+        async with client.subscribe("c") as subscription:
+            with pytest.raises(TimeoutError):
+                await asyncio.wait_for(anext(subscription), 0.01)
+            await client.send("c", "one")
+            assert (await anext(subscription)).text == "one"
+
+    run(node, body)
+
+
+def test_closing_is_an_error_of_waiting_calls_and_not_their_cancellation(node):
+    async def body(client):
+        node.may_store.clear()
+        subscription = await client.subscribe("c").__aenter__()
+        request = pb.SendMessageRequest(channel_id="c")
+        calls = [anext(subscription), MessengerStub(client.grpc_channel).SendMessage(request), client.send("c")]
+        waiting = asyncio.gather(*calls, return_exceptions=True)
+        for _ in range(2):
+            await asyncio.to_thread(node.await_send)
+        await client.close(0)
+        errors = await waiting
+        assert [type(error) for error in errors] == [raftogram.ClosedError] * 3
+        assert [error.outcome_unknown for error in errors] == [False, True, True]
+
+    run(node, body)
+
+
+def test_closing_sends_what_is_queued(node):
+    async def body(client):
+        for n in range(100):
+            await client.submit("c", str(n))
+
+    run(node, body)
+    assert len(node.payloads) == 100
+
+
+def test_a_token_function_may_be_a_coroutine_function(node):
+    calls = []
+
+    async def token():
+        calls.append(1)
+        return "secret"
+
+    run(node, lambda client: asyncio.gather(client.send("c"), client.subscribe("c").__aenter__()), token=token)
+    assert len(calls) == 1
+
+
+def test_a_second_event_loop_gets_an_error(node):
+    client = raftogram.AsyncClient(node.address)
+    first = asyncio.new_event_loop()
+    first.run_until_complete(client.send("c"))
+    with pytest.raises(RuntimeError, match="event loop"):
+        asyncio.run(client.send("c"))
+    first.run_until_complete(client.close())
+    first.close()
+
+
+def test_both_kinds_of_client_work_in_one_process_without_logging_errors(node, client, caplog):
+    client.send("c")
+
+    async def body(other):
+        for _ in range(500):
+            await other.send("c")
+
+    run(node, body)
+    assert not caplog.records

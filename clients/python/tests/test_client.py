@@ -1,0 +1,168 @@
+"""The blocking client."""
+
+import concurrent.futures
+import io
+import os
+import pathlib
+import pickle
+import signal
+import subprocess
+import sys
+
+import pytest
+from conftest import PATIENCE_S
+
+import raftogram
+from raftogram import _cluster, _sender
+
+
+def start_program(node, body):
+    source = f"import os, raftogram\nclient = raftogram.Client({node.address!r})\n{body}"
+    environment = {**os.environ, "PYTHONPATH": str(pathlib.Path(raftogram.__file__).parent.parent)}
+    pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
+    return subprocess.Popen([sys.executable, "-c", source], env=environment, text=True, **pipes)
+
+
+def test_threads_share_a_client(client, node):
+    with concurrent.futures.ThreadPoolExecutor(16) as pool:
+        sequences = list(pool.map(lambda n: client.send("c", str(n)), range(400)))
+    assert [node.payloads[sequence - 1] for sequence in sequences] == [b"%d" % n for n in range(400)]
+
+
+def test_submit_waits_only_when_the_queue_is_full(client, node, monkeypatch):
+    monkeypatch.setattr(_sender, "QUEUE_MESSAGES_MAX", 2)
+    node.may_store.clear()
+    futures = [client.submit("c", "in flight")]
+    node.await_send()
+    futures += [client.submit("c", "queued"), client.submit("c", "queued")]
+    error = client.submit("c", "waits until its deadline", timeout=0.05).exception(0)
+    assert isinstance(error, raftogram.DeadlineExceededError)
+    assert not error.outcome_unknown
+    node.may_store.set()
+    client.flush()
+    assert [future.result(0) for future in futures] == [1, 2, 3]
+
+
+def test_a_send_does_not_depend_on_a_discover_that_a_proxy_has_lost(client, node):
+    node.may_discover.clear()
+    assert client.send("c", "text") == 1
+
+
+def test_a_small_batch_is_repeated_whole_after_a_timeout(client, node, monkeypatch):
+    monkeypatch.setattr(_cluster, "SILENCE_S", 0.1)
+    node.may_store.clear()
+    for n in range(8):
+        client.submit("c", str(n))
+    while len(node.await_send().messages) < 8:
+        pass
+    assert len(node.await_send().messages) == 8
+
+
+def test_a_cancelled_message_is_not_sent(client, node):
+    node.may_store.clear()
+    client.submit("c", "first")
+    node.await_send()
+    cancelled = client.submit("c", "cancelled")
+    assert cancelled.cancel()
+    assert concurrent.futures.wait([cancelled], 0).done
+    node.may_store.set()
+    client.send("c", "last")
+    assert node.payloads == [b"first", b"last"]
+
+
+def test_closing_tells_which_messages_may_be_stored(client, node):
+    node.may_store.clear()
+    in_flight = client.submit("c", "in flight")
+    node.await_send()
+    queued = client.submit("c", "queued")
+    client.close(0)
+    errors = [pickle.loads(pickle.dumps(future.exception(0))) for future in (in_flight, queued)]
+    assert [type(error) for error in errors] == [raftogram.ClosedError] * 2
+    assert [error.outcome_unknown for error in errors] == [True, False]
+
+
+def test_a_callback_that_would_deadlock_gets_an_error(client, node):
+    raised = concurrent.futures.Future()
+
+    def callback(_):
+        with pytest.raises(RuntimeError) as error:
+            client.send("c", "from the callback")
+        raised.set_result(error.value)
+
+    node.may_store.clear()
+    client.submit("c", "first").add_done_callback(callback)
+    node.may_store.set()
+    assert "callback" in str(raised.result(PATIENCE_S))
+
+
+def test_a_wait_that_times_out_loses_nothing(client):
+    with client.subscribe("c") as subscription:
+        for text in ("one", "two"):
+            with pytest.raises(TimeoutError):
+                subscription.get(0)
+            client.send("c", text)
+            assert subscription.get(PATIENCE_S).text == text
+    assert subscription.get() is None
+
+
+def test_an_abandoned_subscription_ends_its_stream(client, node):
+    client.send("c", "one")
+    for _ in client.subscribe("c", after=0):
+        break
+    node.streams_ended.get(timeout=PATIENCE_S)
+
+
+def test_only_ack_finishes_the_message_before_a_break(client, node):
+    client.send("c", "one")
+    with client.consume("c", name="bot") as consumer:
+        next(consumer)
+    assert node.mark == 0
+    with client.consume("c", name="bot") as consumer:
+        next(consumer).ack()
+    assert node.mark == 1
+
+
+def test_an_upload_reports_the_error_of_its_file(client):
+    class Unreadable(io.BytesIO):
+        def read(self, size):
+            raise OSError("bad sector")
+
+    with pytest.raises(OSError, match="bad sector"):
+        client.upload("c", Unreadable(b"data"), name="file")
+
+
+def test_an_upload_that_is_refused_midway_reports_the_refusal(client):
+    for _ in range(5):
+        with pytest.raises(raftogram.InvalidArgumentError):
+            client.upload("c", bytes(16 << 20), name="refused")
+
+
+def test_a_failing_token_function_is_the_cause_of_the_error(node):
+    with raftogram.Client(node.address, token=lambda: {}["missing"]) as client:
+        with pytest.raises(raftogram.UnauthenticatedError) as raised:
+            client.send("c", "text")
+    assert isinstance(raised.value.__cause__, KeyError)
+
+
+@pytest.mark.parametrize("addresses", ["", [], "localhost", "http://localhost:9000", "localhost:99999", "a:1,"])
+def test_malformed_addresses_are_rejected(addresses):
+    with pytest.raises(ValueError, match="address|host:port"):
+        raftogram.Client(addresses)
+
+
+def test_exit_without_close_sends_what_is_queued(node):
+    program = start_program(node, "stream = client.subscribe('c')\nfor n in range(100): client.submit('c', str(n))")
+    assert program.communicate(timeout=PATIENCE_S) == ("", "")
+    assert program.returncode == 0
+    assert len(node.payloads) == 100
+
+
+def test_ctrl_c_ends_a_consumer_and_keeps_its_mark(client, node):
+    client.send("c", "one")
+    program = start_program(node, "for m in client.consume('c', name='bot'): m.ack(); print(m.text, flush=True)")
+    assert program.stdout.readline() == "one\n"
+    program.send_signal(signal.SIGINT)
+    _, errors = program.communicate(timeout=PATIENCE_S)
+    assert errors.endswith("KeyboardInterrupt\n")
+    assert errors.count("Traceback") == 1
+    assert node.mark == 1
