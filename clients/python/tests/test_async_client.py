@@ -14,8 +14,8 @@ def run(node, body, **options):
     async def main():
         async with asyncio.timeout(PATIENCE_S), raftogram.AsyncClient(node.address, **options) as client:
             await body(client)
-        # Those of gRPC itself have no frame, and end a moment later.
-        assert [task for task in asyncio.all_tasks() if task.get_stack()] == [asyncio.current_task()]
+        # Those of gRPC itself end a moment later.
+        assert [task for task in asyncio.all_tasks() if "_AioCall" not in repr(task)] == [asyncio.current_task()]
 
     asyncio.run(main())
 

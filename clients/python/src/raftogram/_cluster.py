@@ -33,7 +33,7 @@ _RESPONSE_BYTES_MAX = 32 << 20
 
 def _is_not_a_lost_wake_up(record: logging.LogRecord) -> bool:
     """All event loops of a process read gRPC's one wake-up socket. One that comes second logs a harmless error."""
-    is_blocking_error = record.exc_info is not None and record.exc_info[0] is BlockingIOError
+    is_blocking_error = isinstance(record.exc_info, tuple) and record.exc_info[0] is BlockingIOError
     return not (is_blocking_error and "PollerCompletionQueue._handle_events" in str(record.msg))
 
 
