@@ -80,18 +80,28 @@ static void describe(const Raftogram__V1__Channel *channel, struct buf *out)
     buf_finish(&text);
 }
 
-/* Without presence the row is still listed: an admin sees private channels but cannot read them. */
+static void reply_row(struct irc_request *request, const Raftogram__V1__Channel *channel,
+                      unsigned count)
+{
+    struct buf text = {0};
+    describe(channel, &text);
+    irc_numeric(request, 322, "%s %u :%s", request->target, count, buf_text(&text));
+    buf_finish(&text);
+}
+
 static void on_row_presence(struct irc_request *request, const struct dispatch_status *status,
                             const void *response)
 {
     const struct irc_walk *walk = request->state;
     const Raftogram__V1__ListChannelsResponse *page = walk->page.response;
     const Raftogram__V1__GetPresenceResponse *presence = response;
-    struct buf text = {0};
-    describe(page->channels[walk->next - 1], &text);
-    irc_numeric(request, 322, "%s %u :%s", request->target, presence != NULL ? presence->count : 0,
-                buf_text(&text));
-    buf_finish(&text);
+    if (irc_is_transient(status)) {
+        walk->end(request, status);
+        return;
+    }
+    if (presence != NULL) {
+        reply_row(request, page->channels[walk->next - 1], presence->count);
+    }
     irc_walk_on(request);
 }
 
@@ -114,6 +124,10 @@ static bool list_channel(struct irc_request *request, const Raftogram__V1__Chann
 {
     if ((channel->is_direct && channel->n_member_ids <= 2) ||
         !matches_any(request->line->params[0], request->target)) {
+        return false;
+    }
+    if (channel->is_private) { /* an admin sees it, but may not ask who is present */
+        reply_row(request, channel, channel->member_count);
         return false;
     }
     irc_get_presence(request, channel->channel_id, on_row_presence);

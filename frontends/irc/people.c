@@ -120,6 +120,11 @@ static void on_presence(struct irc_request *request, const struct dispatch_statu
 {
     struct search *search = request->state;
     const Raftogram__V1__GetPresenceResponse *presence = response;
+    if (irc_is_transient(status)) { /* every further channel would take as long to fail */
+        irc_reply_status(request, status, 0);
+        search->reply(request);
+        return;
+    }
     for (size_t i = 0; presence != NULL && i < presence->n_user_ids; i++) {
         char nick[IRC_NAME_SIZE];
         const char *user_id = presence->user_ids[i];

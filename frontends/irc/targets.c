@@ -91,11 +91,11 @@ static void on_newest(struct irc_request *request, const struct dispatch_status 
 static bool visit_channel(struct irc_request *request, const Raftogram__V1__Channel *channel)
 {
     struct targets *targets = request->state;
+    const char *peer = irc_peer_of(channel, request->client->user_id);
     if (channel->last_sequence < channel->first_sequence ||
-        (!channel->is_private && !irc_is_joined(request))) {
+        (peer == NULL && irc_find_channel(request->client, channel->channel_id) == NULL)) {
         return false;
     }
-    const char *peer = irc_peer_of(channel, request->client->user_id);
     if (peer != NULL) {
         irc_name_of_user(bytes_of_text(peer), request->target);
     }

@@ -127,6 +127,12 @@ test('a page has the current texts, and is full however many other entries lie i
   assert.deepEqual(await texts(`AFTER #noisy ${LONG_AGO} 4`), ['one', 'two', 'lines', 'THREE', 'four']);
 });
 
+test('the latest edit is found among more related entries than one response has', async () => {
+  const edits = numbered(0, 599).map((text) => ({ kind: 'EDIT', targetSequence: 1, text }));
+  await create('edited', ['first', 'second', 'third'], edits, edits.map((edit) => ({ ...edit, targetSequence: 2, text: `${edit.text}!` })));
+  assert.deepEqual(await texts('LATEST #edited * 3'), ['m599', 'm599!', 'third']);
+});
+
 test('a page that is larger than the socket takes arrives whole, and delays nobody else', async () => {
   const text = `${'x'.repeat(399)} `.repeat(150);
   await create('large', ...Array(10).fill(Array(10).fill(text)));

@@ -113,6 +113,7 @@ describe('without logins', () => {
 describe('with accounts', () => {
   const ROLES = `    starter: {channels: {"a": [read, send]}, conversations: [create]}
     guest: {channels: {"a": [read]}}
+    manager: {conversations: [manage]}
 `;
   const ALWAYS = 'timestamp=2000-01-01T00:00:00.000Z timestamp=2999-01-01T00:00:00.000Z 50';
   const headers = {};
@@ -161,6 +162,18 @@ describe('with accounts', () => {
     }
     assert.deepEqual((await ask(irc.ann, `LIST #${secret}`))[1], `322 #${secret} 1 [plans] secret`);
     assert.deepEqual(await ask(irc.ann, `MODE #${secret}`), [`324 #${secret} +is`]);
+  });
+
+  test('who manages private channels sees them in LIST, but neither their people nor their history', async () => {
+    const id = await open('ann', { memberIds: ['ben'] });
+    await say('ann', id, 'hello');
+    irc.boss = await IrcClient.open(team.cluster.nodes[0].irc, 'boss', { caps: ALL_CAPS, sasl: team.issuer.token('boss', ['manager']) });
+    assert.equal((await ask(irc.boss, `LIST #${id}`))[1], `322 #${id} 2 `);
+    assert.deepEqual(await codes(irc.boss, `NAMES #${id}`), ['366']);
+    assert.deepEqual(await codes(irc.boss, `CHATHISTORY LATEST #${id} * 5`), ['FAIL']);
+    assert.deepEqual(await codes(irc.boss, `CHATHISTORY TARGETS ${ALWAYS}`), ['BATCH', 'BATCH']);
+    await irc.ben.seen(({ command, params }) => command === 'INVITE' && params[1] === `#${id}`);
+    assert.match((await ask(irc.ben, `CHATHISTORY TARGETS ${ALWAYS}`)).join(), new RegExp(`TARGETS #${id} `));
   });
 
   test('WHOIS shows accounts, and discloses no connection of somebody unknown', async () => {
