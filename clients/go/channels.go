@@ -25,7 +25,8 @@ func (c *Client) CreateChannel(ctx context.Context, channel string) error {
 // CreatePrivateChannel creates a channel for the caller, who owns it, and these members. After [ErrOutcomeUnknown],
 // another call may create a second channel.
 func (c *Client) CreatePrivateChannel(ctx context.Context, name string, members ...string) (*Channel, error) {
-	response, err := c.messenger.CreatePrivateChannel(ctx, &pb.CreatePrivateChannelRequest{Name: name, MemberIds: members})
+	request := &pb.CreatePrivateChannelRequest{Name: name, MemberIds: members}
+	response, err := c.messenger.CreatePrivateChannel(ctx, request)
 	return response.GetChannel(), err
 }
 

@@ -182,8 +182,7 @@ func (k *consumer) newWatch(ctx context.Context) *watch {
 	w := &watch{listed: map[string]bool{}}
 	w.queue.added, w.queue.latest = newSignal(), map[string]*pb.ChannelChange{}
 	w.feed = feed[pb.WatchChannelsResponse]{ctx: ctx, retry: retry{client: k.client, limit: k.client.timeout}}
-	w.feed.dial = func(ctx context.Context,
-		conn *grpc.ClientConn) (grpc.ServerStreamingClient[pb.WatchChannelsResponse], error) {
+	w.feed.dial = func(ctx context.Context, conn *grpc.ClientConn) (pb.Messenger_WatchChannelsClient, error) {
 		return pb.NewMessengerClient(conn).WatchChannels(ctx, &pb.WatchChannelsRequest{ReaderId: k.Name})
 	}
 	w.feed.opened = func(metadata.MD) error {

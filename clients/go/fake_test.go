@@ -54,7 +54,12 @@ func connect(t *testing.T, methods handlers, options ...Option) *Client {
 }
 
 func rejection(code codes.Code, reason string) error {
-	s, _ := status.New(code, "rejected").WithDetails(&errdetails.ErrorInfo{Domain: "raftogram", Reason: reason})
+	return rejectionWith(code, reason, nil)
+}
+
+func rejectionWith(code codes.Code, reason string, details map[string]string) error {
+	info := &errdetails.ErrorInfo{Domain: "raftogram", Reason: reason, Metadata: details}
+	s, _ := status.New(code, "rejected").WithDetails(info)
 	return s.Err()
 }
 

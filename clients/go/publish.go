@@ -75,16 +75,33 @@ func (s *sender) recover(a *attempt, r *retry, e *Error) {
 		s.failAll(e)
 		return
 	}
+	s.reject(suspects, e)
+}
+
+// reject fails the messages of a frame that the error is about. The rest stay in the queue.
+func (s *sender) reject(frame []*Pending, e *Error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if len(frame) == 0 { // The stream itself was rejected.
+		if s.hasWaiting() {
+			s.waiting[0].fail(e)
+		}
+		return
+	}
+	failed := 0
+	if item, ok := e.number("item"); ok && item < uint64(len(frame)) || len(frame) == 1 {
+		culprit := frame[min(item, uint64(len(frame)-1))]
+		for _, p := range frame {
+			// One by one, each message to a missing channel would hold up the queue for a commit.
+			if p == culprit || e.Reason == "CHANNEL_NOT_FOUND" && p.channel == culprit.channel {
+				p.fail(e)
+				failed++
+			}
+		}
+	}
 	// Smaller frames find the culprit if the error does not name it, and resend less if many messages are invalid.
-	s.frameLimit = max(len(suspects)/2, 1)
-	if item, ok := e.number("item"); ok && item < uint64(len(suspects)) {
-		suspects[item].fail(e)
-	} else if len(suspects) == 1 {
-		suspects[0].fail(e)
-	} else if len(suspects) == 0 && s.hasWaiting() {
-		s.waiting[0].fail(e) // The stream itself was rejected.
+	if 2*failed < len(frame) {
+		s.frameLimit = len(frame) / 2
 	}
 }
 

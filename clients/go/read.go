@@ -51,8 +51,8 @@ func (c *Client) History(ctx context.Context, channel string, after uint64) iter
 // HistoryBefore yields the messages before a sequence, newest first. 0 starts at the newest message.
 func (c *Client) HistoryBefore(ctx context.Context, channel string, before uint64) iter.Seq2[Message, error] {
 	return pages(func(last Message) ([]Message, bool, error) {
-		request := &pb.ReadHistoryRequest{ChannelId: channel, BeforeSequence: cmp.Or(last.Sequence, before, math.MaxInt64)}
-		messages, hasMore, err := c.readPage(ctx, request)
+		cursor := cmp.Or(last.Sequence, before, math.MaxInt64)
+		messages, hasMore, err := c.readPage(ctx, &pb.ReadHistoryRequest{ChannelId: channel, BeforeSequence: cursor})
 		slices.Reverse(messages)
 		return messages, hasMore, err
 	})

@@ -36,11 +36,12 @@ func (c *Client) SendAsync(ctx context.Context, message Outgoing) *Pending {
 	if message.ID == "" {
 		message.ID = rand.Text()
 	}
-	p := &Pending{ctx: ctx, done: make(chan struct{}), id: message.ID, request: &pb.SendMessageRequest{
+	p := &Pending{ctx: ctx, done: make(chan struct{}), id: message.ID, channel: message.Channel}
+	p.request = &pb.SendMessageRequest{
 		ChannelId: message.Channel, AuthorId: message.Author, Payload: bytes.Clone(message.Payload),
 		ClientMessageId: message.ID, Kind: message.Kind, TargetSequence: message.Target,
 		FileIds: slices.Clone(message.FileIDs),
-	}}
+	}
 	p.size = proto.Size(p.request)
 	// Either mistake would break the stream, and leave the outcome of other messages unknown.
 	isMalformed := func(text string) bool { return !utf8.ValidString(text) }
@@ -59,6 +60,7 @@ func (c *Client) SendAsync(ctx context.Context, message Outgoing) *Pending {
 // Pending is a message on its way. It is safe for concurrent use.
 type Pending struct {
 	id       string
+	channel  string
 	done     chan struct{}
 	sequence uint64
 	err      error

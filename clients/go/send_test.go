@@ -72,6 +72,31 @@ func TestABatchIsSplitUntilTheRejectedMessageIsFound(t *testing.T) {
 	})
 }
 
+func TestMessagesToAMissingChannelFailTogether(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		streams := 0
+		client := connect(t, handlers{pb.Messenger_Publish_FullMethodName: func(stream grpc.ServerStream, call int) error {
+			streams = call
+			time.Sleep(time.Millisecond) // The queue fills meanwhile.
+			frame, _ := receive[pb.PublishRequest](stream)
+			if frame.Messages[0].ChannelId == "missing" {
+				return rejectionWith(codes.NotFound, "CHANNEL_NOT_FOUND", map[string]string{"item": "0"})
+			}
+			return stream.SendMsg(&pb.PublishResponse{AckedFrame: 1, Results: []*pb.SendMessageResponse{{Sequence: 1}}})
+		}})
+		var last *Pending
+		for range 2500 {
+			last = client.SendAsync(t.Context(), Outgoing{Channel: "missing"})
+		}
+		_, err := client.Send(t.Context(), Outgoing{Channel: "a"})
+		check(t, err)
+		_, err = last.Wait()
+		if wantError(t, err, codes.NotFound, false); streams > 5 {
+			t.Fatalf("it took %d streams", streams)
+		}
+	})
+}
+
 func TestAMessageTooLargeForAFrameKeepsItsPlace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		client := connect(t, store(new([]string)))

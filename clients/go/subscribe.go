@@ -60,9 +60,10 @@ func (c *Client) subscribe(ctx context.Context, channel string, after Cursor,
 	if !isResumed {
 		s.feed.retry.limit = c.timeout
 	}
-	s.feed.dial = func(ctx context.Context, conn *grpc.ClientConn) (grpc.ServerStreamingClient[pb.SubscribeChunk], error) {
+	s.feed.dial = func(ctx context.Context, conn *grpc.ClientConn) (pb.Messenger_SubscribeClient, error) {
 		return pb.NewMessengerClient(conn).Subscribe(ctx, &pb.SubscribeRequest{
-			ChannelId: channel, AfterSequence: s.cursor.Sequence, ClusterId: s.feed.clusterID, LiveOnly: isLive && isFirst,
+			ChannelId: channel, AfterSequence: s.cursor.Sequence, ClusterId: s.feed.clusterID,
+			LiveOnly: isLive && isFirst,
 		})
 	}
 	s.feed.opened = func(headers metadata.MD) (err error) {
