@@ -2,7 +2,7 @@
  * private channels, topics and read marks. */
 #include "base/errors.h"
 #include "base/table_hash.h"
-#include "client.h"
+#include "queries.h"
 #include "text.h"
 
 #include <stdio.h>
@@ -56,11 +56,8 @@ struct irc_channel *irc_add_private(struct irc_client *client,
     }
     channel->is_private = true;
     channel->is_direct = described->is_direct;
-    size_t count = described->n_member_ids;
-    if (described->is_direct && (count == 1 || count == 2)) {
-        bool is_first = strcmp(described->member_ids[0], client->user_id) == 0;
-        channel->peer = strdup(described->member_ids[is_first ? count - 1 : 0]);
-    }
+    const char *peer = irc_peer_of(described, client->user_id);
+    channel->peer = peer != NULL ? strdup(peer) : NULL;
     return channel;
 }
 
@@ -91,7 +88,8 @@ int irc_resolve(struct irc_request *request, const char *name)
         }
     }
     request->channel_id[0] = '\0';
-    snprintf(request->target, sizeof(request->target), "%s", irc_word(name));
+    snprintf(request->target, sizeof(request->target), "%s",
+             strlen(name) <= IRC_NAME_BYTES_MAX ? irc_word(name) : "*");
     return rc == 0 ? ERR_NOT_FOUND : rc;
 }
 
@@ -239,8 +237,9 @@ void irc_channels_tick(struct irc_client *client)
 
 void irc_channels_close(struct irc_client *client)
 {
-    while (!list_is_empty(&client->channels)) {
-        struct irc_channel *channel = LIST_ENTRY(client->channels.next, struct irc_channel, link);
+    for (struct list *link = client->channels.next; link != &client->channels;) {
+        struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
+        link = link->next;
         channel->is_private = false;
         channel->refusal = NULL;
         irc_unsubscribe(channel);
@@ -406,8 +405,9 @@ static void on_ended(struct feed_source *source, const struct dispatch_status *s
     if (irc_has_reason(status, "DRAINING")) {
         irc_close_soon(client, "This node is shutting down");
     } else if (irc_is_transient(status) || status->code == DISPATCH_UNAVAILABLE) {
-        if (client->failing_since_ns == 0 && !irc_has_reason(status, "OVERLOADED") &&
-            !irc_has_reason(status, "CHANGES_MISSED")) {
+        bool is_brief =
+            irc_has_reason(status, "OVERLOADED") || irc_has_reason(status, "CHANGES_MISSED");
+        if (client->failing_since_ns == 0 && (!is_brief || !client->is_registered)) {
             client->failing_since_ns = irc_now_ns(client);
             irc_tell(client, NULL, "NOTICE %s :Messages are delayed: %s", client->nick,
                      status->message);

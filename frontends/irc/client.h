@@ -256,10 +256,10 @@ void irc_append_typing(struct buf *out, const struct irc_client *client, const c
 void irc_deliver(struct irc_client *client);
 /* The socket has taken all output. */
 void irc_deliver_more(struct irc_client *client);
-/* Appends the lines of a message. They depend on the client only through IRC_CAPS_OF_RENDERING,
- * unless `target` is a nick. */
+/* Appends the lines of a message. With `is_shared` they depend on the client only through
+ * IRC_CAPS_OF_RENDERING, and `target` must be a channel. */
 void irc_render(struct buf *out, const struct irc_client *client, const char *channel_id,
-                const char *target, const Raftogram__V1__StoredMessage *message);
+                const char *target, const Raftogram__V1__StoredMessage *message, bool is_shared);
 
 /* ---- marks.c ---- */
 

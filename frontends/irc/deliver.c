@@ -41,7 +41,7 @@ static struct rendering *render_page(const struct irc_channel *channel,
     buf_init(&page->text, SHARED_BYTES_MAX);
     irc_channel_name(channel, name);
     while (page->count < rows->count) {
-        irc_render(&page->text, channel->client, channel->id, name, rows->list[page->count]);
+        irc_render(&page->text, channel->client, channel->id, name, rows->list[page->count], true);
         if (buf_failed(&page->text)) {
             break;
         }
@@ -118,7 +118,7 @@ static void deliver_one(struct irc_channel *channel, const Raftogram__V1__Stored
         return;
     }
     struct buf lines = {0};
-    irc_render(&lines, client, channel->id, name, message);
+    irc_render(&lines, client, channel->id, name, message, false);
     struct irc_request *command = is_echoed ? irc_echoed_command(client, message) : NULL;
     if (command != NULL) {
         irc_reply_lines(command, buf_bytes(&lines));

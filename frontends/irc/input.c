@@ -13,7 +13,8 @@ static bool has_caught_up(const struct irc_request *request)
 {
     LIST_FOR_EACH (link, &request->client->channels) {
         const struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
-        if (channel->room != NULL && channel->cursor < irc_room_sequence(channel->room)) {
+        if ((channel->room != NULL && channel->cursor < irc_room_sequence(channel->room)) ||
+            (channel->is_direct && channel->is_wanted && channel->cursor < channel->last)) {
             return false;
         }
     }

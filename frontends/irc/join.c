@@ -1,7 +1,7 @@
 /* JOIN and PART. Each takes the names of its list one after the other. */
 #include "base/errors.h"
 #include "base/unconst.h"
-#include "client.h"
+#include "queries.h"
 #include "text.h"
 
 #include <stdio.h>
@@ -137,24 +137,24 @@ static void start_replay(struct irc_request *request)
 static void on_described(struct irc_request *request, const struct dispatch_status *status,
                          const void *response)
 {
-    const Raftogram__V1__ListChannelsResponse *list = response;
+    const Raftogram__V1__Channel *described = irc_found_channel(request, response);
     struct irc_client *client = request->client;
     struct joining *joining = request->state;
     struct irc_channel *channel = channel_of(request);
-    if (list == NULL || !irc_room_enter(channel, &joining->refusal)) {
-        refuse(request, list == NULL ? status : &joining->refusal);
+    if (response == NULL || !irc_room_enter(channel, &joining->refusal)) {
+        refuse(request, response == NULL ? status : &joining->refusal);
         return;
     }
     irc_reply_from(request, client->nick, "JOIN %s", request->target);
     const char *topic = "";
-    if (list->n_channels > 0 && strcmp(list->channels[0]->channel_id, channel->id) == 0) {
-        uint64_t trimmed = list->channels[0]->first_sequence - 1;
+    if (described != NULL) {
+        uint64_t trimmed = described->first_sequence - 1;
         uint64_t unread_from = irc_max(channel->mark, trimmed);
         channel->cursor = irc_max(channel->cursor, trimmed);
         joining->skipped = irc_is_plain(client) && channel->cursor > unread_from
                                ? channel->cursor - unread_from
                                : 0;
-        topic = list->channels[0]->topic;
+        topic = described->topic;
     }
     (void)irc_note_topic(channel, topic);
     if (topic[0] != '\0') {
@@ -195,10 +195,7 @@ static void on_subscribed(struct irc_request *request)
     struct joining *joining = request->state;
     const struct irc_channel *channel = channel_of(request);
     if (channel->source != NULL && channel->source->source.is_open) {
-        Raftogram__V1__ListChannelsRequest query = RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__INIT;
-        query.prefix = request->channel_id;
-        query.limit = 1;
-        irc_call(request, DISPATCH_LIST_CHANNELS, &query.base, on_described);
+        irc_look_up(request, on_described);
     } else if (joining->refusal.code == DISPATCH_NOT_FOUND && !joining->has_created) {
         Raftogram__V1__CreateChannelRequest create = RAFTOGRAM__V1__CREATE_CHANNEL_REQUEST__INIT;
         create.channel_id = create.name = request->channel_id;
@@ -256,7 +253,8 @@ static void begin_join(struct irc_request *request)
         return;
     } else if (count_joined(client) >= client->service->options.max_subscriptions) {
         irc_numeric(request, 405, "%s :You have joined too many channels", request->target);
-    } else if ((channel = irc_add_channel(client, request->channel_id)) != NULL) {
+    } else if (irc_add_channel(client, request->channel_id) != NULL) {
+        channel = channel_of(request);
         channel->refusal = &((struct joining *)request->state)->refusal;
         channel->is_live_only = !irc_is_plain(client);
         if (irc_is_plain(client) || (client->caps & IRC_CAP_READ_MARKER) != 0) {

@@ -11,7 +11,7 @@ struct lines {
     const Raftogram__V1__StoredMessage *message;
     struct bytes channel_id;
     const char *target;
-    char nick[IRC_NAME_SIZE];
+    const char *nick;
     char time[IRC_TIME_SIZE];
     bool has_begun;
 };
@@ -46,7 +46,7 @@ static size_t begin_line(struct lines *lines, const char *command)
         }
     }
     lines->has_begun = true;
-    const char *const parts[] = {":", lines->nick, IRC_MASK, " ", command, " ", lines->target};
+    const char *const parts[] = {":", lines->nick, (IRC_MASK), " ", command, " ", lines->target};
     size_t left = IRC_LINE_BYTES_MAX - strlen(" :\r\n");
     buf_append_text(out, out->size > begin ? " " : "");
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
@@ -132,10 +132,12 @@ static void append_membership(struct lines *lines, struct bytes member)
 }
 
 void irc_render(struct buf *out, const struct irc_client *client, const char *channel_id,
-                const char *target, const Raftogram__V1__StoredMessage *message)
+                const char *target, const Raftogram__V1__StoredMessage *message, bool is_shared)
 {
     const struct bytes payload = {message->payload.data, message->payload.len};
-    bool is_to_reader = target[0] != '#' && strcmp(message->author_id, client->user_id) != 0;
+    bool is_by_reader = !is_shared && strcmp(message->author_id, client->user_id) == 0;
+    bool is_to_reader = target[0] != '#' && !is_by_reader;
+    char author[IRC_NAME_SIZE];
     struct lines lines = {.out = out,
                           .caps = client->caps,
                           .message = message,
@@ -144,7 +146,8 @@ void irc_render(struct buf *out, const struct irc_client *client, const char *ch
     if (message->is_deleted) {
         return;
     }
-    irc_name_of_user(bytes_of_text(message->author_id), lines.nick);
+    lines.nick =
+        is_by_reader ? client->nick : irc_name_of_user(bytes_of_text(message->author_id), author);
     if ((client->caps & IRC_CAP_SERVER_TIME) != 0) {
         irc_time_format(message->timestamp_unix_ms, lines.time);
     }
@@ -180,7 +183,7 @@ void irc_render(struct buf *out, const struct irc_client *client, const char *ch
 void irc_reply_message(struct irc_request *request, const Raftogram__V1__StoredMessage *message)
 {
     struct buf lines = {0};
-    irc_render(&lines, request->client, request->channel_id, request->target, message);
+    irc_render(&lines, request->client, request->channel_id, request->target, message, false);
     if (buf_failed(&lines)) {
         irc_close(request->client, "Out of memory");
     }

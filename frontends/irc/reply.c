@@ -5,7 +5,7 @@
 #include <string.h>
 
 #define TEXT_BYTES_MAX (IRC_LINE_BYTES_MAX - 2)
-#define WORD_BYTES_MAX IRC_NAME_BYTES_MAX
+#define WORD_BYTES_MAX 256
 
 /* One byte more than a line has, to see where a character is cut. */
 struct text {

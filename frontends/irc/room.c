@@ -33,9 +33,12 @@ struct delivery {
     struct presence_notice *notice;
 };
 
-#define FOR_EACH_USER(id, users)                       \
-    for (const char *id = (const char *)(users)->data; \
-         id != NULL && id < (const char *)(users)->data + (users)->size; id += strlen(id) + 1)
+/* Returns the user after `id`, or the first one after NULL; NULL at the end. */
+static const char *next_user(const struct buf *users, const char *id)
+{
+    size_t at = id != NULL ? (size_t)(id - (const char *)users->data) + strlen(id) + 1 : 0;
+    return at < users->size ? (const char *)users->data + at : NULL;
+}
 
 static struct irc_channel *member_of(struct list *link)
 {
@@ -44,8 +47,7 @@ static struct irc_channel *member_of(struct list *link)
 
 static bool has_user(const struct buf *users, const char *user_id)
 {
-    FOR_EACH_USER(id, users)
-    {
+    for (const char *id = NULL; (id = next_user(users, id)) != NULL;) {
         if (strcmp(id, user_id) == 0) {
             return true;
         }
@@ -56,8 +58,7 @@ static bool has_user(const struct buf *users, const char *user_id)
 static size_t count_users(const struct buf *users)
 {
     size_t count = 0;
-    FOR_EACH_USER(id, users)
-    {
+    for (const char *id = NULL; (id = next_user(users, id)) != NULL;) {
         count++;
     }
     return count;
@@ -67,8 +68,7 @@ static size_t count_users(const struct buf *users)
 static void replace_user(struct irc_room *room, const char *removed, const char *added)
 {
     struct buf users = {0};
-    FOR_EACH_USER(id, &room->users)
-    {
+    for (const char *id = NULL; (id = next_user(&room->users, id)) != NULL;) {
         int order = added != NULL ? strcmp(added, id) : 1;
         if (order <= 0) {
             buf_append(&users, added, strlen(added) + 1);
@@ -105,17 +105,17 @@ static void append_changes(struct buf *out, const struct irc_room *room, const s
     char nick[IRC_NAME_SIZE];
     const struct buf *before = &room->users;
     irc_name_of_channel(bytes_of_text(room->id), name);
-    for (size_t old_at = 0, new_at = 0; old_at < before->size || new_at < now->size;) {
-        const char *old_id = old_at < before->size ? (const char *)before->data + old_at : NULL;
-        const char *new_id = new_at < now->size ? (const char *)now->data + new_at : NULL;
+    const char *old_id = next_user(before, NULL);
+    const char *new_id = next_user(now, NULL);
+    while (old_id != NULL || new_id != NULL) {
         int order = old_id == NULL ? 1 : new_id == NULL ? -1 : strcmp(old_id, new_id);
         const char *id = order < 0 ? old_id : new_id;
         if (order != 0 && strcmp(id, skipped) != 0) {
             irc_append_line(out, caps, irc_name_of_user(bytes_of_text(id), nick), "%s %s",
                             order < 0 ? "PART" : "JOIN", name);
         }
-        old_at += order <= 0 ? strlen(old_id) + 1 : 0;
-        new_at += order >= 0 ? strlen(new_id) + 1 : 0;
+        old_id = order <= 0 ? next_user(before, old_id) : old_id;
+        new_id = order >= 0 ? next_user(now, new_id) : new_id;
     }
 }
 
@@ -211,8 +211,7 @@ void irc_room_names(struct irc_request *request, const struct irc_channel *chann
 {
     char *ids[USERS_MAX + 1] = {request->client->user_id};
     size_t count = 1;
-    FOR_EACH_USER(id, &channel->room->users)
-    {
+    for (const char *id = NULL; (id = next_user(&channel->room->users, id)) != NULL;) {
         if (count <= USERS_MAX && strcmp(id, ids[0]) != 0) {
             ids[count++] = unconst(id);
         }

@@ -136,6 +136,26 @@ static void echo_directly(struct irc_request *request, const struct item *item, 
     irc_reply_message(request, &message);
 }
 
+/* The recipient's watch would take a moment to notice a direct channel that it is not reading. */
+static void wake_recipient(const struct irc_channel *own, uint64_t sequence)
+{
+    struct irc_client *other = irc_find_client(own->client->service, own->peer);
+    if (other == NULL || other->session.caller.principal == NULL || other->is_closing) {
+        return;
+    }
+    char *member_ids[] = {own->client->user_id, own->peer};
+    Raftogram__V1__Channel described = RAFTOGRAM__V1__CHANNEL__INIT;
+    described.channel_id = unconst(own->id);
+    described.is_direct = true;
+    described.n_member_ids = 2;
+    described.member_ids = member_ids;
+    struct irc_channel *channel = irc_add_private(other, &described);
+    if (channel != NULL) {
+        channel->last = irc_max(channel->last, sequence);
+        irc_open_direct(channel);
+    }
+}
+
 static void on_stored(struct irc_request *request, const struct dispatch_status *status,
                       const void *response)
 {
@@ -155,6 +175,9 @@ static void on_stored(struct irc_request *request, const struct dispatch_status 
         uint64_t sequence = stored->results[i]->sequence;
         if (channel != NULL && channel->room != NULL) {
             irc_room_note_sequence(channel->room, sequence);
+        }
+        if (channel != NULL && channel->peer != NULL) {
+            wake_recipient(channel, sequence);
         }
         if (wants_echo && (channel == NULL || !channel->is_wanted)) {
             echo_directly(request, item, sequence);
@@ -297,6 +320,11 @@ static bool add_text(struct irc_request *request, const struct irc_line *line)
         if (!is_notice) {
             tell_away(request);
         }
+        if (!is_notice && !bytes_is_utf8(buf_bytes(&payload))) {
+            irc_reply(
+                request,
+                "WARN PRIVMSG INVALID_UTF8 :Others cannot read this: set your client to UTF-8");
+        }
         begin(request, &draft, is_notice, NULL);
     } else if (is_message) {
         (void)add_item(request, &draft, is_notice);
@@ -313,6 +341,7 @@ bool irc_gather(struct irc_client *client, const struct irc_line *line)
            !budget_is_short(client->service->host.memory) &&
            (strcmp(line->command, "PRIVMSG") == 0 || strcmp(line->command, "NOTICE") == 0) &&
            irc_line_tag(line, "label") == NULL && line->params[1][0] != '\0' &&
+           bytes_is_utf8(bytes_of_text(line->params[1])) &&
            irc_resolve(request, line->params[0]) == 0 && add_text(request, line);
 }
 
@@ -407,12 +436,12 @@ static bool is_notice(const struct irc_request *request)
     return strcmp(request->line->command, "NOTICE") == 0;
 }
 
-static void refuse_ctcp(struct irc_request *request)
+static bool is_ctcp(const char *text)
 {
-    if (!is_notice(request)) {
-        irc_reply(request, "FAIL PRIVMSG UNSUPPORTED_CTCP %s :The only CTCP here is ACTION",
-                  request->target);
-    }
+    struct buf payload = {0};
+    bool is_message = text[0] != '\x01' || irc_text_to_payload(bytes_of_text(text), &payload);
+    buf_finish(&payload);
+    return !is_message;
 }
 
 static void on_direct_opened(struct irc_request *request, const struct dispatch_status *status,
@@ -422,9 +451,8 @@ static void on_direct_opened(struct irc_request *request, const struct dispatch_
     if (opened == NULL) {
         report(request, status, is_notice(request));
     } else if (irc_add_private(request->client, opened->channel) != NULL &&
-               irc_resolve(request, request->line->params[0]) == 0 &&
-               !add_text(request, request->line)) {
-        refuse_ctcp(request);
+               irc_resolve(request, request->line->params[0]) == 0) {
+        (void)add_text(request, request->line);
     }
 }
 
@@ -471,9 +499,14 @@ void irc_send(struct irc_request *request)
         }
     } else if (!has_text) {
         send_tags(request);
+    } else if (is_ctcp(line->params[1])) {
+        if (!is_notice(request)) {
+            irc_reply(request, "FAIL PRIVMSG UNSUPPORTED_CTCP %s :The only CTCP here is ACTION",
+                      request->target);
+        }
     } else if (is_new_direct) {
         open_direct(request, user_id);
-    } else if (!add_text(request, line)) {
-        refuse_ctcp(request);
+    } else {
+        (void)add_text(request, line);
     }
 }

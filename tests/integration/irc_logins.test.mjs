@@ -29,7 +29,8 @@ async function open(user, { node = 0, caps = [] } = {}) {
 }
 
 before(async () => {
-  team = await Team.create({ irc: true, auth: '    talker: {channels: {"*": [read, send]}, conversations: [create]}' });
+  team = await Team.create({ irc: true, extra: 'limits: {per_client: {connections: 8}}',
+    auth: '    talker: {channels: {"*": [read, send]}, conversations: [create]}\n    backend: {conversations: [access]}' });
   await team.start();
   for (const user of ['ann', 'ben', 'cat', 'dan', 'eve']) users[user] = await team.join(user, ['talker']);
 });
@@ -74,6 +75,15 @@ test('the connection ends with its credential, also outside all channels', async
   assert.equal(client.lines.at(-1).command, 'ERROR');
 });
 
+test('a user has only so many connections', async () => {
+  const pass = tokenOf(await team.join('many'));
+  for (let i = 0; i < 8; i++) await connect(2).register('many', { pass });
+  const client = connect(2);
+  client.send(`PASS ${pass}`, 'NICK many', 'USER u 0 * :u');
+  await client.closed();
+  assert.match(client.lines[0].raw, /^ERROR .*limits.per_client.connections/);
+});
+
 test('permissions decide about creating and sending', async () => {
   const client = connect();
   await client.register('x', { sasl: team.issuer.token('lurker', ['reader']) });
@@ -98,8 +108,31 @@ test('direct messages arrive without JOIN, on every connection of both users', a
   }
 });
 
+test('the permission to access all conversations does not deliver those of others', async () => {
+  users.audit = await team.join('audit', ['backend']);
+  const [client, witness] = [await open('audit'), await open('eve')];
+  users.fay = await team.join('fay', ['talker']);
+  await say('fay', await direct('fay', 'eve'), 'for eve');
+  await witness.seen(/for eve/);
+  await say('fay', await direct('fay', 'audit'), 'for audit');
+  await client.seen(/for audit/);
+  assert.deepEqual(client.of(['PRIVMSG', 'INVITE']).map(brief), ['fay PRIVMSG audit for audit']);
+});
+
+test('a CTCP request opens no direct channel', async () => {
+  const client = await open('ben', { caps: ['draft/chathistory'] });
+  assert.deepEqual(commandsOf(await client.ask('PRIVMSG root :\x01VERSION\x01')), ['FAIL']);
+  assert.equal((await team.call(users.ben, 'OpenDirect', { userIds: ['root'] })).created, true);
+});
+
+test('on one node, a first direct message precedes the next PONG of its recipient', async () => {
+  const [ben, cat] = [await open('ben', { caps: ['draft/chathistory'] }), await open('cat', { caps: ['draft/chathistory'] })];
+  await ben.ask('PRIVMSG cat :at once');
+  assert.deepEqual((await cat.sync()).map(brief), ['ben PRIVMSG cat at once']);
+});
+
 test('a note to oneself is delivered, beside its labeled echo', async () => {
-  const client = await open('eve', { caps: ALL_CAPS });
+  const client = await open('eve', { caps: ['echo-message', 'labeled-response', 'draft/chathistory'] });
   assert.deepEqual((await client.ask('@label=1 PRIVMSG eve :note')).map(({ text, tags }) => [text, tags.label]), [['note', '1'], ['note', undefined]]);
 });
 

@@ -73,14 +73,16 @@ static const Raftogram__V1__WatchChannelsResponse *next_page(struct watcher *wat
 }
 
 /* Takes the first page too. */
-static void open_watcher(struct testing *testing, struct watcher *watcher, const char *json)
+static void open_any_watcher(struct testing *testing, struct watcher *watcher, const char *json,
+                             bool is_personal)
 {
     const struct bytes role = bytes_of_text("reader");
     const struct dispatch_subscription_events events = {.opened = on_opened,
                                                         .page = on_page,
                                                         .ended = on_ended,
                                                         .closed = on_closed,
-                                                        .context = watcher};
+                                                        .context = watcher,
+                                                        .is_personal = is_personal};
     struct dispatch_caller caller = {.address = "127.0.0.1"};
     struct auth_rules *rules = auth_acquire(testing->auth);
     assert_int_equal(auth_from_forward(rules, bytes_of_text("zoe"), &role, 1, &caller.principal),
@@ -99,6 +101,11 @@ static void open_watcher(struct testing *testing, struct watcher *watcher, const
     AWAIT(watcher->is_opened);
     assert_status(&watcher->status, DISPATCH_OK, NULL);
     assert_non_null(next_page(watcher));
+}
+
+static void open_watcher(struct testing *testing, struct watcher *watcher, const char *json)
+{
+    open_any_watcher(testing, watcher, json, false);
 }
 
 static void close_watcher(struct watcher *watcher)
@@ -155,6 +162,25 @@ static void test_a_channel_that_cannot_be_counted_comes_without_unread(void **st
     assert_null(page->changes[0]->unread);
     assert_non_null(page->changes[1]->unread);
     close_watcher(&watcher);
+}
+
+static void test_a_personal_watcher_hears_of_a_topic_but_not_of_public_messages(void **state)
+{
+    struct testing *testing = *state;
+    struct watcher personal;
+    struct watcher witness;
+    open_any_watcher(testing, &personal, "{}", true);
+    assert_true(personal.page->is_complete);
+    assert_int_equal(personal.page->n_changes, 0);
+    open_watcher(testing, &witness, "{}");
+    await_news(testing, &witness);
+    apply(&testing->chat, (struct command){.kind = COMMAND_SET_TOPIC,
+                                           .channel_id = bytes_of_text("a"),
+                                           .payload = bytes_of_text("news")});
+    assert_int_equal(next_page(&personal)->n_changes, 1);
+    assert_string_equal(personal.page->changes[0]->channel->topic, "news");
+    close_watcher(&personal);
+    close_watcher(&witness);
 }
 
 static void apply_to_long_list(struct testing *testing, bool creates)
@@ -237,6 +263,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(test_a_channel_that_cannot_be_counted_comes_without_unread),
+        TEST(test_a_personal_watcher_hears_of_a_topic_but_not_of_public_messages),
         TEST(test_a_listing_ends_although_too_many_channels_change),
         TEST(test_a_channel_created_after_a_right_was_lost_is_not_named),
         TEST(test_nor_is_it_named_when_it_is_deleted_again),
