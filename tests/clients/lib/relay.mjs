@@ -29,6 +29,7 @@ export class Relay {
         if (from === client) this.#links.delete(link);
       });
       from.on('data', (data) => {
+        if (from !== client) this.onResponseBytes?.(data);
         if (from === client || !link.isMuted) to.write(data);
         if (!bytesPerSecond) return;
         from.pause();
