@@ -6,6 +6,7 @@
 #     grpc_addr: "127.0.0.1:9000", http_addr: "127.0.0.1:8080"}]' raftogram
 #
 # Every key of the configuration can come from the environment so. Or mount a file at /etc/raftogram/config.yaml.
+# For IRC, add -p 127.0.0.1:6667:6667 -e RAFTOGRAM_IRC__BIND_ADDR=0.0.0.0:6667.
 # compose.yaml has three nodes.
 ARG BASE=docker.io/library/debian:bookworm-slim
 

@@ -5,6 +5,7 @@
 #
 # Import ca.pem into your browser, and open the link that the service "init" prints. TLS is needed because a published
 # port does not reach the node over loopback. The nodes share one volume, which also holds the keys of the CAs.
+# IRC stays on the ports 6667 to 6669, and speaks TLS there.
 x-node: &node
   depends_on: {init: {condition: service_completed_successfully}}
   volumes: ["team:/var/lib/raftogram"]

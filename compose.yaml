@@ -3,6 +3,7 @@
 #   podman compose up      (or docker compose up)
 #
 # Chat at http://127.0.0.1:8080/ (8081, 8082: the other nodes), Grafana at http://127.0.0.1:3000/.
+# IRC clients connect to 127.0.0.1:6667 (6668, 6669).
 # Clients are told the published ports, so raftogramctl and gRPC clients on this machine find the leader.
 # The cluster's own alerts go to the channel "alerts".
 # There are no logins; compose.team.yaml adds accounts and TLS.
@@ -24,22 +25,23 @@ x-peers: &peers
      {node_id: node2, raft_addr: "node2:7000", grpc_addr: "127.0.0.1:9001", http_addr: "127.0.0.1:8081"},
      {node_id: node3, raft_addr: "node3:7000", grpc_addr: "127.0.0.1:9002", http_addr: "127.0.0.1:8082"}]
   RAFTOGRAM_HTTP__ALLOWED_HOSTS: "[node1, node2, node3, nodes]" # for Prometheus and Alertmanager
+  RAFTOGRAM_IRC__BIND_ADDR: "0.0.0.0:6667"
 
 services:
   node1:
     <<: *node
     environment: {<<: *peers, RAFTOGRAM_CLUSTER__NODE_ID: node1}
-    ports: ["127.0.0.1:8080:8080", "127.0.0.1:9000:9000"]
+    ports: ["127.0.0.1:8080:8080", "127.0.0.1:9000:9000", "127.0.0.1:6667:6667"]
     volumes: ["node1:/var/lib/raftogram"]
   node2:
     <<: *node
     environment: {<<: *peers, RAFTOGRAM_CLUSTER__NODE_ID: node2}
-    ports: ["127.0.0.1:8081:8080", "127.0.0.1:9001:9000"]
+    ports: ["127.0.0.1:8081:8080", "127.0.0.1:9001:9000", "127.0.0.1:6668:6667"]
     volumes: ["node2:/var/lib/raftogram"]
   node3:
     <<: *node
     environment: {<<: *peers, RAFTOGRAM_CLUSTER__NODE_ID: node3}
-    ports: ["127.0.0.1:8082:8080", "127.0.0.1:9002:9000"]
+    ports: ["127.0.0.1:8082:8080", "127.0.0.1:9002:9000", "127.0.0.1:6669:6667"]
     volumes: ["node3:/var/lib/raftogram"]
   prometheus:
     image: docker.io/prom/prometheus

@@ -8,6 +8,8 @@ cluster:
   data_dir: /var/lib/raftogram
   peers:
     - {node_id: node1, raft_addr: 127.0.0.1:7000, grpc_addr: 127.0.0.1:9000, http_addr: 127.0.0.1:8080}
+irc:
+  bind_addr: ""    # 127.0.0.1:6667 lets IRC clients in
 files:
   quota: 5GiB    # of all uploads together; every node stores all of them
 search:

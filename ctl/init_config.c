@@ -86,6 +86,10 @@ void init_config_append(const struct init_cluster *cluster, const struct init_no
     }
     append_cluster(cluster, node, out);
     append_allowed_hosts(cluster, out);
+    if (node->ports[INIT_IRC] != 0) {
+        buf_printf(out, "irc:\n  bind_addr: \"%s:%d\"\n", bind_host(&node->host),
+                   node->ports[INIT_IRC]);
+    }
     buf_append_text(
         out, "files:\n  quota: 5GiB # of all uploads together; every node stores all of them\n");
     buf_append_text(out, "search:\n  enabled: true\n");

@@ -14,7 +14,7 @@
 #define LABEL_CHARACTERS "abcdefghijklmnopqrstuvwxyz-" DIGITS
 
 /* Each further node on a host gets the next ones. */
-static const uint16_t default_ports[INIT_PORTS_COUNT] = {7000, 9000, 8080};
+static const uint16_t default_ports[INIT_PORTS_COUNT] = {7000, 9000, 8080, 6697};
 
 /* ---- hosts ---- */
 
@@ -128,19 +128,27 @@ int init_cluster_add_sans(struct init_cluster *cluster, const char *list)
 
 /* ---- nodes ---- */
 
+/* The IRC port may be left out. A node then opens no port that its operator did not choose. */
 static bool read_ports(const char *text, uint16_t out[INIT_PORTS_COUNT])
 {
     for (size_t i = 0; i < INIT_PORTS_COUNT; i++) {
         size_t digits = strspn(text, DIGITS);
         unsigned long port = strtoul(text, NULL, 10);
-        if (digits == 0 || port == 0 || port > UINT16_MAX ||
-            text[digits] != (i + 1 < INIT_PORTS_COUNT ? ',' : '\0')) {
+        if (digits == 0 || port == 0 || port > UINT16_MAX) {
             return false;
         }
+        for (size_t earlier = 0; earlier < i; earlier++) {
+            if (out[earlier] == port) {
+                return false;
+            }
+        }
         out[i] = (uint16_t)port;
+        if (text[digits] != ',') {
+            return text[digits] == '\0' && i >= INIT_HTTP;
+        }
         text += digits + 1;
     }
-    return out[0] != out[1] && out[0] != out[2] && out[1] != out[2];
+    return false;
 }
 
 /* Returns the colon before the ports, or NULL. IPv6 without brackets has no ports. */
@@ -173,7 +181,7 @@ static const char *read_node(const char *text, struct init_node *out)
     const char *colon = find_ports(host);
     if (colon != NULL && !read_ports(colon + 1, out->ports)) {
         return "give no port, or three different ones from 1 to 65535: HOST:RAFT,GRPC,HTTP, such "
-               "as 10.0.0.1:7000,9000,8080";
+               "as 10.0.0.1:7000,9000,8080; a fourth is for IRC";
     }
     if (colon == NULL && strchr(host, ':') != NULL && strchr(host, ',') != NULL) {
         return "IPv6 needs brackets before ports, such as [fd00::1]:7000,9000,8080";
@@ -189,7 +197,7 @@ static const struct init_node *find_port_holder(const struct init_cluster *clust
         const struct init_node *other = &cluster->nodes[i];
         for (size_t ours = 0; ours < INIT_PORTS_COUNT; ours++) {
             for (size_t theirs = 0; theirs < INIT_PORTS_COUNT; theirs++) {
-                if (node->ports[ours] == other->ports[theirs] &&
+                if (node->ports[ours] != 0 && node->ports[ours] == other->ports[theirs] &&
                     is_same_address(&node->host, &other->host)) {
                     return other;
                 }
@@ -268,7 +276,7 @@ int init_cluster_place(struct init_cluster *cluster)
             }
         }
         for (size_t port = 0; port < INIT_PORTS_COUNT && !node->is_in_place; port++) {
-            if (node->ports[port] < PORT_UNPRIVILEGED_MIN) {
+            if (node->ports[port] != 0 && node->ports[port] < PORT_UNPRIVILEGED_MIN) {
                 complain("%s: the systemd service may not listen on port %d; choose one from %d on",
                          node->name, node->ports[port], PORT_UNPRIVILEGED_MIN);
                 return EXIT_USAGE;

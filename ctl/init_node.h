@@ -17,6 +17,7 @@ enum init_port {
     INIT_RAFT,
     INIT_GRPC,
     INIT_HTTP,
+    INIT_IRC, /* 0: the node has no IRC */
     INIT_PORTS_COUNT,
 };
 
@@ -43,7 +44,7 @@ struct init_cluster {
     size_t san_count;
 };
 
-/* Adds NAME=HOST or NAME=HOST:RAFT,GRPC,HTTP, unless it collides with an earlier node. */
+/* Adds NAME=HOST or NAME=HOST:RAFT,GRPC,HTTP[,IRC], unless it collides with an earlier node. */
 int init_cluster_add_node(struct init_cluster *cluster, const char *text, bool is_in_place);
 /* Adds hosts that are separated by commas, except those that it has. */
 int init_cluster_add_sans(struct init_cluster *cluster, const char *list);

@@ -14,9 +14,12 @@
 void init_record_append(const struct init_cluster *cluster, const struct init_node *node,
                         struct buf *out)
 {
-    buf_printf(out, "{\"node\": \"%s=%s:%d,%d,%d\", \"inPlace\": %s, \"san\": \"", node->name,
-               node->host.in_url, node->ports[INIT_RAFT], node->ports[INIT_GRPC],
-               node->ports[INIT_HTTP], node->is_in_place ? "true" : "false");
+    buf_printf(out, "{\"node\": \"%s=%s:%d,%d,%d", node->name, node->host.in_url,
+               node->ports[INIT_RAFT], node->ports[INIT_GRPC], node->ports[INIT_HTTP]);
+    if (node->ports[INIT_IRC] != 0) {
+        buf_printf(out, ",%d", node->ports[INIT_IRC]);
+    }
+    buf_printf(out, "\", \"inPlace\": %s, \"san\": \"", node->is_in_place ? "true" : "false");
     for (size_t i = 0; i < cluster->san_count; i++) {
         buf_printf(out, "%s%s", i == 0 ? "" : ",", cluster->sans[i].text);
     }

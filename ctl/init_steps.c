@@ -124,6 +124,10 @@ static void print_created(const struct init_result *result)
     fputs(" -ca ", stdout);
     print_path(result, INIT_CA_FILE);
     puts("\n" INDENT "raftogramctl invite -roles member");
+    if (first->ports[INIT_IRC] != 0) {
+        printf("\nIRC clients connect to %s:%d with TLS, and log in with SASL PLAIN.\n",
+               first->host.in_url, first->ports[INIT_IRC]);
+    }
     buf_finish(&url);
 }
 
@@ -181,7 +185,8 @@ void init_steps_print(const struct init_result *result)
 
 static json_t *address_of(const struct init_node *node, enum init_port port)
 {
-    return json_sprintf("%s:%d", node->host.in_url, node->ports[port]);
+    return node->ports[port] == 0 ? NULL
+                                  : json_sprintf("%s:%d", node->host.in_url, node->ports[port]);
 }
 
 int init_steps_print_json(const struct init_result *result)
@@ -193,9 +198,10 @@ int init_steps_print_json(const struct init_result *result)
     for (size_t i = first; i < cluster->node_count && is_whole; i++) {
         const struct init_node *node = &cluster->nodes[i];
         json_t *entry =
-            json_pack("{s:s, s:o, s:o, s:o, s:b}", "nodeId", node->name, "raftAddr",
+            json_pack("{s:s, s:o, s:o, s:o, s:o*, s:b}", "nodeId", node->name, "raftAddr",
                       address_of(node, INIT_RAFT), "grpcAddr", address_of(node, INIT_GRPC),
-                      "httpAddr", address_of(node, INIT_HTTP), "isInPlace", node->is_in_place);
+                      "httpAddr", address_of(node, INIT_HTTP), "ircAddr",
+                      address_of(node, INIT_IRC), "isInPlace", node->is_in_place);
         is_whole = json_array_append_new(nodes, entry) == 0;
     }
     struct buf url = {0};

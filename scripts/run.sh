@@ -29,7 +29,7 @@ knows_leader() {
     curl -fsS -m 1 "${RUN_HTTP[@]:1}" "${RUN_HTTP[0]}://$1/health" 2>/dev/null | grep -Eq '"leader_id": ?"[^"]'
 }
 
-# own_address NODE KEY: the value of a bind address in the node's local configuration.
+# own_address NODE KEY: the value of a bind address in the node's local configuration. The key bind_addr is IRC's.
 own_address() {
     sed -n "s/^ *$2: *//p" "$RUN_CONF/$1.yaml"
 }
@@ -40,9 +40,9 @@ print_addresses() {
     for node in "${RUN_NODES[@]}"; do
         local http
         http=$(own_address "$node" health_bind_addr)
-        printf '    %s   gRPC %s   page %s://%s/   health %s://%s/health   process %s\n' \
-            "$node" "$(own_address "$node" grpc_bind_addr)" "${RUN_HTTP[0]}" "$http" "${RUN_HTTP[0]}" "$http" \
-            "${pids[$node]:-none}"
+        printf '    %s   gRPC %s   IRC %s   page %s://%s/   health %s://%s/health   process %s\n' \
+            "$node" "$(own_address "$node" grpc_bind_addr)" "$(own_address "$node" bind_addr)" \
+            "${RUN_HTTP[0]}" "$http" "${RUN_HTTP[0]}" "$http" "${pids[$node]:-none}"
     done
     if [[ $RUN_CONF == "$RUN_TEAM" ]]; then
         tell_team
@@ -65,10 +65,10 @@ lock_run() {
 ensure_free_addresses() {
     local node key address
     for node in "${RUN_NODES[@]}"; do
-        for key in raft_bind_addr grpc_bind_addr health_bind_addr; do
+        for key in raft_bind_addr grpc_bind_addr health_bind_addr bind_addr; do
             address=$(own_address "$node" "$key")
             if (: <>"/dev/tcp/${address%:*}/${address##*:}") 2>/dev/null; then
-                fail "run: $address is in use, and $node needs it (conf/local/$node.yaml, $key); stop what listens there, such as another cluster"
+                fail "run: $address is in use, and $node needs it (conf/local/$node.yaml, ${key/#bind_addr/irc.bind_addr}); stop what listens there, such as another cluster"
             fi
         done
     done

@@ -72,6 +72,7 @@ tell_secure() {
     say "every port speaks TLS. Its CA is $RUN_SECURE/ca.pem: import it into the browser, or accept the warning"
     say "log in with this token, which lasts a day; it is in $RUN_SECURE/admin.jwt, too"
     printf '    %s\n' "$(<"$RUN_SECURE/admin.jwt")"
+    say "IRC clients log in with SASL PLAIN, as admin with the token as the password"
     say "on the command line:"
     printf '    raftogramctl -ca %s -token-file %s status\n' "$RUN_SECURE/ca.pem" "$RUN_SECURE/admin.jwt"
 }

@@ -33,5 +33,6 @@ tell_team() {
     say "it has accounts and no TLS, on 127.0.0.1 only; its data is in $RUN_TEAM/"
     say "this link creates an admin, once. If it has been used, log in at the same address instead"
     printf '    http://%s/#invite=%s\n' "$(own_address node1 health_bind_addr)" "$code"
+    say "IRC clients log in with SASL PLAIN, as an account with its password"
     say "for a new link, delete $RUN_TEAM/setup-code and restart"
 }

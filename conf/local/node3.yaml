@@ -1,4 +1,6 @@
 # One of three nodes on this machine, for `./do run`. conf/config.yaml.dist explains every key.
+irc:
+  bind_addr: 127.0.0.1:6669
 cluster:
   node_id: node3
   raft_bind_addr: 127.0.0.1:7002

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, beforeEach, describe, test } from 'node:test';
 import { BUILD, ROOT, freePorts, isFree, until } from './lib/cluster.mjs';
+import { IrcClient } from './lib/irc.mjs';
 import { Client } from './lib/messenger.mjs';
 import { needs, runs } from './lib/needs.mjs';
 
@@ -77,11 +78,12 @@ describe('./do run', () => {
       writeFileSync(join(folder, 'bin', name), '#!/bin/sh\nexit 0\n');
       chmodSync(join(folder, 'bin', name), 0o755);
     }
-    const ports = await freePorts(9);
-    const move = (text) => [7000, 9000, 8080].flatMap((base) => [0, 1, 2].map((i) => base + i))
+    const ports = await freePorts(12);
+    const move = (text) => [7000, 9000, 8080, 6667].flatMap((base) => [0, 1, 2].map((i) => base + i))
       .reduce((all, port, i) => all.replaceAll(`127.0.0.1:${port}`, `127.0.0.1:${ports[i]}`), text);
     for (const name of readdirSync(LOCAL)) writeFileSync(join(folder, 'conf/local', name), move(readFileSync(join(LOCAL, name), 'utf8')));
-    nodes = [0, 1, 2].map((i) => ({ id: `node${i + 1}`, raft: ports[i], grpc: `127.0.0.1:${ports[3 + i]}`, http: `127.0.0.1:${ports[6 + i]}` }));
+    nodes = [0, 1, 2].map((i) => ({ id: `node${i + 1}`, raft: ports[i], grpc: `127.0.0.1:${ports[3 + i]}`, http: `127.0.0.1:${ports[6 + i]}`,
+      irc: `127.0.0.1:${ports[9 + i]}` }));
   });
   after(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -114,6 +116,8 @@ describe('./do run', () => {
 
   test('it says that it is plain, and with --secure every port speaks TLS and wants a login', needs(runs('openssl', 'version'), 'no openssl'), async () => {
     await script.says(/it is plain and without logins, on 127\.0\.0\.1 only; \.\/do run --secure has both/);
+    assert.deepEqual([...script.stdout.matchAll(/ IRC (\S+) +page/g)].map(([, address]) => address), nodes.map(({ irc }) => irc));
+    (await IrcClient.open(nodes[2].irc, 'ann')).close();
     await stopsAll('SIGTERM');
     await start(['./do', 'run', '--secure']);
     await script.says(/every port speaks TLS/);
@@ -123,6 +127,8 @@ describe('./do run', () => {
     assert.equal(status, 0, stderr);
     assert.match(stdout, /has a quorum/);
     assert.equal((await fetch(`http://${nodes[0].http}/health`)).status, 400);
+    const secret = (name) => readFileSync(join(folder, 'data/secure', name), 'utf8').trim();
+    (await IrcClient.open(nodes[0].irc, 'admin', { tls: { ca: secret('ca.pem') }, sasl: secret('admin.jwt') })).close();
     const stranger = spawnSync('bash', ['-c', `build/${command.replace(/ -token-file \S+/, '')} -addr ${nodes[1].grpc}`], { cwd: folder, encoding: 'utf8' });
     assert.match(stranger.stderr, /TOKEN_MISSING|token/i);
     assert.notEqual(stranger.status, 0);

@@ -9,6 +9,7 @@ import { after, before, describe, test } from 'node:test';
 import { BUILD, ROOT, runDaemon, until } from './lib/cluster.mjs';
 import { ctl } from './lib/ctl.mjs';
 import { InitCluster, hasIpv6, operands } from './lib/init.mjs';
+import { IrcClient } from './lib/irc.mjs';
 import { needs, runs } from './lib/needs.mjs';
 import { WsClient } from './lib/websocket.mjs';
 
@@ -69,6 +70,13 @@ describe('a cluster from init', () => {
     assert.equal((await cluster.call(cluster.nodes[0], 'Accounts/CreateInvite', { roles: ['admin'] }, token)).status, 403);
   });
 
+  test('an IRC client logs in over TLS', async () => {
+    const tls = { ca: readFileSync(cluster.caPath) };
+    const client = await IrcClient.open(cluster.nodes[1].ircAddr, 'alice', { tls, sasl: 'long enough' });
+    client.close();
+    assert.equal(client.nick, 'alice');
+  });
+
   test('raftogramctl verifies the certificate of every kind of host', async () => {
     const { nodes } = JSON.parse((await asAdmin('status', '-o', 'json')).stdout);
     assert.deepEqual(nodes.map(({ isReachable }) => isReachable), [true, true, true]);
@@ -111,7 +119,7 @@ for address in sys.argv[2:]:
   test('-add-node writes nodes that join with the printed command', async () => {
     const added = await operands({ node4: '127.0.0.4', node5: '127.0.0.4' });
     const { stdout } = await ctl(['init', '-add-node', cluster.directory, ...added]);
-    const nodes = added.map((text) => ({ nodeId: text.split('=')[0], httpAddr: `127.0.0.4:${text.split(',').at(-1)}` }));
+    const nodes = added.map((text) => ({ nodeId: text.split('=')[0], httpAddr: `127.0.0.4:${text.split(',')[2]}` }));
     for (const node of nodes) cluster.run(node);
     cluster.nodes.push(...nodes);
     await asAdmin(.../^ +raftogramctl (member add .*)$/m.exec(stdout)[1].split(' '));
@@ -182,6 +190,15 @@ describe('the files of init', () => {
       ['127.0.0.31', '127.0.0.32', 'localhost'].map((host) => `${host}:1 ${host}:2 ${host}:3 true`));
   });
 
+  test('IRC is on port 6697 or the next free one, unless the ports are given', async () => {
+    const { directory, stdout } = await written('a=h', 'b=10.0.0.2:7000,9000,8080,7777', 'c=10.0.0.2:7001,9001,8081');
+    assert.match(stdout, /IRC clients connect to h:6697 with TLS/);
+    await ctl(['init', '-add-node', directory, 'd=h']);
+    await ctl(['init', '-add-node', directory, 'e=10.0.0.2:7002,9002,7777'], { code: 2 });
+    const bound = (name) => /^irc:\n +bind_addr: "(.*)"/m.exec(readFileSync(join(directory, name, 'raftogram.yaml'), 'utf8'))?.[1];
+    assert.deepEqual([...'abcd'].map(bound), ['[::]:6697', '0.0.0.0:7777', undefined, '[::]:6698']);
+  });
+
   test('-renew leaves a certificate of another CA alone', async () => {
     const [{ directory }, other] = [await written('a=h'), await written('a=h')];
     copyFileSync(join(other.directory, 'a/tls/server.pem'), join(directory, 'a/tls/server.pem'));
@@ -223,8 +240,9 @@ describe('init refuses, and changes nothing', () => {
       ...['', 'a b', 'a"b', 'a_b', '*.a', 'a..b', 'a.', '-a', 'a,b', 'münchen.de', '10.0.0.256', '10.0.1', '[h]', 'fe80::1%eth0', `${'a'.repeat(64)}.b`]
         .map((host) => [[`a=${host}`], /neither an IP address nor a DNS name/]),
       [[`a=${'a.'.repeat(127)}b`], /too long/], [['a=https://h'], /URL/], [['a=0.0.0.0'], /nobody can connect/], [['a=::'], /nobody can connect/],
-      ...['', '7000', '1,2', '1,2,3,4', '0,1,2', '1,2,65536', '5,5,6', '+1,2,3'].map((ports) => [[`a=h:${ports}`], /three different/]),
+      ...['', '7000', '1,2', '1,2,3,', '1,2,3,0', '1,2,3,1', '1,2,3,4,5', '0,1,2', '1,2,65536', '5,5,6', '+1,2,3'].map((ports) => [[`a=h:${ports}`], /three different/]),
       [['a=fd00::1:7000,9000,8080'], /brackets/], [['a=h:7000,9000,443'], /may not listen on port 443/],
+      [['a=h:7000,9000,8080,994'], /may not listen on port 994/], [['a=h', 'b=h:7001,9001,6697', 'c=i'], /a has one of these ports/],
       [['a=h', 'b=h:7001,8080,8081', 'c=i'], /a has one of these ports/], [['a=localhost', 'b=h', 'c=i'], /could not reach each other/],
       ...['127.0.0.1', '[::1]'].map((host) => [['a=localhost:1,2,3', `b=${host}:3,4,5`, 'c=127.0.0.2'], /a has one of these ports/]),
       [['a=h', '-san', 'i,'], /-san/], [['a=h', '-san', Array.from({ length: 17 }, (_, i) => `h${i}`).join()], /at most 16/],

@@ -139,6 +139,17 @@ auth:
     await lone.destroy();
   });
 
+  test('a start warns of an open IRC port, for which no proxy can vouch', async (t) => {
+    const lone = await Cluster.create({ size: 1, irc: true,
+      extra: `auth: {mode: required, jwt: {keys_dir: ${issuer.dir}}}\nhttp: {trusted_proxies: [127.0.0.2]}` });
+    t.after(() => lone.destroy());
+    const [node] = lone.nodes;
+    node.irc = node.irc.replace('127.0.0.1', '0.0.0.0');
+    lone.writeConfigs();
+    lone.startNode(0);
+    assert.equal((await node.process.event('exposed_without_tls')).address, node.irc);
+  });
+
   test('no log and no audit file has a secret', async () => {
     const [, password] = OPS.split(' ');
     for (const node of cluster.nodes) {

@@ -75,6 +75,13 @@ if (process.env.RAFTOGRAM_PODS_INSIDE === undefined) {
     }
   });
 
+  test('an IRC address in the chart opens its port in the pods, the service and the network policy', hasHelm, () => {
+    const all = compared(render(...set({ 'config.irc.bind_addr': '0.0.0.0:6697' })));
+    assert.deepEqual(all['StatefulSet raftogram'].spec.template.spec.containers[0].ports.at(-1), { name: 'irc', containerPort: 6697 });
+    assert.deepEqual(all['Service raftogram'].spec.ports.at(-1), { name: 'irc', port: 6697, targetPort: 'irc' });
+    assert.deepEqual(all['NetworkPolicy raftogram'].spec.ingress[0].ports.at(-1), { port: 'irc' });
+  });
+
   test('with accounts the chart has the default roles, unless it is given its own', hasHelm, () => {
     const auth = (values) => compared(render(...set({ 'auth.accounts.enabled': true, ...values })))['ConfigMap raftogram'].data['config.yaml'].auth;
     const [roles] = parse(readFileSync(join(ROOT, 'conf/roles.yaml'), 'utf8'));

@@ -15,7 +15,7 @@ resources:
   requests: {cpu: 500m, memory: 1Gi}
   limits: {memory: 2Gi} # at least 1 GiB more than limits.memory
 
-# A secret with tls.crt and tls.key: gRPC and HTTP then speak TLS. Its ca.crt, if it has one, is not used;
+# A secret with tls.crt and tls.key: the client ports then speak TLS. Its ca.crt, if it has one, is not used;
 # set config.tls.client_ca_file for clients' certificates.
 tls:
   secret: ""
@@ -40,6 +40,7 @@ auth:
 config:
   files: {quota: 5GiB} # a quarter of storage.size: backups and snapshots copy the store
   search: {enabled: true}
+#  irc: {bind_addr: "0.0.0.0:6697"} # the service gets this port; it speaks TLS with tls.secret
 #  limits: {memory: 1GiB}
 #  http: {allowed_origins: ["https://chat.example.com"]}
 

@@ -10,7 +10,7 @@ import { grpc } from '../../integration/lib/messenger.mjs';
 export const SETUP_CODE = 'a setup+code&with=signs/in it';
 
 const FOLDERS = { local: 'conf/local', team: 'data/team', secure: 'data/secure' };
-const FIRST_PORTS = { raft: 7000, grpc: 9000, http: 8080 };
+const FIRST_PORTS = { raft: 7000, grpc: 9000, http: 8080, irc: 6667 };
 
 // Runs the function of scripts/run_KIND.sh that writes the configurations, with `dir` in place of the repository.
 function generate(kind, dir) {
@@ -38,7 +38,7 @@ export const Shipped = {
   // Takes the options of Cluster.create(), and `kind`: local, team or secure. A section in `extra` replaces the shipped
   // one. The cluster also has urlOf(node), and if it is secure `ca` and `adminToken`.
   async create({ kind = 'local', ...options } = {}) {
-    const cluster = await Cluster.create(options);
+    const cluster = await Cluster.create({ irc: true, ...options });
     const folder = join(cluster.dir, FOLDERS[kind]);
     for (const name of ['conf/local', 'conf/roles.yaml']) cpSync(join(ROOT, name), join(cluster.dir, name), { recursive: true });
     if (kind === 'team') {

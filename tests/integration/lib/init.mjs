@@ -16,7 +16,7 @@ export const hasIpv6 = (() => {
 // The operands for nodes, given as {name: host}, with free ports.
 export async function operands(hosts) {
   const all = [];
-  for (const [name, host] of Object.entries(hosts)) all.push(`${name}=${host}:${await freePorts(3)}`);
+  for (const [name, host] of Object.entries(hosts)) all.push(`${name}=${host}:${await freePorts(4)}`);
   return all;
 }
 

@@ -57,6 +57,11 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- toYaml (mustMergeOverwrite $config (deepCopy .Values.config)) }}
 {{- end }}
 
+{{- /* The port of config.irc.bind_addr, or "" without IRC. */ -}}
+{{- define "raftogram.ircPort" -}}
+{{- dig "irc" "bind_addr" "" .Values.config | splitList ":" | last }}
+{{- end }}
+
 {{- /* Where each secret is mounted, by its volume's name. */ -}}
 {{- define "raftogram.secrets" -}}
 {{- $secrets := dict "tls" .Values.tls.secret "peer-tls" .Values.peerTls.secret "keys" .Values.auth.keysSecret "users" .Values.auth.usersSecret "setup-code" (dig "accounts" "setupCodeSecret" "" .Values.auth) }}

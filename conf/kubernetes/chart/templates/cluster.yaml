@@ -42,6 +42,9 @@ spec:
   ports:
     - {name: grpc, port: 9000, targetPort: grpc}
     - {name: http, port: 8080, targetPort: http}
+    {{- with include "raftogram.ircPort" . }}
+    - {name: irc, port: {{ . }}, targetPort: irc}
+    {{- end }}
 ---
 # Only nodes reach the port where nodes talk. It asks for no certificate unless peerTls is on.
 apiVersion: networking.k8s.io/v1
@@ -55,7 +58,7 @@ spec:
     matchLabels: {{- include "raftogram.labels" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{port: grpc}, {port: http}, {port: probes}]
+    - ports: [{port: grpc}, {port: http}, {port: probes}{{ if include "raftogram.ircPort" . }}, {port: irc}{{ end }}]
     - from:
         - podSelector:
             matchLabels: {{- include "raftogram.labels" . | nindent 14 }}

@@ -82,6 +82,9 @@ spec:
             - {name: grpc, containerPort: 9000}
             - {name: http, containerPort: 8080}
             - {name: probes, containerPort: 8090}
+            {{- with include "raftogram.ircPort" . }}
+            - {name: irc, containerPort: {{ . }}}
+            {{- end }}
           {{- if .Values.maintenance }}
           command: [sh, -c, "trap 'exit 0' TERM; sleep infinity & wait"]
           {{- else }}
