@@ -24,6 +24,7 @@ const OPENING = { '*': ['*'], '_': ['_'], '**': ['**'], '~~': ['~~'], '***': ['*
 const FENCE = /^ {0,3}``` {0,9}([\w+#.-]{0,30})\s{0,9}$/;
 const FENCE_END = /^ {0,3}```\s{0,9}$/;
 const LIST_ITEM = /^ {0,3}(?:([-*+])|(\d{1,9})[.)]) +(?=\S)(.*)$/;
+const ACTION = /^\/me (?=\S[^\n]*$)/; // as IRC clients send it
 const QUOTE = /^ {0,3}> ?(.*)$/;
 
 // These would show the text after them backwards. Code keeps them, for copying; its direction is isolated.
@@ -300,14 +301,16 @@ class Blocks {
 // Returns the nodes of a text. `isCut`: the text continues. `refer`: makes the element of a reference, as
 // references.js finds it.
 export function markedNodes(text, { isCut = false, refer = ({ text: found }) => found } = {}) {
-  if (!HAS_MARKS.test(text)) return [withoutOverrides(text)];
+  const isAction = ACTION.test(text);
+  if (!isAction && !HAS_MARKS.test(text)) return [withoutOverrides(text)];
   const context = { isCut, refer, nodesLeft: NODES_MAX, linksLeft: LINKS_MAX, cellsLeft: CELLS_MAX };
+  if (isAction) return [make('em', {}, ...inline(text.replace(ACTION, ''), context))];
   return new Blocks(text.split('\n'), context, 0).read();
 }
 
 // Returns a short text without its marks, for excerpts and notifications. A link keeps its host.
 export function plainText(text) {
-  const unlinked = text.replace(/\[[^[\]\n]{1,300}\]\([^\s[]+\)/g, (found) => {
+  const unlinked = text.replace(ACTION, '').replace(/\[[^[\]\n]{1,300}\]\([^\s[]+\)/g, (found) => {
     const link = labelledAt(found, 0);
     return link ? `${link.label} (${link.host})${found.slice(link.length)}` : found;
   });

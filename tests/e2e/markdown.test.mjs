@@ -31,6 +31,7 @@ test('the usual marks are shown', () => {
     '**a *b** c*': '<strong>a *b</strong> c*',
     '`x = *p` and ``a`b``': '<code>x = *p</code> and <code>a`b</code>',
     '> one\n> two\nthree': '<blockquote>one\ntwo</blockquote>three',
+    '/me waves **twice**': '<em>waves <strong>twice</strong></em>',
     '> > deep\n> - a': '<blockquote><blockquote>deep</blockquote><ul><li>a</li></ul></blockquote>',
     'list:\n- a\n- *b*\nend': 'list:<ul><li>a</li><li><em>b</em></li></ul>end',
     '3. c\n7. g': '<ol><li 3>c</li><li 7>g</li></ol>',
@@ -48,7 +49,7 @@ test('what only looks like a mark stays as it was written', () => {
   for (const text of [
     '2 * 3 * 4', '2*3*4', 'snake_case_name', 'a ** b', '**', '****', '*', '`', '``', '~a~', '__init__', '*a\nb*', '`a\nb`', '- ', '-a', '1.a', 'x * * * ',
     '```\nnot closed', '```two words\nx\n```', 'C# and C++', '\\', '<b>x</b>', '&amp;', '[a](javascript:alert(1))', '![a](http-x)',
-    'a | b', 'a | b\n---', 'a | b\n-|-|-', 'a[0](x)',
+    'a | b', 'a | b\n---', 'a | b\n-|-|-', 'a[0](x)', '/me', '/me ', '/meet', 'a /me b', '/me a\nb',
   ]) assert.equal(shown(nodesOf(text)), text);
 });
 
