@@ -65,6 +65,13 @@ def run_step(clients: Clients, name: str, seconds: float, argument: int = 0) -> 
     return result
 
 
+def await_quiet(servers: Servers) -> None:
+    descriptors = pathlib.Path(f"/proc/{servers.processes[0].pid}/fd")
+    clusters.await_condition("the server to close the idle connections",
+                             lambda: len(list(descriptors.iterdir())) < DESCRIPTORS_AT_REST, JOIN_SECONDS)
+    time.sleep(SETTLE_SECONDS)
+
+
 class Channel:
     """A channel whose members have joined."""
 
@@ -150,7 +157,7 @@ class Section:
         clients to all, which leaves out fixed costs and the channels."""
         count = self.arguments.irc_clients
         with self.servers(system, 1) as servers, self.channel(servers, "probe", 1, 1) as probe:
-            first = probe.measure(self.seconds / 2, 1)
+            alone = [probe.measure(self.seconds / 2, 1)]
             with self.clients(servers, "idle", count, f"-channels={count // MEMBERS_PER_CHANNEL}") as idle:
                 used = []
                 for step in (count // 4, count):
@@ -159,12 +166,10 @@ class Section:
                     used.append(clusters.process_memory_bytes(servers.processes[0].pid)["Rss"])
                 beside = probe.measure(2 * self.seconds, 1)
                 run_step(idle, "idle", 0)
-            descriptors = pathlib.Path(f"/proc/{servers.processes[0].pid}/fd")
-            clusters.await_condition(f"{system} to close the idle connections",
-                                     lambda: len(list(descriptors.iterdir())) < DESCRIPTORS_AT_REST, JOIN_SECONDS)
-            time.sleep(SETTLE_SECONDS)
-            last = probe.measure(self.seconds / 2, 1)
-        return {"alone": {key: statistics.mean([first[key], last[key]]) for key in first}, "beside": beside,
+            if system == "raftogram":  # ngIRCd takes minutes to close the connections
+                await_quiet(servers)
+                alone.append(probe.measure(self.seconds / 2, 1))
+        return {"alone": {key: statistics.mean(each[key] for each in alone) for key in beside}, "beside": beside,
                 "bytesEach": (used[1] - used[0]) / (count - count // 4)}
 
     def run(self, say: Callable[[str], None]) -> Result:
