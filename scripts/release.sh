@@ -27,6 +27,9 @@ do_release() {
         exec release/name "$@"
     fi
     do_package
-    release/archives "$(release/version)" "$BUILD_PACKAGE" "$BUILD_RELEASE"
+    ensure_node
+    ensure_packages python3-venv ca-certificates
+    setup_venv "$TOOLS/python" "$PYTHON_PACKAGES"
+    PATH=$PWD/$TOOLS/python/bin:$PATH release/archives "$(release/version)" "$BUILD_PACKAGE" "$BUILD_RELEASE"
     ls -1 "$BUILD_RELEASE"/*
 }
