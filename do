@@ -30,7 +30,7 @@ usage: ./do COMMAND [ARGUMENT...]
   run --secure     the same nodes with TLS and logins: a throwaway CA, certificates and a token are
                    made below data/secure/
   test [STAGE...]  everything, or some of: unit layers format integration compat kubernetes e2e
-                   lint chaos asan tsan integration_asan package; only on request: chart
+                   clients lint chaos asan tsan integration_asan package; only on request: chart
   test --in RELEASE [--user] [STAGE]
                    the same from nothing in a chroot of Debian bookworm or trixie, as root or as a
                    user with sudo (needs root and debootstrap)
@@ -43,8 +43,9 @@ usage: ./do COMMAND [ARGUMENT...]
   bench [ARG...]   the load generator
   package          Debian packages for this release of Debian, in build-package/
   release          what is published of this commit, in build-release/: packages, source and binary
-                   archives, changes, SBOM (SPDX), checksums
-  release VERSION  gives the unreleased changes a version, in CMakeLists.txt and CHANGELOG.md
+                   archives, client libraries, changes, SBOM (SPDX), checksums
+  release VERSION  gives the unreleased changes a version, in CMakeLists.txt, CHANGELOG.md and the
+                   libraries' manifests
   generate [--check]  write the Go and Python stubs in clients/ from proto/, and carry a changed module path
                    in clients/go/go.mod into all files; with --check only list what is out of date
   lint [FILE...]   linters and type checkers, on all files or the named ones, except those listed in

@@ -4,7 +4,7 @@ set -euo pipefail
 
 known_stages() {
     # The stages that mostly wait come first, while prepare() has work for the idle CPU time.
-    echo unit layers format integration compat kubernetes e2e lint chaos asan tsan integration_asan package
+    echo unit layers format integration compat kubernetes e2e clients lint chaos asan tsan integration_asan package
 }
 
 run_ctest() {
@@ -97,6 +97,24 @@ stage_e2e() {
         cd tests/e2e
         npm ci --no-audit --no-fund
         RAFTOGRAM_BUILD=$OLDPWD/$BUILD npm test
+    )
+}
+
+# What needs no cluster. It also fills Go's build cache for the rest of the stage.
+check_clients() {
+    do_generate --check
+    go -C clients/go test ./...
+    (cd clients/python && PYTHONPATH=src python3 -B -m pytest --quiet -p no:cacheprovider)
+    node --test clients/js/test/*.test.mjs
+}
+
+# The client libraries: their scenarios, their examples, and their installation outside this tree.
+stage_clients() {
+    ensure_node_modules
+    unless_prepared check_clients
+    (
+        cd tests/clients
+        RAFTOGRAM_BUILD=$OLDPWD/$BUILD node ../run_files.mjs
     )
 }
 

@@ -33,6 +33,9 @@ prepare() {
     if [[ " $* " == *" compat "* ]]; then
         tests/compat/run --build || true # without git history the other builds go on
     fi
+    if [[ " $* " == *" clients "* ]]; then
+        prepare_check check_clients
+    fi
     if [[ " $* " == *" lint "* ]]; then
         prepare_check check_lint
     fi

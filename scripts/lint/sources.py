@@ -15,7 +15,8 @@ INTERPRETERS = {"sh": "shell", "bash": "shell", "dash": "shell", "python": "pyth
 SHEBANG = re.compile(r"#!\s*(?:\S*/env\s+(?:-S\s+)?)?(?:\S*/)?([a-z]+)")
 SHEBANG_BYTES_MAX = 256
 # Directories without sources of ours: what .gitignore names, the inputs of the fuzzers, and vendored libraries.
-SKIPPED = re.compile(r"build[^/]*|data|\.git|tests/fuzz/corpus|web/vendor|(.*/)?(node_modules|\.cache)")
+SKIPPED = re.compile(r"build[^/]*|clients/python/build|data|\.git|tests/fuzz/corpus|web/vendor"
+                     r"|(.*/)?(node_modules|\.cache)")
 # What ./do generate writes.
 GENERATED = re.compile(r"clients/(go/(pb|phalanx)|python/src/raftogram/(v1|phalanx))/.*")
 # The drivers in tests/clients/ are typed, because they show that the libraries' types can be used.
