@@ -481,14 +481,10 @@ export class Client {
     }
   }
 
-  // Logs in with {userId, password}, and uses the session from now on. Resolves to {token,
-  // expiresUnixMs, user}.
   async login(params, options) { return this.#useSession(await this.call('Login', params, { retry: true, ...options })); }
 
-  // The same for an invite: {code, userId, password, displayName}.
   async register(params, options) { return this.#useSession(await this.call('Register', params, { retry: true, ...options })); }
 
-  // Asks the node again who this client is, for example after a change of roles. See the event `identity`.
   refreshIdentity() { if (this.#state === 'open' && this.#token) this.#authenticate(); }
 
   async #repeat({ method, params, timeoutMs, retry, signal, tried }) {
@@ -576,7 +572,6 @@ export class Client {
     return new Blob(received.blobs, { type: OCTETS });
   }
 
-  // Yields the responses of SearchMessages, {hits, isPartial, nextPageToken}, each when the caller asks for it.
   async* search(params, options) {
     let { pageToken } = params;
     do {
@@ -964,9 +959,8 @@ export class Client {
       } catch {
         continue; // an address that no one could call
       }
-      if (kept.some((node) => node.url === url)) continue;
-      const isKnown = kept.some((node) => nodeId && node.nodeId === nodeId);
-      if (this.#options.acceptsPeer({ url, httpAddr, peers, isKnown })) learnt.push({ url, nodeId, isGiven: false });
+      const isKnown = kept.some((node) => node.url === url || (nodeId && node.nodeId === nodeId));
+      if (this.#options.acceptsPeer({ url, httpAddr, peers, isKnown }) && url !== here.url) learnt.push({ url, nodeId, isGiven: false });
     }
     // Each client has an order of its own, so that the clients of a dead node spread over the
     // others.
