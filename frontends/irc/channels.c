@@ -250,11 +250,25 @@ void irc_channels_close(struct irc_client *client)
 
 /* ---- the watch ---- */
 
+/* The id of a private channel says nothing, so its title follows. */
+static void invite(const struct irc_channel *channel, const char *title)
+{
+    struct irc_client *client = channel->client;
+    char name[IRC_NAME_SIZE];
+    struct buf text = {0};
+    irc_tell(client, NULL, "INVITE %s %s", client->nick, irc_channel_name(channel, name));
+    irc_text_append_short(&text, bytes_of_text(title), IRC_TOPIC_BYTES_MAX);
+    if (text.size > 0) {
+        irc_tell(client, NULL, "NOTICE %s :%s is the private channel \"%s\"", client->nick, name,
+                 buf_text(&text));
+    }
+    buf_finish(&text);
+}
+
 static void take_change(struct irc_client *client, const Raftogram__V1__ChannelChange *change)
 {
     const Raftogram__V1__Channel *described = change->channel;
     struct irc_channel *channel = irc_find_channel(client, described->channel_id);
-    char name[IRC_NAME_SIZE];
     if (change->is_gone) {
         /* A subscription ends by itself, after the messages that the client may still read. */
         if (channel != NULL && !channel->is_wanted) {
@@ -276,7 +290,7 @@ static void take_change(struct irc_client *client, const Raftogram__V1__ChannelC
         channel->cursor = irc_is_plain(client) ? 0 : channel->last;
         irc_place_replay(channel);
     } else if (is_new && !channel->is_direct) {
-        irc_tell(client, NULL, "INVITE %s %s", client->nick, irc_channel_name(channel, name));
+        invite(channel, described->name);
     }
     if (channel->room != NULL) {
         irc_tell_topic(channel, NULL, described->topic);

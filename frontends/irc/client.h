@@ -5,9 +5,9 @@
  * - unsent replies; reading stops while they have IRC_BACKLOG_BYTES_MAX;
  * - an entry for each joined or private channel, and one page for all of them (common/feed.h).
  *
- * Reading order: irc.c (the port), client.c (life and deadlines), input.c (lines and the command
- * table), request.c, reply.c, register.c, login.c, join.c, channels.c (subscriptions), send.c,
- * deliver.c, render.c, marks.c, room.c (presence). queries.c has the other commands. */
+ * Reading order: irc.c (the port), client.c (life and deadlines), input.c, commands.c, request.c,
+ * reply.c, register.c, login.c, join.c, channels.c (subscriptions), send.c, deliver.c, render.c,
+ * marks.c, room.c (presence). queries.h has the other commands. */
 #ifndef RAFTOGRAM_IRC_CLIENT_H
 #define RAFTOGRAM_IRC_CLIENT_H
 
@@ -45,6 +45,8 @@ struct irc_service {
     struct frontend_options options;
     struct client_host host;
     const char *name; /* of the server and of the network */
+    const struct irc_command *commands;
+    const struct irc_command *queries;
     int64_t started_ms;
     void *rooms;   /* a tree of search.h */
     void *clients; /* the same, of the registered ones */

@@ -28,7 +28,8 @@ struct irc_command {
     bool is_open;      /* allowed before registration */
 };
 
-/* The commands that look at or manage channels and users. Ends with a row without a name. */
+/* Both tables end with a row without a name. Queries look at or manage channels and users. */
+extern const struct irc_command irc_commands[];
 extern const struct irc_command irc_queries[];
 
 struct irc_request {

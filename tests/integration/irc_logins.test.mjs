@@ -174,7 +174,7 @@ test('a direct channel of three is joined by the server', async () => {
 });
 
 test('a private channel is absent until one is added, and from the removal on', async () => {
-  const { channelId } = (await team.call(users.ann, 'CreatePrivateChannel', {})).channel;
+  const { channelId } = (await team.call(users.ann, 'CreatePrivateChannel', { name: 'Plans' })).channel;
   const [ann, ben] = [await open('ann', { caps: ALL_CAPS }), await open('ben', { node: 1, caps: ALL_CAPS })];
   const never = channelId.replace(/.$/, (last) => (last === 'a' ? 'b' : 'a'));
   const probe = async (id) => (await ben.ask(`JOIN #${id}`, `PRIVMSG #${id} :x`, `@+typing=active TAGMSG #${id}`)).map(({ raw }) => raw.replace(id, 'ID'));
@@ -182,6 +182,7 @@ test('a private channel is absent until one is added, and from the removal on', 
   await ann.join(`#${channelId}`);
   await team.call(users.ann, 'AddChannelMembers', { channelId, userIds: ['ben'] });
   assert.deepEqual((await ben.next('INVITE')).params, ['ben', `#${channelId}`]);
+  assert.match((await ben.next('NOTICE')).text, /"Plans"/);
   assert.equal((await ann.next('NOTICE')).text, '[added ben]');
   await ben.join(`#${channelId}`);
   await say('ann', channelId, 'inside');
