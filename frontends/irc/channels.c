@@ -2,7 +2,7 @@
  * private channels, topics and read marks. */
 #include "base/errors.h"
 #include "base/table_hash.h"
-#include "queries.h"
+#include "client.h"
 #include "text.h"
 
 #include <stdio.h>
@@ -45,6 +45,17 @@ struct irc_channel *irc_add_channel(struct irc_client *client, const char *id)
     memcpy(channel->id, id, strlen(id));
     list_push_front(&client->channels, &channel->link);
     return channel;
+}
+
+const char *irc_peer_of(const Raftogram__V1__Channel *channel, const char *user_id)
+{
+    size_t count = channel->n_member_ids;
+    for (size_t i = 0; i < count && count <= 2; i++) {
+        if (strcmp(channel->member_ids[i], user_id) == 0) {
+            return channel->member_ids[count - 1 - i];
+        }
+    }
+    return NULL;
 }
 
 struct irc_channel *irc_add_private(struct irc_client *client,

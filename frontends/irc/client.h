@@ -216,6 +216,8 @@ struct irc_channel *irc_add_channel(struct irc_client *client, const char *id);
 /* The same for a private channel. */
 struct irc_channel *irc_add_private(struct irc_client *client,
                                     const Raftogram__V1__Channel *described);
+/* Returns the other person of a direct channel of two, `user_id` for its notes, and else NULL. */
+const char *irc_peer_of(const Raftogram__V1__Channel *channel, const char *user_id);
 /* The name under which the client knows the channel. */
 const char *irc_channel_name(const struct irc_channel *channel, char out[IRC_NAME_SIZE]);
 /* Subscribes after `cursor`, and again whenever the subscription ends for a temporary reason. */

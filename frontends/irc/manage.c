@@ -121,7 +121,7 @@ void irc_run_mode(struct irc_request *request)
         }
     } else if (!irc_name_equal(line->params[0], request->client->nick)) {
         irc_numeric(request, 502, ":Cannot view or change the modes of other users");
-    } else if (line->params[1][0] != '\0') {
+    } else if (line->params[1][strspn(line->params[1], "+-i")] != '\0') { /* irssi always sets +i */
         irc_numeric(request, 501, ":This server has no user modes");
     } else {
         irc_numeric(request, 221, "+");

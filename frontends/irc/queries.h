@@ -14,8 +14,6 @@ void irc_look_up(struct irc_request *request, irc_done *done);
 /* Returns NULL if the call has failed, or if the client cannot see such a channel. */
 const Raftogram__V1__Channel *irc_found_channel(const struct irc_request *request,
                                                 const void *response);
-/* Returns the other person of a direct channel of two, `user_id` for its notes, and else NULL. */
-const char *irc_peer_of(const Raftogram__V1__Channel *channel, const char *user_id);
 /* As irc_resolve(), but also finds a direct channel that is too new for the client's watch. `then`
  * may run inside this function, and sees an empty request->channel_id if there is none. */
 void irc_find_target(struct irc_request *request, const char *name, irc_step *then);

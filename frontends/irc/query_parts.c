@@ -29,17 +29,6 @@ const Raftogram__V1__Channel *irc_found_channel(const struct irc_request *reques
     return is_found ? list->channels[0] : NULL;
 }
 
-const char *irc_peer_of(const Raftogram__V1__Channel *channel, const char *user_id)
-{
-    size_t count = channel->n_member_ids;
-    for (size_t i = 0; i < count && count <= 2; i++) {
-        if (strcmp(channel->member_ids[i], user_id) == 0) {
-            return channel->member_ids[count - 1 - i];
-        }
-    }
-    return NULL;
-}
-
 static void list_private(struct irc_request *request, const char *after_channel_id, irc_done *done)
 {
     Raftogram__V1__ListChannelsRequest list = RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__INIT;

@@ -102,7 +102,7 @@ describe('without logins', () => {
   test('modes can be read, and changes of modes and members are refused', async () => {
     assert.deepEqual(await ask(alice, 'MODE #room'), ['324 #room +']);
     const cases = [['MODE #room +b', '368'], ['MODE #room +b bob', '482'], ['MODE #room +o bob', '482'], ['MODE #missing', '403'],
-      ['MODE ALICE', '221'], ['MODE alice +i', '501'], ['MODE bob', '502'], ['MODE', '461'], ['INVITE idle #room', '482'],
+      ['MODE ALICE', '221'], ['MODE alice +i', '221'], ['MODE alice +w', '501'], ['MODE bob', '502'], ['MODE', '461'], ['INVITE idle #room', '482'],
       ['KICK #room bob', '482'], ['KICK #missing bob', '403'], ['KICK #room', '461'], ['TIME', '391']];
     for (const [command, code] of cases) assert.deepEqual(await codes(alice, command), [code], command);
     assert.deepEqual([...new Set(await codes(alice, 'VERSION'))], ['351', '005']);
