@@ -115,7 +115,8 @@ describe('docs/errors.md', () => {
   test('lists exactly the reasons that the daemon has', () => {
     // Some reasons get there through a macro or a variable, so every "UPPER_CASE" string counts too.
     const statuses = captures(code, /\bDISPATCH_(\w+) = \d+,/g);
-    const strings = captures(code, /"([A-Z]+(?:_[A-Z]+)+)"/g).filter((name) => !statuses.includes(name));
+    const ircCodes = captures(section('docs/errors.md', 'Codes in IRC'), /^\| `(\w+)` \|/gm);
+    const strings = captures(code, /"([A-Z]+(?:_[A-Z]+)+)"/g).filter((name) => ![...statuses, ...ircCodes].includes(name));
     assert.deepEqual(distinct(reasonsOf(rowsOf('Reasons'))), distinct([...strings, ...reasonsOf(uses)]));
   });
 
