@@ -26,7 +26,7 @@ describe('metrics', () => {
   const status = async (node) => (await fetch(`http://${node.http}/status`)).json();
 
   before(async () => {
-    cluster = await Cluster.start({ extra: 'search: {enabled: true}' });
+    cluster = await Cluster.start({ irc: true, extra: 'search: {enabled: true}' });
     await cluster.client(await cluster.leader()).createChannel({ channelId: 'general' });
   });
   // Whoever leads has counted some writes.
