@@ -47,7 +47,7 @@ describe('generated code', needs(runs('buf', '--version'), 'buf is missing'), ()
     assert.equal(await changes(), before);
   });
 
-  for (const module of ['example.invalid/Someone/chat/clients/go', `${GO_MODULE}lang`]) {
+  for (const module of [GO_MODULE.replace(/^[^/]+/, 'example.invalid/Someone'), `${GO_MODULE}lang`]) {
     test(`the module path ${module} is carried from go.mod into every file`, async () => {
       const uses = (path) => inCopy('git', 'grep', '--count', '-F', path);
       const before = await uses(GO_MODULE);

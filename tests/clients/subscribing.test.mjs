@@ -105,7 +105,8 @@ describe('over TLS', { concurrency: 4 }, () => {
     await scene.say(channel, ...numbered(1499, 2));
     assert.equal((await subscription.position()).cursor, 1);
     subscription.release();
-    await subscription.received('m1500');
+    // Each message takes a round trip to the driver, so one deadline for all would measure the machine.
+    for (let count = 100; count <= 1500; count += 100) await subscription.received(`m${count}`);
     assert.deepEqual(subscription.texts, numbered(1500));
   });
 

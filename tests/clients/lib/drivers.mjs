@@ -45,10 +45,10 @@ class Call {
       const value = await probe();
       if (!value && this.response) throw new Hopeless(`${this.op} ended before ${what}: ${JSON.stringify(this.response)}`);
       return value;
-    });
+    }, { every: 50 });
   }
 
-  received(text) { return this.until(`the message "${text}"`, () => this.texts.includes(text)); }
+  received(text) { return this.until(`the message "${text}"`, () => this.events.some(({ message }) => message?.text === text)); }
 
   position() { return this.client.call('position', { target: this.id }); }
 

@@ -63,6 +63,9 @@ export class Scene {
       credentials: hasTls ? grpc.credentials.createSsl(readFileSync(this.caFile)) : undefined,
     });
     await Promise.all(this.cluster.nodes.map((node) => this.cluster.ready(node)));
+    // The drivers' start-up must not use up the lifetime of a test's token.
+    await this.each(async (driver) => (await this.connect(driver)).call('channels'));
+    await this.closeClients();
   }
 
   /** A test that runs `body(driver)` for all libraries at once. */
