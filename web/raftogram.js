@@ -67,6 +67,7 @@ const DEFAULTS = Object.freeze({
   // before the end. If Authenticate has just rejected a token, that token is the second argument.
   getToken: undefined,
   rejectionsMax: Infinity, // after this many rejected tokens in a row, all that waits fails
+  failsWithoutToken: false, // it also does if getToken throws before it has returned any token
   connectTimeoutMs: 5000, // from the attempt to hello
   callTimeoutMs: 15000, // how long a call may wait for a connection and its answer
   sendTimeoutMs: 30000, // how long send() keeps trying
@@ -106,6 +107,9 @@ const ANONYMOUS = Symbol('an option: the client makes its calls without Authenti
 const now = () => performance.now();
 // Runs after the code that is ready to run, without the delay of a timer.
 const soon = globalThis.setImmediate ?? globalThis.queueMicrotask;
+
+// setTimeout() takes a longer delay, such as Infinity, for none.
+const deadlineTimer = (expire, ms) => setTimeout(expire, Math.min(Math.max(0, ms), 2 ** 31 - 1));
 
 const READS = new Set([
   'ReadHistory', 'ReadRelated', 'ListChannels', 'ListUnread', 'GetPresence', 'Status', 'Read', 'ListKeys', 'Discover',
@@ -376,6 +380,7 @@ export class Client {
   #leader = null;
   #token = '';
   #tokensTried = 0; // since the last stable connection
+  #hasHadToken = false;
   #rejections = 0; // of tokens, in a row
   #loginError = null; // why nothing waits for the token that is being asked for
   #tokenRound = 0; // counts the changes of the token: a late result of getToken() is dropped
@@ -435,6 +440,7 @@ export class Client {
       isBusy: () => this.#calls.size + this.#subscriptions.size > 0,
       pendingUnits: () => this.#queueBytes,
       learn: (peers, clusterId) => { this.#learnPeers(Object.assign(this.#hello, { peers })); this.#checkCluster(clusterId); },
+      afterTimeout: (ms, fail) => deadlineTimer(() => fail(this.#notConnectedError()), ms),
       leave: () => this.#lost({ avoid: true }),
       moveTo: (url) => { this.#wantedUrl = url; },
     };
@@ -525,13 +531,14 @@ export class Client {
     return new Promise((resolve, reject) => {
       const params = { ...message, clientMessageId: message.clientMessageId || newClientMessageId() };
       if (params.payload instanceof Uint8Array) params.payload = base64FromBytes(params.payload);
-      const send = { json: JSON.stringify(params), clientMessageId: params.clientMessageId, signal, resolve, reject };
+      const { clientMessageId, channelId = params.channel_id } = params;
+      const send = { json: JSON.stringify(params), clientMessageId, channelId, signal, resolve, reject };
       const { callsMax, queueBytesMax } = this.#options;
       if (signal?.aborted) throw this.#cancelledError();
       if (this.#state === 'closed') throw this.#closedError();
       if (this.#sends.size >= callsMax || this.#sendUnits + send.json.length > queueBytesMax) throw this.#queueFullError();
       if (signal) this.#sendsOf(signal).add(send);
-      send.timer = setTimeout(() => this.#endSend(send,
+      send.timer = deadlineTimer(() => this.#endSend(send,
         (!send.call && send.refusal) || (send.call || send.isInDoubt ? this.#timeoutError('SendMessage') : this.#notConnectedError())), timeoutMs);
       this.#sends.add(send);
       this.#sendUnits += send.json.length;
@@ -882,7 +889,7 @@ export class Client {
   // Who has to look for a token may take longer than a node waits: the connection ends meanwhile.
   // Each further token is tried after a longer pause, of which the time in getToken() is a part.
   async #askForToken(reason, rejectedToken, why = 'the node wants a token: pass getToken to connect()') {
-    const { getToken, rejectionsMax, backoffMinMs, backoffMaxMs, random } = this.#options;
+    const { getToken, rejectionsMax, failsWithoutToken, backoffMinMs, backoffMaxMs, random } = this.#options;
     this.#resetBackoffIfStable();
     const dueAt = this.#tokensTried === 0
       ? 0 : now() + jitteredBackoff(this.#tokensTried, backoffMinMs, backoffMaxMs, random);
@@ -899,13 +906,21 @@ export class Client {
     this.#setState('login', { reason });
     const round = this.#tokenRound;
     let token = '';
+    let failure = '';
     try {
       token = await getToken?.({ reason, tokenUrl }, rejectedToken) ?? '';
     } catch (error) {
-      this.#failure = `: no token: ${error?.message}`; // it is asked for again after a pause
+      failure = `the token function failed: ${error?.message}`; // it is asked for again after a pause
+      this.#failure = `: ${failure}`;
     }
     if (this.#state !== 'login' || round !== this.#tokenRound) return;
+    if (failure && failsWithoutToken && !this.#hasHadToken) {
+      this.#loginError = new ConnectionError(failure, Status.UNAUTHENTICATED, 'TOKEN_UNAVAILABLE');
+      this.#rejectAll(this.#loginError, true);
+      if (this.#state === 'login') this.#setState('login', { reason }); // ends the transfers that wait
+    }
     this.#token = token;
+    this.#hasHadToken ||= Boolean(token);
     if (!this.#token) {
       this.#lost({ avoid: false });
       return;
@@ -1053,7 +1068,9 @@ export class Client {
     }
     // Nothing was stored. Smaller batches isolate the cause, and keep many rejections cheap.
     const culprit = batch[batch.length === 1 ? 0 : error.data.item];
-    if (culprit) this.#endSend(culprit, error);
+    // One by one, each message to a missing channel would hold up the queue for a commit.
+    const isAlike = (send) => error.reason === 'CHANNEL_NOT_FOUND' && send.channelId === culprit.channelId;
+    if (culprit) batch.filter((send) => send === culprit || isAlike(send)).forEach((send) => this.#endSend(send, error));
     else if (error.code === Status.UNIMPLEMENTED || error.code === METHOD_NOT_FOUND) this.#canBatch = false;
     this.#batchMax = Math.ceil(batch.length / 2);
     this.#planBatch();
@@ -1124,7 +1141,7 @@ export class Client {
         else if (this.#state === 'open') end();
         else if (this.#state === 'login' && this.#loginError) end(this.#loginError);
       };
-      const timer = setTimeout(() => end(this.#notConnectedError()), deadline - now());
+      const timer = deadlineTimer(() => end(this.#notConnectedError()), deadline - now());
       const stopListening = this.on('state', check);
       signal?.addEventListener('abort', check);
       check();
@@ -1194,10 +1211,10 @@ export class Client {
     }
     this.#calls.set(id, call);
     this.#queueBytes += call.frame.length;
-    call.timer = setTimeout(() => {
+    call.timer = deadlineTimer(() => {
       this.#take(id)?.reject(call.wasSent ? this.#timeoutError(method) : this.#notConnectedError());
       this.#leaveIfMute(call);
-    }, Math.max(0, call.timeoutMs));
+    }, call.timeoutMs);
     if (this.#state === 'open') this.#transmit(call);
   }
 

@@ -8,8 +8,6 @@ import (
 	"sync/atomic"
 
 	"example.com/raftogram/clients/go/pb"
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 )
 
 // Consumer says what [Client.Consume] reads. The zero value reads all channels under the caller's own name.
@@ -43,6 +41,7 @@ func (d *Delivery) Mentions() bool {
 
 // Reply sends a reply, and returns its sequence. Its ID depends only on the consumer's name, the message and the number
 // of replies to it so far. If the message is delivered again after a crash, its replies are therefore not stored twice.
+// If the cluster has been restored since the message was read, the error is a [*ClusterChangedError].
 func (d *Delivery) Reply(ctx context.Context, payload []byte) (uint64, error) {
 	name := d.consumer.Name
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s\n%s\n%d\n%d", name, d.Channel, d.Sequence, d.replies.Add(1)))
@@ -50,7 +49,11 @@ func (d *Delivery) Reply(ctx context.Context, payload []byte) (uint64, error) {
 	if d.Kind == KindMessage { // No other kind can be the target of a reply.
 		reply.Target = d.Sequence
 	}
-	return d.consumer.client.Send(ctx, reply)
+	sequence, err := d.consumer.client.send(ctx, reply, d.consumer.clusterID).Wait()
+	if err != nil && asError(err).Reason == "CLUSTER_CHANGED" {
+		return 0, &ClusterChangedError{asError(err)}
+	}
+	return sequence, err
 }
 
 type consumer struct {
@@ -151,23 +154,10 @@ func (k *consumer) deliver(ctx context.Context, message Message) error {
 
 // readMark uses MarkRead, which never moves a mark back, because ListUnread would count the messages of other channels.
 func (k *consumer) readMark(ctx context.Context, channel string) (uint64, error) {
-	response, err := k.client.messenger.MarkRead(ctx, &pb.MarkReadRequest{ChannelId: channel, ReaderId: k.Name})
+	request := &pb.MarkReadRequest{ChannelId: channel, ReaderId: k.Name}
+	response, err := k.client.messenger.MarkRead(inCluster(ctx, k.clusterID), request)
 	if err != nil {
 		return 0, asError(err).withOutcome(false)
 	}
 	return response.Sequence, nil
-}
-
-// checkCluster stands in for the cluster id that MarkRead and ReadHistory do not take.
-func (k *consumer) checkCluster(ctx context.Context, conn *grpc.ClientConn) error {
-	response, err := pb.NewClusterClient(conn).Discover(ctx, &pb.DiscoverRequest{})
-	switch {
-	case err != nil:
-		return err
-	case response.ClusterId == "":
-		return &Error{Code: codes.Unavailable, Reason: "NO_QUORUM", Message: "the node has not joined a cluster yet"}
-	case response.ClusterId != k.clusterID:
-		return clusterChanged(response.ClusterId)
-	}
-	return nil
 }

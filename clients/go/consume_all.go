@@ -1,7 +1,6 @@
 package raftogram
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -84,7 +83,7 @@ func (k *consumer) readAll(ctx context.Context) error {
 			continue
 		}
 		channel := change.Channel.GetChannelId()
-		messages, hasMore, err := k.fetch(reading, w, positions, change)
+		messages, hasMore, err := k.fetch(reading, positions, change)
 		switch failure := err.(type) {
 		case nil:
 		case *TrimmedError:
@@ -126,7 +125,7 @@ func (k *consumer) readAll(ctx context.Context) error {
 }
 
 // fetch reads the next page of a channel that has changed.
-func (k *consumer) fetch(ctx context.Context, w *watch, positions map[string]*position,
+func (k *consumer) fetch(ctx context.Context, positions map[string]*position,
 	change *pb.ChannelChange) (messages []*pb.StoredMessage, hasMore bool, err error) {
 	channel, end := change.Channel.GetChannelId(), change.Channel.GetLastSequence()
 	if change.IsGone {
@@ -146,16 +145,8 @@ func (k *consumer) fetch(ctx context.Context, w *watch, positions map[string]*po
 	if at.sequence >= end {
 		return nil, false, nil
 	}
-	var page *pb.ReadHistoryResponse
-	err = k.client.call(ctx, policy{isRead: true}, func(a *attempt, _ grpc.CallOption) (err error) {
-		request := &pb.ReadHistoryRequest{ChannelId: channel, AfterSequence: at.sequence, Limit: consumerPageSize}
-		page, err = pb.NewMessengerClient(a.link.conn).ReadHistory(a.ctx, request)
-		if w.feed.isOpen.Load() || err != nil && asError(err).isTransient() {
-			return err
-		}
-		// Without the watch to vouch for the cluster, the page or the error may come from a restored one.
-		return cmp.Or(k.checkCluster(a.ctx, a.link.conn), err)
-	})
+	request := &pb.ReadHistoryRequest{ChannelId: channel, AfterSequence: at.sequence, Limit: consumerPageSize}
+	page, err := k.client.messenger.ReadHistory(inCluster(ctx, k.clusterID), request)
 	if err != nil {
 		return nil, false, readError(asError(err), channel, true)
 	}

@@ -3,7 +3,6 @@ package raftogram
 import (
 	"context"
 	"strconv"
-	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -28,7 +27,6 @@ type feed[T any] struct {
 	stream    grpc.ServerStreamingClient[T] // nil between streams
 	responses int                           // of this stream
 	unread    *time.Timer
-	isOpen    atomic.Bool // for other goroutines
 }
 
 // open returns once there is a stream. The first time, it gives up after the client's timeout.
@@ -69,7 +67,6 @@ func (f *feed[T]) openOn(a *attempt) error {
 	}
 	a.relax()
 	f.clusterID, f.attempt, f.stream, f.responses = id, a, stream, 0
-	f.isOpen.Store(true)
 	f.retry.limit, f.retry.hasRenewed = 0, false
 	f.unread = time.AfterFunc(unreadStreamMax, func() { a.cancel(errReleased) })
 	return nil
@@ -104,7 +101,6 @@ func (f *feed[T]) next() (*T, *Error) {
 func (f *feed[T]) drop(err error) *Error {
 	f.unread.Stop()
 	f.stream = nil
-	f.isOpen.Store(false)
 	return f.retry.failed(f.ctx, f.attempt, f.attempt.explain(err))
 }
 

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"example.com/raftogram/clients/go/pb"
-	"google.golang.org/grpc"
 )
 
 const (
@@ -90,15 +89,8 @@ func (m *marks) flush(ctx context.Context) (failure error) {
 // write also returns nil if the mark has lost its meaning.
 func (m *marks) write(ctx context.Context, channel string, sequence uint64) error {
 	k := m.consumer
-	err := k.client.call(ctx, policy{isIdempotent: true}, func(a *attempt, sent grpc.CallOption) error {
-		// In a restored cluster, the mark would skip messages that the consumer has never seen.
-		if err := k.checkCluster(a.ctx, a.link.conn); err != nil {
-			return err
-		}
-		request := &pb.MarkReadRequest{ChannelId: channel, ReaderId: k.Name, Sequence: sequence}
-		_, err := pb.NewMessengerClient(a.link.conn).MarkRead(a.ctx, request, sent)
-		return err
-	})
+	request := &pb.MarkReadRequest{ChannelId: channel, ReaderId: k.Name, Sequence: sequence}
+	_, err := k.client.messenger.MarkRead(inCluster(ctx, k.clusterID), request)
 	if err != nil {
 		switch asError(err).Reason {
 		case "CLUSTER_CHANGED", "CHANNEL_NOT_FOUND", "FORBIDDEN":

@@ -14,8 +14,7 @@ const (
 	// More frames in flight would only make them smaller, which costs the nodes more per message.
 	framesInFlightMax = 4
 	frameMessagesMax  = 1000
-	// A larger message goes alone, by SendMessage, which unlike a frame takes payloads over 1 MiB.
-	frameBytesMax = 256 << 10
+	frameBytesMax     = 256 << 10
 )
 
 type publishStream = grpc.BidiStreamingClient[pb.PublishRequest, pb.PublishResponse]
@@ -31,7 +30,7 @@ func (s *sender) run() {
 	for ctx.Err() == nil {
 		s.mu.Lock()
 		isIdle := !s.hasWaiting()
-		isLarge := !isIdle && s.waiting[0].size > frameBytesMax
+		isAlone := !isIdle && s.waiting[0].goesAlone()
 		if isIdle {
 			r.progressed()
 			s.last = nil
@@ -47,7 +46,7 @@ func (s *sender) run() {
 			continue
 		}
 		send := s.publish
-		if isLarge {
+		if isAlone {
 			send = s.sendAlone
 		}
 		if err := send(a, r); err != nil {
@@ -168,7 +167,7 @@ func (s *sender) nextFrame(a *attempt, number uint64) []*pb.SendMessageRequest {
 	if isOnTrial || len(s.frames) >= framesInFlightMax || !s.hasWaiting() {
 		return nil
 	}
-	if s.waiting[0].size > frameBytesMax || number > 1 && s.client.nodes.hasBetter(a.node, a.link) {
+	if s.waiting[0].goesAlone() || number > 1 && s.client.nodes.hasBetter(a.node, a.link) {
 		if len(s.frames) == 0 {
 			a.cancel(errReleased)
 		}
@@ -184,11 +183,15 @@ func (s *sender) nextFrame(a *attempt, number uint64) []*pb.SendMessageRequest {
 func (s *sender) take() []*pb.SendMessageRequest {
 	limit := min(len(s.waiting), s.frameLimit)
 	frame, requests := make([]*Pending, 0, limit), make([]*pb.SendMessageRequest, 0, limit)
-	for bytes := 0; len(frame) == 0 || len(frame) < limit && s.hasWaiting() && bytes+s.waiting[0].size <= frameBytesMax; {
+	for bytes := 0; ; {
 		p := s.pop()
 		p.isInFlight = true
 		bytes += p.size
 		frame, requests = append(frame, p), append(requests, p.request)
+		isFull := p.goesAlone() || len(frame) >= limit
+		if isFull || !s.hasWaiting() || s.waiting[0].goesAlone() || bytes+s.waiting[0].size > frameBytesMax {
+			break
+		}
 	}
 	s.frames = append(s.frames, frame)
 	return requests
@@ -220,17 +223,18 @@ func (s *sender) acknowledge(a *attempt, frames uint64, results []*pb.SendMessag
 	return true
 }
 
-// sendAlone sends the large message at the front of the queue.
+// sendAlone sends the message at the front of the queue.
 func (s *sender) sendAlone(a *attempt, r *retry) error {
 	s.mu.Lock()
-	if !s.hasWaiting() || s.waiting[0].size <= frameBytesMax {
+	if !s.hasWaiting() || !s.waiting[0].goesAlone() {
 		s.mu.Unlock()
 		return nil
 	}
+	ctx := inCluster(a.ctx, s.waiting[0].clusterID)
 	request := s.take()[0]
 	s.mu.Unlock()
 	var remote peer.Peer
-	response, err := pb.NewMessengerClient(a.link.conn).SendMessage(a.ctx, request, grpc.Peer(&remote))
+	response, err := pb.NewMessengerClient(a.link.conn).SendMessage(ctx, request, grpc.Peer(&remote))
 	if err == nil {
 		s.acknowledge(a, 1, []*pb.SendMessageResponse{response})
 		r.progressed()

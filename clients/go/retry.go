@@ -60,6 +60,14 @@ func withHeaders(ctx context.Context, token *token) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, "raftogram-forward", "1")
 }
 
+// inCluster makes a unary call fail on any other cluster, where its sequences would name other messages.
+func inCluster(ctx context.Context, id string) context.Context {
+	if id == "" {
+		return ctx
+	}
+	return metadata.AppendToOutgoingContext(ctx, "raftogram-cluster-id", id)
+}
+
 // run repeats try until it succeeds or its error is final.
 func (r *retry) run(ctx context.Context, try func(*attempt) error) *Error {
 	for {

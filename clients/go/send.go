@@ -33,10 +33,14 @@ func (c *Client) Send(ctx context.Context, message Outgoing) (uint64, error) {
 //
 // The context applies until the message is acknowledged, so do not cancel it when SendAsync returns.
 func (c *Client) SendAsync(ctx context.Context, message Outgoing) *Pending {
+	return c.send(ctx, message, "")
+}
+
+func (c *Client) send(ctx context.Context, message Outgoing, clusterID string) *Pending {
 	if message.ID == "" {
 		message.ID = rand.Text()
 	}
-	p := &Pending{ctx: ctx, done: make(chan struct{}), id: message.ID, channel: message.Channel}
+	p := &Pending{ctx: ctx, done: make(chan struct{}), id: message.ID, channel: message.Channel, clusterID: clusterID}
 	p.request = &pb.SendMessageRequest{
 		ChannelId: message.Channel, AuthorId: message.Author, Payload: bytes.Clone(message.Payload),
 		ClientMessageId: message.ID, Kind: message.Kind, TargetSequence: message.Target,
@@ -59,11 +63,12 @@ func (c *Client) SendAsync(ctx context.Context, message Outgoing) *Pending {
 
 // Pending is a message on its way. It is safe for concurrent use.
 type Pending struct {
-	id       string
-	channel  string
-	done     chan struct{}
-	sequence uint64
-	err      error
+	id        string
+	channel   string
+	clusterID string // if set, no other cluster may store the message
+	done      chan struct{}
+	sequence  uint64
+	err       error
 
 	// sender.mu guards the rest, once the message is queued.
 	ctx        context.Context
@@ -84,6 +89,9 @@ func (p *Pending) Wait() (uint64, error) {
 
 // Done returns a channel that is closed when Wait no longer blocks.
 func (p *Pending) Done() <-chan struct{} { return p.done }
+
+// goesAlone reports whether the message needs SendMessage, which unlike a frame takes a cluster id and any payload.
+func (p *Pending) goesAlone() bool { return p.size > frameBytesMax || p.clusterID != "" }
 
 func (p *Pending) finish(sequence uint64, err error) {
 	if p.isDone {

@@ -55,6 +55,7 @@ func (t *tokens) fetch(next *token) {
 	switch {
 	case err != nil:
 		next.err = &Error{Code: codes.Unauthenticated, Message: "the token function failed: " + err.Error(), cause: err}
+		next.err.Reason = "TOKEN_UNAVAILABLE"
 		if t.hasWorked.Load() {
 			next.err.Code = codes.Unavailable // A subscription must outlast an outage of the token's issuer.
 		}

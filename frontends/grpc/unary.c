@@ -32,9 +32,37 @@ static void done(struct dispatch_call *dispatch)
     call_unref(&unary->call);
 }
 
+/* A request with sequences from before a restore would apply to other messages. */
+static bool check_cluster(const struct call *call, struct dispatch_status *status)
+{
+    struct bytes wanted = h2_call_metadata(call->stream, "raftogram-cluster-id");
+    if (wanted.size == 0) {
+        return true;
+    }
+    char id[CLUSTER_ID_HEX_BYTES + 1];
+    dispatch_get_cluster_id(call->frontend->dispatch, id);
+    if (bytes_equal(wanted, bytes_of_text(id))) {
+        return true;
+    }
+    if (id[0] == '\0') {
+        dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
+                            "this node has not joined a cluster yet");
+    } else {
+        dispatch_status_set(status, DISPATCH_FAILED_PRECONDITION, "CLUSTER_CHANGED",
+                            "the call is for another cluster; this one is %s", id);
+    }
+    return false;
+}
+
 static void run(struct call *call, ProtobufCMessage *request)
 {
     struct unary_call *unary = (struct unary_call *)call;
+    struct dispatch_status status;
+    if (!check_cluster(call, &status)) {
+        protobuf_c_message_free_unpacked(request, NULL);
+        call_fail(call, &status);
+        return;
+    }
     struct bytes forward = h2_call_metadata(call->stream, "raftogram-forward");
     unary->dispatch.method = call->method;
     unary->dispatch.request = request;

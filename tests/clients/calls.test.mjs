@@ -53,6 +53,9 @@ describe('calls to a follower', { concurrency: 4 }, () => {
       const history = async (after) => (await client.call('history', { channel, after })).map(({ sequence }) => sequence);
       assert.deepEqual(await history(), sequences(MANY));
       assert.deepEqual(await history(MANY - 2), [MANY - 1, MANY]);
+      const backwards = async (before) => (await client.call('historyBefore', { channel, before })).map(({ sequence }) => sequence);
+      assert.deepEqual(await backwards(), sequences(MANY).reverse());
+      assert.deepEqual(await backwards(3), [2, 1]);
       assert.deepEqual(await client.call('channels', { prefix: 'listed-' }), listed.sort());
       const hits = await until('the index', async () => {
         const found = await client.call('search', { query: 'needle', channel });
@@ -74,6 +77,16 @@ describe('calls to a follower', { concurrency: 4 }, () => {
     assert.deepEqual((await client.call('history', { channel })).map(({ files: _files, ...message }) => message),
       sent.map((message, i) => ({ channel, sequence: i + 1, author: client.subject, id: `id${i}`, kind: 'MESSAGE', ...message })));
     assert.equal((await scene.stored(channel))[0], text);
+  });
+
+  scene.test('a channel is named after its id, and can be deleted', async (driver) => {
+    const client = await connect(driver, 'operator');
+    const channel = `${scene.name('brief')}.`;
+    const names = async () => (await scene.call('ListChannels', { prefix: channel })).channels.map(({ name }) => name);
+    await client.call('createChannel', { channel });
+    assert.deepEqual(await names(), [channel]);
+    await client.call('deleteChannel', { channel });
+    assert.deepEqual(await names(), []);
   });
 
   scene.test('private channels have members', async (driver) => {

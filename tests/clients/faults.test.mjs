@@ -50,12 +50,13 @@ describe('three nodes', () => {
     assert.equal(await client.send({ channel: await scene.channel(), text: 'hello' }), 1);
   });
 
-  test('a client that is given a follower writes to the leader', async () => {
+  test('a client that is given a name of a follower writes to the leader', async () => {
     const [follower] = scene.cluster.followersOf(await scene.cluster.leader());
     const forwards = async () => parseMetrics(await (await fetch(`http://${follower.http}/metrics`,
       { headers: scene.cluster.metadata })).text()).get('raftogram_forwards_total').samples[0].value;
     const channel = await scene.channel();
-    const clients = await scene.each((driver) => scene.connect(driver, { nodes: [follower] }));
+    const clients = await scene.each((driver) =>
+      scene.connect(driver, { nodes: [{ [driver.port]: follower[driver.port].replace('127.0.0.1', 'localhost') }] }));
     await until('a round of sends that the follower does not forward', async () => {
       const count = await forwards();
       await Promise.all(clients.map((client) => client.send({ channel, text: 'hello' })));
@@ -126,23 +127,28 @@ describe('three nodes', () => {
 describe('a cluster that is restored from a backup', () => {
   const scene = new Scene({ size: 1 });
   let channel;
+  let questions;
   let readers;
 
   before(async () => {
     const { cluster } = scene;
     const [node] = cluster.nodes;
     const backup = join(scene.dir, 'backup');
-    channel = await scene.channel(['saved']);
+    channel = await scene.channel(['saved'], 'news');
+    questions = await scene.channel(['saved']);
     await ctl(['backup', 'save', backup, '-addr', node.grpc], { env: { RAFTOGRAM_TOKEN_FILE: saveSecret(scene.dir, 'token', scene.operatorToken) } });
     await scene.say(channel, 'lost');
+    await scene.say(questions, 'lost', scene.drivers.map(({ name }) => `@${name}`).join(' '));
     readers = await scene.each(async (driver) => {
       const start = async (op, fields) => {
-        const call = (await scene.connect(driver)).start(op, fields);
+        const call = (await scene.connect(driver, { role: 'news' })).start(op, fields);
         await call.received('lost');
         return call;
       };
       const subscription = await start('subscribe', { channel, after: 0 });
-      return { subscription, position: await subscription.position(), one: await start('consume', { channel }), all: await start('consume') };
+      const busy = (await scene.connect(driver, { subject: driver.name })).start('consume', { channel: questions, replies: ['pong'], step: true });
+      await busy.received('saved');
+      return { subscription, busy, position: await subscription.position(), one: await start('consume', { channel }), all: await start('consume') };
     });
 
     await cluster.kill(node.index);
@@ -150,7 +156,7 @@ describe('a cluster that is restored from a backup', () => {
     assert.equal((await runDaemon(['-config', node.configPath, '-restore', backup])).code, 0);
     await cluster.ready(cluster.startNode(node.index));
     // The old cursors are valid sequences again.
-    await scene.say(channel, 'in place of the lost one', 'next');
+    for (const each of [channel, questions]) await scene.say(each, 'in place of the lost one', 'next');
   });
 
   for (const [key, what] of [['subscription', 'a subscription'], ['one', 'a consumer of one channel'], ['all', 'a consumer of all channels']]) {
@@ -159,6 +165,13 @@ describe('a cluster that is restored from a backup', () => {
       assert.deepEqual(readers[i][key].texts, ['saved', 'lost']);
     });
   }
+
+  scene.test('gets neither marks nor replies for the messages that it has lost', async (driver, i) => {
+    readers[i].busy.release();
+    assertError(await readers[i].busy.error(), { type: 'clusterChanged' });
+    assert.deepEqual(await scene.stored(questions), ['saved', 'in place of the lost one', 'next']);
+    assert.equal(await scene.mark(questions, driver.name), 0);
+  });
 
   scene.test('rejects a stored cursor', async (driver, i) => {
     const { cursor, clusterId } = readers[i].position;

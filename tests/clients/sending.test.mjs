@@ -21,9 +21,10 @@ describe('sending', () => {
 
   const isStored = (channel, text) => until(`"${text}" to be stored`, async () => (await scene.stored(channel)).includes(text));
 
+  const commitIndex = async () => Number((await scene.stock.status()).commitIndex);
+
   test('many sends at once keep their order, and are batched', async () => {
     const COUNT = 2500;
-    const commitIndex = async () => Number((await scene.stock.status()).commitIndex);
     const first = await commitIndex();
     await scene.each(async (driver) => {
       const channel = await scene.channel();
@@ -67,6 +68,17 @@ describe('sending', () => {
     invalid.forEach(([, expected], i) => assertError(results[11 * i].error ?? {}, { type: 'error', unknown: undefined, ...expected }));
     assert.deepEqual(sequencesOf(results.filter((_, i) => i % 11 !== 0)), sequences(10 * invalid.length));
     assert.deepEqual(await scene.stored(channel), numbered(10 * invalid.length));
+  });
+
+  test('messages to a missing channel fail together, so they do not hold up the queue', async () => {
+    const COUNT = 500;
+    const first = await commitIndex();
+    await scene.each(async (driver) => {
+      const messages = [...numbered(COUNT).map((text) => ({ channel: 'absent', text })), { channel: await scene.channel(), text: 'x' }];
+      const results = await (await scene.connect(driver)).call('send', { messages });
+      assert.deepEqual(results.map(({ sequence, error }) => sequence ?? error.reason), [...Array(COUNT).fill('CHANNEL_NOT_FOUND'), 1]);
+    });
+    assert.ok(await commitIndex() - first < COUNT, 'a library has used a log entry for each rejection');
   });
 
   describe('on a bad connection', { concurrency: true }, () => {

@@ -1,6 +1,6 @@
 // Subscriptions over TLS: cursors, the errors that stand in for a gap, and tokens.
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe } from 'node:test';
 import { bearer } from '../integration/lib/accounts.mjs';
@@ -78,9 +78,35 @@ describe('over TLS', { concurrency: 4 }, () => {
       { type: 'error', code: 'UNAUTHENTICATED', reason: 'TOKEN_INVALID', unknown: undefined });
   });
 
-  scene.test('a certificate from another CA is rejected', async (driver) => {
+  scene.test('an error of the token function is final only until it has returned a token', async (driver) => {
+    const channel = await scene.channel();
+    const subject = scene.name('renewer');
+    const file = new TokenFile('');
+    rmSync(file.path);
+    const client = await scene.connect(driver, { tokenFile: file.path });
+    assertError(await client.sendError({ channel, text: 'x' }), { code: 'UNAUTHENTICATED', reason: 'TOKEN_UNAVAILABLE', unknown: undefined });
+
+    const short = scene.issuer.token(subject, ['member'], { exp: inSeconds(4) });
+    file.set(short);
+    await client.send({ channel, text: 'm1' });
+    rmSync(file.path);
+    await expired(short);
+    const { calls } = file;
+    const send = client.start('send', { messages: [{ channel, text: 'm2' }] });
+    await send.until('more calls of the token function', () => file.calls >= calls + 2);
+    file.set(scene.issuer.token(subject, ['member']));
+    assert.deepEqual(await send.result(), [{ sequence: 2 }]);
+  });
+
+  scene.test('a certificate from another CA is rejected, and the error says so', async (driver) => {
     const client = await scene.connect(driver, { caFile: new Authority(scene.dir, scene.name('ca')).cert });
-    assertError(await client.sendError({ channel: await scene.channel(), text: 'x' }, { timeoutMs: 1000 }), { type: 'error', unknown: undefined });
+    const channel = await scene.channel();
+    const options = { timeoutMs: 2000 };
+    const calls = ['history', 'subscribe', 'consume'].map((op) => client.start(op, { channel, ...options }).error());
+    for (const error of await Promise.all([client.sendError({ channel, text: 'x' }, options), ...calls])) {
+      assertError(error, { type: 'error', unknown: undefined });
+      assert.match(error.message, /certificate/i);
+    }
   });
 
   scene.test('a later subscription continues at the position of an earlier one', async (driver) => {

@@ -44,13 +44,19 @@ export function isAddressOf(url, httpAddr) {
 // Decides which of the members' addresses a client uses beside the given ones.
 export class AddressPolicy {
   #given;
+  #remotes;
   #allowsPlaintext;
   #followsPeers;
   #hasSecret = false;
 
-  /** @param {string[]} given @param {import('./index.js').Options} options */
-  constructor(given, { followPeers, allowPlaintextToken }) {
+  /**
+   * @param {string[]} given
+   * @param {import('./index.js').Options} options
+   * @param {import('./client.js').Platform['remotes']} [remotes]
+   */
+  constructor(given, { followPeers, allowPlaintextToken }, remotes) {
     this.#given = given;
+    this.#remotes = remotes;
     this.#allowsPlaintext = allowPlaintextToken;
     this.#followsPeers = followPeers === true;
   }
@@ -65,7 +71,8 @@ export class AddressPolicy {
 
   /** @param {{url: string, httpAddr: string, peers: import('./client.js').Peer[]}} member */
   accepts({ url, httpAddr, peers }) {
-    const isGiven = (/** @type {string} */ address) => this.#given.some((given) => isAddressOf(given, address));
+    const isGiven = (/** @type {string} */ address) =>
+      this.#given.some((given) => isAddressOf(given, address) || this.#remotes?.get(given) === address);
     // It stays true when the given members are replaced.
     this.#followsPeers ||= peers.some((peer) => isGiven(peer.httpAddr));
     return this.#followsPeers && !isGiven(httpAddr) && (!this.#hasSecret || keepsSecrets(url));

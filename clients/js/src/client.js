@@ -20,22 +20,27 @@ import { Watchdog } from './watchdog.js';
  * @property {() => boolean} isBusy a call or a subscription waits for the node
  * @property {() => number} pendingUnits the size of the calls that wait
  * @property {(peers: Peer[], clusterId: string) => void} learn
+ * @property {(ms: number, fail: (error: Error) => void) => any} afterTimeout returns the timer
  * @property {() => void} leave
  * @property {(url: string) => void} moveTo takes effect between two batches
  *
  * @typedef {object} Platform
  * @property {boolean} seesProgress the WebSocket reports the bytes of an unfinished frame
  * @property {number} probeAfterMs
+ * @property {Map<string, string>} [remotes] the IP address and port to which each URL has led
  * @property {(bytes: Uint8Array) => Promise<Uint8Array>} sha256
  */
 
+const SEQUENCE_MAX = 2n ** 63n - 1n;
+
 const DEFAULTS = Object.freeze({
   preferLeader: true,
-  callTimeoutMs: 15000,
+  callTimeoutMs: 30000,
   backoffMinMs: 10,
   backoffMaxMs: 1000,
   quorumPatienceMs: 1500,
   rejectionsMax: 2,
+  failsWithoutToken: true,
   callsMax: 100000,
   queueBytesMax: 64 * 1024 * 1024,
 });
@@ -60,6 +65,8 @@ export class Client extends Core {
   #subject = '';
   #transfers = 0;
   #policy;
+  #link;
+  #timeoutMs;
 
   /**
    * @param {import('./index.js').Address | import('./index.js').Address[]} addresses
@@ -69,7 +76,7 @@ export class Client extends Core {
   constructor(addresses, options, platform) {
     const urls = [addresses ?? []].flat().map((address) => urlOf(address, Boolean(options.tls)));
     const settings = withDefaults(options);
-    const policy = new AddressPolicy(urls, options);
+    const policy = new AddressPolicy(urls, options, platform.remotes);
     if (settings.getToken) policy.requireSecrecy(urls);
     super(urls, { ...settings, acceptsPeer: policy.accepts.bind(policy) });
     /** @type {Link} */
@@ -77,6 +84,8 @@ export class Client extends Core {
     const greet = greeterWith(options.WebSocket ?? /** @type {any} */ (globalThis).WebSocket, this.#closing.signal);
     this.#platform = platform;
     this.#policy = policy;
+    this.#link = link;
+    this.#timeoutMs = settings.callTimeoutMs;
     this.#watchdog = new Watchdog(this, link, platform, greet);
     this.#seeker = settings.preferLeader ? new LeaderSeeker(this, link, greet) : null;
     /** @type {import('./index.js').KeyValue} */
@@ -119,7 +128,8 @@ export class Client extends Core {
    * @returns {any}
    */
   subscribe(channelId, options = {}, handlers = undefined) {
-    return handlers ? super.subscribe(channelId, options, handlers) : new MessageStream(this, channelId, options);
+    if (handlers) return super.subscribe(channelId, options, handlers);
+    return new MessageStream(this, channelId, options, (fail) => this.#link.afterTimeout(options.timeoutMs ?? this.#timeoutMs, fail));
   }
 
   /** @param {import('./index.js').ConsumeOptions} [options] @returns {import('./index.js').Consumer} */
@@ -130,24 +140,35 @@ export class Client extends Core {
   /** @type {import('./index.js').Client['history']} */
   history(channelId, { afterSequence, fromTimeUnixMs, encoding = 'text', ...options } = {}) {
     const start = { afterSequence: afterSequence?.toString(), fromTimeUnixMs };
-    return paged(this, 'ReadHistory', 'messages', { channelId, encoding, ...start },
+    return paged(this, 'ReadHistory', (page) => page.messages, { channelId, encoding, ...start },
       ({ sequence }) => ({ afterSequence: sequence, fromTimeUnixMs: undefined }), options);
+  }
+
+  /** @type {import('./index.js').Client['historyBefore']} */
+  historyBefore(channelId, { beforeSequence = SEQUENCE_MAX, encoding = 'text', ...options } = {}) {
+    // To the server, 0 means that there is no such limit, and it would start at the oldest message.
+    const start = String(BigInt(beforeSequence) || 1n);
+    return paged(this, 'ReadHistory', (page) => page.messages.reverse(), { channelId, encoding, beforeSequence: start },
+      ({ sequence }) => ({ beforeSequence: sequence }), options);
   }
 
   /** @type {import('./index.js').Client['channels']} */
   channels({ prefix, ...options } = {}) {
-    return paged(this, 'ListChannels', 'channels', { prefix }, ({ channelId }) => ({ afterChannelId: channelId }), options);
+    return paged(this, 'ListChannels', (page) => page.channels, { prefix }, ({ channelId }) => ({ afterChannelId: channelId }), options);
   }
 
   /** @type {import('./index.js').Client['members']} */
   members(channelId, options = {}) {
-    return paged(this, 'ListChannelMembers', 'members', { channelId }, ({ userId }) => ({ afterUserId: userId }), options);
+    return paged(this, 'ListChannelMembers', (page) => page.members, { channelId }, ({ userId }) => ({ afterUserId: userId }), options);
   }
 
   /** @type {import('./index.js').Client['createChannel']} */
-  createChannel(channelId, { name, retention, ...options } = {}) {
+  createChannel(channelId, { name = channelId, retention, ...options } = {}) {
     return this.call('CreateChannel', { channelId, name, retention }, options);
   }
+
+  /** @type {import('./index.js').Client['deleteChannel']} */
+  async deleteChannel(channelId, options) { await this.call('DeleteChannel', { channelId }, options); }
 
   /** @type {import('./index.js').Client['createPrivateChannel']} */
   async createPrivateChannel(params, options) { return (await this.call('CreatePrivateChannel', params, options)).channel; }

@@ -81,13 +81,16 @@ export class Consumer {
   }
 
   async* #iterate() {
-    const { signal } = this.#options;
+    const { signal, timeoutMs } = this.#options;
     const stop = () => this.#controller.abort();
     const isStopped = () => this.#controller.signal.aborted;
     if (signal?.aborted) throw cancelledError();
     signal?.addEventListener('abort', stop);
     this.#host.consumers.add(this);
+    let hasFailed = false;
     try {
+      // Only this has a deadline. Once a node has responded, the consumer outlasts any outage.
+      await this.#host.client.call('Discover', {}, { timeoutMs, signal: this.#controller.signal });
       for await (const [channelId, message] of this.#source()) {
         if (isStopped()) break;
         // A loop that ends with break or an exception does not return here, so its message comes again.
@@ -95,11 +98,13 @@ export class Consumer {
         this.#marks.advance(channelId, message.sequence);
       }
     } catch (error) {
+      hasFailed = true;
       if (!isStopped()) throw error;
     } finally {
       signal?.removeEventListener('abort', stop);
-      await this.close().catch(() => {}); // it must not hide the error that has ended the loop
-      this.#host.consumers.delete(this);
+      // A lost mark must not hide the error that has ended the loop, and the caller of close() learns of it there.
+      const isQuiet = hasFailed || isStopped();
+      await this.close().catch((error) => { if (!isQuiet) throw error; }).finally(() => this.#host.consumers.delete(this));
     }
     if (signal?.aborted) throw cancelledError();
   }
@@ -112,15 +117,15 @@ export class Consumer {
   #delivery(channelId, message) {
     const name = this.#name;
     const { kind, isDeleted, authorId, sequence } = message;
-    const mentionsMe = kind === 'MESSAGE' && !isDeleted && authorId !== name &&
+    const mentions = kind === 'MESSAGE' && !isDeleted && authorId !== name &&
       isMentioned(message.text ?? new TextDecoder().decode(payloadBytes(message)), name);
     let replies = 0;
     let previous = Promise.resolve('');
     return {
       ...message,
       channelId,
-      mentionsMe,
-      finish: () => this.#marks.advance(channelId, sequence),
+      mentions,
+      ack: () => this.#marks.advance(channelId, sequence),
       reply: async (content, options) => {
         replies += 1;
         const text = [name, channelId, sequence, replies].join('\n');

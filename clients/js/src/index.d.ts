@@ -63,6 +63,8 @@ export interface StreamOptions {
   clusterId?: string;
   /** Default: "text". */
   encoding?: '' | 'text' | 'base64';
+  /** Limits only the opening. Default: `callTimeoutMs`. */
+  timeoutMs?: number;
   signal?: AbortSignal;
 }
 
@@ -86,17 +88,19 @@ export interface ConsumeOptions {
   onGap?(error: CursorTrimmedError | AccessLostError): unknown;
   /** Default: "text". */
   encoding?: '' | 'text' | 'base64';
+  /** Limits only the opening. Default: `callTimeoutMs`. */
+  timeoutMs?: number;
   signal?: AbortSignal;
 }
 
 export interface Delivery extends core.StoredMessage {
   channelId: string;
   /** Someone else has written `@` and the consumer's name in this MESSAGE. */
-  mentionsMe: boolean;
+  mentions: boolean;
   /** Stores the nth reply to a message only once, even if the message is delivered again. */
   reply(content: string | Omit<core.NewMessage, 'channelId' | 'clientMessageId'>, options?: Omit<core.CallOptions, 'retry'>): Promise<core.Sent>;
   /** Needed only before leaving the loop: asking for the next message finishes this one. */
-  finish(): void;
+  ack(): void;
 }
 
 export interface Consumer extends AsyncIterable<Delivery> {
@@ -125,11 +129,15 @@ export interface Client extends core.Client {
   consume(options?: ConsumeOptions): Consumer;
   /** Oldest first, up to the end of the channel. */
   history(channelId: string, options?: HistoryOptions): AsyncGenerator<core.StoredMessage, void>;
+  /** Newest first, by default from the end of the channel. */
+  historyBefore(channelId: string, options?: { beforeSequence?: string | number | bigint } & Omit<HistoryOptions, 'afterSequence' | 'fromTimeUnixMs'>):
+    AsyncGenerator<core.StoredMessage, void>;
   channels(options?: { prefix?: string } & core.CallOptions): AsyncGenerator<core.Channel, void>;
   members(channelId: string, options?: core.CallOptions): AsyncGenerator<core.ChannelMember, void>;
   /** `created` is false if the channel existed. */
   createChannel(channelId: string, options?: { name?: string; retention?: core.Retention } & core.CallOptions):
     Promise<{ channelId: string; name: string; created: boolean }>;
+  deleteChannel(channelId: string, options?: core.CallOptions): Promise<void>;
   createPrivateChannel(params: core.ConversationMethods['CreatePrivateChannel'][0], options?: core.CallOptions): Promise<core.Channel>;
   /** Finds or creates the direct channel of the caller and these users. */
   openDirect(userIds: string[], options?: core.CallOptions): Promise<core.Channel>;

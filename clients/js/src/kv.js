@@ -42,7 +42,7 @@ export class KeyValue {
 
   /** @param {{prefix?: string} & CallOptions} [options] @returns {AsyncGenerator<string, void>} */
   keys({ prefix, ...options } = {}) {
-    return paged(this.#client, 'ListKeys', 'keys', { prefix }, (afterKey) => ({ afterKey }), options);
+    return paged(this.#client, 'ListKeys', (page) => page.keys, { prefix }, (afterKey) => ({ afterKey }), options);
   }
 
   /** @param {object} command @param {CallOptions} [options] */

@@ -19,7 +19,7 @@ export class Marks {
 
   /** @param {string} channelId @param {string} sequence */
   advance(channelId, sequence) {
-    this.#waiting.set(channelId, sequence);
+    if (BigInt(sequence) > BigInt(this.#waiting.get(channelId) ?? -1)) this.#waiting.set(channelId, sequence);
     this.#writing ??= this.#writeAll();
   }
 

@@ -10,15 +10,17 @@ const CONNECT_TIMEOUT_MS = 3000; // the kernel still accepts the connections of 
 
 /** @type {typeof import('./index.js').connect} */
 export function connect(addresses = [], { tls, ...options } = {}) {
+  const remotes = new Map();
   return new Client(addresses, {
     ...options,
     tls,
     connectTimeoutMs: options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS,
-    WebSocket: options.WebSocket ?? socketClassWith(tls),
+    WebSocket: options.WebSocket ?? socketClassWith(tls, remotes),
     fetch: options.fetch ?? (tls && fetchWith(tls)),
   }, {
     seesProgress: !options.WebSocket,
     probeAfterMs: 1000,
+    remotes,
     sha256: async (bytes) => createHash('sha256').update(bytes).digest(),
   });
 }

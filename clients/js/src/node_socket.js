@@ -4,8 +4,11 @@ import WebSocket from 'ws';
 
 const CLOSE_WAIT_MS = 1000;
 
-/** @param {import('./index.js').TlsOptions} [tls] */
-export function socketClassWith(tls) {
+/**
+ * @param {import('./index.js').TlsOptions} [tls]
+ * @param {import('./client.js').Platform['remotes']} [remotes] is filled in
+ */
+export function socketClassWith(tls, remotes) {
   return class extends WebSocket {
     /** @type {(() => void) | null} */
     onprogress = null;
@@ -14,6 +17,8 @@ export function socketClassWith(tls) {
     constructor(url, protocols) {
       super(url, protocols, { ...tls, perMessageDeflate: false });
       super.once('upgrade', (/** @type {import('node:http').IncomingMessage} */ { socket }) => {
+        const { remoteFamily, remoteAddress, remotePort } = socket;
+        remotes?.set(url, `${remoteFamily === 'IPv6' ? `[${remoteAddress}]` : remoteAddress}:${remotePort}`);
         // An earlier listener would take the first bytes away from ws.
         super.once('open', () => socket.on('data', () => this.onprogress?.()));
       });

@@ -7,23 +7,24 @@ const PAGE_ITEMS = 1000;
  * Yields the items of each page, and reads the next page when the caller asks for more.
  * @param {import('./index.js').Client} client
  * @param {string} method
- * @param {string} field of the response, with the items
+ * @param {(page: any) => any[]} itemsOf
  * @param {object} params
  * @param {(item: any) => object} after returns the params that continue after an item
  * @param {import('./index.js').CallOptions} options
  * @returns {AsyncGenerator<any, void>}
  */
-export async function* paged(client, method, field, params, after, options) {
+export async function* paged(client, method, itemsOf, params, after, options) {
   let clusterId = '';
   for (let cursor = {}; ;) {
     const page = await client.call(method, { ...params, ...cursor, limit: PAGE_ITEMS }, options);
     clusterId ||= client.clusterId;
     if (clusterId !== client.clusterId) throw new ClusterChangedError();
-    for (const item of page[field]) {
+    const items = itemsOf(page);
+    for (const item of items) {
       if (options.signal?.aborted) throw cancelledError();
       yield item;
     }
-    if (!page.hasMore || page[field].length === 0) return;
-    cursor = after(page[field].at(-1));
+    if (!page.hasMore || items.length === 0) return;
+    cursor = after(items.at(-1));
   }
 }

@@ -44,8 +44,9 @@ export class MessageStream {
    * @param {Core} client
    * @param {string} channelId
    * @param {import('./index.js').StreamOptions} options
+   * @param {(fail: (error: Error) => void) => any} [limitOpening] starts a timer, and returns it
    */
-  constructor(client, channelId, { afterSequence = 0, liveOnly = false, clusterId = '', encoding = 'text', signal }) {
+  constructor(client, channelId, { afterSequence = 0, liveOnly = false, clusterId = '', encoding = 'text', signal }, limitOpening) {
     this.#client = client;
     this.#encoding = encoding;
     this.#signal = signal;
@@ -54,8 +55,9 @@ export class MessageStream {
     this.lastSequence = this.#received = liveOnly ? null : String(BigInt(afterSequence));
     /** @type {Promise<void>} */
     this.opened = new Promise((resolve, reject) => { this.#settleOpened = (error) => (error ? reject(error) : resolve()); });
-    this.opened.catch(() => {}); // the iterator reports it too
     this.#open();
+    const timer = limitOpening?.((error) => this.#fail(error));
+    this.opened.catch(() => {}).then(() => clearTimeout(timer)); // the iterator reports the error too
     if (signal?.aborted) this.#abort();
     else signal?.addEventListener('abort', this.#abort);
   }

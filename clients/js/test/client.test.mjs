@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { connect } from 'raftogram';
 import { WebSocketServer } from 'ws';
+import { AddressPolicy } from '../src/addresses.js';
 import { socketClassWith } from '../src/node_socket.js';
 import { BUFFER_MESSAGES_MAX } from '../src/stream.js';
 
@@ -29,7 +30,8 @@ async function scripted(t, { end = 3, burst = end, hello = {}, results = {}, oth
       const { id, method, params } = JSON.parse(data);
       requests.push({ method, ...params });
       if (method !== 'Subscribe') {
-        if (id) write({ id, result: results[method]?.shift() ?? { sequence: params.sequence } });
+        const result = results[method]?.shift() ?? { sequence: params.sequence };
+        if (id) write(result instanceof Error ? { id, error: { code: 9, message: result.message } } : { id, result });
         return;
       }
       const after = Number(params.afterSequence);
@@ -82,16 +84,40 @@ for (const [name, open] of [
 }
 
 for (const [isFinished, mark] of [[false, '1'], [true, '2']]) {
-  test(`a loop that is left at message 2 ${isFinished ? 'after' : 'without'} finish() marks ${mark}`, async (t) => {
+  test(`a loop that is left at message 2 ${isFinished ? 'after' : 'without'} ack() marks ${mark}`, async (t) => {
     const { client, of } = await scripted(t);
     for await (const message of client.consume({ name: 'bot', channelId: 'c' })) {
       if (message.sequence === '1') continue;
-      if (isFinished) message.finish();
+      if (isFinished) message.ack();
       break;
     }
     assert.equal(of('MarkRead').at(-1).sequence, mark);
   });
 }
+
+test('a late ack() does not replace a newer mark', async (t) => {
+  const { client, of } = await scripted(t);
+  const seen = [];
+  for await (const message of client.consume({ name: 'bot', channelId: 'c' })) {
+    if (seen.push(message) < 3) continue;
+    for (const each of seen.reverse()) each.ack();
+    break;
+  }
+  assert.equal(Math.max(...of('MarkRead').map(({ sequence }) => sequence)), 3);
+});
+
+test('a loop that is left reports a mark that was not stored', async (t) => {
+  const { client } = await scripted(t, { results: { MarkRead: [{ sequence: '0' }, new Error('no room')] } });
+  await assert.rejects(async () => {
+    for await (const message of client.consume({ name: 'bot', channelId: 'c' })) if (message.sequence === '2') break;
+  }, /no room/);
+});
+
+test('a timeout may be longer than a timer can be', async (t) => {
+  const { client } = await scripted(t);
+  const options = { timeoutMs: Infinity };
+  await Promise.all([client.send({ channelId: 'c' }, options), client.deleteChannel('c', options), client.subscribe('c', options).opened]);
+});
 
 test('a key is written again only if nothing was stored', async (t) => {
   const { client, of } = await scripted(t, { results: { Propose: [{ error: 'not leader' }, { error: 'outcome unknown: …' }] } });
@@ -111,6 +137,16 @@ test('a sender stays with its follower if the leader does not greet it', async (
   await tried;
   for (let i = 0; i < 3; i += 1) await client.send({ channelId: 'c' });
   assert.deepEqual(states, []);
+});
+
+test('a name that has led to the address of a member counts as that member', async (t) => {
+  const httpAddr = await listen(t, () => {});
+  const url = `ws://chat.invalid:${httpAddr.split(':')[1]}/ws`;
+  const remotes = new Map();
+  const lookup = (_name, { all }, done) => (all ? done(null, [{ address: '127.0.0.1', family: 4 }]) : done(null, '127.0.0.1', 4));
+  await once(new (socketClassWith({ lookup }, remotes))(url, []), 'open');
+  const peers = [{ httpAddr }, { httpAddr: '127.0.0.2:1' }];
+  assert.ok(new AddressPolicy([url], {}, remotes).accepts({ url: 'ws://127.0.0.2:1/ws', httpAddr: '127.0.0.2:1', peers }));
 });
 
 test('the WebSocket reports the bytes of an unfinished message', async (t) => {

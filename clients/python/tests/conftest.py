@@ -24,6 +24,9 @@ class Node(messaging_pb2_grpc.MessengerServicer, cluster_pb2_grpc.ClusterService
         self.may_store.set()
         self.may_discover = threading.Event()
         self.may_discover.set()
+        self.may_mark = threading.Event()
+        self.may_mark.set()
+        self.marks_rejected = queue.Queue()
         self.arrivals = queue.Queue()
         self.streams_ended = queue.Queue()
         self._ids = {}
@@ -51,6 +54,9 @@ class Node(messaging_pb2_grpc.MessengerServicer, cluster_pb2_grpc.ClusterService
         return pb.SendMessagesResponse(results=[{"sequence": self._ids[m.client_message_id]} for m in request.messages])
 
     def MarkRead(self, request, context):
+        if not self.may_mark.is_set():
+            self.marks_rejected.put(request)
+            context.abort(grpc.StatusCode.FAILED_PRECONDITION, "no room")
         self.mark = max(self.mark, request.sequence)
         return pb.MarkReadResponse(sequence=self.mark)
 

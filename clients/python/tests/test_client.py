@@ -107,9 +107,42 @@ def test_a_wait_that_times_out_loses_nothing(client):
 
 def test_an_abandoned_subscription_ends_its_stream(client, node):
     client.send("c", "one")
-    for _ in client.subscribe("c", after=0):
+    for _ in client.subscribe("c"):
         break
     node.streams_ended.get(timeout=PATIENCE_S)
+
+
+def test_a_subscription_starts_at_the_oldest_message_unless_it_is_live_only(client):
+    client.send("c", "old")
+    with client.subscribe("c") as whole, client.subscribe("c", live_only=True) as live:
+        client.send("c", "new")
+        assert [whole.get(PATIENCE_S).text, live.get(PATIENCE_S).text] == ["old", "new"]
+
+
+def test_an_unread_stream_is_closed_and_resumed(client, node, monkeypatch):
+    monkeypatch.setattr("raftogram._retry._UNREAD_STREAM_MAX_S", 0.1, raising=False)
+    with client.subscribe("c") as subscription:
+        for text in ("one", "two"):
+            node.streams_ended.get(timeout=PATIENCE_S)
+            client.send("c", text)
+            assert subscription.get(PATIENCE_S).text == text
+
+
+def test_a_rejected_mark_is_written_again(client, node):
+    client.send("c", "one")
+    with client.consume("c", name="bot") as consumer:
+        node.may_mark.clear()
+        next(consumer).ack()
+        node.marks_rejected.get(timeout=PATIENCE_S)
+        node.may_mark.set()
+    assert node.mark == 1
+
+
+def test_closing_reports_a_mark_that_is_still_rejected(client, node):
+    client.send("c", "one")
+    with pytest.raises(raftogram.Error, match="no room"), client.consume("c", name="bot") as consumer:
+        node.may_mark.clear()
+        next(consumer).ack()
 
 
 def test_only_ack_finishes_the_message_before_a_break(client, node):

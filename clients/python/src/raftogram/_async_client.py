@@ -148,10 +148,17 @@ class AsyncClient:
         await self._sender.flush()
 
     def subscribe(
-        self, channel_id: str, *, after: int | None = None, cluster_id: str | None = None, timeout: float | None = None
+        self,
+        channel_id: str,
+        *,
+        after: int = 0,
+        live_only: bool = False,
+        cluster_id: str | None = None,
+        timeout: float | None = None,
     ) -> AsyncSubscription:
-        """Yields new messages, or all after the sequence `after`. `timeout` applies only to opening."""
-        stream = ChannelStream(self._cluster, channel_id, after, cluster_id, self._timeout_or_default(timeout))
+        """Yields the messages after the sequence `after`, or with `live_only` new ones. `timeout` is for opening."""
+        start = None if live_only else after
+        stream = ChannelStream(self._cluster, channel_id, start, cluster_id, self._timeout_or_default(timeout))
         return AsyncSubscription(self._cluster, stream)
 
     def consume(
@@ -167,7 +174,7 @@ class AsyncClient:
         `name` is the caller's subject by default. With `on_gap`, the consumer reports trimmed messages and lost
         channels to that function, and continues. `timeout` applies only to opening and closing.
         """
-        return AsyncConsumer(self, self._inbox(channel_id, name, timeout), on_gap)
+        return AsyncConsumer(self._sender, self._inbox(channel_id, name, timeout), on_gap)
 
     def history(
         self,

@@ -69,5 +69,5 @@ async def in_thread(function: Callable[[], T]) -> T:
             except Exception as error:
                 future.set_exception(error)
 
-    threading.Thread(target=run, name="raftogram-token", daemon=True).start()
+    threading.Thread(target=run, name="raftogram-worker", daemon=True).start()
     return await asyncio.wrap_future(future)

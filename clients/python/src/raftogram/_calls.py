@@ -7,7 +7,7 @@ from google.protobuf.message import Message as Proto
 from grpc import StatusCode
 
 from raftogram._cluster import Cluster, Link, P
-from raftogram._errors import ClusterChangedError, Error, InvalidArgumentError
+from raftogram._errors import Error, InvalidArgumentError
 from raftogram._retry import Retry
 from raftogram.phalanx import kv_pb2
 from raftogram.v1 import messaging_pb2 as pb
@@ -59,18 +59,16 @@ def _kv_error(text: str) -> Error:
 async def call(
     cluster: Cluster, path: str, request: Proto, response: type[P], timeout: float | None, cluster_id: str | None = None
 ) -> P:
-    """Without `timeout`, it keeps trying. With `cluster_id`, it fails instead of calling a node of another cluster."""
+    """Without `timeout`, it keeps trying. `cluster_id` is that of `Link.unary`, for quick methods."""
 
     async def attempt(link: Link) -> P:
-        if cluster_id and link.node.view.cluster_id not in ("", cluster_id):
-            raise ClusterChangedError()
         if path in _QUICK:
-            result = await link.unary(path, request, response)
+            result = await link.unary(path, request, response, cluster_id)
         else:
             result = await link.while_alive(link.start("unary_unary", path, response, request))
         if isinstance(result, kv_pb2.ProposeResponse | kv_pb2.ReadResponse) and result.error:
             raise _kv_error(result.error)
         return result
 
-    retry = Retry(cluster, is_endless=timeout is None)
-    return await retry.run(attempt, timeout, is_write=_is_write(path), is_idempotent=_is_idempotent(path, request))
+    is_idempotent = _is_idempotent(path, request)
+    return await Retry(cluster).run(attempt, timeout, is_write=_is_write(path), is_idempotent=is_idempotent)

@@ -92,12 +92,14 @@ class Delivery(BaseDelivery):
     """A message from a `Consumer`."""
 
     def __init__(self, message: Message, marks: Marks, client: "Client") -> None:
-        super().__init__(message, marks)
-        self._client = client
+        super().__init__(message, marks, client._core._sender)
+        self._background = client._background
 
     def reply(self, payload: str | bytes, *, files: Iterable[File | str] = (), timeout: float | None = None) -> int:
         """Sends a reply. If this message is delivered again, its nth reply is still stored only once."""
-        return self._client.send(self.channel_id, payload, files=files, timeout=timeout, **self._next_reply())
+        with _awaited(self._background) as future:
+            self._queue_reply(self._background.loop, future, payload, files, timeout)
+            return future.result()
 
 
 class Consumer:
@@ -148,6 +150,18 @@ class _SendFuture(concurrent.futures.Future[int]):
             with contextlib.suppress(RuntimeError):  # Another thread has cancelled it at the same time.
                 self.set_running_or_notify_cancel()
         return self.cancelled()
+
+
+@contextlib.contextmanager
+def _awaited(background: Background) -> Iterator[_SendFuture]:
+    """The future of a send that the caller waits for. An interrupted wait stops its retries."""
+    background.check_may_block()
+    future = _SendFuture()
+    try:
+        yield future
+    except BaseException:
+        future.cancel()
+        raise
 
 
 def _blocking(
@@ -222,16 +236,12 @@ class Client:
         timeout: float | None = None,
     ) -> int:
         """Stores a message once, and returns its sequence. Concurrent sends are batched, and keep their order."""
-        self._background.check_may_block()
-        loop, future = self._background.loop, _SendFuture()
-        try:
+        loop = self._background.loop
+        with _awaited(self._background) as future:
             self._core._sender.add(
                 loop, future, channel_id, payload, author_id, client_message_id, kind, target_sequence, files, timeout
             )
             return future.result()
-        except BaseException:
-            future.cancel()
-            raise
 
     def submit(
         self,
@@ -259,10 +269,18 @@ class Client:
         return future
 
     def subscribe(
-        self, channel_id: str, *, after: int | None = None, cluster_id: str | None = None, timeout: float | None = None
+        self,
+        channel_id: str,
+        *,
+        after: int = 0,
+        live_only: bool = False,
+        cluster_id: str | None = None,
+        timeout: float | None = None,
     ) -> Subscription:
-        """Opens a subscription to new messages, or to all after the sequence `after`."""
-        subscription = self._core.subscribe(channel_id, after=after, cluster_id=cluster_id, timeout=timeout)
+        """Opens a subscription to the messages after the sequence `after`, or with `live_only` to new ones."""
+        subscription = self._core.subscribe(
+            channel_id, after=after, live_only=live_only, cluster_id=cluster_id, timeout=timeout
+        )
         return Subscription(self._background, self._background.run(subscription.__aenter__()))
 
     def consume(

@@ -6,6 +6,7 @@ import ipaddress
 import logging
 import random
 import re
+import socket
 import time
 from collections.abc import Awaitable, Coroutine, Iterable, Mapping
 from types import TracebackType
@@ -15,6 +16,7 @@ import grpc
 from google.protobuf.message import Message as Proto
 from grpc import StatusCode
 
+from raftogram._background import in_thread
 from raftogram._errors import ClosedError, Error, from_status, is_transport_failure
 from raftogram._token import Token, TokenFunction, Tokens
 from raftogram.v1.cluster_pb2 import DiscoverRequest, DiscoverResponse
@@ -43,6 +45,16 @@ def _is_loopback(address: str) -> bool:
         return ipaddress.ip_address(host).is_loopback
     except ValueError:
         return host.lower() == "localhost"
+
+
+def _resolve(address: str) -> set[str]:
+    """Returns the IP addresses of a host:port, each with the port."""
+    host, _, port = address.rpartition(":")
+    try:
+        found = socket.getaddrinfo(host.strip("[]"), None, type=socket.SOCK_STREAM)
+    except (OSError, UnicodeError):
+        return set()
+    return {f"[{ip}]:{port}" if family is socket.AF_INET6 else f"{ip}:{port}" for family, *_, (ip, *_) in found}
 
 
 def _parse_addresses(addresses: str | Iterable[str]) -> list[str]:
@@ -129,8 +141,10 @@ class Link:
         self.call = method(*request, timeout=timeout, metadata=(*self.token.metadata, *headers.items()))
         return self.call
 
-    async def unary(self, path: str, request: Proto, response: type[P]) -> P:
-        result: P = await self.start("unary_unary", path, response, request, timeout=SILENCE_S)
+    async def unary(self, path: str, request: Proto, response: type[P], cluster_id: str | None = None) -> P:
+        """With `cluster_id`, the call fails on any other cluster, where its sequences would name other messages."""
+        headers = {"raftogram-cluster-id": cluster_id} if cluster_id else {}
+        result: P = await self.start("unary_unary", path, response, request, timeout=SILENCE_S, **headers)
         return result
 
     async def unless_silent(self, step: Awaitable[T]) -> T:
@@ -202,7 +216,7 @@ class Cluster:
         self.tokens = Tokens(token)
         self.is_closed = False
         self.last_failure: Error | None = None
-        self._discovery = discovery
+        self._discovery = discovery  # None until a given address turns out to be a member's
         self._is_behind_proxy = False
         self._members: list[str] = []
         self._nodes: dict[str, Node] = {}
@@ -341,6 +355,8 @@ class Cluster:
                 node.view = await link.unary(DISCOVER, DiscoverRequest(), DiscoverResponse)
             node.is_up = token.was_accepted = True
             self.last_failure = None
+            if self._discovery is None:
+                await self._detect_proxy(node)
             self._learn(node.view)
         except Error as error:
             node.is_up = not is_transport_failure(error)
@@ -352,15 +368,17 @@ class Cluster:
         finally:
             node.probe = None
 
+    async def _detect_proxy(self, node: Node) -> None:
+        members = {member.grpc_addr for member in node.view.nodes}
+        if members.intersection(self._given) or members & await in_thread(lambda: _resolve(node.address)):
+            self._discovery = True
+        self._is_behind_proxy = not self._discovery and node.view.has_quorum
+
     def _learn(self, view: DiscoverResponse) -> None:
         # A node without a quorum may have been removed, or may not have joined yet.
-        if self._discovery is False or (self._members and not view.has_quorum):
+        if not self._discovery or (self._members and not view.has_quorum):
             return
         members = [node.grpc_addr for node in view.nodes if node.grpc_addr]
-        is_direct = self._discovery or self._members or set(members) & set(self._given)
-        self._is_behind_proxy = not is_direct and view.has_quorum
-        if not is_direct:
-            return
         known = {*self._given, *self._members}
         self._members = [address for address in members if not self._is_loopback_only or _is_loopback(address)]
         for node in list(self._nodes.values()):

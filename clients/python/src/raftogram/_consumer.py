@@ -1,11 +1,12 @@
 """A named reader that resumes from its read marks on the server."""
 
+import asyncio
 import contextlib
 import hashlib
 import inspect
 import itertools
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any, Self
+from typing import Self
 
 from raftogram._calls import call
 from raftogram._cluster import DISCOVER, Cluster
@@ -15,11 +16,9 @@ from raftogram._feed import AsyncFeed
 from raftogram._marks import Marks
 from raftogram._messages import Kind, Message, fields_of, mentions
 from raftogram._retry import log
+from raftogram._sender import Future, Sender
 from raftogram.v1.cluster_pb2 import DiscoverRequest, DiscoverResponse
 from raftogram.v1.messaging_pb2 import File
-
-if TYPE_CHECKING:
-    from raftogram._async_client import AsyncClient
 
 # How long closing waits for the cluster if the program is being interrupted.
 INTERRUPTED_CLOSE_S = 2.0
@@ -30,9 +29,10 @@ def close_timeout(raised: BaseException | None) -> float | None:
 
 
 class BaseDelivery(Message):
-    def __init__(self, message: Message, marks: Marks) -> None:
+    def __init__(self, message: Message, marks: Marks, sender: Sender) -> None:
         super().__init__(*fields_of(message))
         self._marks = marks
+        self._sender = sender
         self._reply_numbers = itertools.count(1)
 
     @property
@@ -44,28 +44,34 @@ class BaseDelivery(Message):
         """Finishes with this message. Asking for the next one does so too, so it is needed only before `break`."""
         self._marks.advance(self.channel_id, self.sequence)
 
-    def _next_reply(self) -> dict[str, Any]:
-        name = self._marks.reader_id
+    def _queue_reply(
+        self,
+        loop: asyncio.AbstractEventLoop,
+        future: Future,
+        payload: str | bytes,
+        files: Iterable[File | str],
+        timeout: float | None,
+    ) -> None:
+        name, cluster_id = self._marks.reader_id, self._marks.cluster_id
         key = f"{name}\n{self.channel_id}\n{self.sequence}\n{next(self._reply_numbers)}"
-        return {
-            "author_id": name,
-            "client_message_id": "re-" + hashlib.sha256(key.encode()).hexdigest()[:32],
-            "target_sequence": self.sequence if self.kind is Kind.MESSAGE else 0,
-        }
+        reply_id = "re-" + hashlib.sha256(key.encode()).hexdigest()[:32]
+        target = self.sequence if self.kind is Kind.MESSAGE else 0
+        self._sender.add(
+            loop, future, self.channel_id, payload, name, reply_id, Kind.MESSAGE, target, files, timeout, cluster_id
+        )
 
 
 class AsyncDelivery(BaseDelivery):
     """A message from an `AsyncConsumer`."""
 
-    def __init__(self, message: Message, marks: Marks, client: "AsyncClient") -> None:
-        super().__init__(message, marks)
-        self._client = client
-
     async def reply(
         self, payload: str | bytes, *, files: Iterable[File | str] = (), timeout: float | None = None
     ) -> int:
         """Sends a reply. If this message is delivered again, its nth reply is still stored only once."""
-        return await self._client.send(self.channel_id, payload, files=files, timeout=timeout, **self._next_reply())
+        loop = asyncio.get_running_loop()
+        future: asyncio.Future[int] = loop.create_future()
+        self._queue_reply(loop, future, payload, files, timeout)
+        return await future
 
 
 class Inbox(AsyncFeed[Message | Gap]):
@@ -121,15 +127,14 @@ class Inbox(AsyncFeed[Message | Gap]):
             source = one_channel(cluster, self.marks, channel_id, timeout)
         async with contextlib.aclosing(source):
             async for batch in source:
-                self.marks.raise_failure()
                 yield batch
 
 
 class AsyncConsumer:
     """An async iterator over unfinished messages. It opens at `async with`, or else at the first iteration."""
 
-    def __init__(self, client: "AsyncClient", inbox: Inbox, on_gap: Callable[[Gap], object] | None) -> None:
-        self._client = client
+    def __init__(self, sender: Sender, inbox: Inbox, on_gap: Callable[[Gap], object] | None) -> None:
+        self._sender = sender
         self._inbox = inbox
         self._on_gap = on_gap
 
@@ -142,7 +147,7 @@ class AsyncConsumer:
             item = await anext(self._inbox)
             if isinstance(item, Message):
                 self._inbox.hold(item)
-                return AsyncDelivery(item, self._inbox.marks, self._client)
+                return AsyncDelivery(item, self._inbox.marks, self._sender)
             try:
                 if self._on_gap is not None:
                     result = self._on_gap(item)

@@ -59,11 +59,12 @@ class UnauthenticatedError(Error):
 
 
 class DeadlineExceededError(Error):
-    """No attempt succeeded in time. The last failure is the `__cause__`."""
+    """No attempt succeeded in time. The last failure is the `__cause__`, and gives it its reason."""
 
     def __init__(self, cause: Error | None, *, outcome_unknown: bool = False) -> None:
         message = f"timed out; the last failure was {cause}" if cause else "timed out without a response"
-        super().__init__(message, StatusCode.DEADLINE_EXCEEDED, outcome_unknown=outcome_unknown)
+        reason = cause.reason if cause else ""
+        super().__init__(message, StatusCode.DEADLINE_EXCEEDED, reason, outcome_unknown=outcome_unknown)
         self.__cause__ = cause
 
 
@@ -100,9 +101,6 @@ class AccessLostError(Error):
         super().__init__(cause.message, cause.code, cause.reason)
         self.channel_id = channel_id
 
-
-# The reason of the library's own error for a token function that has raised an exception.
-TOKEN_UNAVAILABLE = "TOKEN_UNAVAILABLE"
 
 _TYPES = {
     StatusCode.INVALID_ARGUMENT: InvalidArgumentError,

@@ -10,6 +10,7 @@ from raftogram._retry import log
 from raftogram.v1 import messaging_pb2 as pb
 
 _MERGE_INTERVAL_S = 0.05
+_REJECTED_INTERVAL_S = 1.0  # such as for a full disk
 _CONCURRENT_WRITES_MAX = 32
 
 
@@ -36,12 +37,6 @@ class Marks:
         if was_idle:
             self._loop.call_soon_threadsafe(self._start)
 
-    def raise_failure(self) -> None:
-        """Reports, once, that the server has rejected a mark."""
-        failure, self._failure = self._failure, None
-        if failure is not None:
-            raise failure
-
     async def close(self, timeout: float) -> None:
         """Writes the remaining marks."""
         with self._lock:
@@ -56,8 +51,7 @@ class Marks:
             self._unwritten.clear()
             if self._cluster.is_closed:
                 raise ClosedError()
-            raise DeadlineExceededError(self._cluster.last_failure, outcome_unknown=True)
-        self.raise_failure()
+            raise self._failure or DeadlineExceededError(self._cluster.last_failure, outcome_unknown=True)
 
     def _start(self) -> None:
         if self._unwritten and not self._cluster.is_closed and (self._writer is None or self._writer.done()):
@@ -65,12 +59,16 @@ class Marks:
 
     async def _write_all(self) -> None:
         while self._unwritten:
+            self._failure = None
             with self._lock:
                 marks = list(self._unwritten.items())
+                is_last_round = self._is_closed
             for start in range(0, len(marks), _CONCURRENT_WRITES_MAX):
                 await asyncio.gather(*(self._write(*mark) for mark in marks[start : start + _CONCURRENT_WRITES_MAX]))
+            if is_last_round:
+                return
             if not self._is_closed:
-                await asyncio.sleep(_MERGE_INTERVAL_S)
+                await asyncio.sleep(_REJECTED_INTERVAL_S if self._failure else _MERGE_INTERVAL_S)
 
     async def _write(self, channel_id: str, sequence: int) -> None:
         request = pb.MarkReadRequest(channel_id=channel_id, reader_id=self.reader_id, sequence=sequence)
@@ -81,6 +79,7 @@ class Marks:
             # The consumer learns of these when it reads.
             if not isinstance(error, ClusterChangedError) and error.reason not in ("CHANNEL_NOT_FOUND", "FORBIDDEN"):
                 self._failure = error
+                return
         with self._lock:
             if self._unwritten.get(channel_id) == sequence:
                 del self._unwritten[channel_id]

@@ -1,10 +1,11 @@
 """Repeats a call or a stream on other nodes."""
 
 import asyncio
+import contextlib
 import logging
 import random
 import time
-from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Iterator
 from typing import TypeVar
 
 import grpc
@@ -12,14 +13,7 @@ from google.protobuf.message import Message as Proto
 from grpc import StatusCode
 
 from raftogram._cluster import Cluster, Link
-from raftogram._errors import (
-    TOKEN_UNAVAILABLE,
-    ClusterChangedError,
-    DeadlineExceededError,
-    Error,
-    is_transient,
-    may_be_stored,
-)
+from raftogram._errors import ClusterChangedError, DeadlineExceededError, Error, is_transient, may_be_stored
 
 T = TypeVar("T")
 P = TypeVar("P", bound=Proto)
@@ -32,17 +26,16 @@ _BACKOFF_MAX_S = 1.0
 # The backoff is this share of the time since the first failure, so it adds little to an outage of any length.
 _BACKOFF_SHARE = 1 / 8
 _UNREACHABLE_BACKOFF_SHARE = 1 / 2  # Each of these attempts opens a connection to every node.
+# A node pauses all subscriptions of a connection while a few megabytes wait on it, so a stream that has not been read
+# for this long is closed until it is needed again.
+_UNREAD_STREAM_MAX_S = 10.0
 _HEARTBEAT_HEADERS = {"raftogram-heartbeat-ms": "1000"}
 
 
 class Retry:
-    """The attempts of one operation.
+    """The attempts of one operation."""
 
-    With `is_endless`, the operation belongs to an open subscription or consumer, and outlasts a failing token function.
-    """
-
-    def __init__(self, cluster: Cluster, *, prefers_leader: bool = True, is_endless: bool = False) -> None:
-        self.is_endless = is_endless
+    def __init__(self, cluster: Cluster, *, prefers_leader: bool = True) -> None:
         self.has_fresh_token = False
         self.last_failure: Error | None = None
         self._cluster = cluster
@@ -78,7 +71,7 @@ class Retry:
             may_retry = not self.has_fresh_token and self._cluster.tokens.discard(self._link.token)
             self.has_fresh_token = True
         else:
-            may_retry = is_transient(error) or (self.is_endless and error.reason == TOKEN_UNAVAILABLE)
+            may_retry = is_transient(error)
             self.has_fresh_token = False  # It may expire during an outage.
         if not may_retry:
             return False
@@ -132,6 +125,18 @@ class Retry:
             self._timer = None
 
 
+@contextlib.contextmanager
+def _unread(link: Link) -> Iterator[None]:
+    """Surrounds the time in which the caller does not read the stream."""
+    timer = asyncio.get_running_loop().call_later(_UNREAD_STREAM_MAX_S, link.cancel)
+    try:
+        yield
+    finally:
+        timer.cancel()
+    if link.call.cancelled():
+        raise Error("the stream was closed because it was not read", StatusCode.UNAVAILABLE, "UNREAD")
+
+
 class Stream:
     """Subscribe or WatchChannels, across failures. It fails if the cluster id changes."""
 
@@ -153,7 +158,6 @@ class Stream:
 
         try:
             while True:
-                retry.is_endless = self.was_open
                 try:
                     async with opening():
                         link = await retry.connect()
@@ -164,9 +168,12 @@ class Stream:
                             item = await link.unless_silent(anext(responses, None))
                         if item is not None:
                             retry.has_fresh_token = False
-                            yield self._accept(await call.initial_metadata())
+                            headers = self._accept(await call.initial_metadata())
+                            with _unread(link):
+                                yield headers
                         while item is not None:
-                            yield item
+                            with _unread(link):
+                                yield item
                             item = await link.unless_silent(anext(responses, None))
                             # Not before: a stream that fails as soon as it opens must back off.
                             retry.succeeded()

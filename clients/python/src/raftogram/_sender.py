@@ -33,10 +33,11 @@ Future = asyncio.Future[int] | concurrent.futures.Future[int]
 
 
 class _Pending:
-    __slots__ = ("deadline", "future", "request", "size", "unknown_count")
+    __slots__ = ("cluster_id", "deadline", "future", "request", "size", "unknown_count")
 
-    def __init__(self, request: pb.SendMessageRequest, future: Future, deadline: float) -> None:
+    def __init__(self, request: pb.SendMessageRequest, future: Future, deadline: float, cluster_id: str | None) -> None:
         self.request = request
+        self.cluster_id = cluster_id  # If it is set, no other cluster may store the message.
         self.future = future
         self.deadline = deadline
         self.size = request.ByteSize() + _FRAMING_BYTES
@@ -83,6 +84,7 @@ class Sender:
         target_sequence: int,
         files: Iterable[pb.File | str],
         timeout: float | None,
+        cluster_id: str | None = None,
     ) -> bool:
         """Queues a message. If it returns False, the queue is over its limit and the caller must wait for `future`."""
         request = pb.SendMessageRequest(
@@ -95,7 +97,8 @@ class Sender:
             request.kind = pb.MessageKind.ValueType(kind)
             request.target_sequence = target_sequence
             request.file_ids.extend(file.file_id if isinstance(file, pb.File) else file for file in files)
-        pending = _Pending(request, future, time.monotonic() + (self._timeout if timeout is None else timeout))
+        deadline = time.monotonic() + (self._timeout if timeout is None else timeout)
+        pending = _Pending(request, future, deadline, cluster_id)
         call_soon = loop.call_soon if isinstance(future, asyncio.Future) else loop.call_soon_threadsafe
         with self._lock:
             if self._is_closed:
@@ -155,11 +158,13 @@ class Sender:
         if not batch:
             return
         results: Sequence[pb.SendMessageResponse]
+        cluster_id = batch[0].cluster_id
         if len(batch) == 1:  # It may be larger than a batch may be.
-            results = [await link.unary(MESSENGER + "SendMessage", batch[0].request, pb.SendMessageResponse)]
+            path = MESSENGER + "SendMessage"
+            results = [await link.unary(path, batch[0].request, pb.SendMessageResponse, cluster_id)]
         else:
             request = pb.SendMessagesRequest(messages=[pending.request for pending in batch])
-            results = (await link.unary(MESSENGER + "SendMessages", request, pb.SendMessagesResponse)).results
+            results = (await link.unary(MESSENGER + "SendMessages", request, pb.SendMessagesResponse, cluster_id)).results
         if len(results) != len(batch):
             raise Error(f"{len(results)} results for {len(batch)} messages", StatusCode.INTERNAL)
         self._batch = []
@@ -178,9 +183,10 @@ class Sender:
         now = time.monotonic()
         with self._lock:
             while self._queue and len(batch) < self._batch_limit:
-                if batch and size + self._queue[0].size > _BATCH_BYTES_MAX:
+                pending = self._queue[0]
+                if batch and (size + pending.size > _BATCH_BYTES_MAX or pending.cluster_id != batch[0].cluster_id):
                     break
-                pending = self._queue.popleft()
+                self._queue.popleft()
                 self._queue_bytes -= pending.size
                 if pending.deadline <= now:
                     expired.append(pending)
@@ -203,6 +209,9 @@ class Sender:
             self._retry.succeeded()
             if not batch or error.code is StatusCode.UNAUTHENTICATED:
                 rejected = self._unfinished()
+            elif 0 <= item < len(batch) and error.reason == "CHANNEL_NOT_FOUND":
+                # One by one, each message to a missing channel would hold up the queue for a commit.
+                rejected = [each for each in batch if each.request.channel_id == batch[item].request.channel_id]
             elif 0 <= item < len(batch):
                 rejected = [batch[item]]
             else:

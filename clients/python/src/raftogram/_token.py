@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable
 
 from grpc import StatusCode
 
-from raftogram._errors import TOKEN_UNAVAILABLE, UnauthenticatedError
+from raftogram._errors import Error, UnauthenticatedError
 
 TokenFunction = Callable[[], str | Awaitable[str]]
 
@@ -31,6 +31,7 @@ class Tokens:
         self._function = source if callable(source) else None
         self._current = None if callable(source) else Token(source)
         self._renewal: asyncio.Task[Token | Exception] | None = None
+        self._has_worked = False
 
     async def get(self) -> Token:
         if self._current is not None:
@@ -40,7 +41,9 @@ class Tokens:
         result = await asyncio.shield(self._renewal)
         if isinstance(result, Exception):
             message = f"the token function failed: {result!r}"
-            raise UnauthenticatedError(message, StatusCode.UNAUTHENTICATED, TOKEN_UNAVAILABLE) from result
+            if self._has_worked:  # Calls outlast an outage of the token's issuer.
+                raise Error(message, StatusCode.UNAVAILABLE, "TOKEN_UNAVAILABLE") from result
+            raise UnauthenticatedError(message, StatusCode.UNAUTHENTICATED, "TOKEN_UNAVAILABLE") from result
         return result
 
     def discard(self, rejected: Token) -> bool:
@@ -60,6 +63,7 @@ class Tokens:
                 result = self._function()
                 text = await result if inspect.isawaitable(result) else result
             self._current = Token(text or "")
+            self._has_worked = True
             return self._current
         except Exception as error:
             return error

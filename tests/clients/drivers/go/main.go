@@ -26,6 +26,7 @@ type request struct {
 	Addresses, Replies, Members, Users                       []string
 	Discovery                                                *bool
 	After                                                    *uint64
+	Before                                                   uint64
 	Step, OnGap                                              bool
 	Messages                                                 []outgoing
 

@@ -34,6 +34,10 @@ func (r *request) run(ctx context.Context, c *raftogram.Client) (any, error) {
 			after = *r.After
 		}
 		return collect(c.History(ctx, r.Channel, after), describeMessage)
+	case "historyBefore":
+		return collect(c.HistoryBefore(ctx, r.Channel, r.Before), describeMessage)
+	case "deleteChannel":
+		return nil, c.DeleteChannel(ctx, r.Channel)
 	case "createChannel":
 		return nil, c.CreateChannel(ctx, r.Channel)
 	case "channels":

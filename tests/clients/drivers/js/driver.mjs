@@ -78,18 +78,19 @@ const OPS = {
   send: (client, { messages }, options) => Promise.all(messages.map((/** @type {any} */ { channel, text, id, author, kind, target, files }) =>
     client.send({ channelId: channel, text, clientMessageId: id, authorId: author, kind, targetSequence: target, fileIds: files }, options)
       .then(({ sequence }) => ({ sequence: Number(sequence) }), (error) => ({ error: errorOf(error) })))),
-  subscribe(client, request) {
+  subscribe(client, request, options) {
     const { channel, after, clusterId } = request;
-    const stream = client.subscribe(channel, { afterSequence: after, liveOnly: after === undefined, clusterId });
+    const stream = client.subscribe(channel, { afterSequence: after, liveOnly: after === undefined, clusterId, ...options });
     return read(request, stream, (message) => ({ message: messageOf(channel, message) }));
   },
-  consume(client, request) {
+  consume(client, request, options) {
     const { id, name, channel, replies = [], onGap } = request;
-    const consumer = client.consume({ name, channelId: channel, onGap: onGap ? (error) => write({ id, event: { gap: errorOf(error) } }) : undefined });
+    const report = (/** @type {Error} */ error) => write({ id, event: { gap: errorOf(error) } });
+    const consumer = client.consume({ name, channelId: channel, onGap: onGap ? report : undefined, ...options });
     return read(request, consumer, async (message) => {
       const sequences = [];
-      for (const text of message.mentionsMe ? replies : []) sequences.push(Number((await message.reply(text)).sequence));
-      return { message: messageOf(message.channelId, message), mentions: message.mentionsMe, replies: sequences };
+      for (const text of message.mentions ? replies : []) sequences.push(Number((await message.reply(text)).sequence));
+      return { message: messageOf(message.channelId, message), mentions: message.mentions, replies: sequences };
     });
   },
   position(_, { target }) {
@@ -108,6 +109,9 @@ const OPS = {
   },
   history: (client, { channel, after }, options) =>
     list(client.history(channel, { afterSequence: after, ...options }), (message) => messageOf(channel, message)),
+  historyBefore: (client, { channel, before }, options) =>
+    list(client.historyBefore(channel, { beforeSequence: before, ...options }), (message) => messageOf(channel, message)),
+  deleteChannel: (client, { channel }, options) => client.deleteChannel(channel, options),
   async createChannel(client, { channel }, options) { await client.createChannel(channel, options); },
   channels: (client, { prefix }, options) => list(client.channels({ prefix, ...options }), ({ channelId }) => channelId),
   createPrivate: async (client, { name, members }, options) =>

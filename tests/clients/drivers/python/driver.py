@@ -152,7 +152,8 @@ async def subscribe(client: Client, request: Json, timeout: float | None) -> Non
     async def to_event(message: raftogram.Message) -> Json:
         return {"message": describe(message)}
 
-    options = {"after": request.get("after"), "cluster_id": request.get("clusterId"), "timeout": timeout}
+    start = {"after": request["after"]} if "after" in request else {"live_only": True}
+    options = {**start, "cluster_id": request.get("clusterId"), "timeout": timeout}
     await Reader(request).read(to_event, client.subscribe, request["channel"], **options)
 
 
@@ -197,6 +198,11 @@ async def perform(request: Json) -> object:
         case "history":
             messages = await collect(client.history(channel, after=request.get("after", 0), timeout=timeout))
             return [describe(message) for message in messages]
+        case "historyBefore":
+            messages = await collect(client.history_before(channel, request.get("before"), timeout=timeout))
+            return [describe(message) for message in messages]
+        case "deleteChannel":
+            await call(client.delete_channel, channel)
         case "createChannel":
             await call(client.create_channel, channel)
         case "channels":
