@@ -888,7 +888,7 @@ export class Client {
 
   // Who has to look for a token may take longer than a node waits: the connection ends meanwhile.
   // Each further token is tried after a longer pause, of which the time in getToken() is a part.
-  async #askForToken(reason, rejectedToken, why = 'the node wants a token: pass getToken to connect()') {
+  async #askForToken(reason, rejectedToken, why = 'the node wants a token, and connect() was given none') {
     const { getToken, rejectionsMax, failsWithoutToken, backoffMinMs, backoffMaxMs, random } = this.#options;
     this.#resetBackoffIfStable();
     const dueAt = this.#tokensTried === 0

@@ -144,6 +144,9 @@ func asError(err error) *Error {
 		return invalid("%s", s.Message()).because("INVALID_FIELD")
 	}
 	e := &Error{Code: s.Code(), Message: s.Message(), status: s}
+	if e.Code == codes.FailedPrecondition && e.Message == "this port speaks TLS" {
+		e.Reason, e.Message = "TLS_REQUIRED", e.Message+": use WithTLS"
+	}
 	for _, detail := range s.Details() {
 		if info, ok := detail.(*errdetails.ErrorInfo); ok && info.Domain == "raftogram" {
 			e.Reason, e.metadata = info.Reason, info.Metadata

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"regexp"
 	"sync/atomic"
 	"time"
 
@@ -25,6 +26,9 @@ var (
 	errSilent   = errors.New("the node does not respond")
 	errReleased = errors.New("the stream is no longer needed")
 )
+
+// What gRPC reports of a port that speaks only HTTP/1.1.
+var wrongPort = regexp.MustCompile("no application protocol|frame too large|missing selected ALPN")
 
 // retry chooses the node, the token and the time for the attempts of one operation. One goroutine uses it.
 type retry struct {
@@ -200,6 +204,8 @@ func (a *attempt) explain(err error) *Error {
 		return &Error{Code: codes.Unavailable, Message: fmt.Sprintf("%s does not respond", a.node.address)}
 	case err == io.EOF:
 		return &Error{Code: codes.Unavailable, Message: fmt.Sprintf("%s has ended the stream", a.node.address)}
+	case e.Reason == "" && wrongPort.MatchString(e.Message):
+		return &Error{Code: e.Code, Message: fmt.Sprintf("%s; is %s a node's gRPC port?", e.Message, a.node.address)}
 	}
 	return e
 }

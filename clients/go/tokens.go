@@ -51,7 +51,7 @@ func (t *tokens) fetch(next *token) {
 		defer cancel()
 		value, err = t.client.tokenFunc(ctx)
 	}
-	next.value = strings.TrimSpace(value)
+	next.value = strings.TrimSpace(strings.TrimPrefix(value, "\ufeff")) // as read from a file
 	switch {
 	case err != nil:
 		next.err = &Error{Code: codes.Unauthenticated, Message: "the token function failed: " + err.Error(), cause: err}

@@ -109,6 +109,25 @@ describe('over TLS', { concurrency: 4 }, () => {
     }
   });
 
+  scene.test('a token may be the content of a file, with a byte order mark and a line break', async (driver) => {
+    const token = `\ufeff${scene.issuer.token(scene.name('windows'), ['member'])}\r\n`;
+    for (const options of [{ token }, { tokenFile: new TokenFile(token).path }]) {
+      await (await scene.connect(driver, options)).send({ channel: await scene.channel(), text: 'x' });
+    }
+  });
+
+  scene.test('without TLS, the error says that it is needed, and the outcome is known', async (driver) => {
+    const error = await (await scene.connect(driver, { caFile: undefined })).sendError({ channel: 'any', text: 'x' }, { timeoutMs: 2000 });
+    assertError(error, { type: 'error', unknown: undefined });
+    assert.match(error.message, /WithTLS|tls=|https/);
+  });
+
+  scene.test('at the wrong port of a node, the error says so', async (driver) => {
+    const [{ grpc: http, http: grpcPort }] = scene.cluster.nodes;
+    const client = await scene.connect(driver, { nodes: [{ http, grpc: grpcPort }] });
+    assert.match((await client.sendError({ channel: 'any', text: 'x' }, { timeoutMs: 2000 })).message, /node's (gRPC|HTTP) port/);
+  });
+
   scene.test('a later subscription continues at the position of an earlier one', async (driver) => {
     const channel = await scene.channel(numbered(5));
     const client = await scene.connect(driver, { role: 'reader' });

@@ -51,8 +51,11 @@ const throwTyped = (error) => { throw typed(error); };
 /** @param {Options} options */
 function withDefaults({ token, ...options }) {
   const given = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
-  const getToken = typeof token === 'string' ? token && (() => token) : token;
-  return { ...DEFAULTS, ...given, getToken: getToken || options.getToken };
+  const source = (typeof token === 'string' ? token && (() => token) : token) || options.getToken;
+  // A token that was read from a file may have a line break and a byte order mark.
+  /** @type {Options['getToken']} */
+  const getToken = source && (async (...args) => (await source(...args))?.trim());
+  return { ...DEFAULTS, ...given, getToken };
 }
 
 export class Client extends Core {

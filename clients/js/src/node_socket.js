@@ -4,6 +4,19 @@ import WebSocket from 'ws';
 
 const CLOSE_WAIT_MS = 1000;
 
+/** @type {[RegExp, string][]} */
+const HINTS = [
+  [/^ws:.*Unexpected server response: 400/, 'does this port need https?'],
+  [/wrong version number|packet length too long/, 'does this port speak TLS?'],
+  [/Parse Error|no application protocol/, "is this the node's HTTP port?"],
+];
+
+/** @param {string} url @param {Error} error */
+function explain(url, error) {
+  const text = `${url}: ${error.message.trim()}`;
+  error.message = [text, ...HINTS.filter(([pattern]) => pattern.test(text)).map(([, hint]) => hint)].join('; ');
+}
+
 /**
  * @param {import('./index.js').TlsOptions} [tls]
  * @param {import('./client.js').Platform['remotes']} [remotes] is filled in
@@ -16,6 +29,7 @@ export function socketClassWith(tls, remotes) {
     /** @param {string} url @param {string[]} protocols */
     constructor(url, protocols) {
       super(url, protocols, { ...tls, perMessageDeflate: false });
+      super.on('error', (/** @type {Error} */ error) => explain(url, error));
       super.once('upgrade', (/** @type {import('node:http').IncomingMessage} */ { socket }) => {
         const { remoteFamily, remoteAddress, remotePort } = socket;
         remotes?.set(url, `${remoteFamily === 'IPv6' ? `[${remoteAddress}]` : remoteAddress}:${remotePort}`);

@@ -199,3 +199,8 @@ def test_ctrl_c_ends_a_consumer_and_keeps_its_mark(client, node):
     assert errors.endswith("KeyboardInterrupt\n")
     assert errors.count("Traceback") == 1
     assert node.mark == 1
+
+
+def test_a_certificate_must_be_pem():
+    with pytest.raises(ValueError, match="not a PEM file"):
+        raftogram.Client("127.0.0.1:1", tls=raftogram.TLS("/dev/null"))

@@ -1,6 +1,7 @@
 """The library's exceptions, and what a gRPC status says about retrying (docs/errors.md)."""
 
 import copyreg
+import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -102,6 +103,8 @@ class AccessLostError(Error):
         self.channel_id = channel_id
 
 
+# What gRPC reports of a port that speaks only HTTP/1.1.
+_WRONG_PORT = re.compile("NO_APPLICATION_PROTOCOL|missing selected ALPN|http1\\.x server|Expected SETTINGS frame")
 _TYPES = {
     StatusCode.INVALID_ARGUMENT: InvalidArgumentError,
     StatusCode.NOT_FOUND: NotFoundError,
@@ -142,7 +145,12 @@ def from_status(status: "grpc.aio.AioRpcError") -> Error:
         info.Clear()
     if info.reason == "CLUSTER_CHANGED":
         return ClusterChangedError()
-    return _TYPES.get(status.code(), Error)(status.details() or "", status.code(), info.reason, metadata=info.metadata)
+    code, message = status.code(), status.details() or ""
+    if code is StatusCode.FAILED_PRECONDITION and message == "this port speaks TLS":
+        return Error(f"{message}: pass tls=True or tls=TLS(ca_file)", code, "TLS_REQUIRED")
+    if not info.reason and _WRONG_PORT.search(message):
+        message += "; is this a node's gRPC port?"
+    return _TYPES.get(code, Error)(message, code, info.reason, metadata=info.metadata)
 
 
 def of_reader(error: Error, channel_id: str, *, was_open: bool) -> Error:

@@ -164,7 +164,8 @@ class Sender:
             results = [await link.unary(path, batch[0].request, pb.SendMessageResponse, cluster_id)]
         else:
             request = pb.SendMessagesRequest(messages=[pending.request for pending in batch])
-            results = (await link.unary(MESSENGER + "SendMessages", request, pb.SendMessagesResponse, cluster_id)).results
+            response = await link.unary(MESSENGER + "SendMessages", request, pb.SendMessagesResponse, cluster_id)
+            results = response.results
         if len(results) != len(batch):
             raise Error(f"{len(results)} results for {len(batch)} messages", StatusCode.INTERNAL)
         self._batch = []

@@ -21,9 +21,11 @@ class Token:
         self.metadata: tuple[tuple[str, str], ...] = (("raftogram-forward", "1"),)
         self.was_accepted = False
         if text is not None:
-            if not isinstance(text, str) or not re.fullmatch(r"[!-~]+", text.strip()):
+            # A token that was read from a file may have a line break and a byte order mark.
+            match = re.fullmatch(r"\ufeff?\s*([!-~]+)\s*", text) if isinstance(text, str) else None
+            if match is None:
                 raise ValueError("a token must be a non-empty str of printable ASCII, without 'Bearer '")
-            self.metadata += (("authorization", f"Bearer {text.strip()}"),)
+            self.metadata += (("authorization", f"Bearer {match[1]}"),)
 
 
 class Tokens:

@@ -68,7 +68,7 @@ const OPS = {
   connect(_, { client, addresses, caFile, token, tokenFile, discovery }) {
     const readToken = () => {
       appendFileSync(`${tokenFile}.calls`, '.');
-      return readFileSync(tokenFile, 'utf8').trim();
+      return readFileSync(tokenFile, 'utf8');
     };
     clients.set(client, connect(addresses, {
       tls: caFile ? { ca: readFileSync(caFile) } : undefined, token: tokenFile ? readToken : token, followPeers: discovery,
