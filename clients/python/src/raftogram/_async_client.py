@@ -9,7 +9,7 @@ import mimetypes
 import os
 import pathlib
 from collections.abc import AsyncGenerator, Callable, Iterable
-from typing import IO, Self, cast
+from typing import IO, Any, Self, cast
 
 import grpc
 from google.protobuf.message import Message as Proto
@@ -264,16 +264,7 @@ class AsyncClient:
     def channels(self, prefix: str = "", *, timeout: float | None = None) -> AsyncFeed[pb.Channel]:
         """Yields the channels that the caller may see, by id."""
         request = pb.ListChannelsRequest(prefix=prefix, limit=_PAGE_ITEMS)
-
-        async def pages() -> AsyncGenerator[Iterable[pb.Channel], None]:
-            while True:
-                page = await self._call("ListChannels", request, pb.ListChannelsResponse, timeout)
-                yield page.channels
-                if not page.has_more:
-                    return
-                request.after_channel_id = page.channels[-1].channel_id
-
-        return AsyncFeed(self._cluster, pages())
+        return self._list("ListChannels", request, pb.ListChannelsResponse, "channels", "channel_id", timeout)
 
     async def add_members(
         self, channel_id: str, user_ids: str | Iterable[str], *, timeout: float | None = None
@@ -290,16 +281,7 @@ class AsyncClient:
     def members(self, channel_id: str, *, timeout: float | None = None) -> AsyncFeed[pb.ChannelMember]:
         """Yields the members of a private channel, by id."""
         request = pb.ListChannelMembersRequest(channel_id=channel_id, limit=_PAGE_ITEMS)
-
-        async def pages() -> AsyncGenerator[Iterable[pb.ChannelMember], None]:
-            while True:
-                page = await self._call("ListChannelMembers", request, pb.ListChannelMembersResponse, timeout)
-                yield page.members
-                if not page.has_more:
-                    return
-                request.after_user_id = page.members[-1].user_id
-
-        return AsyncFeed(self._cluster, pages())
+        return self._list("ListChannelMembers", request, pb.ListChannelMembersResponse, "members", "user_id", timeout)
 
     # Files
 
@@ -356,16 +338,7 @@ class AsyncClient:
         """Yields the keys in order."""
         path = "/raftogram.v1.Cluster/ListKeys"
         request = cluster_pb2.ListKeysRequest(prefix=prefix, limit=_PAGE_ITEMS)
-
-        async def pages() -> AsyncGenerator[Iterable[str], None]:
-            while True:
-                page = await self._call(path, request, cluster_pb2.ListKeysResponse, timeout)
-                yield page.keys
-                if not page.has_more:
-                    return
-                request.after_key = page.keys[-1]
-
-        return AsyncFeed(self._cluster, pages())
+        return self._list(path, request, cluster_pb2.ListKeysResponse, "keys", "key", timeout)
 
     def _timeout_or_default(self, timeout: float | None) -> float:
         return self._timeout if timeout is None else timeout
@@ -377,6 +350,22 @@ class AsyncClient:
         """`method` is a path, or the name of a method of Messenger."""
         path = method if method.startswith("/") else MESSENGER + method
         return await call(self._cluster, path, request, response, self._timeout_or_default(timeout))
+
+    def _list(
+        self, method: str, request: Proto, response: type[Proto], field: str, key: str, timeout: float | None
+    ) -> AsyncFeed[Any]:
+        """Yields the items in `field` of all pages. An item has a `key` or is one, and the request an `after_<key>`."""
+
+        async def pages() -> AsyncGenerator[Iterable[Any], None]:
+            while True:
+                page: Any = await self._call(method, request, response, timeout)
+                items = getattr(page, field)
+                yield items
+                if not page.has_more:
+                    return
+                setattr(request, f"after_{key}", items[-1] if isinstance(items[-1], str) else getattr(items[-1], key))
+
+        return AsyncFeed(self._cluster, pages())
 
     async def _flush_within(self, timeout: float) -> None:
         with contextlib.suppress(TimeoutError):
