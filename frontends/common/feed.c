@@ -165,6 +165,14 @@ void feed_start(struct feed_source *source)
     ask(source->feed);
 }
 
+void feed_charge(struct feed *feed, size_t bytes)
+{
+    if (bytes > feed->page_bytes) {
+        budget_take_over(feed->session->host->memory, bytes - feed->page_bytes);
+        feed->page_bytes = bytes;
+    }
+}
+
 void feed_next(struct feed *feed)
 {
     struct feed_source *source = feed->current;

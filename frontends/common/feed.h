@@ -70,6 +70,8 @@ int feed_add(struct feed *feed, struct feed_source *source, ProtobufCMessage *re
 void feed_start(struct feed_source *source);
 /* Only `closed` follows. Accepts a source that is removed. */
 void feed_remove(struct feed_source *source);
+/* Raises the charge for the page to `bytes`, for an owner that keeps a larger form of it. */
+void feed_charge(struct feed *feed, size_t bytes);
 /* The client has taken the page, if there is one: the next one may be read. */
 void feed_next(struct feed *feed);
 /* Removes all sources and frees the page. May be repeated. */

@@ -1,15 +1,12 @@
 /* A client's channels and their subscriptions, and the watch that tells it of direct messages, new
  * private channels, topics and read marks. */
-#include "base/errors.h"
-#include "base/table_hash.h"
 #include "client.h"
-#include "text.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define RESUBSCRIBE_NS (NS_PER_S / 2)
+#define DELIVERY_WAIT_NS (5 * NS_PER_S)
 /* Without a leader for so long, clients are sent away, so that they try another node. */
 #define FAILING_NS_MAX (60 * NS_PER_S)
 /* Direct channels that stay subscribed when they have nothing new. The watch wakes the others. */
@@ -17,17 +14,6 @@
 #define ENTRY_BYTES 256 /* charged for an irc_channel */
 
 /* ---- entries ---- */
-
-struct irc_channel *irc_find_channel(struct irc_client *client, const char *id)
-{
-    LIST_FOR_EACH (link, &client->channels) {
-        struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
-        if (strcmp(channel->id, id) == 0) {
-            return channel;
-        }
-    }
-    return NULL;
-}
 
 struct irc_channel *irc_add_channel(struct irc_client *client, const char *id)
 {
@@ -47,7 +33,8 @@ struct irc_channel *irc_add_channel(struct irc_client *client, const char *id)
     return channel;
 }
 
-const char *irc_peer_of(const Raftogram__V1__Channel *channel, const char *user_id)
+/* Returns the other person of a direct channel of two, `user_id` for its notes, and else NULL. */
+static const char *peer_of(const Raftogram__V1__Channel *channel, const char *user_id)
 {
     size_t count = channel->n_member_ids;
     for (size_t i = 0; i < count && count <= 2; i++) {
@@ -67,78 +54,9 @@ struct irc_channel *irc_add_private(struct irc_client *client,
     }
     channel->is_private = true;
     channel->is_direct = described->is_direct;
-    const char *peer = irc_peer_of(described, client->user_id);
+    const char *peer = peer_of(described, client->user_id);
     channel->peer = peer != NULL ? strdup(peer) : NULL;
     return channel;
-}
-
-const char *irc_channel_name(const struct irc_channel *channel, char out[IRC_NAME_SIZE])
-{
-    return channel->peer != NULL ? irc_name_of_user(bytes_of_text(channel->peer), out)
-                                 : irc_name_of_channel(bytes_of_text(channel->id), out);
-}
-
-int irc_resolve(struct irc_request *request, const char *name)
-{
-    char id[IRC_ID_SIZE];
-    bool is_channel = name[0] == '#';
-    int rc = is_channel ? irc_name_to_channel(name, id) : irc_name_to_user(name, id);
-    if (rc == 0 && is_channel) {
-        memcpy(request->channel_id, id, sizeof(id));
-        irc_name_of_channel(bytes_of_text(id), request->target);
-        return 0;
-    }
-    LIST_FOR_EACH (link, &request->client->channels) {
-        const struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
-        if (rc == 0 ? channel->peer != NULL && strcmp(channel->peer, id) == 0
-                    : rc == ERR_NOT_FOUND &&
-                          irc_name_equal(irc_channel_name(channel, request->target), name)) {
-            snprintf(request->channel_id, sizeof(request->channel_id), "%s", channel->id);
-            irc_channel_name(channel, request->target);
-            return 0;
-        }
-    }
-    request->channel_id[0] = '\0';
-    snprintf(request->target, sizeof(request->target), "%s",
-             strlen(name) <= IRC_NAME_BYTES_MAX ? irc_word(name) : "*");
-    return rc == 0 ? ERR_NOT_FOUND : rc;
-}
-
-bool irc_is_joined(const struct irc_request *request)
-{
-    const struct irc_channel *channel = irc_find_channel(request->client, request->channel_id);
-    return channel != NULL && channel->room != NULL && channel->peer == NULL;
-}
-
-const char *irc_joined_id(const struct irc_client *client, size_t index)
-{
-    LIST_FOR_EACH (link, &client->channels) {
-        const struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
-        if (channel->room != NULL && channel->peer == NULL && index-- == 0) {
-            return channel->id;
-        }
-    }
-    return NULL;
-}
-
-bool irc_note_topic(struct irc_channel *channel, const char *topic)
-{
-    uint32_t before = channel->topic_hash;
-    channel->topic_hash = topic[0] != '\0' ? table_hash(topic, strlen(topic)) : 0;
-    return channel->topic_hash != before;
-}
-
-void irc_tell_topic(struct irc_channel *channel, const char *nick, const char *topic)
-{
-    char name[IRC_NAME_SIZE];
-    struct buf text = {0};
-    if (channel->peer == NULL && !irc_is_backlogged(channel->client) &&
-        irc_note_topic(channel, topic)) {
-        irc_text_append_short(&text, bytes_of_text(topic), IRC_LINE_BYTES_MAX);
-        irc_tell(channel->client, nick, "TOPIC %s :%s", irc_channel_name(channel, name),
-                 buf_text(&text));
-        buf_finish(&text);
-    }
 }
 
 /* ---- subscribing ---- */
@@ -186,7 +104,7 @@ void irc_unsubscribe(struct irc_channel *channel)
     irc_room_leave(channel, IRC_PARTED, "");
     remove_source(&channel->source);
     channel->is_wanted = false;
-    if (!channel->is_private && channel->refusal == NULL) {
+    if (!channel->is_private && !channel->is_joining) {
         budget_give(channel->client->service->host.memory, ENTRY_BYTES);
         list_remove(&channel->link);
         free(channel->peer);
@@ -194,10 +112,11 @@ void irc_unsubscribe(struct irc_channel *channel)
     }
 }
 
-void irc_place_replay(struct irc_channel *channel)
+/* The same for a private channel too. */
+static void forget(struct irc_channel *channel)
 {
-    uint64_t oldest = channel->last > IRC_REPLAY_MAX ? channel->last - IRC_REPLAY_MAX : 0;
-    channel->cursor = irc_max(channel->cursor, irc_max(channel->mark, oldest));
+    channel->is_private = false;
+    irc_unsubscribe(channel);
 }
 
 void irc_open_direct(struct irc_channel *channel)
@@ -205,7 +124,7 @@ void irc_open_direct(struct irc_channel *channel)
     struct irc_client *client = channel->client;
     list_remove(&channel->link);
     list_push_front(&client->channels, &channel->link);
-    if (!channel->is_wanted && channel->refusal == NULL) {
+    if (!channel->is_wanted && !channel->is_joining) {
         channel->is_live_only = false;
         irc_subscribe(channel);
         irc_tick_within(client, RESUBSCRIBE_NS);
@@ -218,6 +137,18 @@ void irc_watch(struct irc_client *client)
     query.reader_id = client->user_id;
     remove_source(&client->watch);
     client->watch = add_source(client, NULL, &query.base);
+}
+
+static bool is_delivered(const struct irc_request *request)
+{
+    const struct irc_channel *channel = irc_find_channel(request->client, request->channel_id);
+    return channel == NULL || !channel->is_wanted || channel->cursor >= request->awaited;
+}
+
+void irc_wait_delivered(struct irc_request *request, uint64_t sequence, irc_step *then)
+{
+    request->awaited = sequence;
+    irc_wait(request, is_delivered, irc_now_ns(request->client) + DELIVERY_WAIT_NS, then);
 }
 
 void irc_channels_tick(struct irc_client *client)
@@ -237,7 +168,7 @@ void irc_channels_tick(struct irc_client *client)
         struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
         bool has_news = channel->is_direct && channel->cursor < channel->last;
         if (channel->source == NULL && client->is_registered &&
-            (channel->is_wanted || (has_news && channel->refusal == NULL))) {
+            (channel->is_wanted || (has_news && !channel->is_joining))) {
             irc_subscribe(channel);
         } else if (channel->is_wanted && channel->peer != NULL && !has_news &&
                    ++quiet_count > QUIET_DIRECTS_MAX) {
@@ -251,9 +182,8 @@ void irc_channels_close(struct irc_client *client)
     for (struct list *link = client->channels.next; link != &client->channels;) {
         struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
         link = link->next;
-        channel->is_private = false;
-        channel->refusal = NULL;
-        irc_unsubscribe(channel);
+        channel->is_joining = false;
+        forget(channel);
     }
     remove_source(&client->watch);
     feed_close(&client->feed);
@@ -265,15 +195,11 @@ void irc_channels_close(struct irc_client *client)
 static void invite(const struct irc_channel *channel, const char *title)
 {
     struct irc_client *client = channel->client;
-    char name[IRC_NAME_SIZE];
-    struct buf text = {0};
-    irc_tell(client, NULL, "INVITE %s %s", client->nick, irc_channel_name(channel, name));
-    irc_text_append_short(&text, bytes_of_text(title), IRC_TOPIC_BYTES_MAX);
-    if (text.size > 0) {
-        irc_tell(client, NULL, "NOTICE %s :%s is the private channel \"%s\"", client->nick, name,
-                 buf_text(&text));
+    irc_tell(client, NULL, "INVITE %s %s", client->nick, IRC_NAME(channel));
+    if (title[0] != '\0') {
+        irc_tell(client, NULL, "NOTICE %s :%s is the private channel \"%s\"", client->nick,
+                 IRC_NAME(channel), IRC_SHORT(title, IRC_TOPIC_BYTES_MAX));
     }
-    buf_finish(&text);
 }
 
 static void take_change(struct irc_client *client, const Raftogram__V1__ChannelChange *change)
@@ -283,8 +209,7 @@ static void take_change(struct irc_client *client, const Raftogram__V1__ChannelC
     if (change->is_gone) {
         /* A subscription ends by itself, after the messages that the client may still read. */
         if (channel != NULL && !channel->is_wanted) {
-            channel->is_private = false;
-            irc_unsubscribe(channel);
+            forget(channel);
         }
         return;
     }
@@ -297,9 +222,9 @@ static void take_change(struct irc_client *client, const Raftogram__V1__ChannelC
     channel->mark =
         irc_max(channel->mark, change->unread != NULL ? change->unread->read_sequence : 0);
     if (is_new && !client->is_listed) {
+        uint64_t replayed = irc_is_plain(client) ? IRC_REPLAY_ENTRIES_MAX : 0;
         channel->told_mark = channel->mark;
-        channel->cursor = irc_is_plain(client) ? 0 : channel->last;
-        irc_place_replay(channel);
+        channel->cursor = irc_max(channel->mark, irc_max(channel->last, replayed) - replayed);
     } else if (is_new && !channel->is_direct) {
         invite(channel, described->name);
     }
@@ -349,11 +274,10 @@ static void enter_direct(struct irc_channel *channel)
 {
     struct irc_client *client = channel->client;
     struct dispatch_status status;
-    char name[IRC_NAME_SIZE];
     if (!irc_room_enter(channel, &status)) {
         irc_close(client, status.message);
     } else if (channel->peer == NULL) {
-        irc_tell(client, client->nick, "JOIN %s", irc_channel_name(channel, name));
+        irc_tell(client, client->nick, "JOIN %s", IRC_NAME(channel));
         channel->has_stale_names = client->has_stale_names = true;
         irc_refresh_names(client);
     }
@@ -368,14 +292,41 @@ static void on_opened(struct feed_source *source)
         channel->joined_at = source->last_sequence;
         channel->cursor = channel->is_live_only ? source->last_sequence : channel->cursor;
         channel->is_live_only = false;
-        if (channel->refusal == NULL) {
+        if (!channel->is_joining) {
             enter_direct(channel);
         }
     }
-    if (channel == NULL || channel->refusal == NULL) {
+    if (channel == NULL || !channel->is_joining) {
         feed_start(source);
     }
     irc_poll(client);
+}
+
+/* One who may read without being a member is out after a removal too. */
+static void deliver(struct irc_channel *channel)
+{
+    if (!channel->client->is_paused) {
+        irc_deliver(channel);
+        net_wake(channel->client->net); /* also if there was nothing to write */
+    }
+    if (channel->room == NULL) {
+        forget(channel);
+    }
+}
+
+void irc_channels_written(struct irc_client *client)
+{
+    struct feed *feed = &client->feed;
+    struct irc_channel *channel = feed->current != NULL ? channel_of(feed->current) : NULL;
+    client->page_bytes = 0;
+    if (channel != NULL) {
+        irc_note_written(channel);
+    }
+    if (channel == NULL || client->page_at == dispatch_page_rows(feed->page)->count) {
+        feed_next(feed);
+    } else {
+        deliver(channel);
+    }
 }
 
 static void on_page(struct feed_source *source, struct bytes encoded, size_t message_count)
@@ -386,33 +337,30 @@ static void on_page(struct feed_source *source, struct bytes encoded, size_t mes
     }
     if (channel_of(source) == NULL) {
         take_changes(client, encoded);
+        net_wake(client->net);
     } else {
         client->page_at = 0;
-        irc_deliver(client);
+        deliver(channel_of(source));
     }
-    net_wake(client->net); /* also if there was nothing to write */
     irc_poll(client);
 }
 
 /* The channel is deleted, or the client may not read it any more. */
 static void throw_out(struct irc_channel *channel, const struct dispatch_status *status)
 {
-    char name[IRC_NAME_SIZE];
-    if (channel->room != NULL && channel->peer == NULL) {
-        irc_tell(channel->client, NULL, "KICK %s %s :%s", irc_channel_name(channel, name),
-                 channel->client->nick, status->message);
+    if (irc_is_joined(channel)) {
+        irc_tell(channel->client, NULL, "KICK %s %s :%s", IRC_NAME(channel), channel->client->nick,
+                 status->message);
     }
-    channel->is_private = false;
-    irc_unsubscribe(channel);
+    forget(channel);
 }
 
 static void skip_trimmed(struct irc_channel *channel, uint64_t first_sequence)
 {
-    char name[IRC_NAME_SIZE];
-    if (channel->room != NULL && channel->refusal == NULL && first_sequence - 1 > channel->cursor) {
-        irc_tell(channel->client, channel->peer != NULL ? irc_channel_name(channel, name) : NULL,
+    if (channel->room != NULL && !channel->is_joining && first_sequence - 1 > channel->cursor) {
+        irc_tell(channel->client, channel->peer != NULL ? IRC_NAME(channel) : NULL,
                  "NOTICE %s :%llu messages were removed before they could be delivered",
-                 channel->peer != NULL ? channel->client->nick : irc_channel_name(channel, name),
+                 channel->peer != NULL ? channel->client->nick : IRC_NAME(channel),
                  (unsigned long long)(first_sequence - 1 - channel->cursor));
     }
     channel->cursor = first_sequence - 1;
@@ -424,8 +372,8 @@ static void on_ended(struct feed_source *source, const struct dispatch_status *s
     struct irc_client *client = client_of(source);
     struct irc_channel *channel = channel_of(source);
     remove_source(channel != NULL ? &channel->source : &client->watch);
-    if (channel != NULL && channel->refusal != NULL) {
-        *channel->refusal = *status;
+    if (channel != NULL && channel->is_joining && client->command != NULL) {
+        client->command->status = *status;
     }
     if (irc_has_reason(status, "DRAINING")) {
         irc_close_soon(client, "This node is shutting down");
@@ -442,7 +390,7 @@ static void on_ended(struct feed_source *source, const struct dispatch_status *s
         irc_close(client, status->message);
     } else if (status->has_range) {
         skip_trimmed(channel, status->first_sequence);
-    } else if (channel->refusal != NULL) {
+    } else if (channel->is_joining) {
         channel->is_wanted = false;
     } else {
         throw_out(channel, status);

@@ -1,18 +1,37 @@
-/* The life of a connection: opening, deadlines, closing. */
+/* What all parts need of a client: its user, its closing and deadlines, and its channels by name.
+ */
 #include "client.h"
 
-#include "text.h"
+#include "base/errors.h"
 
 #include <search.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define REGISTRATION_NS (30 * NS_PER_S)
 #define SILENCE_NS (90 * NS_PER_S)    /* before a PING, and as long again for any answer */
 #define CLOSE_WAIT_NS (10 * NS_PER_S) /* for the client to take its last output */
-#define REASON_BYTES_MAX 200
 
 /* ---- the clients by user ---- */
+
+bool irc_set_user(struct irc_client *client, const char *user_id, const char *spelling)
+{
+    const char *name = IRC_NICK(user_id);
+    char *id = strdup(user_id);
+    char *nick = strdup(irc_name_equal(name, spelling) ? spelling : name);
+    if (id == NULL || nick == NULL) {
+        free(id);
+        free(nick);
+        irc_close(client, "Out of memory");
+        return false;
+    }
+    free(client->user_id);
+    free(client->nick);
+    client->user_id = id;
+    client->nick = nick;
+    return true;
+}
 
 static int compare_user(const void *user_id, const void *client)
 {
@@ -41,21 +60,7 @@ struct irc_client *irc_find_client(struct irc_service *service, const char *user
     return found != NULL ? *found : NULL;
 }
 
-/* ---- closing ---- */
-
-static void leave_rooms(struct irc_client *client, const char *reason)
-{
-    LIST_FOR_EACH (link, &client->channels) {
-        irc_room_leave(LIST_ENTRY(link, struct irc_channel, link), IRC_QUIT, reason);
-    }
-}
-
-static void finish(struct irc_client *client)
-{
-    client->is_closing = true;
-    net_set_deadline(client->net, irc_now_ns(client) + CLOSE_WAIT_NS);
-    net_finish(client->net);
-}
+/* ---- closing and deadlines ---- */
 
 void irc_close(struct irc_client *client, const char *reason)
 {
@@ -63,115 +68,37 @@ void irc_close(struct irc_client *client, const char *reason)
         return;
     }
     struct buf line = {0};
-    if (client->command != NULL) {
-        irc_reply_end(client->command);
+    buf_printf(&line, "ERROR :Closing link: %s\r\n", IRC_SHORT(reason, IRC_TOPIC_BYTES_MAX));
+    struct irc_request *command = client->command;
+    if (command != NULL && command->line != NULL && strcmp(command->line->command, "QUIT") == 0) {
+        irc_reply_lines(command, buf_bytes(&line));
+        buf_cut(&line, 0);
     }
-    buf_printf(&line, "ERROR :Closing link: %s\r\n", reason);
+    if (command != NULL) {
+        irc_reply_end(command);
+    }
     irc_write(client, &line);
-    finish(client);
-}
-
-static void say_farewell(struct irc_request *request)
-{
-    irc_close(request->client, request->client->farewell);
-}
-
-static void begin_farewell(struct irc_request *request)
-{
-    irc_store_marks(request, say_farewell);
+    client->is_closing = true;
+    net_set_deadline(client->net, irc_now_ns(client) + CLOSE_WAIT_NS);
+    net_finish(client->net);
 }
 
 void irc_close_soon(struct irc_client *client, const char *reason)
 {
     client->farewell = client->farewell != NULL ? client->farewell : reason;
-    if (client->command == NULL && !client->is_closing) {
-        client->command = irc_request_create(client);
-        irc_run(client->command, begin_farewell);
-    }
+    irc_tick_within(client, 0);
 }
 
-static void end_quit(struct irc_request *request)
-{
-    struct buf reason = {0};
-    struct buf line = {0};
-    buf_append_text(&reason, "Quit: ");
-    irc_text_append_short(&reason, bytes_of_text(request->line->params[0]), REASON_BYTES_MAX);
-    leave_rooms(request->client, buf_text(&reason));
-    buf_printf(&line, "ERROR :Closing link: %s\r\n", buf_text(&reason));
-    irc_reply_lines(request, buf_bytes(&line));
-    irc_reply_end(request);
-    finish(request->client);
-    buf_finish(&line);
-    buf_finish(&reason);
-}
-
-void irc_quit(struct irc_request *request)
-{
-    irc_store_marks(request, end_quit);
-}
-
-/* What was written after the client closed its socket has not reached it, so that is not marked. */
-static void on_ended(void *state, bool has_input)
-{
-    struct irc_client *client = state;
-    if (has_input || client->command != NULL) {
-        return;
-    }
-    if (net_is_drained(client->net)) {
-        irc_close_soon(client, "End of input");
-    } else {
-        irc_close(client, "End of input");
-    }
-}
-
-static void on_goodbye(void *state, enum net_goodbye why)
-{
-    struct irc_client *client = state;
-    if (why == NET_DRAIN) {
-        irc_close_soon(client, "This node is shutting down");
-    } else {
-        irc_close(client, "Too many connections");
-        (void)net_flush(client->net);
-    }
-}
-
-static void on_closed(void *state)
-{
-    struct irc_client *client = state;
-    client->net = NULL;
-    client->is_closing = true;
-    client_cancel_login(&client->session);
-    irc_drop_partial(client);
-    irc_index_client(client, false);
-    leave_rooms(client, "Connection closed");
-    irc_channels_close(client);
-    irc_poll(client);
-    client_session_unref(&client->session);
-}
-
-static void destroy(struct client_session *session)
-{
-    struct irc_client *client = CONTAINER_OF(session, struct irc_client, session);
-    irc_end_handshake(client);
-    free(client->away);
-    free(client->edges);
-    free(client->nick);
-    free(client->user_id);
-    free(client);
-}
-
-/* ---- deadlines ---- */
-
-static uint64_t silent_until_ns(const struct irc_client *client)
+uint64_t irc_silent_until_ns(const struct irc_client *client)
 {
     return client->heard_ns + (!client->is_registered ? REGISTRATION_NS
                                : client->is_pinged    ? 2 * SILENCE_NS
                                                       : SILENCE_NS);
 }
 
-static void set_deadline(struct irc_client *client)
+void irc_set_deadline(struct irc_client *client)
 {
-    uint64_t due_ns = silent_until_ns(client);
+    uint64_t due_ns = irc_silent_until_ns(client);
     if (!client->is_closing) {
         net_set_deadline(client->net, client->tick_ns < due_ns ? client->tick_ns : due_ns);
     }
@@ -181,32 +108,9 @@ void irc_tick_within(struct irc_client *client, uint64_t ns)
 {
     if (irc_now_ns(client) + ns < client->tick_ns) {
         client->tick_ns = irc_now_ns(client) + ns;
-        set_deadline(client);
+        irc_set_deadline(client);
     }
 }
-
-static void on_timeout(void *state)
-{
-    struct irc_client *client = state;
-    if (irc_now_ns(client) >= client->tick_ns) {
-        client->tick_ns = NET_NEVER;
-        irc_channels_tick(client);
-        irc_marks_tick(client);
-    }
-    if (irc_now_ns(client) < silent_until_ns(client)) {
-        set_deadline(client);
-    } else if (!client->is_registered || client->is_pinged) {
-        irc_close(client, client->is_pinged ? "Ping timeout" : "Registration timeout");
-    } else {
-        struct buf line = {0};
-        buf_printf(&line, "PING :%s\r\n", client->service->name);
-        irc_write(client, &line);
-        client->is_pinged = true;
-        set_deadline(client);
-    }
-}
-
-/* ---- opening, and output ---- */
 
 bool irc_is_backlogged(const struct irc_client *client)
 {
@@ -214,47 +118,73 @@ bool irc_is_backlogged(const struct irc_client *client)
            net_unsent(client->net) >= client->page_bytes + IRC_BACKLOG_BYTES_MAX;
 }
 
-static void on_writable(void *state)
+/* ---- its channels ---- */
+
+struct irc_channel *irc_find_channel(struct irc_client *client, const char *id)
 {
-    struct irc_client *client = state;
-    irc_poll(client);
-    irc_deliver_more(client);
-    irc_refresh_names(client);
-    if (client->command == NULL) {
-        net_resume(client->net);
+    LIST_FOR_EACH (link, &client->channels) {
+        struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
+        if (strcmp(channel->id, id) == 0) {
+            return channel;
+        }
     }
+    return NULL;
 }
 
-void irc_client_open(void *service, struct net_connection *net)
+const char *irc_channel_name(const struct irc_channel *channel, char out[IRC_NAME_SIZE])
 {
-    static const struct client_session_kind kind = {.logged_in = irc_logged_in, .destroy = destroy};
-    static const struct net_protocol protocol = {
-        .data = irc_on_data,
-        .ended = on_ended,
-        .writable = on_writable,
-        .timeout = on_timeout,
-        .goodbye = on_goodbye,
-        .closed = on_closed,
-        .read_bytes = NET_READ_BYTES_MAX,
-    };
-    struct irc_client *client = calloc(1, sizeof(*client));
-    struct irc_handshake *handshake = calloc(1, sizeof(*handshake));
-    if (client == NULL || handshake == NULL) {
-        free(client);
-        free(handshake);
-        return;
+    return channel->peer != NULL ? irc_name_of_user(bytes_of_text(channel->peer), out)
+                                 : irc_name_of_channel(bytes_of_text(channel->id), out);
+}
+
+bool irc_is_joined(const struct irc_channel *channel)
+{
+    return channel != NULL && channel->room != NULL && channel->peer == NULL;
+}
+
+void irc_select(struct irc_request *request, const struct irc_channel *channel)
+{
+    snprintf(request->channel_id, sizeof(request->channel_id), "%s", channel->id);
+    irc_channel_name(channel, request->target);
+}
+
+/* The list may change between two steps, so the order is that of the ids. */
+struct irc_channel *irc_select_next(struct irc_request *request)
+{
+    struct irc_channel *next = NULL;
+    LIST_FOR_EACH (link, &request->client->channels) {
+        struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
+        if (strcmp(channel->id, request->channel_id) > 0 &&
+            (next == NULL || strcmp(channel->id, next->id) < 0)) {
+            next = channel;
+        }
     }
-    client->service = service;
-    client->net = net;
-    client->handshake = handshake;
-    client_session_init(&client->session, &kind, &client->service->host, net);
-    memcpy(client->session.address, net_peer(net)->address, sizeof(client->session.address));
-    client->session.is_private = net_peer(net)->is_local || net_tls(net) != NULL;
-    feed_init(&client->feed, &client->session, net, &irc_feed_events);
-    list_init(&client->channels);
-    client->heard_ns = irc_now_ns(client);
-    client->tick_ns = NET_NEVER;
-    client->service->connections_total++;
-    net_attach(net, &protocol, client);
-    set_deadline(client);
+    if (next != NULL) {
+        irc_select(request, next);
+    }
+    return next;
+}
+
+int irc_resolve(struct irc_request *request, const char *name)
+{
+    char id[IRC_ID_SIZE];
+    bool is_channel = name[0] == '#';
+    int rc = is_channel ? irc_name_to_channel(name, id) : irc_name_to_user(name, id);
+    if (rc == 0 && is_channel) {
+        memcpy(request->channel_id, id, sizeof(id));
+        irc_name_of_channel(bytes_of_text(id), request->target);
+        return 0;
+    }
+    LIST_FOR_EACH (link, &request->client->channels) {
+        const struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
+        if (rc == 0 ? channel->peer != NULL && strcmp(channel->peer, id) == 0
+                    : rc == ERR_NOT_FOUND && irc_name_equal(IRC_NAME(channel), name)) {
+            irc_select(request, channel);
+            return 0;
+        }
+    }
+    request->channel_id[0] = '\0';
+    snprintf(request->target, sizeof(request->target), "%s",
+             strlen(name) <= IRC_NAME_BYTES_MAX ? irc_word(name) : "*");
+    return rc == 0 ? ERR_NOT_FOUND : rc;
 }

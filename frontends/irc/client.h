@@ -5,9 +5,9 @@
  * - unsent replies; reading stops while they have IRC_BACKLOG_BYTES_MAX;
  * - an entry for each joined or private channel, and one page for all of them (common/feed.h).
  *
- * Reading order: irc.c (the port), client.c (life and deadlines), input.c, commands.c, request.c,
- * reply.c, register.c, login.c, join.c, channels.c (subscriptions), send.c, deliver.c, render.c,
- * marks.c, room.c (presence). queries.h has the other commands. */
+ * Reading order: irc.c (the port), connection.c (events and deadlines), input.c, commands.c, whose
+ * table leads to each command's file, and request.h. channels.c (subscriptions), deliver.c, marks.c
+ * and room.c (presence) send what no command has asked for. client.c has what all of them use. */
 #ifndef RAFTOGRAM_IRC_CLIENT_H
 #define RAFTOGRAM_IRC_CLIENT_H
 
@@ -23,8 +23,20 @@
 #define IRC_BACKLOG_BYTES_MAX (64u << 10) /* of unsent output, without the page */
 #define IRC_RETRY_NS (15 * NS_PER_S)      /* of a command, while the node cannot serve it */
 #define IRC_REPLAY_MAX 100                /* messages past the read mark, for a plain client */
-#define IRC_ID_PREFIX "irc-"              /* of client message ids */
-#define IRC_NOTICE_SUFFIX "-notice"       /* of the id of a NOTICE */
+#define IRC_REPLAY_ENTRIES_MAX \
+    1000                    /* with edits and reactions; the only limit of a direct channel */
+#define IRC_HISTORY_MAX 100 /* messages or targets in one CHATHISTORY */
+#define IRC_REASON_BYTES_MAX 200
+#define IRC_ID_PREFIX "irc-"        /* of client message ids */
+#define IRC_NOTICE_SUFFIX "-notice" /* of the id of a NOTICE */
+
+/* These return a text that is valid until the end of the enclosing block. */
+#define IRC_BUFFER(size) ((char[size]){0})
+#define IRC_NICK(user_id) irc_name_of_user(bytes_of_text(user_id), IRC_BUFFER(IRC_NAME_SIZE))
+#define IRC_CHANNEL(id) irc_name_of_channel(bytes_of_text(id), IRC_BUFFER(IRC_NAME_SIZE))
+#define IRC_NAME(channel) irc_channel_name(channel, IRC_BUFFER(IRC_NAME_SIZE))
+#define IRC_TIME(unix_ms) irc_time_format(unix_ms, IRC_BUFFER(IRC_TIME_SIZE))
+#define IRC_SHORT(text, budget) irc_shorten(text, budget, IRC_BUFFER(IRC_LINE_BYTES_MAX))
 
 enum irc_cap {
     IRC_CAP_SERVER_TIME = 1 << 0,
@@ -45,8 +57,6 @@ struct irc_service {
     struct frontend_options options;
     struct client_host host;
     const char *name; /* of the server and of the network */
-    const struct irc_command *commands;
-    const struct irc_command *queries;
     int64_t started_ms;
     void *rooms;   /* a tree of search.h */
     void *clients; /* the same, of the registered ones */
@@ -74,8 +84,9 @@ struct irc_client {
 
     struct buf partial; /* the beginning of a line */
     bool has_spoken;
-    bool is_gathering;           /* `command` is a send that further lines may join */
     struct irc_request *command; /* NULL: the next line may run */
+    /* Adds a line to `command`, or returns false. NULL unless that is a send which takes more. */
+    bool (*gather)(struct irc_client *client, const struct irc_line *line);
     unsigned batch_count;
     uint64_t send_count;
     char send_prefix[24]; /* of its client message ids; "" until its first send */
@@ -89,6 +100,7 @@ struct irc_client {
     size_t page_bytes;    /* what pages have added to the unsent output */
     struct list channels; /* the most recently used first */
     struct irc_source *watch;
+    bool is_paused;            /* nothing is delivered until `command` ends */
     bool is_listed;            /* `channels` has all its private channels */
     bool is_marking;           /* a request of marks.c is running */
     bool has_stale_names;      /* see irc_channel.has_stale_names */
@@ -105,9 +117,8 @@ struct irc_source {
 struct irc_channel {
     struct list link;
     struct irc_client *client;
-    struct irc_source *source;       /* NULL: not subscribed now */
-    struct dispatch_status *refusal; /* during a JOIN: gets the subscription's error */
-    struct irc_room *room;           /* set while the client is in the channel */
+    struct irc_source *source; /* NULL: not subscribed now */
+    struct irc_room *room;     /* set while the client is in the channel */
     struct list room_link;
     struct dispatch_presence *presence;
     char *peer; /* of a direct channel that is addressed by a nick: the other user, or oneself */
@@ -122,10 +133,23 @@ struct irc_channel {
     uint32_t topic_hash;
     bool is_private;
     bool is_direct;
+    bool is_joining;      /* a JOIN is running, and gets the subscription's error */
     bool is_wanted;       /* it is subscribed, or will be again */
     bool is_live_only;    /* `cursor` is not known before the subscription opens */
     bool has_stale_names; /* JOIN and PART lines were dropped, since the client does not read */
     char id[];
+};
+
+/* The clients of this node that are in one channel. See room.c. */
+struct irc_room {
+    const char *id; /* first: the key of the tree */
+    struct irc_service *service;
+    struct dispatch_presence *watcher;
+    atomic_uint references; /* one while it has members, and one for each notice on its way */
+    struct list members;
+    size_t member_count;
+    struct buf users;  /* sorted, each with a NUL */
+    uint64_t sequence; /* the highest that a client of this node has been told is stored */
 };
 
 static inline uint64_t irc_now_ns(const struct irc_client *client)
@@ -144,37 +168,70 @@ static inline uint64_t irc_max(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
-/* ---- client.c ---- */
+/* True for what CHATHISTORY and a replay count. */
+static inline bool irc_is_history(const Raftogram__V1__StoredMessage *message)
+{
+    return message->kind == RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE && !message->is_deleted;
+}
+
+/* ---- connection.c, input.c ---- */
 
 /* The listener's `open`. */
 void irc_client_open(void *service, struct net_connection *net);
+size_t irc_on_data(void *state, struct bytes bytes);
+void irc_drop_partial(struct irc_client *client);
+
+/* ---- the commands ---- */
+
+irc_step irc_cap, irc_nick, irc_user, irc_motd, irc_version; /* register.c */
+irc_step irc_pass, irc_authenticate;                         /* login.c */
+irc_step irc_join, irc_part, irc_quit;                       /* join.c */
+irc_step irc_send;                                           /* send.c */
+irc_step irc_list, irc_names;                                /* listing.c */
+irc_step irc_who, irc_whois, irc_ison, irc_userhost;         /* people.c */
+irc_step irc_topic, irc_mode, irc_invite, irc_kick;          /* manage.c */
+irc_step irc_chathistory;                                    /* history.c */
+irc_step irc_markread, irc_redact;                           /* message_commands.c */
+
+/* CHATHISTORY TARGETS, from the first time towards the second. */
+void irc_list_targets(struct irc_request *request, int64_t from_ms, int64_t to_ms, size_t limit);
+/* Deletes a message of request->channel_id, and replies with its REDACT. `failed` reports an
+ * error. This ends the request, which must have no state. */
+void irc_send_deletion(struct irc_request *request, uint64_t sequence, irc_step *failed);
+
+/* ---- client.c ---- */
+
 /* Sends ERROR and closes the connection. Its channels stay until it is gone. */
 void irc_close(struct irc_client *client, const char *reason);
 /* Closes the connection after its command, and after its read marks are stored. */
 void irc_close_soon(struct irc_client *client, const char *reason);
-void irc_quit(struct irc_request *request);
 /* Has irc_channels_tick() and irc_marks_tick() run within this time. */
 void irc_tick_within(struct irc_client *client, uint64_t ns);
+uint64_t irc_silent_until_ns(const struct irc_client *client);
+void irc_set_deadline(struct irc_client *client);
 bool irc_is_backlogged(const struct irc_client *client);
+/* Sets the user id, and the nick: `spelling` if that differs from the user's name only in case. */
+bool irc_set_user(struct irc_client *client, const char *user_id, const char *spelling);
 /* Adds a registered client to those that can be found by their user id, or removes it. */
 void irc_index_client(struct irc_client *client, bool is_indexed);
 /* Returns one of this user's connections to this node, or NULL. */
 struct irc_client *irc_find_client(struct irc_service *service, const char *user_id);
+struct irc_channel *irc_find_channel(struct irc_client *client, const char *id);
+/* The name under which the client knows the channel. */
+const char *irc_channel_name(const struct irc_channel *channel, char out[IRC_NAME_SIZE]);
+/* Makes the channel the request's channel_id and target. */
+void irc_select(struct irc_request *request, const struct irc_channel *channel);
+/* Selects the entry whose id follows request->channel_id, and returns it; NULL after the last. */
+struct irc_channel *irc_select_next(struct irc_request *request);
+/* Sets channel_id and target from a channel's name, or from a nick with which the client has a
+ * direct channel. The channel need not exist. Sends nothing.
+ * Errors: ERR_INVALID (no valid name), ERR_NOT_FOUND (no direct channel, or an unknown hash);
+ * `target` is then irc_word(name), and `channel_id` is empty. */
+int irc_resolve(struct irc_request *request, const char *name);
+/* True if the client is in this channel, and knows it by a "#" name. Accepts NULL. */
+bool irc_is_joined(const struct irc_channel *channel);
 
-/* ---- input.c ---- */
-
-size_t irc_on_data(void *state, struct bytes bytes);
-void irc_drop_partial(struct irc_client *client);
-
-/* ---- reply.c ---- */
-
-/* Queues complete lines, unless the connection is closing. Takes ownership of them. */
-void irc_write(struct irc_client *client, struct buf *lines);
-/* Appends a line from a user, as irc_tell() sends it to a client with these capabilities. */
-void irc_append_line(struct buf *out, unsigned caps, const char *nick, const char *format, ...)
-    IRC_PRINTF(4);
-
-/* ---- register.c, login.c ---- */
+/* ---- login.c ---- */
 
 /* What a client has said before its registration. */
 struct irc_handshake {
@@ -186,94 +243,65 @@ struct irc_handshake {
     struct buf sasl;   /* the pieces of AUTHENTICATE */
     size_t sasl_bytes; /* taken from the budget for them */
     struct buf pass;
-    struct dispatch_status status; /* of the last login */
-    irc_step *then;                /* of irc_log_in() */
 };
 
-irc_step irc_cap, irc_nick, irc_user, irc_motd, irc_reply_isupport, irc_pass, irc_authenticate;
-/* Sets the user id, and the nick: `spelling` if that differs from the user's name only in case. */
-bool irc_set_user(struct irc_client *client, const char *user_id, const char *spelling);
-/* Counts the connection against the port's limit, or closes it. */
-bool irc_admit(struct irc_client *client);
-/* Logs in with PASS or a certificate if that is still needed. `then` runs only on success. */
+/* Logs in with PASS or a certificate if that is still needed, and counts the connection against its
+ * limits. `then` runs only on success. */
 void irc_log_in(struct irc_request *request, irc_step *then);
 void irc_logged_in(struct client_session *session, const struct dispatch_status *status);
 void irc_end_handshake(struct irc_client *client);
-
-/* ---- join.c ---- */
-
-irc_step irc_join, irc_part;
 
 /* ---- channels.c ---- */
 
 extern const struct feed_events irc_feed_events;
 
-struct irc_channel *irc_find_channel(struct irc_client *client, const char *id);
-/* Returns the id of one of the joined channels, or NULL past the last. */
-const char *irc_joined_id(const struct irc_client *client, size_t index);
 /* Finds or adds the entry. Returns NULL without memory, and closes the connection. */
 struct irc_channel *irc_add_channel(struct irc_client *client, const char *id);
 /* The same for a private channel. */
 struct irc_channel *irc_add_private(struct irc_client *client,
                                     const Raftogram__V1__Channel *described);
-/* Returns the other person of a direct channel of two, `user_id` for its notes, and else NULL. */
-const char *irc_peer_of(const Raftogram__V1__Channel *channel, const char *user_id);
-/* The name under which the client knows the channel. */
-const char *irc_channel_name(const struct irc_channel *channel, char out[IRC_NAME_SIZE]);
 /* Subscribes after `cursor`, and again whenever the subscription ends for a temporary reason. */
 void irc_subscribe(struct irc_channel *channel);
 /* Takes the client out of the channel. Frees the entry unless the channel is private. */
 void irc_unsubscribe(struct irc_channel *channel);
-/* Places the cursor of a plain client: at its mark, but at most IRC_REPLAY_MAX before the end. */
-void irc_place_replay(struct irc_channel *channel);
 /* Subscribes to a direct channel. One with more than two members is joined. */
 void irc_open_direct(struct irc_channel *channel);
 /* Opens the watch anew, for the client's user id. */
 void irc_watch(struct irc_client *client);
+/* Waits, for a few seconds at most, until the client was sent request->channel_id up to this
+ * sequence. Does not wait for a channel that the client has not joined. */
+void irc_wait_delivered(struct irc_request *request, uint64_t sequence, irc_step *then);
 /* After the welcome, and then on ticks: opens what is missing. */
 void irc_channels_tick(struct irc_client *client);
+/* The socket has taken all output. */
+void irc_channels_written(struct irc_client *client);
 void irc_channels_close(struct irc_client *client);
-/* Notes the topic. Returns true if it differs from the one that the client knows. */
-bool irc_note_topic(struct irc_channel *channel, const char *topic);
-/* Sends TOPIC if it has changed. `nick` NULL: from the server. */
-void irc_tell_topic(struct irc_channel *channel, const char *nick, const char *topic);
-
-/* ---- send.c ---- */
-
-irc_step irc_send;
-/* Adds the line to the send that is gathering. False: it has to run as a command of its own. */
-bool irc_gather(struct irc_client *client, const struct irc_line *line);
-/* True if this connection has sent the message. */
-bool irc_is_own(const struct irc_client *client, const Raftogram__V1__StoredMessage *message);
-/* Returns the labeled command to which this own message is the response, or NULL. */
-struct irc_request *irc_echoed_command(const struct irc_client *client,
-                                       const Raftogram__V1__StoredMessage *message);
-/* Returns the value of +typing for the kind of a signal, or NULL. */
-const char *irc_typing_of_signal(const char *kind);
-/* Appends a TAGMSG with +typing, for this client. */
-void irc_append_typing(struct buf *out, const struct irc_client *client, const char *nick,
-                       const char *target, const char *state);
 
 /* ---- deliver.c, render.c ---- */
 
-/* Queues the feed's page, or its next part. */
-void irc_deliver(struct irc_client *client);
-/* The socket has taken all output. */
-void irc_deliver_more(struct irc_client *client);
+/* Queues the feed's page, or its next part. Stops at the client's removal from the channel. */
+void irc_deliver(struct irc_channel *channel);
 /* Appends the lines of a message. With `is_shared` they depend on the client only through
  * IRC_CAPS_OF_RENDERING, and `target` must be a channel. */
 void irc_render(struct buf *out, const struct irc_client *client, const char *channel_id,
                 const char *target, const Raftogram__V1__StoredMessage *message, bool is_shared);
+/* Returns the kind of the signal for a value of +typing, or NULL. */
+const char *irc_signal_of_typing(const char *state);
+/* Appends a TAGMSG for this client, if the signal is one of typing. */
+void irc_render_signal(struct buf *out, const struct irc_client *client, const char *nick,
+                       const char *target, const char *kind);
 
-/* ---- marks.c ---- */
+/* ---- marks.c; `then` may run inside these functions ---- */
 
 /* Notes that the socket has taken the channel up to its cursor. */
 void irc_note_written(struct irc_channel *channel);
 /* Stores the marks of a plain client, and tells a client of marks that have moved. */
 void irc_marks_tick(struct irc_client *client);
-/* Stores the mark of request->channel_id at what was written, or with an empty id all marks. `then`
- * may run inside this function. */
+/* For a command that ends deliveries: pauses them, and stores the marks of a plain client. */
 void irc_store_marks(struct irc_request *request, irc_step *then);
+/* Replies with MARKREAD for request->target and the time of this message (0: "*"). The client is
+ * not told of this mark again. `then` may be NULL. */
+void irc_reply_mark(struct irc_request *request, uint64_t sequence, irc_step *then);
 
 /* ---- room.c ---- */
 
@@ -282,14 +310,20 @@ bool irc_room_enter(struct irc_channel *channel, struct dispatch_status *status)
 enum irc_departure { IRC_PARTED, IRC_QUIT, IRC_KICKED };
 /* Does nothing if the client is not in the channel. */
 void irc_room_leave(struct irc_channel *channel, enum irc_departure how, const char *reason);
+void irc_rooms_quit(struct irc_client *client, const char *reason);
 /* After a change of the nick: shows the client under its user id in all its channels. */
 void irc_rooms_rename(struct irc_client *client, const char *old_id);
+/* Notes the topic. Returns true if it differs from the one that the client knows. */
+bool irc_note_topic(struct irc_channel *channel, const char *topic);
+/* Sends TOPIC if it has changed. `nick` NULL: from the server. */
+void irc_tell_topic(struct irc_channel *channel, const char *nick, const char *topic);
+/* The client has set the topic of request->channel_id: sends TOPIC to it and to this node's other
+ * clients there. Everybody else learns of it from the server. */
+void irc_announce_topic(struct irc_request *request, const char *topic);
+/* The 353 lines and the 366 of request->target. */
+void irc_reply_names(struct irc_request *request, char *const *user_ids, size_t count);
 /* Replies with the users that later JOIN and PART lines start from. */
 void irc_room_names(struct irc_request *request, const struct irc_channel *channel);
 void irc_refresh_names(struct irc_client *client);
-/* The highest sequence that a client of this node has been told is stored. */
-uint64_t irc_room_sequence(const struct irc_room *room);
-void irc_room_note_sequence(struct irc_room *room, uint64_t sequence);
-size_t irc_room_size(const struct irc_room *room);
 
 #endif

@@ -33,13 +33,12 @@ static void free_renderings(void *memo)
 static struct rendering *render_page(const struct irc_channel *channel,
                                      const struct dispatch_rows *rows)
 {
-    char name[IRC_NAME_SIZE];
+    const char *name = IRC_NAME(channel);
     struct rendering *page = calloc(1, sizeof(*page) + (rows->count + 1) * sizeof(page->begin[0]));
     if (page == NULL) {
         return NULL;
     }
     buf_init(&page->text, SHARED_BYTES_MAX);
-    irc_channel_name(channel, name);
     while (page->count < rows->count) {
         irc_render(&page->text, channel->client, channel->id, name, rows->list[page->count], true);
         if (buf_failed(&page->text)) {
@@ -68,6 +67,17 @@ static const struct rendering *find_shared(const struct irc_channel *channel,
 }
 
 /* ---- what differs for a reader ---- */
+
+/* True if this connection has sent the message. */
+static bool is_own(const struct irc_client *client, const Raftogram__V1__StoredMessage *message)
+{
+    /* Anybody can copy an id, to hide a message from its first sender. */
+    return client->send_count > 0 &&
+           strncmp(message->client_message_id, client->send_prefix, strlen(client->send_prefix)) ==
+               0 &&
+           (client->session.caller.principal == NULL ||
+            strcmp(message->author_id, client->user_id) == 0);
+}
 
 /* In a replay a removal is only a note: it may be the reader's own, from long ago. */
 static bool is_removal(const struct irc_channel *channel,
@@ -104,23 +114,23 @@ static bool tell_removal(struct irc_channel *channel, const char *name,
 static void deliver_one(struct irc_channel *channel, const Raftogram__V1__StoredMessage *message)
 {
     struct irc_client *client = channel->client;
-    bool is_own = irc_is_own(client, message);
-    bool is_echoed = is_own && ((client->caps & IRC_CAP_ECHO_MESSAGE) != 0 ||
-                                message->kind == RAFTOGRAM__V1__MESSAGE_KIND__DELETE);
+    bool is_echoed =
+        is_own(client, message) && ((client->caps & IRC_CAP_ECHO_MESSAGE) != 0 ||
+                                    message->kind == RAFTOGRAM__V1__MESSAGE_KIND__DELETE);
     bool is_to_self = channel->peer != NULL && strcmp(channel->peer, client->user_id) == 0 &&
                       message->kind != RAFTOGRAM__V1__MESSAGE_KIND__DELETE;
-    if (is_own && !is_echoed && !is_to_self) {
+    if (is_own(client, message) && !is_echoed && !is_to_self) {
         return;
     }
-    char name[IRC_NAME_SIZE];
-    irc_channel_name(channel, name);
+    const char *name = IRC_NAME(channel);
     if (is_removal(channel, message) && tell_removal(channel, name, message)) {
         return;
     }
     struct buf lines = {0};
     irc_render(&lines, client, channel->id, name, message, false);
-    struct irc_request *command = is_echoed ? irc_echoed_command(client, message) : NULL;
-    if (command != NULL) {
+    struct irc_request *command = client->command;
+    if (is_echoed && command != NULL && command->echo_id != NULL &&
+        strcmp(command->echo_id, message->client_message_id) == 0) {
         irc_reply_lines(command, buf_bytes(&lines));
         irc_reply_end(command);
     } else if (is_echoed) {
@@ -134,24 +144,19 @@ static void deliver_one(struct irc_channel *channel, const Raftogram__V1__Stored
 
 /* ---- the page ---- */
 
-static struct irc_channel *channel_of_page(const struct irc_client *client)
+void irc_deliver(struct irc_channel *channel)
 {
-    struct feed_source *source = client->feed.current;
-    return source != NULL ? CONTAINER_OF(source, struct irc_source, source)->channel : NULL;
-}
-
-void irc_deliver(struct irc_client *client)
-{
-    struct irc_channel *channel = channel_of_page(client);
+    struct irc_client *client = channel->client;
     struct dispatch_rows *rows = dispatch_page_rows(client->feed.page);
     const struct rendering *shared = find_shared(channel, rows);
     size_t unsent = net_unsent(client->net);
     size_t at = client->page_at;
+    feed_charge(&client->feed, shared != NULL ? shared->text.size : 0);
     while (at < rows->count && net_unsent(client->net) - unsent < SHARED_BYTES_MAX &&
-           !client->is_closing) {
+           channel->room != NULL && !client->is_closing) {
         size_t end = at;
         while (shared != NULL && end < shared->count && !is_removal(channel, rows->list[end]) &&
-               !irc_is_own(client, rows->list[end])) {
+               !is_own(client, rows->list[end])) {
             end++;
         }
         if (end == at) {
@@ -166,19 +171,4 @@ void irc_deliver(struct irc_client *client)
     client->service->messages_total += at - client->page_at;
     client->page_at = at;
     client->page_bytes += net_unsent(client->net) - unsent;
-}
-
-void irc_deliver_more(struct irc_client *client)
-{
-    struct irc_channel *channel = channel_of_page(client);
-    client->page_bytes = 0;
-    if (channel != NULL) {
-        irc_note_written(channel);
-    }
-    if (channel == NULL || client->page_at == dispatch_page_rows(client->feed.page)->count) {
-        feed_next(&client->feed);
-    } else {
-        irc_deliver(client);
-        net_wake(client->net);
-    }
 }

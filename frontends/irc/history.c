@@ -3,7 +3,7 @@
  * Edits, reactions and deleted messages have sequences too, but do not count. So a request that
  * goes back in time first seeks the oldest message of its page. Every page is then read forward,
  * piece by piece, with the latest edit of each message. */
-#include "queries.h"
+#include "client.h"
 
 #include "base/unconst.h"
 
@@ -11,7 +11,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define READ_STEP 100  /* each read of a request asks for this many more entries than the last */
+#define READ_STEP 100  /* each read asks for so many more entries, up to the limit of dispatch */
 #define CALLS_MAX 1000 /* to dispatch, for one request */
 #define EDGES_MAX 16
 #define END_OF_CHANNEL UINT64_MAX
@@ -47,14 +47,11 @@ struct history {
     size_t limit;
     size_t to_seek;
     size_t sent;
-    size_t calls;
+    uint32_t calls;
     uint64_t cursor; /* the oldest entry while seeking, and then the last one that is done */
-    bool is_open;    /* the batch */
-    struct irc_kept page;
-    uint64_t targets[IRC_HISTORY_MAX]; /* the messages of the page that are to be sent */
+    uint64_t targets[IRC_HISTORY_MAX]; /* the messages of the kept page that are to be sent */
     size_t target_count;
     size_t target_at;
-    struct irc_kept related;
     size_t related_at;
     struct buf edit; /* the latest text so far of the current target */
     bool is_edited;
@@ -67,10 +64,7 @@ static void locate_selectors(struct irc_request *request);
 
 static void finish_history(void *state)
 {
-    struct history *history = state;
-    irc_kept_finish(&history->page);
-    irc_kept_finish(&history->related);
-    buf_finish(&history->edit);
+    buf_finish(&((struct history *)state)->edit);
 }
 
 static bool is_after(const Raftogram__V1__StoredMessage *message, const struct selector *selector)
@@ -132,11 +126,9 @@ static struct selector continue_at_edge(const struct irc_request *request, struc
 
 static void open_batch(struct irc_request *request)
 {
-    struct history *history = request->state;
-    if (!history->is_open) {
+    if (request->batch == 0) {
         irc_batch_begin(request, "chathistory %s", request->target);
     }
-    history->is_open = true;
 }
 
 static void succeed(struct irc_request *request)
@@ -148,9 +140,7 @@ static void succeed(struct irc_request *request)
 static void fail(struct irc_request *request, const char *code, const char *text)
 {
     const struct history *history = request->state;
-    if (history->is_open) {
-        irc_batch_end(request);
-    }
+    irc_batch_end(request);
     irc_reply(request, "FAIL CHATHISTORY %s %s %s :%s", code, subcommands[history->subcommand],
               request->target, text);
 }
@@ -160,12 +150,13 @@ static void fail_target(struct irc_request *request)
     fail(request, "INVALID_TARGET", "Messages could not be retrieved");
 }
 
-static void fail_call(struct irc_request *request, const struct dispatch_status *status)
+static void fail_call(struct irc_request *request)
 {
-    if (status->code == DISPATCH_NOT_FOUND || status->code == DISPATCH_PERMISSION_DENIED) {
+    if (request->status.code == DISPATCH_NOT_FOUND ||
+        request->status.code == DISPATCH_PERMISSION_DENIED) {
         fail_target(request);
     } else {
-        fail(request, "MESSAGE_ERROR", status->message);
+        fail(request, "MESSAGE_ERROR", request->status.message);
     }
 }
 
@@ -180,29 +171,12 @@ static bool count_call(struct irc_request *request)
     return true;
 }
 
-static void read_piece(struct irc_request *request, Raftogram__V1__ReadHistoryRequest *read,
-                       irc_done *done)
-{
-    const struct history *history = request->state;
-    if (count_call(request)) {
-        read->limit = (uint32_t)history->calls * READ_STEP; /* dispatch clamps it */
-        irc_read_history(request, read, done);
-    }
-}
-
 /* ---- sending ---- */
 
-static void on_related(struct irc_request *request, const struct dispatch_status *status,
-                       const void *response)
+static void on_related(struct irc_request *request)
 {
-    struct history *history = request->state;
-    const struct dispatch_status *failure = irc_keep(request, &history->related, status, response);
-    history->related_at = 0;
-    if (failure != NULL) {
-        fail_call(request, failure);
-    } else {
-        send_page(request);
-    }
+    ((struct history *)request->state)->related_at = 0;
+    send_page(request);
 }
 
 static void read_related(struct irc_request *request, const char *page_token)
@@ -214,14 +188,14 @@ static void read_related(struct irc_request *request, const char *page_token)
     read.n_target_sequences = history->target_count;
     read.page_token = unconst(page_token);
     if (count_call(request)) {
-        irc_call(request, DISPATCH_READ_RELATED, &read.base, on_related);
+        irc_call(request, DISPATCH_READ_RELATED, &read.base, on_related, fail_call);
     }
 }
 
 /* They come in the order of the targets. Returns false if the next response may have more. */
-static bool take_edits(struct history *history, Raftogram__V1__StoredMessage *message)
+static bool take_edits(struct history *history, const Raftogram__V1__ReadRelatedResponse *related,
+                       Raftogram__V1__StoredMessage *message)
 {
-    const Raftogram__V1__ReadRelatedResponse *related = history->related.response;
     for (; history->related_at < related->n_messages; history->related_at++) {
         const Raftogram__V1__StoredMessage *entry = related->messages[history->related_at];
         if (entry->target_sequence != message->sequence) {
@@ -257,15 +231,15 @@ static void send_message(struct irc_request *request, Raftogram__V1__StoredMessa
 static void send_page(struct irc_request *request)
 {
     struct history *history = request->state;
-    const Raftogram__V1__ReadHistoryResponse *page = history->page.response;
-    const Raftogram__V1__ReadRelatedResponse *related = history->related.response;
+    const Raftogram__V1__ReadHistoryResponse *page = request->kept;
+    const Raftogram__V1__ReadRelatedResponse *related = request->response;
     for (; history->target_at < history->target_count; history->target_at++) {
         uint64_t index = history->targets[history->target_at] - page->messages[0]->sequence;
         if (irc_is_backlogged(request->client)) {
             irc_wait_drained(request, send_page);
             return;
         }
-        if (!take_edits(history, page->messages[index])) {
+        if (!take_edits(history, related, page->messages[index])) {
             read_related(request, related->next_page_token);
             return;
         }
@@ -305,23 +279,24 @@ static void select_targets(struct history *history, const Raftogram__V1__ReadHis
     history->cursor = page->has_more ? history->cursor : END_OF_CHANNEL;
 }
 
-static void on_page(struct irc_request *request, const struct dispatch_status *status,
-                    const void *response)
+static void on_page(struct irc_request *request)
 {
     struct history *history = request->state;
-    const struct dispatch_status *failure = irc_keep(request, &history->page, status, response);
-    if (irc_has_reason(status, "CURSOR_TRIMMED")) {
-        history->cursor = 0;
-        read_forward(request);
-    } else if (failure != NULL) {
-        fail_call(request, failure);
+    select_targets(history, irc_keep_response(request));
+    if (history->target_count > 0) {
+        read_related(request, "");
     } else {
-        select_targets(history, history->page.response);
-        if (history->target_count > 0) {
-            read_related(request, "");
-        } else {
-            send_page(request);
-        }
+        send_page(request);
+    }
+}
+
+static void on_no_page(struct irc_request *request)
+{
+    if (irc_has_reason(&request->status, "CURSOR_TRIMMED")) {
+        ((struct history *)request->state)->cursor = 0;
+        read_forward(request);
+    } else {
+        fail_call(request);
     }
 }
 
@@ -329,21 +304,20 @@ static void read_forward(struct irc_request *request)
 {
     const struct history *history = request->state;
     Raftogram__V1__ReadHistoryRequest read = RAFTOGRAM__V1__READ_HISTORY_REQUEST__INIT;
+    read.channel_id = request->channel_id;
     read.after_sequence = history->cursor;
-    read_piece(request, &read, on_page);
+    if (count_call(request)) {
+        read.limit = history->calls * READ_STEP;
+        irc_call(request, DISPATCH_READ_HISTORY, &read.base, on_page, on_no_page);
+    }
 }
 
 /* ---- finding the first message ---- */
 
-static void on_older(struct irc_request *request, const struct dispatch_status *status,
-                     const void *response)
+static void on_older(struct irc_request *request)
 {
     struct history *history = request->state;
-    const Raftogram__V1__ReadHistoryResponse *page = response;
-    if (page == NULL) {
-        fail_call(request, status);
-        return;
-    }
+    const Raftogram__V1__ReadHistoryResponse *page = request->response;
     size_t at = page->n_messages;
     while (at > 0 && history->to_seek > 0 && is_after(page->messages[at - 1], &history->lower)) {
         const Raftogram__V1__StoredMessage *message = page->messages[--at];
@@ -360,11 +334,9 @@ static void seek_back(struct irc_request *request)
     if (history->to_seek == 0) {
         history->cursor--;
         read_forward(request);
-        return;
+    } else if (count_call(request)) {
+        irc_read_before(request, history->cursor, history->calls * READ_STEP, on_older, fail_call);
     }
-    Raftogram__V1__ReadHistoryRequest read = RAFTOGRAM__V1__READ_HISTORY_REQUEST__INIT;
-    read.before_sequence = history->cursor;
-    read_piece(request, &read, on_older);
 }
 
 static bool precedes(const struct selector *a, const struct selector *b)
@@ -411,14 +383,9 @@ static struct selector *next_unlocated(struct history *history)
     return NULL;
 }
 
-static void on_located(struct irc_request *request, const struct dispatch_status *status,
-                       const void *response)
+static void on_located(struct irc_request *request)
 {
-    const Raftogram__V1__ReadHistoryResponse *page = response;
-    if (page == NULL) {
-        fail_call(request, status);
-        return;
-    }
+    const Raftogram__V1__ReadHistoryResponse *page = request->response;
     next_unlocated(request->state)->sequence =
         page->n_messages > 0 ? page->messages[0]->sequence : END_OF_CHANNEL;
     locate_selectors(request);
@@ -429,12 +396,9 @@ static void locate_selectors(struct irc_request *request)
     const struct selector *selector = next_unlocated(request->state);
     if (selector == NULL) {
         start_reading(request);
-        return;
+    } else {
+        irc_read_at(request, selector->time_ms, on_located, fail_call);
     }
-    Raftogram__V1__ReadHistoryRequest read = RAFTOGRAM__V1__READ_HISTORY_REQUEST__INIT;
-    read.from_time_unix_ms = selector->time_ms > 0 ? selector->time_ms : 0;
-    read.limit = 1;
-    irc_read_history(request, &read, on_located);
 }
 
 /* ---- the command ---- */
@@ -458,7 +422,7 @@ static bool parse_selector(struct irc_request *request, enum subcommand subcomma
         }
         return out->sequence != 0;
     }
-    out->is_time = irc_parse_timestamp(param, &out->time_ms);
+    out->is_time = irc_timestamp_parse(param, &out->time_ms);
     if (!out->is_time && (subcommand != LATEST || strcmp(param, "*") != 0)) {
         refuse(request, param, "Invalid timestamp: expected timestamp=YYYY-MM-DDThh:mm:ss.sssZ");
         return false;
@@ -494,14 +458,20 @@ static void run_targets(struct irc_request *request, size_t limit)
     }
 }
 
-static void on_target(struct irc_request *request)
+static void run_messages(struct irc_request *request, enum subcommand subcommand, size_t limit)
 {
-    struct history *history = request->state;
     const char *const *params = request->line->params;
-    enum subcommand subcommand = history->subcommand;
-    if (request->channel_id[0] == '\0' && params[1][0] == '#') {
+    struct history *history = irc_state(request, sizeof(*history));
+    if (history == NULL) {
+        return;
+    }
+    request->finish_state = finish_history;
+    history->subcommand = subcommand;
+    history->limit = limit;
+    bool is_known = irc_resolve(request, params[1]) == 0;
+    if (!is_known && params[1][0] == '#') {
         fail_target(request);
-    } else if (request->channel_id[0] == '\0') {
+    } else if (!is_known) {
         succeed(request); /* the two have never written to each other */
     } else if (parse_selector(request, subcommand, params[2], &history->selectors[0]) &&
                (subcommand != BETWEEN ||
@@ -510,18 +480,7 @@ static void on_target(struct irc_request *request)
     }
 }
 
-static void run_messages(struct irc_request *request, enum subcommand subcommand, size_t limit)
-{
-    struct history *history = irc_state(request, sizeof(*history));
-    if (history != NULL) {
-        request->finish_state = finish_history;
-        history->subcommand = subcommand;
-        history->limit = limit;
-        irc_find_target(request, request->line->params[1], on_target);
-    }
-}
-
-void irc_run_chathistory(struct irc_request *request)
+void irc_chathistory(struct irc_request *request)
 {
     enum subcommand subcommand = LATEST;
     while (strcasecmp(request->line->params[0], subcommands[subcommand]) != 0) {

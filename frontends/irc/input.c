@@ -7,23 +7,16 @@
 
 /* ---- commands ---- */
 
-static const struct irc_command *find_in(const struct irc_command *table, const char *name)
-{
-    while (table->name != NULL && strcmp(table->name, name) != 0) {
-        table++;
-    }
-    return table->name != NULL ? table : NULL;
-}
-
 static void run_command(struct irc_request *request)
 {
-    const struct irc_service *service = request->client->service;
     const struct irc_line *line = request->line;
-    const struct irc_command *command = find_in(service->commands, line->command);
-    command = command != NULL ? command : find_in(service->queries, line->command);
-    if (!request->client->is_registered && (command == NULL || !command->is_open)) {
+    const struct irc_command *command = irc_commands;
+    while (command->name != NULL && strcmp(command->name, line->command) != 0) {
+        command++;
+    }
+    if (!request->client->is_registered && !command->is_open) {
         irc_numeric(request, 451, ":You have not registered");
-    } else if (command == NULL) {
+    } else if (command->name == NULL) {
         irc_numeric(request, 421, "%s :Unknown command", irc_word(line->command));
     } else if (line->param_count < command->params_min) {
         irc_numeric(request, 461, "%s :Not enough parameters", command->name);
@@ -60,10 +53,12 @@ static bool is_http(struct bytes line)
 /* Returns false if the line has to wait for the command before it. */
 static bool take_line(struct irc_client *client, struct bytes text)
 {
-    if (client->is_gathering) {
+    if (client->gather != NULL) {
         struct irc_line line;
-        client->is_gathering = irc_line_parse(text, &line) == 0 && irc_gather(client, &line);
-        return client->is_gathering;
+        if (irc_line_parse(text, &line) != 0 || !client->gather(client, &line)) {
+            client->gather = NULL;
+        }
+        return client->gather != NULL;
     }
     if (!client->has_spoken && is_http(text)) {
         client->is_closing = true;
@@ -120,7 +115,7 @@ size_t irc_on_data(void *state, struct bytes bytes)
     struct irc_client *client = state;
     const char *data = bytes.data;
     size_t taken = 0;
-    while (taken < bytes.size && (client->command == NULL || client->is_gathering) &&
+    while (taken < bytes.size && (client->command == NULL || client->gather != NULL) &&
            client->farewell == NULL && !irc_is_backlogged(client)) {
         const char *end = memchr(data + taken, '\n', bytes.size - taken);
         struct bytes text = {data + taken,

@@ -90,8 +90,6 @@ static int start(const struct frontend_options *options, void **out, char *error
     }
     service->options = *options;
     service->name = options->irc_network_name;
-    service->commands = irc_commands;
-    service->queries = irc_queries;
     service->started_ms = clock_wall_ms(clock_system());
     int rc = open_port(service, error, error_size);
     if (rc != 0) {

@@ -1,69 +1,23 @@
-/* LIST and NAMES, and the walk over all channels. */
-#include "queries.h"
-#include "text.h"
+/* LIST and NAMES. */
+#include "client.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* ---- the walk ---- */
-
-static void finish_walk(void *state)
-{
-    struct irc_walk *walk = state;
-    irc_kept_finish(&walk->page);
-}
-
-void *irc_walk_state(struct irc_request *request, size_t size)
-{
-    void *state = irc_state(request, size);
-    request->finish_state = state != NULL ? finish_walk : NULL;
-    request->channel_id[0] = '\0';
-    return state;
-}
-
-static void on_channels(struct irc_request *request, const struct dispatch_status *status,
-                        const void *response)
-{
-    struct irc_walk *walk = request->state;
-    const struct dispatch_status *failure = irc_keep(request, &walk->page, status, response);
-    walk->next = 0;
-    if (failure != NULL) {
-        walk->end(request, failure);
-    } else {
-        irc_walk_on(request);
-    }
-}
-
-void irc_walk_on(struct irc_request *request)
-{
-    struct irc_walk *walk = request->state;
-    const Raftogram__V1__ListChannelsResponse *page = walk->page.response;
-    if (irc_is_backlogged(request->client)) {
-        irc_wait_drained(request, irc_walk_on);
-        return;
-    }
-    while (page != NULL && walk->next < page->n_channels) {
-        const Raftogram__V1__Channel *channel = page->channels[walk->next++];
-        (void)snprintf(request->channel_id, sizeof(request->channel_id), "%s", channel->channel_id);
-        irc_name_of_channel(bytes_of_text(channel->channel_id), request->target);
-        if (walk->visit(request, channel)) {
-            return;
-        }
-    }
-    if (page != NULL && (!page->has_more || page->n_channels == 0)) {
-        walk->end(request, NULL);
-        return;
-    }
-    Raftogram__V1__ListChannelsRequest list = RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__INIT;
-    list.after_channel_id = request->channel_id;
-    list.prefix = walk->prefix;
-    irc_call(request, DISPATCH_LIST_CHANNELS, &list.base, on_channels);
-}
+#define LISTED_AT_ONCE 100
 
 /* ---- LIST ---- */
 
+struct listing {
+    size_t next; /* in the kept page */
+    char prefix[IRC_ID_SIZE];
+};
+
+static irc_step list_on;
+
 /* The id of a private channel says nothing, so its name, or its people, come before the topic. */
-static void describe(const Raftogram__V1__Channel *channel, struct buf *out)
+static void reply_row(struct irc_request *request, const Raftogram__V1__Channel *channel,
+                      unsigned count)
 {
     struct buf text = {0};
     if (channel->is_direct) {
@@ -76,33 +30,35 @@ static void describe(const Raftogram__V1__Channel *channel, struct buf *out)
     }
     buf_printf(&text, "%s%s", text.size > 0 && channel->topic[0] != '\0' ? " " : "",
                channel->topic);
-    irc_text_append_short(out, buf_bytes(&text), IRC_TOPIC_BYTES_MAX);
+    irc_numeric(request, 322, "%s %u :%s", request->target, count,
+                IRC_SHORT(buf_text(&text), IRC_TOPIC_BYTES_MAX));
     buf_finish(&text);
 }
 
-static void reply_row(struct irc_request *request, const Raftogram__V1__Channel *channel,
-                      unsigned count)
+static void end_list(struct irc_request *request)
 {
-    struct buf text = {0};
-    describe(channel, &text);
-    irc_numeric(request, 322, "%s %u :%s", request->target, count, buf_text(&text));
-    buf_finish(&text);
+    irc_numeric(request, 323, ":End of /LIST");
 }
 
-static void on_row_presence(struct irc_request *request, const struct dispatch_status *status,
-                            const void *response)
+static void fail_list(struct irc_request *request)
 {
-    const struct irc_walk *walk = request->state;
-    const Raftogram__V1__ListChannelsResponse *page = walk->page.response;
-    const Raftogram__V1__GetPresenceResponse *presence = response;
-    if (irc_is_transient(status)) {
-        walk->end(request, status);
+    irc_fail(request);
+    end_list(request);
+}
+
+static void on_row_presence(struct irc_request *request)
+{
+    const struct listing *listing = request->state;
+    const Raftogram__V1__ListChannelsResponse *page = request->kept;
+    const Raftogram__V1__GetPresenceResponse *presence = request->response;
+    if (irc_is_transient(&request->status)) {
+        fail_list(request);
         return;
     }
     if (presence != NULL) {
-        reply_row(request, page->channels[walk->next - 1], presence->count);
+        reply_row(request, page->channels[listing->next - 1], presence->count);
     }
-    irc_walk_on(request);
+    list_on(request);
 }
 
 static bool matches_any(const char *masks, const char *name)
@@ -119,67 +75,82 @@ static bool matches_any(const char *masks, const char *name)
     }
 }
 
-/* A direct channel of two people is a nick in IRC, not a channel. */
-static bool list_channel(struct irc_request *request, const Raftogram__V1__Channel *channel)
+static void list_channel(struct irc_request *request, const Raftogram__V1__Channel *channel)
 {
-    if ((channel->is_direct && channel->n_member_ids <= 2) ||
-        !matches_any(request->line->params[0], request->target)) {
-        return false;
+    snprintf(request->channel_id, sizeof(request->channel_id), "%s", channel->channel_id);
+    irc_name_of_channel(bytes_of_text(channel->channel_id), request->target);
+    bool is_nick = channel->is_direct && channel->n_member_ids <= 2;
+    if (is_nick || !matches_any(request->line->params[0], request->target)) {
+        return;
     }
     if (channel->is_private) { /* an admin sees it, but may not ask who is present */
         reply_row(request, channel, channel->member_count);
-        return false;
+    } else {
+        irc_get_presence(request, on_row_presence);
     }
-    irc_get_presence(request, channel->channel_id, on_row_presence);
-    return true;
 }
 
-static void end_list(struct irc_request *request, const struct dispatch_status *failure)
+static void on_channels(struct irc_request *request)
 {
-    if (failure != NULL) {
-        irc_reply_status(request, failure, 0);
-    }
-    irc_numeric(request, 323, ":End of /LIST");
+    ((struct listing *)request->state)->next = 0;
+    (void)irc_keep_response(request);
+    list_on(request);
 }
 
-void irc_run_list(struct irc_request *request)
+static void list_on(struct irc_request *request)
 {
-    struct irc_walk *walk = irc_walk_state(request, sizeof(*walk));
-    if (walk == NULL) {
+    struct listing *listing = request->state;
+    const Raftogram__V1__ListChannelsResponse *page = request->kept;
+    while (!request->is_pending) {
+        if (irc_is_backlogged(request->client)) {
+            irc_wait_drained(request, list_on);
+        } else if (page != NULL && listing->next < page->n_channels) {
+            list_channel(request, page->channels[listing->next++]);
+        } else if (page == NULL || (page->has_more && page->n_channels > 0)) {
+            irc_list_channels(request, listing->prefix, request->channel_id, LISTED_AT_ONCE,
+                              on_channels, fail_list);
+        } else {
+            end_list(request);
+            return;
+        }
+    }
+}
+
+void irc_list(struct irc_request *request)
+{
+    const char *masks = request->line->params[0];
+    struct listing *listing = irc_state(request, sizeof(*listing));
+    if (listing == NULL) {
         return;
     }
-    const char *masks = request->line->params[0];
-    if (strpbrk(masks, "*?,") != NULL || irc_name_to_channel(masks, walk->prefix) != 0) {
-        walk->prefix[0] = '\0';
+    if (strpbrk(masks, "*?,") == NULL) {
+        (void)irc_name_to_channel(masks, listing->prefix);
     }
-    walk->visit = list_channel;
-    walk->end = end_list;
     irc_numeric(request, 321, "Channel :Users  Name");
-    irc_walk_on(request);
+    list_on(request);
 }
 
 /* ---- NAMES ---- */
 
 /* Modern IRC: a channel that is invalid, missing or secret gets only the 366. */
-static void on_names(struct irc_request *request, const struct dispatch_status *status,
-                     const void *response)
+static void on_names(struct irc_request *request)
 {
-    const Raftogram__V1__GetPresenceResponse *presence = response;
+    const Raftogram__V1__GetPresenceResponse *presence = request->response;
     if (presence != NULL) {
         irc_reply_names(request, presence->user_ids, presence->n_user_ids);
         return;
     }
-    if (irc_is_transient(status)) {
-        irc_reply_status(request, status, 0);
+    if (irc_is_transient(&request->status)) {
+        irc_fail(request);
     }
     irc_reply_names(request, NULL, 0);
 }
 
-void irc_run_names(struct irc_request *request)
+void irc_names(struct irc_request *request)
 {
     const char *name = request->line->params[0];
     if (name[0] == '#' && irc_resolve(request, name) == 0) {
-        irc_get_presence(request, request->channel_id, on_names);
+        irc_get_presence(request, on_names);
     } else {
         irc_numeric(request, 366, "%s :End of /NAMES list", irc_word(name));
     }

@@ -39,11 +39,33 @@ void irc_end_handshake(struct irc_client *client)
 
 /* ---- checking a credential ---- */
 
+/* Counts the connection against the limit of the port, or closes it. */
+static bool admit(struct irc_client *client)
+{
+    if (!net_admit(client->net)) {
+        irc_close(client, "Too many connections");
+    }
+    return !client->is_closing;
+}
+
+/* The same for the limit of its user or address. */
+static bool take_seat(struct irc_client *client)
+{
+    struct client_session *session = &client->session;
+    struct dispatch_status status;
+    if (!dispatch_take_seat(session->host->dispatch, &session->caller, &session->seat, &status)) {
+        irc_close(client, status.message);
+    }
+    return !client->is_closing;
+}
+
 void irc_logged_in(struct client_session *session, const struct dispatch_status *status)
 {
     struct irc_client *client = CONTAINER_OF(session, struct irc_client, session);
-    client->handshake->status = *status;
-    irc_poll(client);
+    if (client->command != NULL) {
+        client->command->status = *status;
+        irc_poll(client);
+    }
 }
 
 static bool is_checked(const struct irc_request *request)
@@ -68,7 +90,7 @@ static void check(struct irc_request *request, struct bytes name, struct bytes s
         base64_append(&header, buf_bytes(&pair), BASE64_PADDED);
         credential.authorization = buf_bytes(&header);
     }
-    (void)client_login(&client->session, &credential, &client->handshake->status);
+    (void)client_login(&client->session, &credential, &request->status);
     wipe(&pair);
     wipe(&header);
     irc_wait(request, is_checked, NET_NEVER, then);
@@ -78,7 +100,8 @@ static void check(struct irc_request *request, struct bytes name, struct bytes s
 static bool take_subject(struct irc_client *client)
 {
     const struct principal *principal = client->session.caller.principal;
-    return principal != NULL && irc_set_user(client, dispatch_identify(principal).subject, "");
+    return principal != NULL && irc_set_user(client, dispatch_identify(principal).subject, "") &&
+           take_seat(client);
 }
 
 /* ---- PASS ---- */
@@ -96,9 +119,9 @@ void irc_pass(struct irc_request *request)
 static void on_pass_checked(struct irc_request *request)
 {
     struct irc_client *client = request->client;
-    const struct dispatch_status *status = &client->handshake->status;
+    const struct dispatch_status *status = &request->status;
     if (take_subject(client)) {
-        client->handshake->then(request);
+        request->resume(request);
         return;
     }
     const char *reason = irc_has_reason(status, "TOKEN_MISSING")
@@ -114,9 +137,14 @@ static void on_pass_checked(struct irc_request *request)
 void irc_log_in(struct irc_request *request, irc_step *then)
 {
     struct irc_client *client = request->client;
+    if (!admit(client)) {
+        return;
+    }
     if (client->session.caller.principal != NULL ||
         (client->user_id != NULL && !dispatch_wants_login(client->session.host->dispatch))) {
-        then(request);
+        if (take_seat(client)) {
+            then(request);
+        }
         return;
     }
     const char *pass = buf_text(&client->handshake->pass);
@@ -124,7 +152,7 @@ void irc_log_in(struct irc_request *request, irc_step *then)
     const struct bytes name = colon != NULL
                                   ? (struct bytes){pass, (size_t)(colon - pass)}
                                   : bytes_of_text(client->user_id != NULL ? client->user_id : "");
-    client->handshake->then = then;
+    request->resume = then;
     check(request, name, bytes_of_text(colon != NULL ? colon + 1 : pass), on_pass_checked);
 }
 
@@ -145,7 +173,7 @@ static void on_sasl_checked(struct irc_request *request)
 {
     struct irc_client *client = request->client;
     if (!take_subject(client)) {
-        fail_sasl(request, 904, client->handshake->status.message);
+        fail_sasl(request, 904, request->status.message);
         return;
     }
     irc_numeric(request, 900, "%s" IRC_MASK " %s :You are now logged in as %s", client->nick,
@@ -173,7 +201,7 @@ static void check_plain(struct irc_request *request)
         fail_sasl(request, 904, "nobody can act as another user");
     } else if (!dispatch_wants_login(client->session.host->dispatch)) {
         fail_sasl(request, 904, "this server has no logins");
-    } else if (irc_admit(client)) {
+    } else if (admit(client)) {
         check(request, bytes_of_text(parts[1]), bytes_of_text(parts[2]), on_sasl_checked);
     }
     wipe(&plain);

@@ -1,7 +1,6 @@
 /* TOPIC, MODE, INVITE and KICK. Dispatch decides what the client may do: roles and the members of
  * private channels take the place of modes and operators. */
-#include "queries.h"
-#include "text.h"
+#include "client.h"
 
 #include "base/unconst.h"
 
@@ -25,84 +24,65 @@ static bool resolve_channel(struct irc_request *request, const char *name)
     return true;
 }
 
-/* Takes the response of irc_look_up(). Returns NULL after an error reply. */
-static const Raftogram__V1__Channel *take_channel(struct irc_request *request,
-                                                  const struct dispatch_status *status,
-                                                  const void *response)
+static bool is_joined(const struct irc_request *request)
 {
-    const Raftogram__V1__Channel *channel = irc_found_channel(request, response);
-    if (response == NULL) {
-        irc_reply_status(request, status, 0);
-    } else if (channel == NULL) {
-        reply_no_channel(request, request->target);
-    }
-    return channel;
+    return irc_is_joined(irc_find_channel(request->client, request->channel_id));
 }
 
 /* ---- TOPIC ---- */
 
-static void on_topic_set(struct irc_request *request, const struct dispatch_status *status,
-                         const void *response)
+static void on_topic_set(struct irc_request *request)
 {
-    const Raftogram__V1__ChannelResponse *changed = response;
+    const Raftogram__V1__ChannelResponse *changed = request->response;
     if (changed != NULL) {
         irc_announce_topic(request, changed->channel->topic);
     } else {
-        irc_reply_status(request, status, 482);
+        irc_reply_status(request, 482);
     }
 }
 
 /* There is no 333: who has set a topic, and when, is not stored. */
-static void on_topic(struct irc_request *request, const struct dispatch_status *status,
-                     const void *response)
+static void on_topic(struct irc_request *request)
 {
-    const Raftogram__V1__Channel *channel = take_channel(request, status, response);
+    const Raftogram__V1__Channel *channel = irc_found_channel(request);
     if (channel == NULL) {
-        return;
-    }
-    if (request->line->param_count > 1) {
+        reply_no_channel(request, request->target);
+    } else if (request->line->param_count > 1) {
         irc_numeric(request, 442, "%s :You're not on that channel", request->target);
     } else if (channel->topic[0] == '\0') {
         irc_numeric(request, 331, "%s :No topic is set", request->target);
     } else {
-        struct buf topic = {0};
-        irc_text_append_short(&topic, bytes_of_text(channel->topic), IRC_TOPIC_BYTES_MAX);
-        irc_numeric(request, 332, "%s :%s", request->target, buf_text(&topic));
-        buf_finish(&topic);
+        irc_numeric(request, 332, "%s :%s", request->target,
+                    IRC_SHORT(channel->topic, IRC_TOPIC_BYTES_MAX));
     }
 }
 
-void irc_run_topic(struct irc_request *request)
+void irc_topic(struct irc_request *request)
 {
     const struct irc_line *line = request->line;
     if (!resolve_channel(request, line->params[0])) {
         return;
     }
-    if (line->param_count == 1 || !irc_is_joined(request)) {
-        irc_look_up(request, on_topic);
+    if (line->param_count == 1 || !is_joined(request)) {
+        irc_look_up(request, on_topic, irc_fail);
         return;
     }
-    struct buf topic = {0};
-    irc_text_append_short(&topic, bytes_of_text(line->params[1]), IRC_TOPIC_BYTES_MAX);
     Raftogram__V1__SetTopicRequest set = RAFTOGRAM__V1__SET_TOPIC_REQUEST__INIT;
     set.channel_id = request->channel_id;
-    set.topic = unconst(buf_text(&topic));
-    irc_call(request, DISPATCH_SET_TOPIC, &set.base, on_topic_set);
-    buf_finish(&topic);
+    set.topic = unconst(IRC_SHORT(line->params[1], IRC_TOPIC_BYTES_MAX));
+    irc_call(request, DISPATCH_SET_TOPIC, &set.base, on_topic_set, on_topic_set);
 }
 
 /* ---- MODE ---- */
 
-static void on_mode(struct irc_request *request, const struct dispatch_status *status,
-                    const void *response)
+static void on_mode(struct irc_request *request)
 {
     const struct irc_line *line = request->line;
-    const Raftogram__V1__Channel *channel = take_channel(request, status, response);
+    const Raftogram__V1__Channel *channel = irc_found_channel(request);
     const char *modes = line->params[1] + (line->params[1][0] == '+' ? 1 : 0);
     if (channel == NULL) {
-        return;
-    }
-    if (modes[0] == '\0') {
+        reply_no_channel(request, request->target);
+    } else if (modes[0] == '\0') {
         irc_numeric(request, 324, "%s %s", request->target, channel->is_private ? "+is" : "+");
     } else if (strcmp(modes, "b") == 0 && line->param_count == 2) {
         irc_numeric(request, 368, "%s :End of channel ban list", request->target);
@@ -112,12 +92,12 @@ static void on_mode(struct irc_request *request, const struct dispatch_status *s
     }
 }
 
-void irc_run_mode(struct irc_request *request)
+void irc_mode(struct irc_request *request)
 {
     const struct irc_line *line = request->line;
     if (line->params[0][0] == '#') {
         if (resolve_channel(request, line->params[0])) {
-            irc_look_up(request, on_mode);
+            irc_look_up(request, on_mode, irc_fail);
         }
     } else if (!irc_name_equal(line->params[0], request->client->nick)) {
         irc_numeric(request, 502, ":Cannot view or change the modes of other users");
@@ -136,52 +116,43 @@ struct change {
     bool is_invite;
 };
 
-static void fail_change(struct irc_request *request, const struct dispatch_status *status)
+static void fail_change(struct irc_request *request)
 {
     const struct change *change = request->state;
-    if (irc_has_reason(status, "NOT_PRIVATE")) {
+    if (irc_has_reason(&request->status, "NOT_PRIVATE")) {
         irc_numeric(request, 482, "%s :A public channel has no members: roles decide who may join",
                     request->target);
-    } else if (irc_has_reason(status, "DIRECT_CHANNEL")) {
+    } else if (irc_has_reason(&request->status, "DIRECT_CHANNEL")) {
         irc_numeric(request, 482, "%s :The members of a direct channel never change",
                     request->target);
-    } else if (irc_has_reason(status, "USER_NOT_FOUND")) {
+    } else if (irc_has_reason(&request->status, "USER_NOT_FOUND")) {
         irc_numeric(request, 401, "%s :No such nick", change->nick);
     } else {
-        irc_reply_status(request, status, 482);
+        irc_reply_status(request, 482);
     }
 }
 
-static void on_added(struct irc_request *request, const struct dispatch_status *status,
-                     const void *response)
+static void on_added(struct irc_request *request)
 {
     const struct change *change = request->state;
-    if (response != NULL) {
-        irc_numeric(request, 341, "%s %s", change->nick, request->target);
-    } else {
-        fail_change(request, status);
-    }
+    irc_numeric(request, 341, "%s %s", change->nick, request->target);
 }
 
-static void on_channel_after_kick(struct irc_request *request, const struct dispatch_status *status,
-                                  const void *response)
+static void on_channel_after_kick(struct irc_request *request)
 {
-    const Raftogram__V1__Channel *channel = irc_found_channel(request, response);
+    const Raftogram__V1__Channel *channel = irc_found_channel(request);
     if (channel != NULL) {
         irc_wait_delivered(request, channel->last_sequence, NULL);
     }
 }
 
 /* Those who have joined get their KICK line from the channel's LEFT message. */
-static void on_removed(struct irc_request *request, const struct dispatch_status *status,
-                       const void *response)
+static void on_removed(struct irc_request *request)
 {
     const struct change *change = request->state;
     const char *nick = request->client->nick;
-    if (response == NULL) {
-        fail_change(request, status);
-    } else if (irc_is_joined(request)) {
-        irc_look_up(request, on_channel_after_kick);
+    if (is_joined(request)) {
+        irc_look_up(request, on_channel_after_kick, NULL);
     } else {
         irc_reply_from(request, nick, "KICK %s %s :%s", request->target, change->nick, nick);
     }
@@ -201,44 +172,37 @@ static void apply_change(struct irc_request *request, bool is_member)
         add.channel_id = request->channel_id;
         add.user_ids = &user_id;
         add.n_user_ids = 1;
-        irc_call(request, DISPATCH_ADD_CHANNEL_MEMBERS, &add.base, on_added);
+        irc_call(request, DISPATCH_ADD_CHANNEL_MEMBERS, &add.base, on_added, fail_change);
     } else if (is_member) {
         Raftogram__V1__RemoveChannelMemberRequest removal =
             RAFTOGRAM__V1__REMOVE_CHANNEL_MEMBER_REQUEST__INIT;
         removal.channel_id = request->channel_id;
         removal.user_id = user_id;
-        irc_call(request, DISPATCH_REMOVE_CHANNEL_MEMBER, &removal.base, on_removed);
+        irc_call(request, DISPATCH_REMOVE_CHANNEL_MEMBER, &removal.base, on_removed, fail_change);
     } else {
         irc_numeric(request, 441, "%s %s :is not a member", change->nick, request->target);
     }
 }
 
-static void list_members(struct irc_request *request, const char *after_user_id, irc_done *done)
+static void list_members(struct irc_request *request, const char *after_user_id, irc_step *done)
 {
     Raftogram__V1__ListChannelMembersRequest list =
         RAFTOGRAM__V1__LIST_CHANNEL_MEMBERS_REQUEST__INIT;
     list.channel_id = request->channel_id;
     list.after_user_id = unconst(after_user_id);
     list.limit = MEMBERS_PAGE_LIMIT;
-    irc_call(request, DISPATCH_LIST_CHANNEL_MEMBERS, &list.base, done);
+    irc_call(request, DISPATCH_LIST_CHANNEL_MEMBERS, &list.base, done, fail_change);
 }
 
 /* Dispatch accepts a change that changes nothing, but IRC has errors for those. */
-static void on_members(struct irc_request *request, const struct dispatch_status *status,
-                       const void *response)
+static void on_members(struct irc_request *request)
 {
     struct change *change = request->state;
-    const Raftogram__V1__ListChannelMembersResponse *page = response;
-    if (page == NULL) {
-        fail_change(request, status);
-        return;
-    }
+    const Raftogram__V1__ListChannelMembersResponse *page = request->response;
     for (size_t i = 0; i < page->n_members; i++) {
-        char nick[IRC_NAME_SIZE];
         const char *id = page->members[i]->user_id;
         if (strcmp(id, change->user_id) == 0 ||
-            (change->user_id[0] == '\0' &&
-             irc_name_equal(irc_name_of_user(bytes_of_text(id), nick), change->nick))) {
+            (change->user_id[0] == '\0' && irc_name_equal(IRC_NICK(id), change->nick))) {
             (void)snprintf(change->user_id, sizeof(change->user_id), "%s", id);
             apply_change(request, true);
             return;
@@ -266,12 +230,12 @@ static void start_change(struct irc_request *request, const char *name, const ch
     list_members(request, "", on_members);
 }
 
-void irc_run_invite(struct irc_request *request)
+void irc_invite(struct irc_request *request)
 {
     start_change(request, request->line->params[1], request->line->params[0], true);
 }
 
-void irc_run_kick(struct irc_request *request)
+void irc_kick(struct irc_request *request)
 {
     start_change(request, request->line->params[0], request->line->params[1], false);
 }

@@ -158,6 +158,31 @@ bool irc_name_equal(const char *a, const char *b)
     return *a == '\0' && *b == '\0';
 }
 
+/* Only the latest "*" is ever tried again, so the time is at most quadratic. */
+bool irc_mask_matches(struct bytes mask, const char *name)
+{
+    const uint8_t *pattern = mask.data;
+    const char *retry_name = NULL;
+    size_t retry_at = 0;
+    size_t at = 0;
+    while (at < mask.size || *name != '\0') {
+        if (at < mask.size && pattern[at] == '*') {
+            retry_at = ++at;
+            retry_name = name;
+        } else if (at < mask.size && *name != '\0' &&
+                   (pattern[at] == '?' || fold(pattern[at]) == fold((uint8_t)*name))) {
+            at++;
+            name++;
+        } else if (retry_name != NULL && *retry_name != '\0') {
+            at = retry_at;
+            name = ++retry_name;
+        } else {
+            return false;
+        }
+    }
+    return true;
+}
+
 const char *irc_msgid_format(struct bytes channel_id, uint64_t sequence, char out[IRC_MSGID_SIZE])
 {
     snprintf(out, IRC_MSGID_SIZE, "%016" PRIx64 "-%" PRIu64,
@@ -208,4 +233,11 @@ bool irc_time_parse(const char *text, int64_t *unix_ms)
     int time_s = fields[3] * 3600 + fields[4] * 60 + fields[5];
     *unix_ms = (day_s + time_s) * 1000 + fields[6];
     return true;
+}
+
+bool irc_timestamp_parse(const char *param, int64_t *unix_ms)
+{
+    static const char prefix[] = "timestamp=";
+    return strncmp(param, prefix, strlen(prefix)) == 0 &&
+           irc_time_parse(param + strlen(prefix), unix_ms);
 }

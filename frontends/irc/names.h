@@ -30,6 +30,9 @@ int irc_name_to_user(const char *nick, char out[IRC_ID_SIZE]);
 /* True if the two are equal but for the case of ASCII letters. */
 bool irc_name_equal(const char *a, const char *b);
 
+/* Matches a name against a mask with "*" and "?", without regard to ASCII case. */
+bool irc_mask_matches(struct bytes mask, const char *name);
+
 /* The msgid of a message: a hash of the channel id, and the sequence. It needs no escaping in a
  * tag. Returns `out`. */
 const char *irc_msgid_format(struct bytes channel_id, uint64_t sequence, char out[IRC_MSGID_SIZE]);
@@ -41,5 +44,7 @@ uint64_t irc_msgid_parse(const char *msgid, struct bytes channel_id);
 const char *irc_time_format(int64_t unix_ms, char out[IRC_TIME_SIZE]);
 /* Accepts exactly that form. A time before 1970 is negative. */
 bool irc_time_parse(const char *text, int64_t *unix_ms);
+/* The same after "timestamp=". */
+bool irc_timestamp_parse(const char *param, int64_t *unix_ms);
 
 #endif

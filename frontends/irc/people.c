@@ -4,8 +4,7 @@
  * who are present in a channel that it has joined, on any node and protocol. It can also ask for an
  * account by name. A connection to this node is disclosed only for somebody whom the client knows
  * of in one of these ways, or if there are no logins. */
-#include "queries.h"
-#include "text.h"
+#include "client.h"
 
 #include "raftogram/v1/accounts.pb-c.h"
 
@@ -26,8 +25,6 @@ struct person {
 
 struct search {
     const char *mask; /* NULL: only those who are already in `people` are wanted */
-    size_t joined_at;
-    char channel[IRC_NAME_SIZE];
     char channels[IRC_LINE_BYTES_MAX / 2]; /* where the first person is present, as far as fits */
     irc_step *reply;
     size_t count;
@@ -115,53 +112,46 @@ static struct person *find_person(struct search *search, const char *nick)
     return is_wanted ? &search->people[search->count++] : NULL;
 }
 
-static void on_presence(struct irc_request *request, const struct dispatch_status *status,
-                        const void *response)
+static void on_presence(struct irc_request *request)
 {
     struct search *search = request->state;
-    const Raftogram__V1__GetPresenceResponse *presence = response;
-    if (irc_is_transient(status)) { /* every further channel would take as long to fail */
-        irc_reply_status(request, status, 0);
+    const Raftogram__V1__GetPresenceResponse *presence = request->response;
+    if (irc_is_transient(&request->status)) { /* every further channel would take as long to fail */
+        irc_fail(request);
         search->reply(request);
         return;
     }
     for (size_t i = 0; presence != NULL && i < presence->n_user_ids; i++) {
-        char nick[IRC_NAME_SIZE];
-        const char *user_id = presence->user_ids[i];
-        struct person *person = find_person(search, irc_name_of_user(bytes_of_text(user_id), nick));
+        struct person *person = find_person(search, IRC_NICK(presence->user_ids[i]));
         if (person != NULL) {
-            set_user(person, user_id);
+            set_user(person, presence->user_ids[i]);
             person->is_present = true;
         }
         size_t size = strlen(search->channels);
         size_t left = sizeof(search->channels) - size;
-        if (person == search->people && strlen(search->channel) + 1 < left) {
+        if (person == search->people && strlen(request->target) + 1 < left) {
             (void)snprintf(search->channels + size, left, "%s%s", size > 0 ? " " : "",
-                           search->channel);
+                           request->target);
         }
     }
     search_next_channel(request);
 }
 
 /* Where accounts are not enabled, the call fails and nobody has one. */
-static void on_accounts(struct irc_request *request, const struct dispatch_status *status,
-                        const void *response)
+static void on_accounts(struct irc_request *request)
 {
     struct search *search = request->state;
-    const Raftogram__V1__GetUsersResponse *accounts = response;
+    const Raftogram__V1__GetUsersResponse *accounts = request->response;
     for (size_t i = 0; accounts != NULL && i < accounts->n_users; i++) {
         struct person *person = find_person(search, accounts->users[i]->user_id);
         if (person != NULL) {
-            struct buf name = {0};
-            irc_text_append_short(&name, bytes_of_text(accounts->users[i]->display_name),
-                                  REAL_NAME_SIZE - 1);
-            (void)snprintf(person->real_name, sizeof(person->real_name), "%s", buf_text(&name));
-            buf_finish(&name);
+            (void)snprintf(person->real_name, sizeof(person->real_name), "%s",
+                           IRC_SHORT(accounts->users[i]->display_name, REAL_NAME_SIZE - 1));
             person->has_account = true;
         }
     }
-    if (irc_is_transient(status)) {
-        irc_reply_status(request, status, 0);
+    if (irc_is_transient(&request->status)) {
+        irc_fail(request);
     }
     search->reply(request);
 }
@@ -178,7 +168,7 @@ static void search_accounts(struct irc_request *request)
         }
     }
     if (get.n_user_ids > 0 && request->client->session.caller.principal != NULL) {
-        irc_call(request, DISPATCH_GET_USERS, &get.base, on_accounts);
+        irc_call(request, DISPATCH_GET_USERS, &get.base, on_accounts, on_accounts);
     } else {
         search->reply(request);
     }
@@ -186,14 +176,13 @@ static void search_accounts(struct irc_request *request)
 
 static void search_next_channel(struct irc_request *request)
 {
-    struct search *search = request->state;
-    const char *channel_id = irc_joined_id(request->client, search->joined_at++);
-    if (channel_id != NULL) {
-        irc_name_of_channel(bytes_of_text(channel_id), search->channel);
-        irc_get_presence(request, channel_id, on_presence);
-    } else {
-        search_accounts(request);
+    for (const struct irc_channel *channel; (channel = irc_select_next(request)) != NULL;) {
+        if (irc_is_joined(channel)) {
+            irc_get_presence(request, on_presence);
+            return;
+        }
     }
+    search_accounts(request);
 }
 
 /* ---- WHO ---- */
@@ -222,22 +211,21 @@ static void reply_who(struct irc_request *request)
     end_who(request);
 }
 
-static void on_who_presence(struct irc_request *request, const struct dispatch_status *status,
-                            const void *response)
+static void on_who_presence(struct irc_request *request)
 {
-    const Raftogram__V1__GetPresenceResponse *presence = response;
+    const Raftogram__V1__GetPresenceResponse *presence = request->response;
     struct person person = {.is_present = true};
     for (size_t i = 0; presence != NULL && i < presence->n_user_ids; i++) {
         set_user(&person, presence->user_ids[i]);
         reply_who_row(request, request->target, &person);
     }
-    if (irc_is_transient(status)) {
-        irc_reply_status(request, status, 0);
+    if (irc_is_transient(&request->status)) {
+        irc_fail(request);
     }
     end_who(request);
 }
 
-void irc_run_who(struct irc_request *request)
+void irc_who(struct irc_request *request)
 {
     const char *mask = request->line->params[0];
     if (strcmp(request->line->params[1], "o") == 0) {
@@ -246,7 +234,7 @@ void irc_run_who(struct irc_request *request)
     }
     if (mask[0] == '#') {
         if (irc_resolve(request, mask) == 0) {
-            irc_get_presence(request, request->channel_id, on_who_presence);
+            irc_get_presence(request, on_who_presence);
         } else {
             end_who(request);
         }
@@ -298,7 +286,7 @@ static void reply_whois(struct irc_request *request)
     irc_numeric(request, 318, "%s :End of /WHOIS list", asked);
 }
 
-void irc_run_whois(struct irc_request *request)
+void irc_whois(struct irc_request *request)
 {
     const char *nick = whois_nick(request->line);
     if (nick[0] == '\0') {
@@ -346,12 +334,12 @@ static void search_nicks(struct irc_request *request, size_t capacity)
     search_next_channel(request);
 }
 
-void irc_run_ison(struct irc_request *request)
+void irc_ison(struct irc_request *request)
 {
     search_nicks(request, PEOPLE_MAX);
 }
 
-void irc_run_userhost(struct irc_request *request)
+void irc_userhost(struct irc_request *request)
 {
     search_nicks(request, USERHOST_MAX);
 }

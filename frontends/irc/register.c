@@ -33,7 +33,7 @@ void irc_motd(struct irc_request *request)
     irc_numeric(request, 422, ":There is no message of the day");
 }
 
-void irc_reply_isupport(struct irc_request *request)
+static void reply_isupport(struct irc_request *request)
 {
     const struct irc_service *service = request->client->service;
     irc_numeric(
@@ -48,11 +48,17 @@ void irc_reply_isupport(struct irc_request *request)
                 IRC_TOPIC_BYTES_MAX);
 }
 
+void irc_version(struct irc_request *request)
+{
+    irc_numeric(request, 351,
+                "raftogram-" RAFTOGRAM_VERSION " %s :", request->client->service->name);
+    reply_isupport(request);
+}
+
 static void welcome(struct irc_request *request)
 {
     struct irc_client *client = request->client;
     const struct irc_service *service = client->service;
-    char started[IRC_TIME_SIZE];
     client->is_registered = true;
     client->heard_ns = irc_now_ns(client);
     irc_end_handshake(client);
@@ -60,10 +66,9 @@ static void welcome(struct irc_request *request)
     irc_numeric(request, 1, ":Welcome to the %s network, %s", service->name, client->nick);
     irc_numeric(request, 2, ":Your host is %s, running raftogram-" RAFTOGRAM_VERSION,
                 service->name);
-    irc_numeric(request, 3, ":This server was started at %s",
-                irc_time_format(service->started_ms, started));
+    irc_numeric(request, 3, ":This server was started at %s", IRC_TIME(service->started_ms));
     irc_numeric(request, 4, "%s raftogram-" RAFTOGRAM_VERSION " i biosv", service->name);
-    irc_reply_isupport(request);
+    reply_isupport(request);
     irc_motd(request);
     irc_channels_tick(client);
 }
@@ -73,68 +78,30 @@ static bool is_listed(const struct irc_request *request)
     return request->client->is_listed;
 }
 
-/* With logins the welcome waits for the list of direct channels: whatever is sent after it is new.
- */
-static void take_seat(struct irc_request *request)
+/* With logins the welcome waits for the list of direct channels: what is sent after it is new. */
+static void on_logged_in(struct irc_request *request)
 {
-    struct irc_client *client = request->client;
-    struct client_session *session = &client->session;
-    struct dispatch_status status;
-    if (!dispatch_take_seat(session->host->dispatch, &session->caller, &session->seat, &status)) {
-        irc_close(client, status.message);
-        return;
-    }
-    irc_watch(client);
-    if (session->caller.principal != NULL) {
+    irc_watch(request->client);
+    if (request->client->session.caller.principal != NULL) {
         irc_wait(request, is_listed, NET_NEVER, welcome);
     } else {
         welcome(request);
     }
 }
 
-bool irc_admit(struct irc_client *client)
-{
-    if (!net_admit(client->net)) {
-        irc_close(client, "Too many connections");
-    }
-    return !client->is_closing;
-}
-
 static void try_to_register(struct irc_request *request)
 {
-    struct irc_client *client = request->client;
-    const struct irc_handshake *handshake = client->handshake;
+    const struct irc_handshake *handshake = request->client->handshake;
     if (handshake->is_negotiating || !handshake->has_user || !handshake->has_nick) {
         return;
     }
     if (handshake->is_in_sasl) {
         irc_numeric(request, 906, ":SASL authentication aborted");
     }
-    if (irc_admit(client)) {
-        irc_log_in(request, take_seat);
-    }
+    irc_log_in(request, on_logged_in);
 }
 
 /* ---- NICK and USER ---- */
-
-bool irc_set_user(struct irc_client *client, const char *user_id, const char *spelling)
-{
-    char name[IRC_NAME_SIZE];
-    irc_name_of_user(bytes_of_text(user_id), name);
-    char *id = strdup(user_id);
-    char *nick = strdup(irc_name_equal(name, spelling) ? spelling : name);
-    if (id == NULL || nick == NULL) {
-        free(id);
-        free(nick);
-        irc_close(client, "Out of memory");
-        return false;
-    }
-    free(client->user_id);
-    free(client->nick);
-    client->user_id = id;
-    client->nick = nick;
-    return true;
-}
 
 static void change_nick(struct irc_request *request)
 {
@@ -153,8 +120,8 @@ static void change_nick(struct irc_request *request)
     }
     irc_reply_from(request, old_nick, "NICK %s", client->nick);
     irc_reply_end(request);
-    irc_rooms_rename(client, old_id);
     if (strcmp(old_id, id) != 0) {
+        irc_rooms_rename(client, old_id);
         LIST_FOR_EACH (link, &client->channels) {
             struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
             channel->mark = channel->told_mark = 0; /* they were another reader's */

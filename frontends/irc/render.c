@@ -1,8 +1,14 @@
-/* Turns a stored message into lines. */
+/* Turns stored messages and signals into lines. */
 #include "client.h"
 #include "text.h"
 
 #include <string.h>
+
+/* The web UI knows the first kind, and ignores the others. */
+static const struct typing {
+    const char *state;
+    const char *kind;
+} typings[] = {{"active", "typing"}, {"paused", "typing-paused"}, {"done", "typing-done"}, {0}};
 
 /* The lines of one message. */
 struct lines {
@@ -180,13 +186,25 @@ void irc_render(struct buf *out, const struct irc_client *client, const char *ch
     }
 }
 
-void irc_reply_message(struct irc_request *request, const Raftogram__V1__StoredMessage *message)
+const char *irc_signal_of_typing(const char *state)
 {
-    struct buf lines = {0};
-    irc_render(&lines, request->client, request->channel_id, request->target, message, false);
-    if (buf_failed(&lines)) {
-        irc_close(request->client, "Out of memory");
+    const struct typing *typing = typings;
+    while (typing->state != NULL && strcmp(typing->state, state) != 0) {
+        typing++;
     }
-    irc_reply_lines(request, buf_bytes(&lines));
-    buf_finish(&lines);
+    return typing->kind;
+}
+
+void irc_render_signal(struct buf *out, const struct irc_client *client, const char *nick,
+                       const char *target, const char *kind)
+{
+    for (const struct typing *typing = typings; typing->kind != NULL; typing++) {
+        if (strcmp(typing->kind, kind) == 0) {
+            buf_printf(out, "@+typing=%s", typing->state);
+            if ((client->caps & IRC_CAP_SERVER_TIME) != 0) {
+                buf_printf(out, ";time=%s", IRC_TIME(clock_wall_ms(clock_system())));
+            }
+            buf_printf(out, " :%s" IRC_MASK " TAGMSG %s\r\n", nick, target);
+        }
+    }
 }

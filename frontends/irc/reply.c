@@ -1,5 +1,6 @@
 /* Writes lines: their sources, labels and batches. */
 #include "client.h"
+#include "text.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -28,13 +29,21 @@ const char *irc_word(const char *param)
     return is_word ? param : "*";
 }
 
+const char *irc_shorten(const char *text, size_t budget, char out[IRC_LINE_BYTES_MAX])
+{
+    struct buf shortened = {0};
+    irc_text_append_short(&shortened, bytes_of_text(text), budget);
+    snprintf(out, IRC_LINE_BYTES_MAX, "%s", buf_text(&shortened));
+    buf_finish(&shortened);
+    return out;
+}
+
 /* `mask` is empty for the server. */
 static void append_line(struct buf *out, unsigned caps, const char *name, const char *mask,
                         const char *text)
 {
-    char time[IRC_TIME_SIZE];
     if (mask[0] != '\0' && (caps & IRC_CAP_SERVER_TIME) != 0) {
-        buf_printf(out, "@time=%s ", irc_time_format(clock_wall_ms(clock_system()), time));
+        buf_printf(out, "@time=%s ", IRC_TIME(clock_wall_ms(clock_system())));
     }
     buf_printf(out, ":%s%s ", name, mask);
     size_t room = TEXT_BYTES_MAX - (strlen(name) + strlen(mask) + 2);
@@ -182,14 +191,21 @@ void irc_batch_end(struct irc_request *request)
 
 /* ---- replies ---- */
 
+/* Takes ownership of the lines. */
+static void reply_buffer(struct irc_request *request, struct buf *lines)
+{
+    irc_reply_lines(request, buf_bytes(lines));
+    buf_cut(lines, 0);
+    irc_write(request->client, lines); /* closes the connection if a line is missing */
+}
+
 void irc_reply_from(struct irc_request *request, const char *nick, const char *format, ...)
 {
     struct text text;
     struct buf line = {0};
     FORMAT(text, format);
     append_from(&line, request->client, nick, text.data);
-    irc_reply_lines(request, buf_bytes(&line));
-    buf_finish(&line);
+    reply_buffer(request, &line);
 }
 
 void irc_reply(struct irc_request *request, const char *format, ...)
@@ -207,8 +223,28 @@ void irc_numeric(struct irc_request *request, int numeric, const char *format, .
     irc_reply(request, "%03d %s %s", numeric, nick != NULL ? nick : "*", text.data);
 }
 
-void irc_reply_status(struct irc_request *request, const struct dispatch_status *status, int denied)
+void irc_reply_message(struct irc_request *request, const Raftogram__V1__StoredMessage *message)
 {
+    struct buf lines = {0};
+    irc_render(&lines, request->client, request->channel_id, request->target, message, false);
+    reply_buffer(request, &lines);
+}
+
+bool irc_has_reason(const struct dispatch_status *status, const char *reason)
+{
+    return status->reason != NULL && strcmp(status->reason, reason) == 0;
+}
+
+bool irc_is_transient(const struct dispatch_status *status)
+{
+    return status->code == DISPATCH_ABORTED || status->code == DISPATCH_DEADLINE_EXCEEDED ||
+           status->is_not_leader || irc_has_reason(status, "NO_QUORUM") ||
+           irc_has_reason(status, "OVERLOADED");
+}
+
+void irc_reply_status(struct irc_request *request, int denied)
+{
+    const struct dispatch_status *status = &request->status;
     const char *target = irc_word(request->target);
     if (irc_has_reason(status, "CHANNEL_NOT_FOUND") && target[0] == '#') {
         irc_numeric(request, 403, "%s :No such channel", target);
@@ -225,26 +261,7 @@ void irc_reply_status(struct irc_request *request, const struct dispatch_status 
     }
 }
 
-void irc_reply_names(struct irc_request *request, char *const *user_ids, size_t count)
+void irc_fail(struct irc_request *request)
 {
-    struct irc_client *client = request->client;
-    const struct irc_channel *channel = irc_find_channel(client, request->channel_id);
-    char symbol = channel != NULL && channel->is_private ? '@' : '=';
-    size_t used = strlen(": 353  =  :") + strlen(client->service->name) + strlen(client->nick) +
-                  strlen(request->target);
-    struct buf names = {0};
-    for (size_t i = 0; i <= count; i++) {
-        char name[IRC_NAME_SIZE];
-        const char *nick = i == count ? ""
-                           : strcmp(user_ids[i], client->user_id) == 0
-                               ? client->nick
-                               : irc_name_of_user(bytes_of_text(user_ids[i]), name);
-        if (names.size > 0 && (i == count || used + names.size + strlen(nick) > TEXT_BYTES_MAX)) {
-            irc_numeric(request, 353, "%c %s :%s", symbol, request->target, buf_text(&names) + 1);
-            buf_reset(&names);
-        }
-        buf_printf(&names, " %s", nick);
-    }
-    buf_finish(&names);
-    irc_numeric(request, 366, "%s :End of /NAMES list", request->target);
+    irc_reply_status(request, 0);
 }

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #define RETRY_INTERVAL_NS (100 * NS_PER_MS)
-#define DELIVERY_WAIT_NS (5 * NS_PER_S)
 
 static void on_timer(struct net_timer *timer);
 
@@ -24,13 +23,35 @@ struct irc_request *irc_request_create(struct irc_client *client)
     return request;
 }
 
+static void drop(struct irc_request *request, void **response, size_t *bytes)
+{
+    protobuf_c_message_free_unpacked(*response, NULL);
+    budget_give(request->client->service->host.memory, *bytes);
+    *response = NULL;
+    *bytes = 0;
+}
+
+static void end_command(struct irc_client *client)
+{
+    client->command = NULL;
+    if (client->is_closing) {
+        return;
+    }
+    if (client->farewell != NULL) {
+        irc_tick_within(client, 0);
+    } else if (client->is_paused) {
+        client->is_paused = false;
+        net_wake(client->net);
+    }
+    net_resume(client->net);
+}
+
 static void end_unless_pending(struct irc_request *request)
 {
     struct irc_client *client = request->client;
     if (request->is_pending) {
         return;
     }
-    bool is_command = client->command == request;
     irc_reply_end(request);
     if (request->finish_state != NULL) {
         request->finish_state(request->state);
@@ -39,13 +60,12 @@ static void end_unless_pending(struct irc_request *request)
     buf_finish(&request->message);
     free(request->state);
     free(request->line);
-    free(request);
-    client->command = is_command ? NULL : client->command;
-    if (is_command && client->farewell != NULL) {
-        irc_close_soon(client, client->farewell);
-    } else if (is_command && !client->is_closing) {
-        net_resume(client->net);
+    drop(request, &request->response, &request->response_bytes);
+    drop(request, &request->kept, &request->kept_bytes);
+    if (client->command == request) {
+        end_command(client);
     }
+    free(request);
     client_session_unref(&client->session);
 }
 
@@ -79,18 +99,6 @@ struct irc_call {
     struct buf response;
 };
 
-bool irc_has_reason(const struct dispatch_status *status, const char *reason)
-{
-    return status->reason != NULL && strcmp(status->reason, reason) == 0;
-}
-
-bool irc_is_transient(const struct dispatch_status *status)
-{
-    return status->code == DISPATCH_ABORTED || status->code == DISPATCH_DEADLINE_EXCEEDED ||
-           status->is_not_leader || irc_has_reason(status, "NO_QUORUM") ||
-           irc_has_reason(status, "OVERLOADED");
-}
-
 static void pack(const ProtobufCMessage *message, struct buf *out)
 {
     buf_reset(out);
@@ -115,20 +123,26 @@ ProtobufCMessage *irc_copy_message(const ProtobufCMessage *message)
     return copy;
 }
 
-static void conclude(struct irc_request *request, const struct dispatch_status *status,
-                     const ProtobufCMessage *response)
+static void conclude(struct irc_request *request)
 {
     struct irc_client *client = request->client;
     uint64_t retry_ns = irc_now_ns(client) + RETRY_INTERVAL_NS;
-    if (irc_is_transient(status) && retry_ns < request->retry_until_ns && !client->is_closing) {
+    if (irc_is_transient(&request->status) && retry_ns < request->retry_until_ns &&
+        !client->is_closing) {
         net_timer_set(&request->timer, retry_ns);
-        return;
+    } else {
+        irc_run(request, request->response != NULL ? request->then : request->failed);
     }
-    request->is_pending = false;
-    if (!client->is_closing) {
-        request->done(request, status, response);
-    }
-    end_unless_pending(request);
+}
+
+void *irc_keep_response(struct irc_request *request)
+{
+    drop(request, &request->kept, &request->kept_bytes);
+    request->kept = request->response;
+    request->kept_bytes = request->response_bytes;
+    request->response = NULL;
+    request->response_bytes = 0;
+    return request->kept;
 }
 
 static void encode_response(struct client_call *base)
@@ -141,17 +155,18 @@ static void encode_response(struct client_call *base)
 static void finish_call(struct client_call *base)
 {
     struct irc_call *call = CONTAINER_OF(base, struct irc_call, call);
-    struct dispatch_status *status = &base->dispatch.status;
-    ProtobufCMessage *response =
-        status->code == DISPATCH_OK ? unpack(base->dispatch.method->output, &call->response) : NULL;
-    if (status->code == DISPATCH_OK && response == NULL) {
-        client_set_overloaded(status, "out of memory");
+    struct irc_request *request = call->request;
+    request->status = base->dispatch.status;
+    if (request->status.code == DISPATCH_OK) {
+        request->response = unpack(request->method->output, &call->response);
+        request->response_bytes = 2 * call->response.size;
+        budget_take_over(base->session->host->memory, request->response_bytes);
+        if (request->response == NULL) {
+            client_set_overloaded(&request->status, "out of memory");
+        }
     }
     buf_finish(&call->response);
-    conclude(call->request, status, response);
-    if (response != NULL) {
-        protobuf_c_message_free_unpacked(response, NULL);
-    }
+    conclude(request);
 }
 
 /* Returns false if the node has no capacity for the call. */
@@ -161,6 +176,7 @@ static bool submit(struct irc_request *request)
     static const struct client_call_kind kind = {
         .pool = &pool, .encode = encode_response, .finish = finish_call};
     struct client_session *session = &request->client->session;
+    drop(request, &request->response, &request->response_bytes);
     ProtobufCMessage *message = unpack(request->method->input, &request->message);
     struct client_call *call =
         message != NULL ? client_call_create(session, &kind, request->method, message, false)
@@ -176,12 +192,13 @@ static bool submit(struct irc_request *request)
 }
 
 void irc_call(struct irc_request *request, enum dispatch_method_id method,
-              const ProtobufCMessage *message, irc_done *done)
+              const ProtobufCMessage *message, irc_step *then, irc_step *failed)
 {
     CHECK(!request->is_pending);
     request->is_pending = true;
     request->method = dispatch_method(method);
-    request->done = done;
+    request->then = then;
+    request->failed = failed;
     request->retry_until_ns = irc_now_ns(request->client) + request->patience_ns;
     pack(message, &request->message);
     if (!submit(request)) {
@@ -193,7 +210,7 @@ void irc_call(struct irc_request *request, enum dispatch_method_id method,
 
 static void end_wait(struct irc_request *request)
 {
-    request->condition = NULL;
+    request->is_waiting = false;
     net_timer_set(&request->timer, NET_NEVER);
     irc_run(request, request->then);
 }
@@ -201,12 +218,11 @@ static void end_wait(struct irc_request *request)
 static void on_timer(struct net_timer *timer)
 {
     struct irc_request *request = CONTAINER_OF(timer, struct irc_request, timer);
-    struct dispatch_status status;
-    if (request->condition != NULL) {
+    if (request->is_waiting) {
         end_wait(request);
     } else if (!submit(request)) {
-        client_set_overloaded(&status, "too many calls are in flight: try again later");
-        conclude(request, &status, NULL);
+        client_set_overloaded(&request->status, "too many calls are in flight: try again later");
+        conclude(request);
     }
 }
 
@@ -215,7 +231,7 @@ void irc_wait(struct irc_request *request, irc_condition *condition, uint64_t un
 {
     CHECK(!request->is_pending);
     CHECK(request->client->command == request);
-    request->is_pending = true;
+    request->is_pending = request->is_waiting = true;
     request->condition = condition;
     request->then = then;
     net_timer_set(&request->timer, until_ns);
@@ -227,8 +243,8 @@ void irc_wait(struct irc_request *request, irc_condition *condition, uint64_t un
 void irc_poll(struct irc_client *client)
 {
     struct irc_request *request = client->command;
-    if (request != NULL && request->condition != NULL &&
-        (client->is_closing || request->condition(request))) {
+    if (request != NULL && request->is_waiting &&
+        (client->is_closing || (request->condition != NULL && request->condition(request)))) {
         end_wait(request);
     }
 }
@@ -241,16 +257,4 @@ static bool is_drained(const struct irc_request *request)
 void irc_wait_drained(struct irc_request *request, irc_step *then)
 {
     irc_wait(request, is_drained, NET_NEVER, then);
-}
-
-static bool is_delivered(const struct irc_request *request)
-{
-    const struct irc_channel *channel = irc_find_channel(request->client, request->channel_id);
-    return channel == NULL || !channel->is_wanted || channel->cursor >= request->sequence;
-}
-
-void irc_wait_delivered(struct irc_request *request, uint64_t sequence, irc_step *then)
-{
-    request->sequence = sequence;
-    irc_wait(request, is_delivered, irc_now_ns(request->client) + DELIVERY_WAIT_NS, then);
 }

@@ -17,9 +17,6 @@ struct irc_request;
 
 typedef void irc_step(struct irc_request *request);
 typedef bool irc_condition(const struct irc_request *request);
-/* `response` is the method's output, valid during the step. It is NULL unless the status is OK. */
-typedef void irc_done(struct irc_request *request, const struct dispatch_status *status,
-                      const void *response);
 
 struct irc_command {
     const char *name;
@@ -28,9 +25,7 @@ struct irc_command {
     bool is_open;      /* allowed before registration */
 };
 
-/* Both tables end with a row without a name. Queries look at or manage channels and users. */
-extern const struct irc_command irc_commands[];
-extern const struct irc_command irc_queries[];
+extern const struct irc_command irc_commands[]; /* ends with a row without a name */
 
 struct irc_request {
     struct irc_client *client;
@@ -41,17 +36,27 @@ struct irc_request {
     void *state;                       /* the command's own; see irc_state() */
     void (*finish_state)(void *state); /* runs before `state` is freed; may be NULL */
     uint64_t patience_ns;              /* how long each call is repeated; IRC_RETRY_NS at first */
+    /* The result of the last call, login or subscription. */
+    struct dispatch_status status;
+    void *response;      /* the method's output, until the next call; NULL: it has failed */
+    void *kept;          /* see irc_keep_response() */
+    const char *echo_id; /* the client message id of the message that is the labeled response */
+    irc_step *resume;    /* follows a chain of steps in marks.c or login.c */
 
     /* request.c */
     bool is_pending; /* a call or a wait */
+    bool is_waiting;
     const struct dispatch_method *method;
     struct buf message;
-    irc_done *done;
     irc_condition *condition;
     irc_step *then;
-    uint64_t sequence; /* awaited */
+    irc_step *failed;
     uint64_t retry_until_ns;
+    size_t response_bytes; /* taken from the budget, as is kept_bytes */
+    size_t kept_bytes;
     struct net_timer timer;
+    uint64_t awaited;          /* channels.c: a sequence */
+    uint64_t settled_until_ns; /* marks.c */
     /* reply.c */
     const char *label; /* NULL: none, or it is sent */
     struct buf held;   /* the first line of a labeled response */
@@ -70,25 +75,22 @@ void irc_run(struct irc_request *request, irc_step *step);
 void *irc_state(struct irc_request *request, size_t size);
 
 /* Calls a method as the client. `message` is copied. The call is repeated while there is no leader
- * or no capacity, for up to patience_ns. `done` never runs inside this function. */
+ * or no capacity, for up to patience_ns. Neither step runs inside this function, and each may be
+ * NULL. */
 void irc_call(struct irc_request *request, enum dispatch_method_id method,
-              const ProtobufCMessage *message, irc_done *done);
+              const ProtobufCMessage *message, irc_step *then, irc_step *failed);
+/* Moves `response` to `kept`, where it outlasts further calls, and returns it. */
+void *irc_keep_response(struct irc_request *request);
 /* Returns a copy that dispatch can own, or NULL without memory. */
 ProtobufCMessage *irc_copy_message(const ProtobufCMessage *message);
-/* True if the same call may succeed later on this node. */
-bool irc_is_transient(const struct dispatch_status *status);
-bool irc_has_reason(const struct dispatch_status *status, const char *reason);
 
 /* The waits are for commands only. `then` may be NULL, and never runs inside these functions. */
 
-/* Waits until the condition holds, or until the monotonic time `until_ns`. */
+/* Waits until the condition, if there is one, holds, or until the monotonic time `until_ns`. */
 void irc_wait(struct irc_request *request, irc_condition *condition, uint64_t until_ns,
               irc_step *then);
 /* Waits until the socket has taken all output. For long responses. */
 void irc_wait_drained(struct irc_request *request, irc_step *then);
-/* Waits, for a few seconds at most, until the client was sent request->channel_id up to this
- * sequence. Does not wait for a channel that the client has not joined. */
-void irc_wait_delivered(struct irc_request *request, uint64_t sequence, irc_step *then);
 /* Continues the client's command if its wait is over. */
 void irc_poll(struct irc_client *client);
 
@@ -108,12 +110,16 @@ void irc_reply_from(struct irc_request *request, const char *nick, const char *f
 void irc_numeric(struct irc_request *request, int numeric, const char *format, ...) IRC_PRINTF(3);
 /* Complete lines, each with its CR LF and possibly with tags. */
 void irc_reply_lines(struct irc_request *request, struct bytes lines);
-/* Reports a failed call about request->target: as 403 or 401 if that or a user is missing, as
+/* A message of request->channel_id and request->target, as it is delivered live. */
+void irc_reply_message(struct irc_request *request, const Raftogram__V1__StoredMessage *message);
+/* True if the same call may succeed later on this node. */
+bool irc_is_transient(const struct dispatch_status *status);
+bool irc_has_reason(const struct dispatch_status *status, const char *reason);
+/* Reports request->status about request->target: as 403 or 401 if that or a user is missing, as
  * `denied` (a numeric, or 0) without permission, and else as FAIL with the status's reason. */
-void irc_reply_status(struct irc_request *request, const struct dispatch_status *status,
-                      int denied);
-/* The 353 lines and the 366 of request->target. */
-void irc_reply_names(struct irc_request *request, char *const *user_ids, size_t count);
+void irc_reply_status(struct irc_request *request, int denied);
+/* The same as a step, with `denied` 0. */
+irc_step irc_fail;
 /* A batch; the format is its type and parameters. Both do nothing without the capability. */
 void irc_batch_begin(struct irc_request *request, const char *format, ...) IRC_PRINTF(2);
 void irc_batch_end(struct irc_request *request);
@@ -122,39 +128,30 @@ void irc_reply_end(struct irc_request *request);
 /* A line that responds to no command. `nick` NULL: from the server. */
 void irc_tell(struct irc_client *client, const char *nick, const char *format, ...) IRC_PRINTF(3);
 
-/* ---- channels.c ---- */
+/* Queues complete lines, unless the connection is closing. Takes ownership of them. */
+void irc_write(struct irc_client *client, struct buf *lines);
+/* Appends a line from a user, as irc_tell() sends it to a client with these capabilities. */
+void irc_append_line(struct buf *out, unsigned caps, const char *nick, const char *format, ...)
+    IRC_PRINTF(4);
+/* As irc_text_append_short(). Returns `out`. */
+const char *irc_shorten(const char *text, size_t budget, char out[IRC_LINE_BYTES_MAX]);
 
-/* Sets channel_id and target from a channel's name, or from a nick with which the client has a
- * direct channel. The channel need not exist. Sends nothing.
- * Errors: ERR_INVALID (no valid name), ERR_NOT_FOUND (no direct channel, or an unknown hash);
- * `target` is then irc_word(name), and `channel_id` is empty. */
-int irc_resolve(struct irc_request *request, const char *name);
-/* True if the client has joined request->channel_id. */
-bool irc_is_joined(const struct irc_request *request);
-/* The client has set the topic of request->channel_id: sends TOPIC to it and to this node's other
- * clients there. Everybody else learns of it from the server. */
-void irc_announce_topic(struct irc_request *request, const char *topic);
+/* ---- lookups.c: calls about request->channel_id that several commands make ---- */
 
-/* ---- marks.c ---- */
-
-/* Reads the client's read mark in request->channel_id: `done` gets a ListUnreadResponse. */
-void irc_call_unread(struct irc_request *request, irc_done *done);
-/* Returns the row of request->channel_id in it. NULL: the client cannot read such a channel. */
-const Raftogram__V1__UnreadRow *irc_unread_row(const struct irc_request *request,
-                                               const void *response);
-/* Replies with MARKREAD for request->target and the time of this message (0: "*"). The client is
- * not told of this mark again. `then` may be NULL, and may run inside this function. */
-void irc_reply_mark(struct irc_request *request, uint64_t sequence, irc_step *then);
-
-/* ---- send.c ---- */
-
-/* Deletes a message of request->channel_id, and replies with its REDACT. `failed` reports an
- * error. This ends the request. */
-void irc_send_deletion(struct irc_request *request, uint64_t sequence, irc_done *failed);
-
-/* ---- render.c ---- */
-
-/* Replies with a message of request->channel_id and request->target, as it is delivered live. */
-void irc_reply_message(struct irc_request *request, const Raftogram__V1__StoredMessage *message);
+void irc_list_channels(struct irc_request *request, const char *prefix, const char *after_id,
+                       uint32_t limit, irc_step *then, irc_step *failed);
+/* In `then`, irc_found_channel() has the channel, or NULL if the client cannot see such a one. */
+void irc_look_up(struct irc_request *request, irc_step *then, irc_step *failed);
+const Raftogram__V1__Channel *irc_found_channel(const struct irc_request *request);
+/* The same for the client's read mark. */
+void irc_look_up_mark(struct irc_request *request, irc_step *then, irc_step *failed);
+const Raftogram__V1__UnreadRow *irc_found_mark(const struct irc_request *request);
+/* Reads the newest entries before a sequence. */
+void irc_read_before(struct irc_request *request, uint64_t sequence, uint32_t limit, irc_step *then,
+                     irc_step *failed);
+/* Reads the first entry that is not earlier than a time. */
+void irc_read_at(struct irc_request *request, int64_t unix_ms, irc_step *then, irc_step *failed);
+/* `then` also runs after an error. */
+void irc_get_presence(struct irc_request *request, irc_step *then);
 
 #endif

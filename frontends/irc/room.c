@@ -1,31 +1,19 @@
 /* Rooms: the clients of this node that are in one channel, and the users whom they know to be
  * there. A room watches the channel's presence once for all of them, and turns the differences into
  * JOIN and PART lines, and signals into +typing. */
+#include "base/table_hash.h"
 #include "base/unconst.h"
 #include "client.h"
-#include "text.h"
 
 #include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define USERS_MAX                                                                  \
-    1000 /* that presence lists; while a channel has so many, nothing is announced \
-          */
+/* Presence lists only so many. While a channel has them, no JOIN or PART is announced. */
+#define USERS_MAX 1000
 /* A larger room announces its own clients like all others: in batches, a moment later. */
 #define PROMPT_MEMBERS_MAX 100
-
-struct irc_room {
-    const char *id; /* first: the key of the tree */
-    struct irc_service *service;
-    struct dispatch_presence *watcher;
-    atomic_uint references; /* one while it has members, and one for each notice on its way */
-    struct list members;
-    size_t member_count;
-    struct buf users; /* sorted, each with a NUL */
-    uint64_t sequence;
-};
 
 struct delivery {
     struct net_task task;
@@ -94,25 +82,22 @@ static bool is_told_of_users(struct irc_channel *member)
     if (irc_is_backlogged(member->client)) {
         member->has_stale_names = member->client->has_stale_names = true;
     }
-    return !member->has_stale_names && member->refusal == NULL;
+    return !member->has_stale_names && !member->is_joining;
 }
 
 /* Appends a line for each user who is in only one of the lists, except for `skipped`. */
 static void append_changes(struct buf *out, const struct irc_room *room, const struct buf *now,
                            unsigned caps, const char *skipped)
 {
-    char name[IRC_NAME_SIZE];
-    char nick[IRC_NAME_SIZE];
     const struct buf *before = &room->users;
-    irc_name_of_channel(bytes_of_text(room->id), name);
+    const char *name = IRC_CHANNEL(room->id);
     const char *old_id = next_user(before, NULL);
     const char *new_id = next_user(now, NULL);
     while (old_id != NULL || new_id != NULL) {
         int order = old_id == NULL ? 1 : new_id == NULL ? -1 : strcmp(old_id, new_id);
         const char *id = order < 0 ? old_id : new_id;
         if (order != 0 && strcmp(id, skipped) != 0) {
-            irc_append_line(out, caps, irc_name_of_user(bytes_of_text(id), nick), "%s %s",
-                            order < 0 ? "PART" : "JOIN", name);
+            irc_append_line(out, caps, IRC_NICK(id), "%s %s", order < 0 ? "PART" : "JOIN", name);
         }
         old_id = order <= 0 ? next_user(before, old_id) : old_id;
         new_id = order >= 0 ? next_user(now, new_id) : new_id;
@@ -122,10 +107,8 @@ static void append_changes(struct buf *out, const struct irc_room *room, const s
 /* True if the lines have one from the client's own user. */
 static bool is_source(const struct irc_client *client, const struct buf *lines)
 {
-    char nick[IRC_NAME_SIZE];
     char source[IRC_NAME_SIZE + 2];
-    int size = snprintf(source, sizeof(source), ":%s!",
-                        irc_name_of_user(bytes_of_text(client->user_id), nick));
+    int size = snprintf(source, sizeof(source), ":%s!", IRC_NICK(client->user_id));
     return memmem(lines->data, lines->size, source, (size_t)size) != NULL;
 }
 
@@ -167,45 +150,79 @@ static void update(struct irc_room *room)
     room->users = now;
 }
 
-static void tell_typing(struct irc_room *room, const char *user_id, const char *state)
+static void tell_typing(struct irc_room *room, const char *user_id, const char *kind)
 {
-    char nick[IRC_NAME_SIZE];
-    char name[IRC_NAME_SIZE];
-    irc_name_of_user(bytes_of_text(user_id), nick);
-    irc_name_of_channel(bytes_of_text(room->id), name);
+    const char *nick = IRC_NICK(user_id);
+    const char *name = IRC_CHANNEL(room->id);
     LIST_FOR_EACH (link, &room->members) {
         struct irc_channel *member = member_of(link);
         struct irc_client *client = member->client;
         if ((client->caps & IRC_CAP_MESSAGE_TAGS) != 0 && strcmp(client->user_id, user_id) != 0 &&
             !irc_is_backlogged(client) && dispatch_presence_may_know(member->presence)) {
             struct buf line = {0};
-            irc_append_typing(&line, client, nick, member->peer != NULL ? client->nick : name,
-                              state);
+            irc_render_signal(&line, client, nick, member->peer != NULL ? client->nick : name,
+                              kind);
             irc_write(client, &line);
         }
+    }
+}
+
+/* ---- topics and names ---- */
+
+bool irc_note_topic(struct irc_channel *channel, const char *topic)
+{
+    uint32_t before = channel->topic_hash;
+    channel->topic_hash = topic[0] != '\0' ? table_hash(topic, strlen(topic)) : 0;
+    return channel->topic_hash != before;
+}
+
+void irc_tell_topic(struct irc_channel *channel, const char *nick, const char *topic)
+{
+    if (channel->peer == NULL && !irc_is_backlogged(channel->client) &&
+        irc_note_topic(channel, topic)) {
+        irc_tell(channel->client, nick, "TOPIC %s :%s", IRC_NAME(channel),
+                 IRC_SHORT(topic, IRC_TOPIC_BYTES_MAX));
     }
 }
 
 void irc_announce_topic(struct irc_request *request, const char *topic)
 {
     struct irc_channel *channel = irc_find_channel(request->client, request->channel_id);
-    struct buf text = {0};
-    irc_text_append_short(&text, bytes_of_text(topic), IRC_LINE_BYTES_MAX);
     irc_reply_from(request, request->client->nick, "TOPIC %s :%s", request->target,
-                   buf_text(&text));
-    buf_finish(&text);
+                   IRC_SHORT(topic, IRC_TOPIC_BYTES_MAX));
     if (channel == NULL || channel->room == NULL) {
         return;
     }
     (void)irc_note_topic(channel, topic);
     LIST_FOR_EACH (link, &channel->room->members) {
         if (dispatch_presence_may_know(member_of(link)->presence)) {
-            irc_tell_topic(member_of(link), request->client->nick, topic);
+            irc_tell_topic(member_of(link), IRC_NICK(request->client->user_id), topic);
         }
     }
 }
 
-/* ---- names ---- */
+void irc_reply_names(struct irc_request *request, char *const *user_ids, size_t count)
+{
+    struct irc_client *client = request->client;
+    const struct irc_channel *channel = irc_find_channel(client, request->channel_id);
+    char symbol = channel != NULL && channel->is_private ? '@' : '=';
+    size_t used = strlen(": 353  =  :") + strlen(client->service->name) + strlen(client->nick) +
+                  strlen(request->target);
+    struct buf names = {0};
+    for (size_t i = 0; i <= count; i++) {
+        const char *nick = i == count                                  ? ""
+                           : strcmp(user_ids[i], client->user_id) == 0 ? client->nick
+                                                                       : IRC_NICK(user_ids[i]);
+        if (names.size > 0 &&
+            (i == count || used + names.size + strlen(nick) > IRC_LINE_BYTES_MAX - 2)) {
+            irc_numeric(request, 353, "%c %s :%s", symbol, request->target, buf_text(&names) + 1);
+            buf_reset(&names);
+        }
+        buf_printf(&names, " %s", nick);
+    }
+    buf_finish(&names);
+    irc_numeric(request, 366, "%s :End of /NAMES list", request->target);
+}
 
 void irc_room_names(struct irc_request *request, const struct irc_channel *channel)
 {
@@ -225,8 +242,7 @@ static void send_stale_names(struct irc_request *request)
         struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
         if (channel->has_stale_names && channel->room != NULL &&
             dispatch_presence_may_know(channel->presence)) {
-            snprintf(request->channel_id, sizeof(request->channel_id), "%s", channel->id);
-            irc_channel_name(channel, request->target);
+            irc_select(request, channel);
             irc_room_names(request, channel);
         }
         channel->has_stale_names = false;
@@ -262,9 +278,7 @@ static void run_delivery(struct net_task *task)
     const char *user_id;
     const char *kind;
     if (dispatch_notice_signal(delivery->notice, &user_id, &kind)) {
-        if (irc_typing_of_signal(kind) != NULL) {
-            tell_typing(delivery->room, user_id, irc_typing_of_signal(kind));
-        }
+        tell_typing(delivery->room, user_id, kind);
     } else if (delivery->room->member_count > 0) {
         update(delivery->room);
     }
@@ -370,8 +384,7 @@ static bool sees_elsewhere(const struct irc_channel *member, const char *user_id
 {
     LIST_FOR_EACH (link, &member->client->channels) {
         const struct irc_channel *other = LIST_ENTRY(link, struct irc_channel, link);
-        if (other != member && other->room != NULL && other->peer == NULL &&
-            has_user(&other->room->users, user_id)) {
+        if (other != member && irc_is_joined(other) && has_user(&other->room->users, user_id)) {
             return true;
         }
     }
@@ -381,8 +394,7 @@ static bool sees_elsewhere(const struct irc_channel *member, const char *user_id
 static void tell_departure(struct irc_room *room, const struct irc_client *client,
                            enum irc_departure how, const char *reason)
 {
-    char name[IRC_NAME_SIZE];
-    irc_name_of_channel(bytes_of_text(room->id), name);
+    const char *name = IRC_CHANNEL(room->id);
     LIST_FOR_EACH (link, &room->members) {
         struct irc_channel *member = member_of(link);
         /* The others learn of a removal from the channel's messages. */
@@ -390,9 +402,9 @@ static void tell_departure(struct irc_room *room, const struct irc_client *clien
             continue;
         }
         if (how == IRC_QUIT && !sees_elsewhere(member, client->user_id)) {
-            irc_tell(member->client, client->nick, "QUIT :%s", reason);
+            irc_tell(member->client, IRC_NICK(client->user_id), "QUIT :%s", reason);
         } else {
-            irc_tell(member->client, client->nick, "PART %s%s%s", name,
+            irc_tell(member->client, IRC_NICK(client->user_id), "PART %s%s%s", name,
                      reason[0] != '\0' ? " :" : "", reason);
         }
     }
@@ -422,26 +434,33 @@ void irc_room_leave(struct irc_channel *channel, enum irc_departure how, const c
     }
 }
 
-/* Other connections with the old nick must not take the line for their own. They and their user
- * stay, which the update then announces. */
+/* Another connection with the old or the new nick would take a NICK line for its own. */
+static void tell_rename(struct irc_channel *member, const char *old_id, const char *new_id)
+{
+    struct irc_client *other = member->client;
+    if (strcmp(other->user_id, old_id) == 0) {
+        irc_tell(other, IRC_NICK(new_id), "JOIN %s", IRC_NAME(member));
+    } else if (strcmp(other->user_id, new_id) == 0) {
+        irc_tell(other, IRC_NICK(old_id), "PART %s", IRC_NAME(member));
+    } else if (other->announcement != other->service->announcement) {
+        other->announcement = other->service->announcement;
+        irc_tell(other, IRC_NICK(old_id), "NICK %s", IRC_NICK(new_id));
+    }
+}
+
+/* If the old user is still present, the update announces it again. */
 void irc_rooms_rename(struct irc_client *client, const char *old_id)
 {
     struct dispatch_status status;
-    char old_nick[IRC_NAME_SIZE];
-    irc_name_of_user(bytes_of_text(old_id), old_nick);
-    client->announcement = ++client->service->announcement;
+    client->service->announcement++;
     LIST_FOR_EACH (link, &client->channels) {
         struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
         if (channel->room == NULL || !show(channel, &status)) {
             continue;
         }
-        LIST_FOR_EACH (member_link, &channel->room->members) {
-            struct irc_channel *member = member_of(member_link);
-            struct irc_client *other = member->client;
-            if (other->announcement != client->announcement && is_told_of_users(member) &&
-                strcmp(other->user_id, old_id) != 0) {
-                other->announcement = client->announcement;
-                irc_tell(other, old_nick, "NICK %s", client->nick);
+        LIST_FOR_EACH (member, &channel->room->members) {
+            if (member_of(member) != channel && is_told_of_users(member_of(member))) {
+                tell_rename(member_of(member), old_id, client->user_id);
             }
         }
         replace_user(channel->room, old_id, client->user_id);
@@ -449,17 +468,9 @@ void irc_rooms_rename(struct irc_client *client, const char *old_id)
     }
 }
 
-uint64_t irc_room_sequence(const struct irc_room *room)
+void irc_rooms_quit(struct irc_client *client, const char *reason)
 {
-    return room->sequence;
-}
-
-void irc_room_note_sequence(struct irc_room *room, uint64_t sequence)
-{
-    room->sequence = irc_max(room->sequence, sequence);
-}
-
-size_t irc_room_size(const struct irc_room *room)
-{
-    return room->member_count;
+    LIST_FOR_EACH (link, &client->channels) {
+        irc_room_leave(LIST_ENTRY(link, struct irc_channel, link), IRC_QUIT, reason);
+    }
 }

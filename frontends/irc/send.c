@@ -16,14 +16,6 @@
 #define BATCH_BYTES_MAX (256u << 10)
 #define TYPING_PATIENCE_NS NS_PER_S
 
-/* The web UI knows the first kind, and ignores the others. */
-static const struct {
-    const char *state;
-    const char *kind;
-} typings[] = {{"active", "typing"}, {"paused", "typing-paused"}, {"done", "typing-done"}};
-
-#define TYPING_COUNT (sizeof(typings) / sizeof(typings[0]))
-
 struct item {
     Raftogram__V1__SendMessageRequest message; /* first; its texts follow the item */
     const char *target;
@@ -39,7 +31,7 @@ struct sending {
     size_t bytes; /* taken from the budget */
     size_t done;
     size_t limit; /* of the next batch: small after an error, since more may follow */
-    irc_done *failed;
+    irc_step *failed;
 };
 
 static struct item *item_at(const struct sending *sending, size_t at)
@@ -57,28 +49,6 @@ static void finish_sending(void *state)
     free((void *)sending->messages);
 }
 
-bool irc_is_own(const struct irc_client *client, const Raftogram__V1__StoredMessage *message)
-{
-    /* Anybody can copy an id, to hide a message from its first sender. */
-    return client->send_count > 0 &&
-           strncmp(message->client_message_id, client->send_prefix, strlen(client->send_prefix)) ==
-               0 &&
-           (client->session.caller.principal == NULL ||
-            strcmp(message->author_id, client->user_id) == 0);
-}
-
-struct irc_request *irc_echoed_command(const struct irc_client *client,
-                                       const Raftogram__V1__StoredMessage *message)
-{
-    struct irc_request *command = client->command;
-    if (command == NULL || command->label == NULL || command->finish_state != finish_sending) {
-        return NULL;
-    }
-    const struct sending *sending = command->state;
-    bool is_same = strcmp(sending->messages[0]->client_message_id, message->client_message_id) == 0;
-    return is_same ? command : NULL;
-}
-
 /* ---- storing ---- */
 
 static irc_step submit;
@@ -89,32 +59,32 @@ static void select_item(struct irc_request *request, const struct item *item)
     snprintf(request->target, sizeof(request->target), "%s", item->target);
 }
 
-static void report(struct irc_request *request, const struct dispatch_status *status,
-                   bool is_notice)
+static void report(struct irc_request *request, bool is_notice)
 {
+    const struct dispatch_status *status = &request->status;
     bool is_refusal =
         status->code == DISPATCH_NOT_FOUND || status->code == DISPATCH_PERMISSION_DENIED;
     if (!is_notice || !is_refusal) { /* RFC 2812, 3.3.2: a NOTICE is not answered */
-        irc_reply_status(request, status, request->target[0] == '#' ? 404 : 531);
+        irc_reply_status(request, request->target[0] == '#' ? 404 : 531);
     }
 }
 
-static void on_refused(struct irc_request *request, const struct dispatch_status *status)
+static void on_refused(struct irc_request *request)
 {
     struct sending *sending = request->state;
-    if (status->has_item && status->item > 0) {
-        sending->limit = status->item; /* those before it go first */
+    if (request->status.has_item && request->status.item > 0) {
+        sending->limit = request->status.item; /* those before it go first */
         submit(request);
         return;
     }
-    size_t end = status->has_item ? sending->done + 1 : sending->count;
+    size_t end = request->status.has_item ? sending->done + 1 : sending->count;
     for (; sending->done < end; sending->done++) {
         const struct item *item = item_at(sending, sending->done);
         select_item(request, item);
         if (sending->failed != NULL) {
-            sending->failed(request, status, NULL);
+            sending->failed(request);
         } else {
-            report(request, status, item->is_notice);
+            report(request, item->is_notice);
         }
     }
     sending->limit = 1;
@@ -156,15 +126,10 @@ static void wake_recipient(const struct irc_channel *own, uint64_t sequence)
     }
 }
 
-static void on_stored(struct irc_request *request, const struct dispatch_status *status,
-                      const void *response)
+static void on_stored(struct irc_request *request)
 {
-    const Raftogram__V1__SendMessagesResponse *stored = response;
+    const Raftogram__V1__SendMessagesResponse *stored = request->response;
     struct sending *sending = request->state;
-    if (stored == NULL) {
-        on_refused(request, status);
-        return;
-    }
     bool wants_echo =
         (request->client->caps & IRC_CAP_ECHO_MESSAGE) != 0 || sending->failed != NULL;
     uint64_t awaited = 0;
@@ -174,7 +139,7 @@ static void on_stored(struct irc_request *request, const struct dispatch_status 
             irc_find_channel(request->client, item->message.channel_id);
         uint64_t sequence = stored->results[i]->sequence;
         if (channel != NULL && channel->room != NULL) {
-            irc_room_note_sequence(channel->room, sequence);
+            channel->room->sequence = irc_max(channel->room->sequence, sequence);
         }
         if (channel != NULL && channel->peer != NULL) {
             wake_recipient(channel, sequence);
@@ -207,7 +172,7 @@ static void submit(struct irc_request *request)
         batch.n_messages++;
     }
     if (batch.n_messages > 0) {
-        irc_call(request, DISPATCH_SEND_MESSAGES, &batch.base, on_stored);
+        irc_call(request, DISPATCH_SEND_MESSAGES, &batch.base, on_stored, on_refused);
     }
 }
 
@@ -215,12 +180,14 @@ static void submit(struct irc_request *request)
 static void run_gathered(struct net_task *task)
 {
     struct irc_request *request = CONTAINER_OF(task, struct sending, task)->request;
-    request->client->is_gathering = false;
+    request->client->gather = NULL;
     request->is_pending = false;
     submit(request);
 }
 
 /* ---- gathering ---- */
+
+static bool gather(struct irc_client *client, const struct irc_line *line);
 
 /* Adds a message for the request's target. `draft` has its kind, payload and target sequence. */
 static bool add_item(struct irc_request *request, const Raftogram__V1__SendMessageRequest *draft,
@@ -269,7 +236,7 @@ static bool add_item(struct irc_request *request, const Raftogram__V1__SendMessa
 
 /* Starts a send with its first message. It is submitted after this iteration's input. */
 static void begin(struct irc_request *request, const Raftogram__V1__SendMessageRequest *draft,
-                  bool is_notice, irc_done *failed)
+                  bool is_notice, irc_step *failed)
 {
     struct sending *sending = irc_state(request, sizeof(*sending));
     if (sending == NULL) {
@@ -282,7 +249,8 @@ static void begin(struct irc_request *request, const Raftogram__V1__SendMessageR
     request->finish_state = finish_sending;
     if (add_item(request, draft, is_notice)) {
         request->is_pending = true;
-        request->client->is_gathering = request->label == NULL && failed == NULL;
+        request->client->gather = request->label == NULL && failed == NULL ? gather : NULL;
+        request->echo_id = request->label != NULL ? sending->messages[0]->client_message_id : NULL;
         net_post(request->client->session.loop, &sending->task);
     }
 }
@@ -333,7 +301,7 @@ static bool add_text(struct irc_request *request, const struct irc_line *line)
     return is_message;
 }
 
-bool irc_gather(struct irc_client *client, const struct irc_line *line)
+static bool gather(struct irc_client *client, const struct irc_line *line)
 {
     struct irc_request *request = client->command;
     const struct sending *sending = request->state;
@@ -345,56 +313,28 @@ bool irc_gather(struct irc_client *client, const struct irc_line *line)
            irc_resolve(request, line->params[0]) == 0 && add_text(request, line);
 }
 
-void irc_send_deletion(struct irc_request *request, uint64_t sequence, irc_done *failed)
+void irc_send_deletion(struct irc_request *request, uint64_t sequence, irc_step *failed)
 {
     Raftogram__V1__SendMessageRequest draft = RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;
     draft.kind = RAFTOGRAM__V1__MESSAGE_KIND__DELETE;
     draft.target_sequence = sequence;
-    if (request->finish_state != NULL) {
-        request->finish_state(request->state);
-    }
-    free(request->state);
-    request->state = NULL;
-    request->finish_state = NULL;
     begin(request, &draft, false, failed);
 }
 
 /* ---- TAGMSG ---- */
 
-const char *irc_typing_of_signal(const char *kind)
-{
-    for (size_t i = 0; i < TYPING_COUNT; i++) {
-        if (strcmp(typings[i].kind, kind) == 0) {
-            return typings[i].state;
-        }
-    }
-    return NULL;
-}
-
-void irc_append_typing(struct buf *out, const struct irc_client *client, const char *nick,
-                       const char *target, const char *state)
-{
-    char time[IRC_TIME_SIZE];
-    buf_printf(out, "@+typing=%s", state);
-    if ((client->caps & IRC_CAP_SERVER_TIME) != 0) {
-        buf_printf(out, ";time=%s", irc_time_format(clock_wall_ms(clock_system()), time));
-    }
-    buf_printf(out, " :%s" IRC_MASK " TAGMSG %s\r\n", nick, target);
-}
-
-static void on_signalled(struct irc_request *request, const struct dispatch_status *status,
-                         const void *response)
+static void on_signalled(struct irc_request *request)
 {
     const struct irc_client *client = request->client;
     const unsigned needed = IRC_CAP_ECHO_MESSAGE | IRC_CAP_MESSAGE_TAGS;
-    if (response != NULL && (client->caps & needed) == needed) {
+    if (request->response != NULL && (client->caps & needed) == needed) {
         struct buf line = {0};
-        irc_append_typing(&line, client, client->nick, request->target,
-                          irc_line_tag(request->line, "+typing"));
+        irc_render_signal(&line, client, client->nick, request->target,
+                          irc_signal_of_typing(irc_line_tag(request->line, "+typing")));
         irc_reply_lines(request, buf_bytes(&line));
         buf_finish(&line);
-    } else if (response == NULL && !irc_is_transient(status)) {
-        report(request, status, false);
+    } else if (request->response == NULL && !irc_is_transient(&request->status)) {
+        report(request, false);
     }
 }
 
@@ -415,17 +355,14 @@ static void send_tags(struct irc_request *request)
                       "FAIL TAGMSG UNKNOWN_MSGID %s :+draft/reply must name a message here",
                       request->target);
         }
-        return;
-    }
-    for (size_t i = 0; typing != NULL && request->channel_id[0] != '\0' && i < TYPING_COUNT; i++) {
-        if (strcmp(typings[i].state, typing) == 0) {
-            Raftogram__V1__SendSignalRequest signal = RAFTOGRAM__V1__SEND_SIGNAL_REQUEST__INIT;
-            signal.channel_id = request->channel_id;
-            signal.user_id = request->client->user_id;
-            signal.kind = unconst(typings[i].kind);
-            request->patience_ns = TYPING_PATIENCE_NS;
-            irc_call(request, DISPATCH_SEND_SIGNAL, &signal.base, on_signalled);
-        }
+    } else if (typing != NULL && irc_signal_of_typing(typing) != NULL &&
+               request->channel_id[0] != '\0') {
+        Raftogram__V1__SendSignalRequest signal = RAFTOGRAM__V1__SEND_SIGNAL_REQUEST__INIT;
+        signal.channel_id = request->channel_id;
+        signal.user_id = request->client->user_id;
+        signal.kind = unconst(irc_signal_of_typing(typing));
+        request->patience_ns = TYPING_PATIENCE_NS;
+        irc_call(request, DISPATCH_SEND_SIGNAL, &signal.base, on_signalled, on_signalled);
     }
 }
 
@@ -444,12 +381,11 @@ static bool is_ctcp(const char *text)
     return !is_message;
 }
 
-static void on_direct_opened(struct irc_request *request, const struct dispatch_status *status,
-                             const void *response)
+static void on_direct_opened(struct irc_request *request)
 {
-    const Raftogram__V1__OpenDirectResponse *opened = response;
+    const Raftogram__V1__OpenDirectResponse *opened = request->response;
     if (opened == NULL) {
-        report(request, status, is_notice(request));
+        report(request, is_notice(request));
     } else if (irc_add_private(request->client, opened->channel) != NULL &&
                irc_resolve(request, request->line->params[0]) == 0) {
         (void)add_text(request, request->line);
@@ -461,7 +397,7 @@ static void open_direct(struct irc_request *request, char *user_id)
     Raftogram__V1__OpenDirectRequest open = RAFTOGRAM__V1__OPEN_DIRECT_REQUEST__INIT;
     open.n_user_ids = 1;
     open.user_ids = &user_id;
-    irc_call(request, DISPATCH_OPEN_DIRECT, &open.base, on_direct_opened);
+    irc_call(request, DISPATCH_OPEN_DIRECT, &open.base, on_direct_opened, on_direct_opened);
 }
 
 static void refuse_target(struct irc_request *request, const char *name)

@@ -23,9 +23,6 @@ ALLOWED = {
     "peer": [{"call", "server"}],
     # One connection: who it is, what it sends, its calls and its subscriptions.
     "frontend_ws": [{"ws", "ws_call", "ws_login", "ws_presence", "ws_send", "ws_subscription"}],
-    # The same: its login, its requests and its channels, any of which may close it.
-    "frontend_irc": [{"channels", "client", "deliver", "input", "login", "marks", "register", "render", "reply",
-                      "request", "room", "send"}],
 }
 
 

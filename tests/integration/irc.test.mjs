@@ -224,6 +224,14 @@ test('presence and typing cross nodes and protocols', async () => {
     ['second JOIN #here', 'second NICK third', 'third QUIT Quit: gone', 'web PART #here']);
 });
 
+test('others know a user by one spelling, and follow it through a shared nick', async () => {
+  const bar = await open('bar', { join: '#nicks' });
+  const foo = await open('foo', { join: '#nicks' });
+  await bar.next('JOIN');
+  await foo.ask('NICK Foo', 'TOPIC #nicks :new', 'NICK bar', 'NICK Qux', 'PART #nicks');
+  assert.deepEqual((await bar.sync()).map(brief), ['foo TOPIC #nicks new', 'foo PART #nicks', 'qux JOIN #nicks', 'qux PART #nicks']);
+});
+
 test('topics and read marks that are set elsewhere arrive', async () => {
   const client = await open('marker', { caps: ALL_CAPS, join: '#marks' });
   await say('marks', 'one');
@@ -254,6 +262,16 @@ test('a plain client gets the newest 100 unread messages, once', async () => {
   assert.deepEqual(textsOf(modern), []);
 });
 
+test('reactions do not count among the 100 messages of a replay', async () => {
+  await call('CreateChannel', { channelId: 'liked' });
+  await sayAll('liked', numbered(110));
+  await call('SendMessages', { messages: numbered(50).map((text) => (
+    { channelId: 'liked', authorId: 'bot', kind: 'REACTION', targetSequence: 110, payload: Buffer.from(text) })) });
+  const client = await open('late');
+  await client.ask('JOIN #liked');
+  assert.deepEqual(textsOf(client), numbered(100, 11));
+});
+
 test('a client that does not read delays nobody, is served from the store, and learns of a purge', async () => {
   const [slow, trimmed] = [await open('slow', { join: '#slow' }), await open('trimmed', { join: '#slow' })];
   const quick = await open('quick', { join: '#slow' });
@@ -272,6 +290,36 @@ test('a client that does not read delays nobody, is served from the store, and l
   trimmed.socket.resume();
   await trimmed.readThrough(({ text }) => text === texts.at(-1));
   assert.equal(Number.parseInt(trimmed.of('NOTICE')[0].text, 10) + textsOf(trimmed).length, texts.length);
+});
+
+test('QUIT marks nothing as read that the client has not acknowledged', async () => {
+  const [stalled, quick] = [await open('stalled', { join: '#stall' }), await open('quick', { join: '#stall' })];
+  stalled.socket.pause();
+  await sayAll('stall', Array(8).fill('x'.repeat(60_000)));
+  await sayAll('stall', [...Array(8).fill('x'.repeat(60_000)), 'end']);
+  await quick.seen(/:end$/);
+  stalled.send('QUIT');
+  await quick.seen('QUIT');
+  assert.ok(await markOf('stalled', 'stall') <= 8);
+});
+
+test('PART ends in a busy channel, and the mark is at the last message that was delivered', async () => {
+  const client = await open('leaver', { join: '#busy', caps: ['message-tags'] });
+  let isBusy = true;
+  const writers = Array.from({ length: 16 }, async () => { while (isBusy) await say('busy', 'more'); });
+  try {
+    for (let round = 0; round < 5; round++) {
+      await client.next('PRIVMSG');
+      client.send('PART #busy');
+      await client.next('PART');
+      const last = Number(client.of('PRIVMSG').at(-1).tags.msgid.split('-')[1]);
+      assert.equal(await markOf('leaver', 'busy'), last);
+      await client.join('#busy');
+    }
+  } finally {
+    isBusy = false;
+    await Promise.all(writers);
+  }
 });
 
 test('a deleted channel throws its clients out', async () => {

@@ -84,6 +84,17 @@ test('a user has only so many connections', async () => {
   assert.match(client.lines[0].raw, /^ERROR .*limits.per_client.connections/);
 });
 
+test('a login counts as a connection of its user before the registration ends', async () => {
+  const token = tokenOf(await team.join('early'));
+  const logIn = async () => {
+    const client = connect(2);
+    await client.requestCaps(['sasl']);
+    return client.authenticate('early', token);
+  };
+  for (let i = 0; i < 8; i++) await logIn();
+  await assert.rejects(logIn(), /ERROR .*limits.per_client.connections/);
+});
+
 test('permissions decide about creating and sending', async () => {
   const client = connect();
   await client.register('x', { sasl: team.issuer.token('lurker', ['reader']) });
@@ -192,4 +203,17 @@ test('a private channel is absent until one is added, and from the removal on', 
   await ann.seen(/secret/);
   await ben.sync();
   assert.deepEqual(ben.of(['PRIVMSG', 'KICK']).map(({ nick, command }) => `${nick} ${command}`), ['ann PRIVMSG', 'ann KICK']);
+});
+
+test('a removed member who may access all conversations is out of the channel, and can join again', async () => {
+  const keeper = await team.join('keeper', ['backend']);
+  const { channelId } = (await team.call(users.ann, 'CreatePrivateChannel', { memberIds: ['keeper'] })).channel;
+  const client = connect();
+  await client.register('keeper', { caps: ALL_CAPS, sasl: tokenOf(keeper) });
+  await client.join(`#${channelId}`);
+  await team.call(users.ann, 'RemoveChannelMember', { channelId, userId: 'keeper' });
+  await client.next('KICK');
+  await say('ann', channelId, 'after the removal');
+  assert.equal((await client.ask(`JOIN #${channelId}`))[0]?.command, 'JOIN');
+  assert.deepEqual(client.of('PRIVMSG'), []);
 });

@@ -220,9 +220,9 @@ describe('with accounts', () => {
     const { channel: { channelId } } = await by('ann', 'OpenDirect', { userIds: ['ben'] });
     await say('ann', channelId, 'ping');
     await say('ben', channelId, 'pong');
-    assert.deepEqual(await texts(irc.ann, 'BEN'), ['ann ben ping', 'ben ann pong']);
     const { tags: { time } } = await irc.ann.seen(/:pong$/);
-    await irc.ben.seen(/:ping$/);
+    await irc.ben.seen(/:pong$/);
+    assert.deepEqual(await texts(irc.ann, 'BEN'), ['ann ben ping', 'ben ann pong']);
     assert.deepEqual(await texts(irc.ben, 'ann'), ['ann ben ping', 'ben ann pong']);
     assert.ok((await ask(irc.ben, `CHATHISTORY TARGETS ${ALWAYS}`)).includes(`CHATHISTORY TARGETS ann ${time}`));
     assert.ok((await ask(irc.ann, `MARKREAD ben timestamp=${time}`)).includes(`MARKREAD ben timestamp=${time}`));

@@ -1,0 +1,135 @@
+/* The events of a connection: opening, output, deadlines, closing. */
+#include "client.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* What was written after the client closed its socket has not reached it, so that is not marked. */
+static void on_ended(void *state, bool has_input)
+{
+    struct irc_client *client = state;
+    if (has_input || client->command != NULL) {
+        return;
+    }
+    if (net_is_drained(client->net)) {
+        irc_close_soon(client, "End of input");
+    } else {
+        irc_close(client, "End of input");
+    }
+}
+
+static void on_goodbye(void *state, enum net_goodbye why)
+{
+    struct irc_client *client = state;
+    if (why == NET_DRAIN) {
+        irc_close_soon(client, "This node is shutting down");
+    } else {
+        irc_close(client, "Too many connections");
+        (void)net_flush(client->net);
+    }
+}
+
+static void on_closed(void *state)
+{
+    struct irc_client *client = state;
+    client->net = NULL;
+    client->is_closing = true;
+    client_cancel_login(&client->session);
+    irc_drop_partial(client);
+    irc_index_client(client, false);
+    irc_rooms_quit(client, "Connection closed");
+    irc_channels_close(client);
+    irc_poll(client);
+    client_session_unref(&client->session);
+}
+
+static void destroy(struct client_session *session)
+{
+    struct irc_client *client = CONTAINER_OF(session, struct irc_client, session);
+    irc_end_handshake(client);
+    free(client->away);
+    free(client->edges);
+    free(client->nick);
+    free(client->user_id);
+    free(client);
+}
+
+static void say_farewell(struct irc_request *request)
+{
+    irc_close(request->client, request->client->farewell);
+}
+
+static void begin_farewell(struct irc_request *request)
+{
+    irc_store_marks(request, say_farewell);
+}
+
+static void on_timeout(void *state)
+{
+    struct irc_client *client = state;
+    if (irc_now_ns(client) >= client->tick_ns) {
+        client->tick_ns = NET_NEVER;
+        irc_channels_tick(client);
+        irc_marks_tick(client);
+    }
+    if (client->farewell != NULL && client->command == NULL && !client->is_closing) {
+        client->command = irc_request_create(client);
+        irc_run(client->command, begin_farewell);
+    }
+    if (irc_now_ns(client) < irc_silent_until_ns(client)) {
+        irc_set_deadline(client);
+    } else if (!client->is_registered || client->is_pinged) {
+        irc_close(client, client->is_pinged ? "Ping timeout" : "Registration timeout");
+    } else {
+        struct buf line = {0};
+        buf_printf(&line, "PING :%s\r\n", client->service->name);
+        irc_write(client, &line);
+        client->is_pinged = true;
+        irc_set_deadline(client);
+    }
+}
+
+static void on_writable(void *state)
+{
+    struct irc_client *client = state;
+    irc_poll(client);
+    irc_channels_written(client);
+    irc_refresh_names(client);
+    if (client->command == NULL) {
+        net_resume(client->net);
+    }
+}
+
+void irc_client_open(void *service, struct net_connection *net)
+{
+    static const struct client_session_kind kind = {.logged_in = irc_logged_in, .destroy = destroy};
+    static const struct net_protocol protocol = {
+        .data = irc_on_data,
+        .ended = on_ended,
+        .writable = on_writable,
+        .timeout = on_timeout,
+        .goodbye = on_goodbye,
+        .closed = on_closed,
+        .read_bytes = NET_READ_BYTES_MAX,
+    };
+    struct irc_client *client = calloc(1, sizeof(*client));
+    struct irc_handshake *handshake = calloc(1, sizeof(*handshake));
+    if (client == NULL || handshake == NULL) {
+        free(client);
+        free(handshake);
+        return;
+    }
+    client->service = service;
+    client->net = net;
+    client->handshake = handshake;
+    client_session_init(&client->session, &kind, &client->service->host, net);
+    memcpy(client->session.address, net_peer(net)->address, sizeof(client->session.address));
+    client->session.is_private = net_peer(net)->is_local || net_tls(net) != NULL;
+    feed_init(&client->feed, &client->session, net, &irc_feed_events);
+    list_init(&client->channels);
+    client->heard_ns = irc_now_ns(client);
+    client->tick_ns = NET_NEVER;
+    client->service->connections_total++;
+    net_attach(net, &protocol, client);
+    irc_set_deadline(client);
+}
