@@ -5,7 +5,6 @@ import contextlib
 import pathlib
 import re
 import resource
-import statistics
 import tempfile
 import time
 from collections.abc import Callable, Iterator
@@ -153,8 +152,9 @@ class Section:
             return [self.fan_out_round(servers, number) for number in range(self.arguments.rounds)]
 
     def idle_round(self, system: str) -> Result:
-        """Deliveries alone, beside the idle clients, and alone again. Memory is the slope from a quarter of the
-        clients to all, which leaves out fixed costs and the channels."""
+        """Deliveries alone, beside the idle clients, and alone again. The baseline is the lower of the two, so that a
+        slow start cannot improve the ratio. Memory is the slope from a quarter of the clients to all, which leaves out
+        fixed costs and the channels."""
         count = self.arguments.irc_clients
         with self.servers(system, 1) as servers, self.channel(servers, "probe", 1, 1) as probe:
             alone = [probe.measure(self.seconds / 2, 1)]
@@ -169,7 +169,7 @@ class Section:
             if system == "raftogram":  # ngIRCd takes minutes to close the connections
                 await_quiet(servers)
                 alone.append(probe.measure(self.seconds / 2, 1))
-        return {"alone": {key: statistics.mean(each[key] for each in alone) for key in beside}, "beside": beside,
+        return {"alone": {key: min(each[key] for each in alone) for key in beside}, "beside": beside,
                 "bytesEach": (used[1] - used[0]) / (count - count // 4)}
 
     def run(self, say: Callable[[str], None]) -> Result:
