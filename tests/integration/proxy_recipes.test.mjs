@@ -216,6 +216,32 @@ function recipeTests(recipe) {
 
 for (const recipe of RECIPES) describe(`conf/proxy/${recipe.file}`, recipe.options, () => recipeTests(recipe));
 
+const nginx = RECIPES.find(({ file }) => file === 'nginx.conf');
+
+test('nginx passes over a node that has missed Discover, unless all have', nginx.options, async (t) => {
+  const dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
+  const site = await startBehind(nginx, dir);
+  const client = new Client(site.grpc, grpc.credentials.createSsl(site.authority.pem));
+  t.after(() => {
+    client.close();
+    return site.stop();
+  });
+  // Concurrent calls go to the nodes in turn.
+  const outcomes = (count, call) =>
+    Promise.all(Array.from({ length: count }, () => call().then(() => 'OK', ({ code }) => grpc.status[code])));
+  const discover = () => client.call(client.cluster, 'Discover', {});
+  const [first, ...others] = site.cluster.nodes.map((node) => node.process);
+
+  await first.pause();
+  assert.ok((await outcomes(3, discover)).includes('UNAVAILABLE'));
+  assert.deepEqual(await outcomes(3, () => client.check()), ['OK', 'OK', 'OK']);
+
+  await Promise.all(others.map((node) => node.pause()));
+  assert.deepEqual(await outcomes(2, discover), ['UNAVAILABLE', 'UNAVAILABLE']);
+  for (const node of [first, ...others]) node.resume();
+  await client.check();
+});
+
 describe('in front of a cluster from raftogramctl init', () => {
   let dir;
   let cluster;
