@@ -12,6 +12,13 @@ install(FILES conf/config.yaml.dist conf/single.yaml conf/roles.yaml conf/promet
               conf/grafana-dashboard.json
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 
+# The manual links to the libraries' references, the description of their tests, and the example programs.
+foreach(folder clients/js clients/python clients/go tests/clients)
+  install(FILES ${folder}/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/${folder})
+endforeach()
+install(DIRECTORY examples DESTINATION ${CMAKE_INSTALL_DOCDIR}
+        REGEX "/(node_modules|__pycache__|notifier/notifier)$" EXCLUDE)
+
 install(DIRECTORY proto/ DESTINATION ${CMAKE_INSTALL_DATADIR}/raftogram/proto
         FILES_MATCHING PATTERN "*.proto")
 
