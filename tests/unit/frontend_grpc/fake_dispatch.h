@@ -374,6 +374,11 @@ void dispatch_get_node_status(struct dispatch *dispatch, struct dispatch_node_st
     pthread_mutex_unlock(&watch_lock);
 }
 
+void dispatch_get_cluster_id(const struct dispatch *dispatch, char out[CLUSTER_ID_HEX_BYTES + 1])
+{
+    out[0] = '\0';
+}
+
 void dispatch_watch(struct dispatch *dispatch, struct dispatch_watcher *watcher)
 {
     CHANGE(fake.watcher = watcher);
