@@ -192,14 +192,20 @@ void irc_channels_close(struct irc_client *client)
 /* ---- the watch ---- */
 
 /* The id of a private channel says nothing, so its title follows. */
-static void invite(const struct irc_channel *channel, const char *title)
+static void introduce(const struct irc_channel *channel, const Raftogram__V1__Channel *described)
 {
     struct irc_client *client = channel->client;
-    irc_tell(client, NULL, "INVITE %s %s", client->nick, IRC_NAME(channel));
-    if (title[0] != '\0') {
-        irc_tell(client, NULL, "NOTICE %s :%s is the private channel \"%s\"", client->nick,
-                 IRC_NAME(channel), IRC_SHORT(title, IRC_TOPIC_BYTES_MAX));
+    struct buf title = {0};
+    irc_render_title(&title, described);
+    if (!channel->is_direct) {
+        irc_tell(client, NULL, "INVITE %s %s", client->nick, IRC_NAME(channel));
     }
+    if (title.size > 0) {
+        irc_tell(client, NULL, "NOTICE %s :%s is the %s \"%s\"", client->nick, IRC_NAME(channel),
+                 channel->is_direct ? "conversation of" : "private channel",
+                 IRC_SHORT(buf_text(&title), IRC_TOPIC_BYTES_MAX));
+    }
+    buf_finish(&title);
 }
 
 static void take_change(struct irc_client *client, const Raftogram__V1__ChannelChange *change)
@@ -225,8 +231,8 @@ static void take_change(struct irc_client *client, const Raftogram__V1__ChannelC
         uint64_t replayed = irc_is_plain(client) ? IRC_REPLAY_ENTRIES_MAX : 0;
         channel->told_mark = channel->mark;
         channel->cursor = irc_max(channel->mark, irc_max(channel->last, replayed) - replayed);
-    } else if (is_new && !channel->is_direct) {
-        invite(channel, described->name);
+    } else if (is_new && channel->peer == NULL) {
+        introduce(channel, described);
     }
     if (channel->room != NULL) {
         irc_tell_topic(channel, NULL, described->topic);

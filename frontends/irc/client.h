@@ -27,6 +27,7 @@
     1000                    /* with edits and reactions; the only limit of a direct channel */
 #define IRC_HISTORY_MAX 100 /* messages or targets in one CHATHISTORY */
 #define IRC_REASON_BYTES_MAX 200
+#define IRC_REAL_NAME_BYTES_MAX 128
 #define IRC_ID_PREFIX "irc-"        /* of client message ids */
 #define IRC_NOTICE_SUFFIX "-notice" /* of the id of a NOTICE */
 
@@ -73,11 +74,14 @@ struct irc_client {
     struct irc_service *service;
     struct net_connection *net; /* NULL once the connection is gone */
     unsigned caps;
-    char *nick;                      /* as the client is addressed; NULL until it has one */
-    char *user_id;                   /* its author, reader and presence */
-    char *away;                      /* NULL: it is not away */
+    char *nick;      /* as the client is addressed; NULL until it has one */
+    char *user_id;   /* its author, reader and presence */
+    char *away;      /* NULL: it is not away */
+    char *user_name; /* from USER, as is real_name; NULL with logins */
+    char *real_name;
     struct irc_history_edges *edges; /* history.c */
     bool is_registered;
+    bool is_invisible;    /* the user mode i, which changes nothing */
     bool is_closing;      /* ERROR is sent, or the connection is gone */
     const char *farewell; /* why it is closed after its command; NULL: it stays */
     struct irc_handshake *handshake;
@@ -285,6 +289,8 @@ void irc_deliver(struct irc_channel *channel);
  * IRC_CAPS_OF_RENDERING, and `target` must be a channel. */
 void irc_render(struct buf *out, const struct irc_client *client, const char *channel_id,
                 const char *target, const Raftogram__V1__StoredMessage *message, bool is_shared);
+/* Appends the name of a private channel, or the members of a direct one. */
+void irc_render_title(struct buf *out, const Raftogram__V1__Channel *channel);
 /* Returns the kind of the signal for a value of +typing, or NULL. */
 const char *irc_signal_of_typing(const char *state);
 /* Appends a TAGMSG for this client, if the signal is one of typing. */

@@ -69,6 +69,18 @@ static void count_users(struct irc_request *request)
     irc_numeric(request, 255, ":I have %zu clients and 0 servers", count);
 }
 
+static void tell_info(struct irc_request *request)
+{
+    irc_numeric(request, 371, ":raftogram " RAFTOGRAM_VERSION ", a replicated chat server");
+    irc_numeric(request, 374, ":End of /INFO list");
+}
+
+static void whowas(struct irc_request *request)
+{
+    irc_numeric(request, 406, "%s :Former nicks are not kept", irc_word(request->line->params[0]));
+    irc_numeric(request, 369, "%s :End of WHOWAS", irc_word(request->line->params[0]));
+}
+
 const struct irc_command irc_commands[] = {
     {"PRIVMSG", irc_send, 0, false},
     {"NOTICE", irc_send, 0, false},
@@ -101,5 +113,7 @@ const struct irc_command irc_commands[] = {
     {"VERSION", irc_version, 0, false},
     {"WHO", irc_who, 0, false},
     {"WHOIS", irc_whois, 0, false},
+    {"INFO", tell_info, 0, false},
+    {"WHOWAS", whowas, 1, false},
     {0},
 };

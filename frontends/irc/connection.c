@@ -48,6 +48,8 @@ static void destroy(struct client_session *session)
     struct irc_client *client = CONTAINER_OF(session, struct irc_client, session);
     irc_end_handshake(client);
     free(client->away);
+    free(client->user_name);
+    free(client->real_name);
     free(client->edges);
     free(client->nick);
     free(client->user_id);

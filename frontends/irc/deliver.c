@@ -95,11 +95,10 @@ static bool tell_removal(struct irc_channel *channel, const char *name,
     const struct bytes member = {message->payload.data, message->payload.len};
     const struct bytes author = bytes_of_text(message->author_id);
     bool is_reader = bytes_equal(member, bytes_of_text(client->user_id));
-    char kicker[IRC_NAME_SIZE];
     char kicked[IRC_NAME_SIZE];
     if (!bytes_equal(member, author)) {
-        irc_tell(client, irc_name_of_user(author, kicker), "KICK %s %s :Removed from the channel",
-                 name, irc_name_of_user(member, kicked));
+        irc_tell(client, IRC_NICK(message->author_id), "KICK %s %s :Removed from the channel", name,
+                 irc_name_of_user(member, kicked));
     } else if (is_reader) {
         irc_tell(client, client->nick, "PART %s :Left the channel", name);
     } else {

@@ -19,20 +19,17 @@ static irc_step list_on;
 static void reply_row(struct irc_request *request, const Raftogram__V1__Channel *channel,
                       unsigned count)
 {
+    struct buf title = {0};
     struct buf text = {0};
-    if (channel->is_direct) {
-        for (size_t i = 0; i < channel->n_member_ids; i++) {
-            buf_printf(&text, "%s%s", i == 0 ? "[" : ", ", channel->member_ids[i]);
-        }
-        buf_append_byte(&text, ']');
-    } else if (channel->is_private && channel->name[0] != '\0') {
-        buf_printf(&text, "[%s]", channel->name);
+    irc_render_title(&title, channel);
+    if (title.size > 0) {
+        buf_printf(&text, "[%s]%s", buf_text(&title), channel->topic[0] != '\0' ? " " : "");
     }
-    buf_printf(&text, "%s%s", text.size > 0 && channel->topic[0] != '\0' ? " " : "",
-               channel->topic);
+    buf_append_text(&text, channel->topic);
     irc_numeric(request, 322, "%s %u :%s", request->target, count,
                 IRC_SHORT(buf_text(&text), IRC_TOPIC_BYTES_MAX));
     buf_finish(&text);
+    buf_finish(&title);
 }
 
 static void end_list(struct irc_request *request)

@@ -92,6 +92,19 @@ static void on_mode(struct irc_request *request)
     }
 }
 
+static void user_mode(struct irc_request *request, const char *modes)
+{
+    struct irc_client *client = request->client;
+    if (modes[0] == '\0') {
+        irc_numeric(request, 221, "%s", client->is_invisible ? "+i" : "+");
+    } else if (strcmp(modes, "+i") == 0 || strcmp(modes, "-i") == 0) {
+        client->is_invisible = modes[0] == '+';
+        irc_reply_from(request, client->nick, "MODE %s %s", client->nick, modes);
+    } else {
+        irc_numeric(request, 501, ":The only user mode is i");
+    }
+}
+
 void irc_mode(struct irc_request *request)
 {
     const struct irc_line *line = request->line;
@@ -101,10 +114,8 @@ void irc_mode(struct irc_request *request)
         }
     } else if (!irc_name_equal(line->params[0], request->client->nick)) {
         irc_numeric(request, 502, ":Cannot view or change the modes of other users");
-    } else if (line->params[1][strspn(line->params[1], "+-i")] != '\0') { /* irssi always sets +i */
-        irc_numeric(request, 501, ":This server has no user modes");
     } else {
-        irc_numeric(request, 221, "+");
+        user_mode(request, line->params[1]);
     }
 }
 

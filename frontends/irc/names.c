@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <time.h>
 
 /* No encoded id has this, because its "%" is always followed by a hex digit. */
@@ -151,11 +152,7 @@ int irc_name_to_user(const char *nick, char out[IRC_ID_SIZE])
 
 bool irc_name_equal(const char *a, const char *b)
 {
-    while (*a != '\0' && fold((uint8_t)*a) == fold((uint8_t)*b)) {
-        a++;
-        b++;
-    }
-    return *a == '\0' && *b == '\0';
+    return strcasecmp(a, b) == 0; /* the locale is always C */
 }
 
 /* Only the latest "*" is ever tried again, so the time is at most quadratic. */

@@ -13,12 +13,11 @@
 
 #define PEOPLE_MAX 100 /* for one command, except for WHO of a channel */
 #define USERHOST_MAX 5
-#define REAL_NAME_SIZE 129
 
 struct person {
     char user_id[IRC_ID_SIZE]; /* empty: the nick is invalid, or a hash that has not been matched */
     char nick[IRC_NAME_SIZE];
-    char real_name[REAL_NAME_SIZE];
+    char real_name[IRC_REAL_NAME_BYTES_MAX + 1];
     bool has_account;
     bool is_present;
 };
@@ -34,39 +33,35 @@ struct search {
 
 static void search_next_channel(struct irc_request *request);
 
-static const struct irc_client *find_connection(const struct irc_request *request,
-                                                const struct person *person)
+/* What the client is told of a person. */
+struct profile {
+    bool is_online;
+    const char *nick;
+    const char *user_name;
+    const char *real_name;
+    const char *away; /* NULL: not away */
+};
+
+static struct profile profile_of(const struct irc_client *client, const struct person *person)
 {
-    const struct irc_client *client = request->client;
-    if (strcmp(person->user_id, client->user_id) == 0) {
-        return client;
-    }
+    bool is_self = strcmp(person->user_id, client->user_id) == 0;
     bool may_know =
         person->is_present || person->has_account || client->session.caller.principal == NULL;
-    return may_know ? irc_find_client(client->service, person->user_id) : NULL;
-}
-
-static bool is_online(const struct irc_request *request, const struct person *person)
-{
-    return person->is_present || find_connection(request, person) != NULL;
-}
-
-static const char *away_of(const struct irc_request *request, const struct person *person)
-{
-    const struct irc_client *connection = find_connection(request, person);
-    return connection != NULL ? connection->away : NULL;
-}
-
-/* The client's own nick may differ in case from what others see. */
-static const char *nick_of(const struct irc_request *request, const struct person *person)
-{
-    const struct irc_client *client = request->client;
-    return strcmp(person->user_id, client->user_id) == 0 ? client->nick : person->nick;
-}
-
-static const char *real_name_of(const struct person *person)
-{
-    return person->real_name[0] != '\0' ? person->real_name : person->nick;
+    const struct irc_client *local = is_self    ? client
+                                     : may_know ? irc_find_client(client->service, person->user_id)
+                                                : NULL;
+    struct profile profile = {
+        .is_online = person->is_present || local != NULL,
+        .nick = is_self ? client->nick : person->nick, /* its own may differ in case */
+        .user_name = IRC_USER,
+        .real_name = person->real_name[0] != '\0' ? person->real_name : person->nick,
+        .away = local != NULL ? local->away : NULL,
+    };
+    if (local != NULL && local->user_name != NULL && local->real_name != NULL) {
+        profile.user_name = local->user_name;
+        profile.real_name = local->real_name;
+    }
+    return profile;
 }
 
 static void set_user(struct person *person, const char *user_id)
@@ -146,7 +141,7 @@ static void on_accounts(struct irc_request *request)
         struct person *person = find_person(search, accounts->users[i]->user_id);
         if (person != NULL) {
             (void)snprintf(person->real_name, sizeof(person->real_name), "%s",
-                           IRC_SHORT(accounts->users[i]->display_name, REAL_NAME_SIZE - 1));
+                           IRC_SHORT(accounts->users[i]->display_name, IRC_REAL_NAME_BYTES_MAX));
             person->has_account = true;
         }
     }
@@ -190,9 +185,12 @@ static void search_next_channel(struct irc_request *request)
 static void reply_who_row(struct irc_request *request, const char *channel,
                           const struct person *person)
 {
-    irc_numeric(request, 352, "%s " IRC_USER " " IRC_HOST " %s %s %c :0 %s", channel,
-                request->client->service->name, nick_of(request, person),
-                away_of(request, person) != NULL ? 'G' : 'H', real_name_of(person));
+    const struct profile profile = profile_of(request->client, person);
+    if (profile.is_online) {
+        irc_numeric(request, 352, "%s %s " IRC_HOST " %s %s %c :0 %s", channel, profile.user_name,
+                    request->client->service->name, profile.nick, profile.away != NULL ? 'G' : 'H',
+                    profile.real_name);
+    }
 }
 
 static void end_who(struct irc_request *request)
@@ -204,9 +202,7 @@ static void reply_who(struct irc_request *request)
 {
     const struct search *search = request->state;
     for (size_t i = 0; i < search->count; i++) {
-        if (is_online(request, &search->people[i])) {
-            reply_who_row(request, "*", &search->people[i]);
-        }
+        reply_who_row(request, "*", &search->people[i]);
     }
     end_who(request);
 }
@@ -267,18 +263,19 @@ static void reply_whois(struct irc_request *request)
     const struct search *search = request->state;
     const struct person *person = &search->people[0];
     const char *asked = irc_word(whois_nick(request->line));
-    const char *nick = nick_of(request, person);
-    const char *away = away_of(request, person);
-    if (person->has_account || is_online(request, person)) {
-        irc_numeric(request, 311, "%s " IRC_USER " " IRC_HOST " * :%s", nick, real_name_of(person));
+    const struct profile profile = profile_of(request->client, person);
+    const char *nick = profile.nick;
+    if (person->has_account || profile.is_online) {
+        irc_numeric(request, 311, "%s %s " IRC_HOST " * :%s", nick, profile.user_name,
+                    profile.real_name);
     } else {
         irc_numeric(request, 401, "%s :No such nick", asked);
     }
     if (search->channels[0] != '\0') {
         irc_numeric(request, 319, "%s :%s", nick, search->channels);
     }
-    if (away != NULL) {
-        irc_numeric(request, 301, "%s :%s", nick, away);
+    if (profile.away != NULL) {
+        irc_numeric(request, 301, "%s :%s", nick, profile.away);
     }
     if (person->has_account) {
         irc_numeric(request, 330, "%s %s :is the account", nick, person->user_id);
@@ -305,13 +302,12 @@ static void reply_online(struct irc_request *request)
     bool is_ison = strcmp(request->line->command, "ISON") == 0;
     struct buf list = {0};
     for (size_t i = 0; i < search->count; i++) {
-        const struct person *person = &search->people[i];
-        if (!is_online(request, person)) {
-            continue;
+        const struct profile profile = profile_of(request->client, &search->people[i]);
+        if (profile.is_online) {
+            buf_printf(&list, "%s%s", list.size > 0 ? " " : "", profile.nick);
         }
-        buf_printf(&list, "%s%s", list.size > 0 ? " " : "", nick_of(request, person));
-        if (!is_ison) {
-            buf_printf(&list, "=%c" IRC_USER "@" IRC_HOST, away_of(request, person) ? '-' : '+');
+        if (profile.is_online && !is_ison) {
+            buf_printf(&list, "=%c" IRC_USER "@" IRC_HOST, profile.away != NULL ? '-' : '+');
         }
     }
     irc_numeric(request, is_ison ? 303 : 302, ":%s", buf_text(&list));

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #define CAP_VERSION_WITH_VALUES 302
+#define USER_NAME_BYTES_MAX 18
 
 static const struct {
     const char *name;
@@ -156,12 +157,18 @@ void irc_nick(struct irc_request *request)
 
 void irc_user(struct irc_request *request)
 {
-    if (request->client->is_registered) {
+    struct irc_client *client = request->client;
+    const char *const *params = request->line->params;
+    if (client->is_registered) {
         irc_numeric(request, 462, ":You may not reregister");
-    } else if (request->line->params[3][0] == '\0') {
+    } else if (params[3][0] == '\0') {
         irc_numeric(request, 461, "USER :Not enough parameters");
     } else {
-        request->client->handshake->has_user = true;
+        if (!client->handshake->has_user && !dispatch_wants_login(client->session.host->dispatch)) {
+            client->user_name = strdup(irc_word(IRC_SHORT(params[0], USER_NAME_BYTES_MAX)));
+            client->real_name = strdup(IRC_SHORT(params[3], IRC_REAL_NAME_BYTES_MAX));
+        }
+        client->handshake->has_user = true;
         try_to_register(request);
     }
 }

@@ -117,7 +117,7 @@ static void append_deletion(struct lines *lines)
 {
     char msgid[IRC_MSGID_SIZE];
     if ((lines->caps & IRC_CAP_REDACTION) == 0) {
-        append_text(lines, "NOTICE", bytes_of_text("[deleted a message]"));
+        append_text(lines, "NOTICE", bytes_of_text("[deleted a message or a reaction]"));
         return;
     }
     (void)begin_line(lines, "REDACT");
@@ -127,13 +127,12 @@ static void append_deletion(struct lines *lines)
 
 static void append_membership(struct lines *lines, struct bytes member)
 {
-    char name[IRC_NAME_SIZE];
     bool is_added = lines->message->kind == RAFTOGRAM__V1__MESSAGE_KIND__JOINED;
     if (!is_added && bytes_equal(member, bytes_of_text(lines->message->author_id))) {
         append_text(lines, "NOTICE", bytes_of_text("[is no longer a member]"));
     } else {
         append_note(lines, is_added ? "[added " : "[removed ",
-                    bytes_of_text(irc_name_of_user(member, name)), "]");
+                    bytes_of_text(irc_name_of_user(member, IRC_BUFFER(IRC_NAME_SIZE))), "]");
     }
 }
 
@@ -143,7 +142,6 @@ void irc_render(struct buf *out, const struct irc_client *client, const char *ch
     const struct bytes payload = {message->payload.data, message->payload.len};
     bool is_by_reader = !is_shared && strcmp(message->author_id, client->user_id) == 0;
     bool is_to_reader = target[0] != '#' && !is_by_reader;
-    char author[IRC_NAME_SIZE];
     struct lines lines = {.out = out,
                           .caps = client->caps,
                           .message = message,
@@ -152,8 +150,7 @@ void irc_render(struct buf *out, const struct irc_client *client, const char *ch
     if (message->is_deleted) {
         return;
     }
-    lines.nick =
-        is_by_reader ? client->nick : irc_name_of_user(bytes_of_text(message->author_id), author);
+    lines.nick = is_by_reader ? client->nick : IRC_NICK(message->author_id);
     if ((client->caps & IRC_CAP_SERVER_TIME) != 0) {
         irc_time_format(message->timestamp_unix_ms, lines.time);
     }
@@ -207,4 +204,12 @@ void irc_render_signal(struct buf *out, const struct irc_client *client, const c
             buf_printf(out, " :%s" IRC_MASK " TAGMSG %s\r\n", nick, target);
         }
     }
+}
+
+void irc_render_title(struct buf *out, const Raftogram__V1__Channel *channel)
+{
+    for (size_t i = 0; i < channel->n_member_ids; i++) {
+        buf_printf(out, "%s%s", i > 0 ? ", " : "", channel->member_ids[i]);
+    }
+    buf_append_text(out, channel->is_private && !channel->is_direct ? channel->name : "");
 }

@@ -14,10 +14,11 @@
 
 #define BATCH_MESSAGES_MAX 1000
 #define BATCH_BYTES_MAX (256u << 10)
+#define QUOTE_BYTES_MAX 60
 #define TYPING_PATIENCE_NS NS_PER_S
 
 struct item {
-    Raftogram__V1__SendMessageRequest message; /* first; its texts follow the item */
+    Raftogram__V1__SendMessageRequest message; /* first; its texts follow, each with a NUL */
     const char *target;
     bool is_notice;
 };
@@ -78,9 +79,16 @@ static void on_refused(struct irc_request *request)
         return;
     }
     size_t end = request->status.has_item ? sending->done + 1 : sending->count;
+    bool is_unknown =
+        irc_is_transient(&request->status) || request->status.code == DISPATCH_UNAVAILABLE;
     for (; sending->done < end; sending->done++) {
         const struct item *item = item_at(sending, sending->done);
         select_item(request, item);
+        if (is_unknown) { /* an attempt may have reached the log: "try again" would post it twice */
+            snprintf(request->status.message, sizeof(request->status.message),
+                     "Not confirmed, but it may still appear: %s",
+                     IRC_SHORT((const char *)item->message.payload.data, QUOTE_BYTES_MAX));
+        }
         if (sending->failed != NULL) {
             sending->failed(request);
         } else {
@@ -205,10 +213,10 @@ static bool add_item(struct irc_request *request, const Raftogram__V1__SendMessa
     snprintf(id, sizeof(id), "%s%" PRIu64 "%s", client->send_prefix, client->send_count,
              is_notice ? IRC_NOTICE_SUFFIX : "");
     size_t bytes = sizeof(struct item) + strlen(id) + strlen(request->channel_id) +
-                   strlen(request->target) + 3 + draft->payload.len;
+                   strlen(request->target) + 4 + draft->payload.len;
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     int rc = ARRAY_RESERVE(&sending->messages, sending->count, &sending->capacity);
-    struct item *item = rc == 0 ? malloc(bytes) : NULL;
+    struct item *item = rc == 0 ? calloc(1, bytes) : NULL;
     if (item == NULL) {
         irc_close(client, "Out of memory");
         return false;
@@ -273,18 +281,28 @@ static void tell_away(struct irc_request *request)
     }
 }
 
-/* Begins or extends the send with a PRIVMSG or NOTICE. False: its text is not a message. */
-static bool add_text(struct irc_request *request, const struct irc_line *line)
+/* False for an empty text, and for a CTCP other than ACTION. */
+static bool is_message(const char *text)
+{
+    struct buf payload = {0};
+    bool is_valid =
+        text[0] == '\x01' ? irc_text_to_payload(bytes_of_text(text), &payload) : text[0] != '\0';
+    buf_finish(&payload);
+    return is_valid;
+}
+
+/* Begins or extends the send with a PRIVMSG or NOTICE. */
+static void add_text(struct irc_request *request, const struct irc_line *line)
 {
     Raftogram__V1__SendMessageRequest draft = RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;
     struct buf payload = {0};
     bool is_notice = strcmp(line->command, "NOTICE") == 0;
-    bool is_message = irc_text_to_payload(bytes_of_text(line->params[1]), &payload);
+    (void)irc_text_to_payload(bytes_of_text(line->params[1]), &payload);
     draft.payload = (ProtobufCBinaryData){payload.size, payload.data};
     draft.target_sequence = replied_sequence(request, line);
     if (buf_failed(&payload)) {
         irc_close(request->client, "Out of memory");
-    } else if (is_message && request->state == NULL) {
+    } else if (request->state == NULL) {
         if (!is_notice) {
             tell_away(request);
         }
@@ -294,23 +312,26 @@ static bool add_text(struct irc_request *request, const struct irc_line *line)
                 "WARN PRIVMSG INVALID_UTF8 :Others cannot read this: set your client to UTF-8");
         }
         begin(request, &draft, is_notice, NULL);
-    } else if (is_message) {
+    } else {
         (void)add_item(request, &draft, is_notice);
     }
     buf_finish(&payload);
-    return is_message;
 }
 
 static bool gather(struct irc_client *client, const struct irc_line *line)
 {
     struct irc_request *request = client->command;
     const struct sending *sending = request->state;
-    return sending->count < BATCH_MESSAGES_MAX && sending->bytes < BATCH_BYTES_MAX &&
-           !budget_is_short(client->service->host.memory) &&
-           (strcmp(line->command, "PRIVMSG") == 0 || strcmp(line->command, "NOTICE") == 0) &&
-           irc_line_tag(line, "label") == NULL && line->params[1][0] != '\0' &&
-           bytes_is_utf8(bytes_of_text(line->params[1])) &&
-           irc_resolve(request, line->params[0]) == 0 && add_text(request, line);
+    bool fits = sending->count < BATCH_MESSAGES_MAX && sending->bytes < BATCH_BYTES_MAX &&
+                !budget_is_short(client->service->host.memory) &&
+                (strcmp(line->command, "PRIVMSG") == 0 || strcmp(line->command, "NOTICE") == 0) &&
+                irc_line_tag(line, "label") == NULL && is_message(line->params[1]) &&
+                bytes_is_utf8(bytes_of_text(line->params[1])) &&
+                irc_resolve(request, line->params[0]) == 0;
+    if (fits) {
+        add_text(request, line);
+    }
+    return fits;
 }
 
 void irc_send_deletion(struct irc_request *request, uint64_t sequence, irc_step *failed)
@@ -373,14 +394,6 @@ static bool is_notice(const struct irc_request *request)
     return strcmp(request->line->command, "NOTICE") == 0;
 }
 
-static bool is_ctcp(const char *text)
-{
-    struct buf payload = {0};
-    bool is_message = text[0] != '\x01' || irc_text_to_payload(bytes_of_text(text), &payload);
-    buf_finish(&payload);
-    return !is_message;
-}
-
 static void on_direct_opened(struct irc_request *request)
 {
     const Raftogram__V1__OpenDirectResponse *opened = request->response;
@@ -388,7 +401,7 @@ static void on_direct_opened(struct irc_request *request)
         report(request, is_notice(request));
     } else if (irc_add_private(request->client, opened->channel) != NULL &&
                irc_resolve(request, request->line->params[0]) == 0) {
-        (void)add_text(request, request->line);
+        add_text(request, request->line);
     }
 }
 
@@ -400,10 +413,20 @@ static void open_direct(struct irc_request *request, char *user_id)
     irc_call(request, DISPATCH_OPEN_DIRECT, &open.base, on_direct_opened, on_direct_opened);
 }
 
-static void refuse_target(struct irc_request *request, const char *name)
+static void refuse(struct irc_request *request, bool is_known)
 {
+    const struct irc_line *line = request->line;
+    const char *name = line->params[0];
+    if (is_notice(request)) {
+        return;
+    }
     if (name[0] == '\0') {
-        irc_numeric(request, 411, ":No recipient given (%s)", request->line->command);
+        irc_numeric(request, 411, ":No recipient given (%s)", line->command);
+    } else if (strcmp(line->command, "PRIVMSG") == 0 && line->params[1][0] == '\0') {
+        irc_numeric(request, 412, ":No text to send");
+    } else if (is_known) {
+        irc_reply(request, "FAIL PRIVMSG UNSUPPORTED_CTCP %s :The only CTCP here is ACTION",
+                  request->target);
     } else if (strchr(name, ',') != NULL) {
         irc_numeric(request, 407, "%s :Too many targets", request->target);
     } else if (name[0] == '#') {
@@ -425,24 +448,13 @@ void irc_send(struct irc_request *request)
     bool is_known = irc_resolve(request, name) == 0;
     bool is_new_direct = !is_known && request->client->session.caller.principal != NULL &&
                          irc_name_to_user(name, user_id) == 0 && user_id[0] != '\0';
-    if (has_text && name[0] != '\0' && line->params[1][0] == '\0') {
-        if (!is_notice(request)) {
-            irc_numeric(request, 412, ":No text to send");
-        }
-    } else if (!is_known && !is_new_direct) {
-        if (!is_notice(request)) {
-            refuse_target(request, name);
-        }
+    if ((!is_known && !is_new_direct) || (has_text && !is_message(line->params[1]))) {
+        refuse(request, is_known || is_new_direct);
     } else if (!has_text) {
         send_tags(request);
-    } else if (is_ctcp(line->params[1])) {
-        if (!is_notice(request)) {
-            irc_reply(request, "FAIL PRIVMSG UNSUPPORTED_CTCP %s :The only CTCP here is ACTION",
-                      request->target);
-        }
     } else if (is_new_direct) {
         open_direct(request, user_id);
     } else {
-        (void)add_text(request, line);
+        add_text(request, line);
     }
 }

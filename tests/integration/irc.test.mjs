@@ -174,7 +174,7 @@ test('replies, reactions, edits, deletions and files are tags or readable lines'
   await say('kinds', '', { fileIds: [fileId] });
   await plain.seen(/a\.txt/);
   assert.deepEqual(plain.of(['PRIVMSG', 'NOTICE', 'TAGMSG']).map(({ text }) => text), ['question', 'answer', '[reacted with a b]',
-    '[edited] better', '[deleted a message]', `[file] a.txt (5 bytes) https://chat.example/v1/files/${fileId}`]);
+    '[edited] better', '[deleted a message or a reaction]', `[file] a.txt (5 bytes) https://chat.example/v1/files/${fileId}`]);
   assert.equal(brief(await rich.seen('REDACT')), `bot REDACT #kinds ${msgid}`);
 });
 

@@ -30,7 +30,8 @@ async function open(user, { node = 0, caps = [] } = {}) {
 
 before(async () => {
   team = await Team.create({ irc: true, extra: 'limits: {per_client: {connections: 8}}',
-    auth: '    talker: {channels: {"*": [read, send]}, conversations: [create]}\n    backend: {conversations: [access]}' });
+    auth: '    talker: {channels: {"*": [read, send]}, conversations: [create]}\n    backend: {conversations: [access]}\n'
+      + '    picky: {channels: {a: [read], open: [read, send]}}' });
   await team.start();
   for (const user of ['ann', 'ben', 'cat', 'dan', 'eve']) users[user] = await team.join(user, ['talker']);
 });
@@ -100,6 +101,14 @@ test('permissions decide about creating and sending', async () => {
   await client.register('x', { sasl: team.issuer.token('lurker', ['reader']) });
   assert.deepEqual(commandsOf(await client.ask('JOIN #missing', 'JOIN #a', 'PRIVMSG #a :hi', 'PRIVMSG ann :hi')),
     ['403', 'JOIN', '353', '366', '404', '531']);
+});
+
+test('a forbidden line fails alone among those that arrive together', async () => {
+  await team.call(team.root, 'CreateChannel', { channelId: 'open' });
+  const client = connect();
+  await client.register('x', { sasl: team.issuer.token('picky', ['picky']) });
+  assert.deepEqual(commandsOf(await client.ask('PRIVMSG #open :1', 'PRIVMSG #a :x', 'PRIVMSG #open :2')), ['404']);
+  assert.equal((await team.call(team.root, 'ReadHistory', { channelId: 'open' })).messages.length, 2);
 });
 
 test('direct messages arrive without JOIN, on every connection of both users', async () => {
@@ -177,6 +186,7 @@ test('a direct channel of three is joined by the server', async () => {
   const channelId = await direct('ann', 'ben', 'eve');
   await say('ann', channelId, 'all of us');
   await client.seen(/all of us/);
+  assert.match(client.of('NOTICE').at(-1).text, /conversation of "ann, ben, eve"/);
   assert.deepEqual(client.of(['JOIN', 'PRIVMSG']).map(brief).filter((line) => line.includes('#')),
     [`eve JOIN #${channelId}`, `ann PRIVMSG #${channelId} all of us`]);
   await client.ask(`PART #${channelId}`);

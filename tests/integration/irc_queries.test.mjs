@@ -30,7 +30,7 @@ describe('without logins', () => {
     const [first, second, third] = cluster.nodes;
     await Promise.all(cluster.nodes.map((node) => cluster.ready(node)));
     web = await WsClient.open(third.http);
-    [alice, bob, idle] = await Promise.all([[first, 'alice'], [second, 'bob'], [first, 'idle']].map(([node, nick]) => IrcClient.open(node.irc, nick)));
+    [alice, bob, idle] = await Promise.all([[first, 'alice'], [second, 'bob'], [first, 'idle']].map(([node, nick]) => IrcClient.open(node.irc, nick, { realName: `Real ${nick}` })));
     await alice.join('#room');
     await bob.join('#room');
     await call('Subscribe', { channelId: 'room', presence: true, userId: 'Web User' });
@@ -65,7 +65,7 @@ describe('without logins', () => {
     assert.deepEqual(await ask(alice, 'ISON Bob :nobody  idle %57eb%20%55ser'), ['303 bob idle %57eb%20%55ser']);
     assert.deepEqual(await codes(idle, 'AWAY :at lunch'), ['306']);
     assert.ok((await ask(alice, 'WHOIS idle')).includes('301 idle at lunch'));
-    assert.match((await ask(alice, 'WHO idle'))[0], / idle G /);
+    assert.equal((await ask(alice, 'WHO idle'))[0], '352 * user raftogram raftogram idle G 0 Real idle');
     assert.deepEqual(await ask(alice, 'USERHOST idle nobody bob'), ['302 idle=-u@raftogram bob=+u@raftogram']);
     assert.deepEqual(await codes(idle, 'AWAY :'), ['305']);
     assert.deepEqual(await codes(alice, 'WHOIS idle'), ['311', '318']);
@@ -102,9 +102,11 @@ describe('without logins', () => {
   test('modes can be read, and changes of modes and members are refused', async () => {
     assert.deepEqual(await ask(alice, 'MODE #room'), ['324 #room +']);
     const cases = [['MODE #room +b', '368'], ['MODE #room +b bob', '482'], ['MODE #room +o bob', '482'], ['MODE #missing', '403'],
-      ['MODE ALICE', '221'], ['MODE alice +i', '221'], ['MODE alice +w', '501'], ['MODE bob', '502'], ['MODE', '461'], ['INVITE idle #room', '482'],
+      ['MODE ALICE', '221'], ['MODE alice +i', 'MODE'], ['MODE alice +w', '501'], ['MODE bob', '502'], ['MODE', '461'], ['INVITE idle #room', '482'],
       ['KICK #room bob', '482'], ['KICK #missing bob', '403'], ['KICK #room', '461'], ['TIME', '391']];
     for (const [command, code] of cases) assert.deepEqual(await codes(alice, command), [code], command);
+    assert.deepEqual(await ask(alice, 'MODE alice'), ['221 +i']);
+    assert.deepEqual([...await codes(alice, 'INFO'), ...await codes(alice, 'WHOWAS bob')], ['371', '374', '406', '369']);
     assert.deepEqual([...new Set(await codes(alice, 'VERSION'))], ['351', '005']);
     assert.match((await ask(alice, 'LUSERS'))[1], /^255 I have 2 clients/);
   });
