@@ -326,6 +326,8 @@ void irc_tell_topic(struct irc_channel *channel, const char *nick, const char *t
 /* The client has set the topic of request->channel_id: sends TOPIC to it and to this node's other
  * clients there. Everybody else learns of it from the server. */
 void irc_announce_topic(struct irc_request *request, const char *topic);
+/* Announces now who has come or gone, unless the room is large. */
+void irc_room_refresh(struct irc_room *room);
 /* The 353 lines and the 366 of request->target. */
 void irc_reply_names(struct irc_request *request, char *const *user_ids, size_t count);
 /* Replies with the users that later JOIN and PART lines start from. */

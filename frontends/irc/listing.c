@@ -133,14 +133,18 @@ void irc_list(struct irc_request *request)
 static void on_names(struct irc_request *request)
 {
     const Raftogram__V1__GetPresenceResponse *presence = request->response;
-    if (presence != NULL) {
-        irc_reply_names(request, presence->user_ids, presence->n_user_ids);
-        return;
-    }
+    struct irc_channel *channel = irc_find_channel(request->client, request->channel_id);
     if (irc_is_transient(&request->status)) {
         irc_fail(request);
     }
-    irc_reply_names(request, NULL, 0);
+    if (presence == NULL) {
+        irc_reply_names(request, NULL, 0);
+    } else if (irc_is_joined(channel)) { /* a user whom the room has not noticed would never PART */
+        irc_room_refresh(channel->room);
+        irc_room_names(request, channel);
+    } else {
+        irc_reply_names(request, presence->user_ids, presence->n_user_ids);
+    }
 }
 
 void irc_names(struct irc_request *request)

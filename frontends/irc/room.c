@@ -150,6 +150,13 @@ static void update(struct irc_room *room)
     room->users = now;
 }
 
+void irc_room_refresh(struct irc_room *room)
+{
+    if (room->member_count < PROMPT_MEMBERS_MAX) {
+        update(room);
+    }
+}
+
 static void tell_typing(struct irc_room *room, const char *user_id, const char *kind)
 {
     const char *nick = IRC_NICK(user_id);
@@ -370,9 +377,7 @@ bool irc_room_enter(struct irc_channel *channel, struct dispatch_status *status)
         client_set_overloaded(status, "out of memory");
         return false;
     }
-    if (room->member_count < PROMPT_MEMBERS_MAX) {
-        update(room);
-    }
+    irc_room_refresh(room);
     channel->room = room;
     room->member_count++;
     list_push_back(&room->members, &channel->room_link);

@@ -224,6 +224,18 @@ test('presence and typing cross nodes and protocols', async () => {
     ['second JOIN #here', 'second NICK third', 'third QUIT Quit: gone', 'web PART #here']);
 });
 
+test('NAMES of a joined channel agrees with the JOIN lines before it', async () => {
+  const watcher = await open('watcher', { join: '#brief' });
+  const page = await WsClient.open(cluster.nodes[0].http);
+  clients.push({ close: () => page.socket.terminate() });
+  for (const userId of ['one', 'two', 'three']) {
+    await page.call('Subscribe', { channelId: 'brief', presence: true, userId });
+    const names = (await watcher.ask('NAMES #brief')).find(({ command }) => command === '353').text.split(' ');
+    assert.deepEqual(names.sort(), watcher.of('JOIN').map(({ nick }) => nick).sort());
+    assert.ok(names.includes(userId));
+  }
+});
+
 test('others know a user by one spelling, and follow it through a shared nick', async () => {
   const bar = await open('bar', { join: '#nicks' });
   const foo = await open('foo', { join: '#nicks' });
