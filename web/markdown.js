@@ -25,6 +25,8 @@ const FENCE = /^ {0,3}``` {0,9}([\w+#.-]{0,30})\s{0,9}$/;
 const FENCE_END = /^ {0,3}```\s{0,9}$/;
 const LIST_ITEM = /^ {0,3}(?:([-*+])|(\d{1,9})[.)]) +(?=\S)(.*)$/;
 const ACTION = /^\/me (?=\S[^\n]*$)/; // as IRC clients send it
+// IRC's codes for bold, italics and the like, and for colors with their numbers. A browser would draw them as boxes.
+const IRC_FORMATTING = /[\x02\x0f\x11\x16\x1d-\x1f]|\x03(?:\d\d?(?:,\d\d?)?)?|\x04(?:[\da-f]{6}(?:,[\da-f]{6})?)?/gi;
 const QUOTE = /^ {0,3}> ?(.*)$/;
 
 // These would show the text after them backwards. Code keeps them, for copying; its direction is isolated.
@@ -300,7 +302,8 @@ class Blocks {
 
 // Returns the nodes of a text. `isCut`: the text continues. `refer`: makes the element of a reference, as
 // references.js finds it.
-export function markedNodes(text, { isCut = false, refer = ({ text: found }) => found } = {}) {
+export function markedNodes(source, { isCut = false, refer = ({ text: found }) => found } = {}) {
+  const text = source.replace(IRC_FORMATTING, '');
   const isAction = ACTION.test(text);
   if (!isAction && !HAS_MARKS.test(text)) return [withoutOverrides(text)];
   const context = { isCut, refer, nodesLeft: NODES_MAX, linksLeft: LINKS_MAX, cellsLeft: CELLS_MAX };
@@ -310,7 +313,7 @@ export function markedNodes(text, { isCut = false, refer = ({ text: found }) => 
 
 // Returns a short text without its marks, for excerpts and notifications. A link keeps its host.
 export function plainText(text) {
-  const unlinked = text.replace(ACTION, '').replace(/\[[^[\]\n]{1,300}\]\([^\s[]+\)/g, (found) => {
+  const unlinked = text.replace(IRC_FORMATTING, '').replace(ACTION, '').replace(/\[[^[\]\n]{1,300}\]\([^\s[]+\)/g, (found) => {
     const link = labelledAt(found, 0);
     return link ? `${link.label} (${link.host})${found.slice(link.length)}` : found;
   });

@@ -53,6 +53,19 @@ test('what only looks like a mark stays as it was written', () => {
   ]) assert.equal(shown(nodesOf(text)), text);
 });
 
+test("IRC's formatting codes are hidden, with their colors", () => {
+  const expected = {
+    '\x02bold\x02 \x1ditalic\x0f \x1f\x1e\x11\x16all': 'bold italic all',
+    '\x034red\x03 \x0304,12on blue\x03,1 \x03042 left': 'red on blue,1 2 left',
+    '\x04FF0000,00ff00hex\x04 end': 'hex end',
+  };
+  for (const [text, plain] of Object.entries(expected)) {
+    assert.equal(shown(nodesOf(text)), plain);
+    assert.equal(plainText(text), plain);
+  }
+  assert.equal(shown(nodesOf('/me \x0312https://a.example/b\x0f')), '<em><a>https://a.example/b</a></em>');
+});
+
 test('no link reads as another host than it leads to', () => {
   const links = (text) => [...elements(nodesOf(text))].filter(({ name }) => name === 'a').map((link) => textOf([link]));
   const expected = {
@@ -108,6 +121,7 @@ const ATTRIBUTES = {
   strong: [], em: [], s: [], blockquote: [], ul: [], ol: [], li: ['value'], bdi: [], table: [], thead: [], tbody: [], tr: [], th: ['class'], td: ['class'],
 };
 const MARKS = /^[`*_~>+\-.)\d\s\u202d\u202e]$/;
+const IRC_CODES = /\x03(\d{1,2}(,\d{1,2})?)?|\x04([0-9a-f]{6}(,[0-9a-f]{6})?)?|[\x02\x0f\x11\x16\x1d\x1e\x1f]/gi;
 
 // These are shown in other words than they were written in: labels, tables, emoji and disguised hosts.
 const isReworded = (text, nodes) => [...elements(nodes)].some((element) => ['bdi', 'table'].includes(element.name) ||
@@ -140,7 +154,8 @@ function checkNodes(text, nodes) {
 function check(text) {
   const nodes = nodesOf(text);
   checkNodes(text, nodes);
-  if (!isReworded(text, nodes)) checkText(text, nodes);
+  const written = text.replace(IRC_CODES, '');
+  if (!isReworded(written, nodes)) checkText(written, nodes);
   checkNodes(text, nodesOf(text, { isCut: true }));
 }
 
@@ -159,7 +174,7 @@ const PIECES = [
   '*', '**', '***', '****', '_', '__', '~~', '~', '`', '``', '```', '\n', '\n\n', ' ', '  ', '\t', '> ', '>', '- ', '* ', '+ ', '1. ', '23) ', '@', '#', '```js\n', '\n```\n',
   'http://', 'https://a.example/b_(c)', 'http://a.example/*x*', 'HTTP://', 'javascript:alert(1)', 'data:text/html,x', 'mailto:', 'http://u:p@x.example', '<script>', '<img src=x onerror=y>',
   '</a>', '&lt;', '"', "'", '\\', '(', ')', '[x](', ']', '!', '.', ',', 'a', 'word', 'Zoë', '漢字', 'مرحبا', '👩‍👩‍👧', '\u202e', '\u200b', '\u0000', '\r', '\ud800', '\udc00', '0', '_a_', '@ann', '#general',
-  '@Dana Okonkwo-Lindström', '[', '[x](http://a.example)', '|', 'a|b\n-|-\n', ':', ':tada:',
+  '@Dana Okonkwo-Lindström', '[', '[x](http://a.example)', '|', 'a|b\n-|-\n', ':', ':tada:', '\x02', '\x03',
 ];
 
 test('no text breaks it, loses a word or makes a link that is none', () => {
