@@ -112,8 +112,12 @@ void irc_pass(struct irc_request *request)
         irc_numeric(request, 462, ":You may not reregister");
         return;
     }
-    wipe(&request->client->handshake->pass);
-    buf_append_text(&request->client->handshake->pass, request->line->params[0]);
+    struct buf *pass = &request->client->handshake->pass;
+    wipe(pass);
+    /* Simple clients send a passphrase without the colon of a last parameter. */
+    for (size_t i = 0; i < request->line->param_count; i++) {
+        buf_printf(pass, "%s%s", i > 0 ? " " : "", request->line->params[i]);
+    }
 }
 
 static void on_pass_checked(struct irc_request *request)

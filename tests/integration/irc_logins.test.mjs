@@ -50,6 +50,14 @@ test('the nick is the subject of a password or of any token, by SASL or PASS', a
   }
 });
 
+test('PASS takes a password with spaces also without the colon', async () => {
+  const { code } = await team.call(team.root, 'CreateInvite', { roles: ['talker'] });
+  await team.call({}, 'Register', { code, userId: 'ivy', password: 'correct horse battery' });
+  const client = connect();
+  client.send('PASS ivy:correct horse battery', 'NICK x', 'USER u 0 * :u');
+  assert.equal((await client.next('001')).params[0], 'ivy');
+});
+
 test('a missing or wrong PASS closes the connection, and SASL may be tried again', async () => {
   for (const lines of [[], ['PASS ann:wrong-password']]) {
     const client = connect();
