@@ -192,7 +192,12 @@ def test_exit_without_close_sends_what_is_queued(node):
 
 def test_ctrl_c_ends_a_consumer_and_keeps_its_mark(client, node):
     client.send("c", "one")
-    program = start_program(node, "for m in client.consume('c', name='bot'): m.ack(); print(m.text, flush=True)")
+    # A shell's background job, such as this test in ./do test, starts with SIGINT ignored.
+    program = start_program(
+        node,
+        "import signal; signal.signal(signal.SIGINT, signal.default_int_handler)\n"
+        "for m in client.consume('c', name='bot'): m.ack(); print(m.text, flush=True)",
+    )
     assert program.stdout.readline() == "one\n"
     program.send_signal(signal.SIGINT)
     _, errors = program.communicate(timeout=PATIENCE_S)
