@@ -302,10 +302,12 @@ func (x *CreateOutgoingHookResponse) GetSecret() string {
 }
 
 type ListHooksRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	ChannelId     string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
-	AfterHookId   string                 `protobuf:"bytes,2,opt,name=after_hook_id,json=afterHookId,proto3" json:"after_hook_id,omitempty"`
-	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"` // 0 means 100; at most 1000
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	ChannelId   string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	AfterHookId string                 `protobuf:"bytes,2,opt,name=after_hook_id,json=afterHookId,proto3" json:"after_hook_id,omitempty"`
+	Limit       uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"` // 0 means 100; at most 1000
+	// Only the hooks of this person. Without a channel_id: in all channels, which needs `users` for another's.
+	CreatorId     string `protobuf:"bytes,4,opt,name=creator_id,json=creatorId,proto3" json:"creator_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -359,6 +361,13 @@ func (x *ListHooksRequest) GetLimit() uint32 {
 		return x.Limit
 	}
 	return 0
+}
+
+func (x *ListHooksRequest) GetCreatorId() string {
+	if x != nil {
+		return x.CreatorId
+	}
+	return ""
 }
 
 type Hook struct {
@@ -742,12 +751,14 @@ const file_raftogram_v1_hooks_proto_rawDesc = "" +
 	"\x06format\x18\x04 \x01(\x0e2\x18.raftogram.v1.HookFormatR\x06format\"M\n" +
 	"\x1aCreateOutgoingHookResponse\x12\x17\n" +
 	"\ahook_id\x18\x01 \x01(\tR\x06hookId\x12\x16\n" +
-	"\x06secret\x18\x02 \x01(\tR\x06secret\"k\n" +
+	"\x06secret\x18\x02 \x01(\tR\x06secret\"\x8a\x01\n" +
 	"\x10ListHooksRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\"\n" +
 	"\rafter_hook_id\x18\x02 \x01(\tR\vafterHookId\x12\x14\n" +
-	"\x05limit\x18\x03 \x01(\rR\x05limit\"\xa2\x02\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\x12\x1d\n" +
+	"\n" +
+	"creator_id\x18\x04 \x01(\tR\tcreatorId\"\xa2\x02\n" +
 	"\x04Hook\x12\x17\n" +
 	"\ahook_id\x18\x01 \x01(\tR\x06hookId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1f\n" +

@@ -844,7 +844,13 @@ type StoredMessage struct {
 	// Types that are valid to be assigned to Source:
 	//
 	//	*StoredMessage_IsFromHook
-	Source        isStoredMessage_Source `protobuf_oneof:"source"`
+	Source isStoredMessage_Source `protobuf_oneof:"source"`
+	// Who wrote it under the id of an account that is not their own. Absent otherwise.
+	//
+	// Types that are valid to be assigned to Sender:
+	//
+	//	*StoredMessage_SenderId
+	Sender        isStoredMessage_Sender `protobuf_oneof:"sender"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -958,6 +964,22 @@ func (x *StoredMessage) GetIsFromHook() bool {
 	return false
 }
 
+func (x *StoredMessage) GetSender() isStoredMessage_Sender {
+	if x != nil {
+		return x.Sender
+	}
+	return nil
+}
+
+func (x *StoredMessage) GetSenderId() string {
+	if x != nil {
+		if x, ok := x.Sender.(*StoredMessage_SenderId); ok {
+			return x.SenderId
+		}
+	}
+	return ""
+}
+
 type isStoredMessage_Source interface {
 	isStoredMessage_Source()
 }
@@ -967,6 +989,16 @@ type StoredMessage_IsFromHook struct {
 }
 
 func (*StoredMessage_IsFromHook) isStoredMessage_Source() {}
+
+type isStoredMessage_Sender interface {
+	isStoredMessage_Sender()
+}
+
+type StoredMessage_SenderId struct {
+	SenderId string `protobuf:"bytes,11,opt,name=sender_id,json=senderId,proto3,oneof"`
+}
+
+func (*StoredMessage_SenderId) isStoredMessage_Sender() {}
 
 type File struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1415,10 +1447,16 @@ func (x *SearchMessagesRequest) GetPageToken() string {
 }
 
 type SearchHit struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	ChannelId     string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
-	Message       *StoredMessage         `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"` // the original, without its payload once it was edited
-	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`       // the current text
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	ChannelId string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	Message   *StoredMessage         `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"` // the original, without its payload once it was edited
+	Text      string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`       // the current text
+	// Who wrote the current text, if not the author. Absent otherwise.
+	//
+	// Types that are valid to be assigned to Editor:
+	//
+	//	*SearchHit_EditorId
+	Editor        isSearchHit_Editor `protobuf_oneof:"editor"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1473,6 +1511,32 @@ func (x *SearchHit) GetText() string {
 	}
 	return ""
 }
+
+func (x *SearchHit) GetEditor() isSearchHit_Editor {
+	if x != nil {
+		return x.Editor
+	}
+	return nil
+}
+
+func (x *SearchHit) GetEditorId() string {
+	if x != nil {
+		if x, ok := x.Editor.(*SearchHit_EditorId); ok {
+			return x.EditorId
+		}
+	}
+	return ""
+}
+
+type isSearchHit_Editor interface {
+	isSearchHit_Editor()
+}
+
+type SearchHit_EditorId struct {
+	EditorId string `protobuf:"bytes,4,opt,name=editor_id,json=editorId,proto3,oneof"`
+}
+
+func (*SearchHit_EditorId) isSearchHit_Editor() {}
 
 type SearchMessagesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3798,7 +3862,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\n" +
 	"cluster_id\x18\x04 \x01(\tR\tclusterId\"I\n" +
 	"\x0eSubscribeChunk\x127\n" +
-	"\bmessages\x18\x01 \x03(\v2\x1b.raftogram.v1.StoredMessageR\bmessages\"\x89\x03\n" +
+	"\bmessages\x18\x01 \x03(\v2\x1b.raftogram.v1.StoredMessageR\bmessages\"\xb2\x03\n" +
 	"\rStoredMessage\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1b\n" +
 	"\tauthor_id\x18\x02 \x01(\tR\bauthorId\x12\x18\n" +
@@ -3812,8 +3876,10 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x05files\x18\t \x03(\v2\x12.raftogram.v1.FileR\x05files\x12\"\n" +
 	"\fis_from_hook\x18\n" +
 	" \x01(\bH\x00R\n" +
-	"isFromHookB\b\n" +
-	"\x06source\"\x82\x01\n" +
+	"isFromHook\x12\x1d\n" +
+	"\tsender_id\x18\v \x01(\tH\x01R\bsenderIdB\b\n" +
+	"\x06sourceB\b\n" +
+	"\x06sender\"\x82\x01\n" +
 	"\x04File\x12\x17\n" +
 	"\afile_id\x18\x01 \x01(\tR\x06fileId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
@@ -3848,12 +3914,14 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\rafter_unix_ms\x18\x05 \x01(\x03R\vafterUnixMs\x12\x14\n" +
 	"\x05limit\x18\x06 \x01(\rR\x05limit\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\a \x01(\tR\tpageToken\"u\n" +
+	"page_token\x18\a \x01(\tR\tpageToken\"\x9e\x01\n" +
 	"\tSearchHit\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x125\n" +
 	"\amessage\x18\x02 \x01(\v2\x1b.raftogram.v1.StoredMessageR\amessage\x12\x12\n" +
-	"\x04text\x18\x03 \x01(\tR\x04text\"\x8c\x01\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\x12\x1d\n" +
+	"\teditor_id\x18\x04 \x01(\tH\x00R\beditorIdB\b\n" +
+	"\x06editor\"\x8c\x01\n" +
 	"\x16SearchMessagesResponse\x12+\n" +
 	"\x04hits\x18\x01 \x03(\v2\x17.raftogram.v1.SearchHitR\x04hits\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1d\n" +
@@ -4244,6 +4312,10 @@ func file_raftogram_v1_messaging_proto_init() {
 	}
 	file_raftogram_v1_messaging_proto_msgTypes[12].OneofWrappers = []any{
 		(*StoredMessage_IsFromHook)(nil),
+		(*StoredMessage_SenderId)(nil),
+	}
+	file_raftogram_v1_messaging_proto_msgTypes[20].OneofWrappers = []any{
+		(*SearchHit_EditorId)(nil),
 	}
 	file_raftogram_v1_messaging_proto_msgTypes[59].OneofWrappers = []any{
 		(*UnreadRow_Mentions)(nil),

@@ -146,20 +146,24 @@ class ListHooksRequest(_message.Message):
     CHANNEL_ID_FIELD_NUMBER: _builtins.int
     AFTER_HOOK_ID_FIELD_NUMBER: _builtins.int
     LIMIT_FIELD_NUMBER: _builtins.int
+    CREATOR_ID_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     after_hook_id: _builtins.str
     limit: _builtins.int
     """0 means 100; at most 1000"""
+    creator_id: _builtins.str
+    """Only the hooks of this person. Without a channel_id: in all channels, which needs `users` for another's."""
     def __init__(
         self,
         *,
         channel_id: _builtins.str = ...,
         after_hook_id: _builtins.str = ...,
         limit: _builtins.int = ...,
+        creator_id: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_hook_id", b"after_hook_id", "channel_id", b"channel_id", "limit", b"limit"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_hook_id", b"after_hook_id", "channel_id", b"channel_id", "creator_id", b"creator_id", "limit", b"limit"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -411,6 +411,7 @@ class StoredMessage(_message.Message):
     IS_DELETED_FIELD_NUMBER: _builtins.int
     FILES_FIELD_NUMBER: _builtins.int
     IS_FROM_HOOK_FIELD_NUMBER: _builtins.int
+    SENDER_ID_FIELD_NUMBER: _builtins.int
     sequence: _builtins.int
     author_id: _builtins.str
     payload: _builtins.bytes
@@ -422,6 +423,7 @@ class StoredMessage(_message.Message):
     is_deleted: _builtins.bool
     """its payload and files were erased"""
     is_from_hook: _builtins.bool
+    sender_id: _builtins.str
     @_builtins.property
     def files(self) -> _containers.RepeatedCompositeFieldContainer[Global___File]: ...
     def __init__(
@@ -437,13 +439,19 @@ class StoredMessage(_message.Message):
         is_deleted: _builtins.bool = ...,
         files: _abc.Iterable[Global___File] | None = ...,
         is_from_hook: _builtins.bool = ...,
+        sender_id: _builtins.str = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["is_from_hook", b"is_from_hook", "source", b"source"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["is_from_hook", b"is_from_hook", "sender", b"sender", "sender_id", b"sender_id", "source", b"source"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["author_id", b"author_id", "client_message_id", b"client_message_id", "files", b"files", "is_deleted", b"is_deleted", "is_from_hook", b"is_from_hook", "kind", b"kind", "payload", b"payload", "sequence", b"sequence", "source", b"source", "target_sequence", b"target_sequence", "timestamp_unix_ms", b"timestamp_unix_ms"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["author_id", b"author_id", "client_message_id", b"client_message_id", "files", b"files", "is_deleted", b"is_deleted", "is_from_hook", b"is_from_hook", "kind", b"kind", "payload", b"payload", "sender", b"sender", "sender_id", b"sender_id", "sequence", b"sequence", "source", b"source", "target_sequence", b"target_sequence", "timestamp_unix_ms", b"timestamp_unix_ms"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    _WhichOneofReturnType_sender: _TypeAlias = _typing.Literal["sender_id"]  # noqa: Y015
+    _WhichOneofArgType_sender: _TypeAlias = _typing.Literal["sender", b"sender"]  # noqa: Y015
     _WhichOneofReturnType_source: _TypeAlias = _typing.Literal["is_from_hook"]  # noqa: Y015
     _WhichOneofArgType_source: _TypeAlias = _typing.Literal["source", b"source"]  # noqa: Y015
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_sender) -> _WhichOneofReturnType_sender | None: ...
+    @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_source) -> _WhichOneofReturnType_source | None: ...
 
 Global___StoredMessage: _TypeAlias = StoredMessage  # noqa: Y015
@@ -654,9 +662,11 @@ class SearchHit(_message.Message):
     CHANNEL_ID_FIELD_NUMBER: _builtins.int
     MESSAGE_FIELD_NUMBER: _builtins.int
     TEXT_FIELD_NUMBER: _builtins.int
+    EDITOR_ID_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     text: _builtins.str
     """the current text"""
+    editor_id: _builtins.str
     @_builtins.property
     def message(self) -> Global___StoredMessage:
         """the original, without its payload once it was edited"""
@@ -667,12 +677,15 @@ class SearchHit(_message.Message):
         channel_id: _builtins.str = ...,
         message: Global___StoredMessage | None = ...,
         text: _builtins.str = ...,
+        editor_id: _builtins.str = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["message", b"message"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["editor", b"editor", "editor_id", b"editor_id", "message", b"message"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "message", b"message", "text", b"text"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "editor", b"editor", "editor_id", b"editor_id", "message", b"message", "text", b"text"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    def WhichOneof(self, oneof_group: _Never) -> None: ...
+    _WhichOneofReturnType_editor: _TypeAlias = _typing.Literal["editor_id"]  # noqa: Y015
+    _WhichOneofArgType_editor: _TypeAlias = _typing.Literal["editor", b"editor"]  # noqa: Y015
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_editor) -> _WhichOneofReturnType_editor | None: ...
 
 Global___SearchHit: _TypeAlias = SearchHit  # noqa: Y015
 
