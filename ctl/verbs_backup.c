@@ -180,7 +180,8 @@ static int export_message(void *context, const struct store_channel *channel,
     Raftogram__V1__StoredMessage row = RAFTOGRAM__V1__STORED_MESSAGE__INIT;
     char *author = text_of(message_author_id(message));
     char *client_id = text_of(message_client_id(message));
-    int rc = author == NULL || client_id == NULL ? ERR_NOMEM : 0;
+    char *sender = text_of(message_sender_id(message));
+    int rc = author == NULL || client_id == NULL || sender == NULL ? ERR_NOMEM : 0;
     if (rc == 0 && exporting->files_directory >= 0) {
         rc = backup_files_write(exporting->store, exporting->read, message_files(message),
                                 exporting->files_directory, &exporting->write_errno);
@@ -201,8 +202,13 @@ static int export_message(void *context, const struct store_channel *channel,
             row.source_case = RAFTOGRAM__V1__STORED_MESSAGE__SOURCE_IS_FROM_HOOK;
             row.is_from_hook = true;
         }
+        if (message->sender_size > 0) {
+            row.sender_case = RAFTOGRAM__V1__STORED_MESSAGE__SENDER_SENDER_ID;
+            row.sender_id = sender;
+        }
         output_json(&row.base, buf_text(&exporting->before));
     }
+    free(sender);
     free(author);
     free(client_id);
     return rc == 0 ? end_if_output_is_gone() : rc;

@@ -51,6 +51,11 @@ bool account_lists_meet(struct bytes a, struct bytes b);
 
 /* True for [a-z][a-z0-9_-]{0,31}. */
 bool account_is_id(struct bytes id);
+/* True if `id` could be an account, and is not that of `subject`. */
+static inline bool account_is_other(struct bytes id, struct bytes subject)
+{
+    return !bytes_equal(id, subject) && account_is_id(id);
+}
 
 /* ---- records; decoded ones are views. Errors of decoding: ERR_CORRUPT ---- */
 

@@ -2,6 +2,7 @@
 #include "chat/apply_message.h"
 
 #include "base/errors.h"
+#include "chat/account.h"
 #include "chat/apply_trim.h"
 
 /* Hashes the message as the overlay has it, which is what the store will get; not as the command
@@ -18,12 +19,25 @@ static void hash_message(struct store_meta *working, uint64_t channel_number,
     }
 }
 
-static struct message *create_message(const struct command *command, struct bytes files,
-                                      uint64_t sequence, int64_t timestamp_ms)
+/* Sets `out` to the command's sender_id if its author is another person's account. */
+static int find_sender(struct chat *chat, const struct command *command, struct bytes *out)
 {
-    struct message *message =
-        message_create_with_files(sequence, timestamp_ms, command->author_id,
-                                  command->client_message_id, command->payload, files);
+    if (command->sender_id.size == 0 || !account_is_other(command->author_id, command->sender_id)) {
+        return 0;
+    }
+    const struct account_key key = account_key_of_user(command->author_id);
+    int rc = apply_find_value(chat, account_key_bytes(&key));
+    if (rc == 0) {
+        *out = command->sender_id;
+    }
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
+static struct message *create_message(const struct command *command,
+                                      const struct message_parts *parts, uint64_t sequence,
+                                      int64_t timestamp_ms)
+{
+    struct message *message = message_create_from(sequence, timestamp_ms, parts);
     if (message != NULL) {
         message->kind = command->message_kind;
         message->target_sequence = command->target_sequence;
@@ -53,12 +67,21 @@ int apply_append_message(struct chat *chat, struct overlay_channel *channel,
                          const struct command *command, struct bytes files,
                          const struct client_id_digest *client_id, int64_t now_ms)
 {
-    struct store_channel_state state = channel->state;
-    int rc = apply_reserve_touched(&chat->applier);
+    struct message_parts parts = {.author_id = command->author_id,
+                                  .client_id = command->client_message_id,
+                                  .payload = command->payload,
+                                  .files = files};
+    channel->pins++;
+    int rc = find_sender(chat, command, &parts.sender_id);
+    channel->pins--;
+    if (rc == 0) {
+        rc = apply_reserve_touched(&chat->applier);
+    }
     if (rc != 0) {
         return rc;
     }
-    struct message *message = create_message(command, files, state.last_sequence + 1, now_ms);
+    struct store_channel_state state = channel->state;
+    struct message *message = create_message(command, &parts, state.last_sequence + 1, now_ms);
     if (message == NULL) {
         return ERR_NOMEM;
     }

@@ -33,7 +33,8 @@ enum { RESULT_IS_DEDUPLICATED = 1 << 0, RESULT_IS_CREATED = 1 << 1 };
 
 /* Room for the lengths of all fields and for the short fields. */
 static_assert(COMMAND_BYTES_MAX - COMMAND_PAYLOAD_BYTES_MAX >=
-                  COMMAND_HEADER_BYTES + FIELDS_MAX * 4 + 3 * COMMAND_NAME_BYTES_MAX + GUARD_BYTES,
+                  COMMAND_HEADER_BYTES + (FIELDS_MAX + 1) * 4 + 3 * COMMAND_NAME_BYTES_MAX +
+                      COMMAND_ID_BYTES_MAX + GUARD_BYTES,
               "the largest command fits");
 
 struct field {
@@ -290,7 +291,8 @@ static enum command_fault check_message(const struct command *command, uint32_t 
     if (!is_required_text(command->channel_id, COMMAND_ID_BYTES_MAX)) {
         return COMMAND_FAULT_CHANNEL_ID;
     }
-    if (!is_text(command->author_id, COMMAND_ID_BYTES_MAX)) {
+    if (!is_text(command->author_id, COMMAND_ID_BYTES_MAX) ||
+        !is_text(command->sender_id, COMMAND_ID_BYTES_MAX)) {
         return COMMAND_FAULT_AUTHOR_ID;
     }
     if (!is_text(command->client_message_id, COMMAND_ID_BYTES_MAX)) {
@@ -548,14 +550,24 @@ static int take_guard(struct bytes *data, struct command_guard *out)
                                                                                      : ERR_CORRUPT;
 }
 
+static void append_head(struct buf *out, const struct kind *kind, const struct command *command)
+{
+    size_t begin = out->size;
+    buf_append_byte(out, kind->format_version);
+    buf_append_byte(out, (uint8_t)command->kind);
+    buf_append_u64(out, (uint64_t)command->timestamp_ms);
+    if (command->sender_id.size > 0) {
+        append_sized(out, command->sender_id);
+        note_options(out, begin, COMMAND_SENDER_FORMAT);
+    }
+}
+
 void command_encode(const struct command *command, struct buf *out)
 {
     const struct kind *kind = find_kind((unsigned)command->kind);
     CHECK(kind != NULL);
     size_t begin = out->size;
-    buf_append_byte(out, kind->format_version);
-    buf_append_byte(out, (uint8_t)command->kind);
-    buf_append_u64(out, (uint64_t)command->timestamp_ms);
+    append_head(out, kind, command);
     bool is_batch = command->kind == COMMAND_SEND_MESSAGES;
     bool has_options = is_batch ? command->has_options : append_record(out, kind, command);
     if (has_options) {
@@ -572,9 +584,14 @@ void command_batch_end(struct command_batch *batch, const struct command_guard *
 
 void command_batch_begin(struct command_batch *batch, struct buf *out)
 {
-    const struct command head = {.kind = COMMAND_SEND_MESSAGES};
+    command_batch_begin_from(batch, (struct bytes){0}, out);
+}
+
+void command_batch_begin_from(struct command_batch *batch, struct bytes sender_id, struct buf *out)
+{
+    const struct command head = {.kind = COMMAND_SEND_MESSAGES, .sender_id = sender_id};
     *batch = (struct command_batch){.out = out, .begin = out->size};
-    command_encode(&head, out);
+    append_head(out, find_kind(COMMAND_SEND_MESSAGES), &head);
 }
 
 void command_batch_add(struct command_batch *batch, const struct command *message)
@@ -659,6 +676,7 @@ struct command_messages command_messages_of(const struct command *command)
     return (struct command_messages){
         .at = data,
         .end = data + command->messages.size,
+        .sender_id = command->sender_id,
         .timestamp_ms = command->timestamp_ms,
         .has_options = command->has_options,
     };
@@ -678,6 +696,7 @@ bool command_messages_next(struct command_messages *messages, struct command *ou
         message.channel_id = messages->channel_id;
     }
     messages->channel_id = message.channel_id;
+    message.sender_id = messages->sender_id;
     *out = message;
     return true;
 }
@@ -686,6 +705,13 @@ unsigned command_format(struct bytes data)
 {
     const uint8_t *header = data.data;
     return data.size == 0 ? 0 : header[OFFSET_VERSION];
+}
+
+bool command_has_sender(struct bytes data)
+{
+    return command_format(data) >= COMMAND_SENDER_FORMAT &&
+           (command_is_of_kind(data.data, data.size, COMMAND_SEND_MESSAGE) ||
+            command_is_of_kind(data.data, data.size, COMMAND_SEND_MESSAGES));
 }
 
 bool command_is_of_newer_version(struct bytes data)
@@ -718,6 +744,10 @@ int command_decode(struct bytes data, struct command *out)
     }
     struct bytes_reader rest = bytes_reader_of(
         (struct bytes){header + COMMAND_HEADER_BYTES, data.size - COMMAND_HEADER_BYTES});
+    if (command_has_sender(data) &&
+        take_sized(&rest, COMMAND_ID_BYTES_MAX, &command.sender_id) != 0) {
+        return ERR_CORRUPT;
+    }
     int rc = command.kind == COMMAND_SEND_MESSAGES
                  ? take_messages(&rest, may_have_options, &command)
                  : take_record(&rest, kind, may_have_options, &command);
@@ -726,6 +756,9 @@ int command_decode(struct bytes data, struct command *out)
     version = version > kind->format_version ? version : kind->format_version;
     if (command.guard.as_of != 0 && version < COMMAND_ACCOUNT_FORMAT) {
         version = COMMAND_ACCOUNT_FORMAT;
+    }
+    if (command.sender_id.size > 0 && version < COMMAND_SENDER_FORMAT) {
+        version = COMMAND_SENDER_FORMAT;
     }
     if (rc != 0 || header[OFFSET_VERSION] != version || bytes_reader_left(&rest) != 0) {
         return ERR_CORRUPT;
@@ -763,22 +796,35 @@ int64_t command_stamp_of(struct bytes data)
     return data.size < COMMAND_HEADER_BYTES ? 0 : (int64_t)load_u64(start + OFFSET_TIMESTAMP);
 }
 
+/* Returns what follows the header and the sender_id. */
+static struct bytes body_of(struct bytes data)
+{
+    struct bytes_reader reader = bytes_reader_of(data);
+    struct bytes sender_id;
+    (void)bytes_reader_take(&reader, COMMAND_HEADER_BYTES);
+    if (command_has_sender(data)) {
+        (void)take_sized(&reader, COMMAND_ID_BYTES_MAX, &sender_id);
+    }
+    return (struct bytes){reader.at, bytes_reader_left(&reader)};
+}
+
 uint32_t command_hash(struct bytes data)
 {
-    const uint8_t *start = data.data;
     if (data.size < COMMAND_HEADER_BYTES) {
         return 0;
     }
-    return table_hash(start + COMMAND_HEADER_BYTES, data.size - COMMAND_HEADER_BYTES);
+    struct bytes body = body_of(data);
+    return table_hash(body.data, body.size);
 }
 
 bool command_is_same(struct bytes a, struct bytes b)
 {
-    return a.size == b.size && a.size >= COMMAND_HEADER_BYTES &&
-           memcmp(a.data, b.data, OFFSET_TIMESTAMP) == 0 &&
-           memcmp((const uint8_t *)a.data + COMMAND_HEADER_BYTES,
-                  (const uint8_t *)b.data + COMMAND_HEADER_BYTES,
-                  a.size - COMMAND_HEADER_BYTES) == 0;
+    const uint8_t *header = a.data;
+    return a.size >= COMMAND_HEADER_BYTES &&
+           command_is_of_kind(b.data, b.size, (enum command_kind)header[OFFSET_KIND]) &&
+           (command_format(a) == command_format(b) ||
+            command_has_sender(a) != command_has_sender(b)) &&
+           bytes_equal(body_of(a), body_of(b));
 }
 
 /* Appends the text quoted, on one line and safe for a terminal; cut if it is long. */
@@ -887,6 +933,10 @@ void command_describe(struct bytes data, struct buf *out)
     buf_printf(out, "%s timestamp_ms=%" PRId64, kind->name, command.timestamp_ms);
     if (command.guard.as_of != 0) {
         buf_printf(out, " authorized_at=%" PRIu64, command.guard.as_of);
+    }
+    if (command.sender_id.size > 0) {
+        buf_append_text(out, " sender_id=");
+        describe_text(command.sender_id, out);
     }
     if (command.kind == COMMAND_ACCOUNT) {
         describe_account(command.payload, out);

@@ -26,7 +26,10 @@
  * Version 7 adds the kind FILE, and the option that counts a message's files. Their ids follow its
  * options.
  *
- * Version 8 adds the kind HOOK. */
+ * Version 8 adds the kind HOOK.
+ *
+ * From version 9 on, a SEND_MESSAGE or SEND_MESSAGES has a sender_id before all its other fields.
+ */
 #ifndef RAFTOGRAM_CHAT_COMMAND_H
 #define RAFTOGRAM_CHAT_COMMAND_H
 
@@ -37,7 +40,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define COMMAND_FORMAT_VERSION 8   /* the newest that this program understands */
+#define COMMAND_FORMAT_VERSION 9   /* the newest that this program understands */
 #define COMMAND_FORMAT_OLDEST 1    /* every node understands it */
 #define COMMAND_RETENTION_FORMAT 3 /* of a command with a retention */
 #define COMMAND_TIME_FORMAT 4      /* of a command with expire_newest or resets_time */
@@ -45,6 +48,7 @@
 #define COMMAND_PRIVATE_FORMAT 6   /* of topics, and of whatever may reach a private channel */
 #define COMMAND_FILE_FORMAT 7      /* of a FILE, and of a message with files */
 #define COMMAND_HOOK_FORMAT 8
+#define COMMAND_SENDER_FORMAT 9 /* of messages with a sender_id */
 #define COMMAND_ID_BYTES_MAX STORE_ID_BYTES_MAX
 #define COMMAND_NAME_BYTES_MAX STORE_NAME_BYTES_MAX
 #define COMMAND_PAYLOAD_BYTES_MAX \
@@ -110,6 +114,9 @@ struct command {
     struct bytes channel_id;
     struct bytes name;
     struct bytes author_id;
+    /* SEND_MESSAGE, SEND_MESSAGES: the caller, if an author may be another person's account. Apply
+     * stores it with those messages whose author is. */
+    struct bytes sender_id;
     struct bytes client_message_id;
     struct bytes payload;
     struct bytes key;
@@ -169,6 +176,8 @@ struct command_batch {
     struct bytes channel_id; /* of the last message; the caller's */
 };
 void command_batch_begin(struct command_batch *batch, struct buf *out);
+/* The same, with the sender_id of the whole batch. */
+void command_batch_begin_from(struct command_batch *batch, struct bytes sender_id, struct buf *out);
 /* Appends a SEND_MESSAGE. Its channel_id must stay valid until the next call. */
 void command_batch_add(struct command_batch *batch, const struct command *message);
 /* Ends a batch in which a message may have a `reach`. */
@@ -184,6 +193,7 @@ struct command_messages {
     const uint8_t *at;
     const uint8_t *end;
     struct bytes channel_id;
+    struct bytes sender_id;
     int64_t timestamp_ms;
     bool has_options;
 };
@@ -197,6 +207,8 @@ int command_decode(struct bytes data, struct command *out);
 bool command_is_of_newer_version(struct bytes data);
 /* Returns the format version of an encoded command; 0 for a no-op. */
 unsigned command_format(struct bytes data);
+/* Returns whether an encoded command has the field sender_id. */
+bool command_has_sender(struct bytes data);
 /* Returns whether an encoded command is of this kind. */
 bool command_is_of_kind(const uint8_t *data, size_t size, enum command_kind kind);
 /* Overwrites the timestamp of an encoded command. Errors: ERR_CORRUPT (too short). */
@@ -205,9 +217,9 @@ int command_stamp(uint8_t *data, size_t size, int64_t timestamp_ms);
 void command_stamp_quota(uint8_t *data, size_t size, uint64_t quota_bytes);
 /* The timestamp of an encoded command; 0 when it is too short. */
 int64_t command_stamp_of(struct bytes data);
-/* Hashes an encoded command without its timestamp, for tables (base/table_hash.h). */
+/* Hashes an encoded command without its timestamp and sender_id, for tables (base/table_hash.h). */
 uint32_t command_hash(struct bytes data);
-/* True if the commands differ at most in their timestamps. */
+/* True if the commands differ at most in what the leader changes: timestamp and sender_id. */
 bool command_is_same(struct bytes a, struct bytes b);
 /* Describes a command in one line, for raftogram -dump-log. */
 void command_describe(struct bytes data, struct buf *out);

@@ -20,6 +20,18 @@ static bool is_moderator(const struct work *work, const Raftogram__V1__SendMessa
                                           bytes_of_text(request->channel_id));
 }
 
+/* Returns the caller if the author may be another person's account. Only the log knows for sure. */
+static struct bytes sender_of(const struct work *work,
+                              const Raftogram__V1__SendMessageRequest *request)
+{
+    const struct principal *caller = work->call->caller.principal;
+    struct bytes subject = bytes_of_text(caller != NULL ? caller->subject : "");
+    bool may_be_other = caller != NULL &&
+                        account_is_other(bytes_of_text(request->author_id), subject) &&
+                        dispatch_has_accounts(work->dispatch);
+    return may_be_other ? subject : (struct bytes){0};
+}
+
 static struct command command_of_message(const struct work *work,
                                          const Raftogram__V1__SendMessageRequest *request)
 {
@@ -73,6 +85,7 @@ static bool send_message_prepare(struct work *work)
     const Raftogram__V1__SendMessageRequest *request = (const void *)work->call->request;
     struct command command = command_of_message(work, request);
     struct file_ids ids;
+    command.sender_id = sender_of(work, request);
     work->request.may_repeat = request->client_message_id[0] != '\0';
     return complete_message(work, request, &ids, &command) && work_prepare_command(work, &command);
 }
@@ -116,7 +129,11 @@ static bool send_messages_prepare(struct work *work)
     }
     struct command_batch batch;
     struct command_guard guard = {0};
-    command_batch_begin(&batch, &work->command);
+    struct bytes sender_id = {0};
+    for (size_t i = 0; i < request->n_messages && sender_id.size == 0; i++) {
+        sender_id = sender_of(work, request->messages[i]);
+    }
+    command_batch_begin_from(&batch, sender_id, &work->command);
     work->request.may_repeat = true;
     work->has_item = true;
     for (size_t i = 0; i < request->n_messages; i++) {

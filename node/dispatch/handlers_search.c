@@ -113,6 +113,7 @@ static int fill_rows(const struct search_result *result, struct hit_rows *out)
         out->originals->messages[out->originals->count++] = message_ref(hit->content.original);
         add_text(&out->texts, conversation_plain_id(bytes_of_text(hit->channel_id)));
         add_text(&out->texts, content_text(&hit->content));
+        add_text(&out->texts, content_editor_id(&hit->content));
     }
     if (result->has_more) {
         encode_token(&result->end, &out->token);
@@ -133,6 +134,11 @@ static int fill_rows(const struct search_result *result, struct hit_rows *out)
         row->channel_id = text;
         row->text = text + strlen(text) + 1;
         text = row->text + strlen(row->text) + 1;
+        if (text[0] != '\0') {
+            row->editor_case = RAFTOGRAM__V1__SEARCH_HIT__EDITOR_EDITOR_ID;
+            row->editor_id = text;
+        }
+        text += strlen(text) + 1;
     }
     return 0;
 }

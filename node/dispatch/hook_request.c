@@ -78,8 +78,15 @@ static void append_slack(const struct message *message, struct buf *out)
     }
     buf_append_text(out, "{\"text\":");
     json_append_string(out, buf_bytes(&text));
+    out->failed |= buf_failed(&text);
     buf_append_text(out, ",\"username\":");
-    json_append_string(out, message_author_id(message));
+    buf_reset(&text);
+    buf_append(&text, message_author_id(message).data, message->author_size);
+    if (message->sender_size > 0) {
+        buf_printf(&text, " (sent by %.*s)", (int)message->sender_size,
+                   (const char *)message_sender_id(message).data);
+    }
+    json_append_string(out, buf_bytes(&text));
     buf_append_byte(out, '}');
     out->failed |= buf_failed(&text);
     buf_finish(&text);

@@ -46,7 +46,8 @@ struct stored_messages *stored_messages_create(const struct message_page *page)
     size_t text = 0;
     size_t file_count = 0;
     for (size_t i = 0; i < page->count; i++) {
-        text += page->messages[i]->author_size + page->messages[i]->client_id_size + 2;
+        text += page->messages[i]->author_size + page->messages[i]->client_id_size +
+                page->messages[i]->sender_size + 3;
         file_count += count_files(page->messages[i]);
     }
     size_t head = sizeof(struct stored_messages);
@@ -87,6 +88,12 @@ struct stored_messages *stored_messages_create(const struct message_page *page)
         row->client_message_id = at;
         at = mempcpy(at, client_id.data, client_id.size);
         *at++ = '\0';
+        if (message->sender_size > 0) {
+            row->sender_case = RAFTOGRAM__V1__STORED_MESSAGE__SENDER_SENDER_ID;
+            row->sender_id = at;
+            at = mempcpy(at, message_sender_id(message).data, message->sender_size);
+            *at++ = '\0';
+        }
         if (message->files_size > 0) {
             add_files(row, message, &space);
         }
@@ -125,7 +132,12 @@ static void append_text_message(const Raftogram__V1__StoredMessage *message, str
         buf_append_text(out, i > 0 ? "," : "");
         json_encode(&message->files[i]->base, JSON_NAMES_CAMEL, out);
     }
-    buf_append_text(out, message->is_from_hook ? "],\"isFromHook\":true}" : "]}");
+    buf_append_text(out, message->is_from_hook ? "],\"isFromHook\":true" : "]");
+    if (message->sender_case == RAFTOGRAM__V1__STORED_MESSAGE__SENDER_SENDER_ID) {
+        buf_append_text(out, ",\"senderId\":");
+        json_append_string(out, bytes_of_text(message->sender_id));
+    }
+    buf_append_byte(out, '}');
 }
 
 /* Appends the array, at most `bytes_max` bytes but at least one message. Returns the number of

@@ -41,18 +41,7 @@ void node_complete_creation(struct node *node, struct node_request *request, int
     }
     bool has_default = add_default_retention(node, &command);
     bool has_reset = add_time_reset(node, &command, log_time_ms);
-    if (!has_default && !has_reset) {
-        return;
+    if (has_default || has_reset) {
+        node_replace_command(node, request, &command);
     }
-    struct buf own = {0};
-    command_encode(&command, &own);
-    if (buf_failed(&own)) {
-        buf_finish(&own);
-        return;
-    }
-    node_grow_room(node, (uint32_t)own.size - request->command_size);
-    buf_finish(&request->own_command);
-    request->own_command = own;
-    request->command = own.data;
-    request->command_size = (uint32_t)own.size;
 }

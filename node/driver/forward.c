@@ -1,6 +1,7 @@
 /* Forwards commands to the leader: both the follower's and the leader's side. */
 #include "base/errors.h"
 #include "driver/node_internal.h"
+#include "driver/senders.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -59,6 +60,9 @@ void node_forward_waiting(struct node *node)
             LIST_ENTRY(node->requests.waiting.next, struct node_request, link);
         if (node_stop_in_chain(node, request)) {
             continue;
+        }
+        if (request->may_forward && !node_leader_understands(node, request)) {
+            node_drop_sender(node, request);
         }
         if (!request->may_forward) {
             node_finish_request(node, request, NODE_NOT_LEADER);

@@ -58,9 +58,21 @@ bool node_take_room(struct node *node, uint32_t command_size)
     return false;
 }
 
-void node_grow_room(struct node *node, uint32_t bytes)
+void node_replace_command(struct node *node, struct node_request *request,
+                          const struct command *command)
 {
-    atomic_fetch_add(&node->inbox.requests_bytes, bytes);
+    struct buf own = {0};
+    command_encode(command, &own);
+    if (buf_failed(&own)) {
+        buf_finish(&own);
+        return;
+    }
+    atomic_fetch_add(&node->inbox.requests_bytes, own.size);
+    atomic_fetch_sub(&node->inbox.requests_bytes, request->command_size);
+    buf_finish(&request->own_command);
+    request->own_command = own;
+    request->command = own.data;
+    request->command_size = (uint32_t)own.size;
 }
 
 void node_give_room(struct node *node, uint32_t command_size)

@@ -33,8 +33,10 @@ void node_inbox_close(struct node *node, struct list *last);
 /* Counts one more request. Returns false if there are too many, or if their commands are too large.
  */
 bool node_take_room(struct node *node, uint32_t command_size);
-/* Counts a few more bytes for a request that is counted already. */
-void node_grow_room(struct node *node, uint32_t bytes);
+/* Gives a request that is counted already another command, of about the same size. Without memory
+ * it keeps the old one. */
+void node_replace_command(struct node *node, struct node_request *request,
+                          const struct command *command);
 void node_give_room(struct node *node, uint32_t command_size);
 
 #endif

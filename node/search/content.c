@@ -79,6 +79,19 @@ struct bytes content_text(const struct content *content)
     return bytes_is_utf8(payload) ? payload : (struct bytes){0};
 }
 
+struct bytes content_editor_id(const struct content *content)
+{
+    const struct message *edit = content->edit;
+    if (edit == NULL) {
+        return (struct bytes){0};
+    }
+    struct bytes editor = edit->sender_size > 0 ? message_sender_id(edit) : message_author_id(edit);
+    /* A hook never edits, whoever takes its name. */
+    bool is_author = !content->original->is_from_hook &&
+                     bytes_equal(editor, message_author_id(content->original));
+    return is_author ? (struct bytes){0} : editor;
+}
+
 void content_fold(const struct content *content, struct buf *out)
 {
     buf_reset(out);

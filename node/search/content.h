@@ -20,6 +20,8 @@ void content_finish(struct content *content);
 
 /* Returns the current text; empty if the payload is not UTF-8. */
 struct bytes content_text(const struct content *content);
+/* Returns who wrote the latest edit; empty if there is none, or if the author did. */
+struct bytes content_editor_id(const struct content *content);
 /* Replaces `out` with the folded text and file names. No phrase spans two of them. */
 void content_fold(const struct content *content, struct buf *out);
 

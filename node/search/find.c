@@ -264,8 +264,8 @@ static int check(struct finding *finding, const struct candidate *candidate, str
 static void add_hit(struct finding *finding, const struct view *view, struct content *content)
 {
     struct search_result *result = finding->result;
-    finding->hit_bytes +=
-        message_page_bytes(content->original) + content_text(content).size + view->key.id.size;
+    finding->hit_bytes += message_page_bytes(content->original) + content_text(content).size +
+                          content_editor_id(content).size + view->key.id.size;
     result->has_more = result->count == finding->request->limit ||
                        (result->count > 0 && finding->hit_bytes > PAGE_BYTES_MAX);
     if (result->has_more) {

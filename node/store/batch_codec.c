@@ -24,13 +24,16 @@ static void put_message(struct buf *out, const struct store_message *row)
     buf_append_u64(out, (uint64_t)head.timestamp_ms);
     buf_append_u64(out, head.target_sequence);
     buf_append_u32(out, head.erased_bytes);
-    buf_append_u32(out, head.kind | (uint32_t)head.is_deleted << 8 |
-                            (uint32_t)head.is_id_of_author << 9 |
-                            (uint32_t)head.is_from_hook << 10);
+    buf_append_u32(
+        out, head.kind | (uint32_t)head.is_deleted << 8 | (uint32_t)head.is_id_of_author << 9 |
+                 (uint32_t)head.is_from_hook << 10 | (uint32_t)(head.sender_size > 0) << 11);
     put_bytes(out, message_author_id(message));
     put_bytes(out, message_client_id(message));
     put_bytes(out, message_payload(message));
     put_bytes(out, message_files(message));
+    if (head.sender_size > 0) {
+        put_bytes(out, message_sender_id(message));
+    }
 }
 
 void store_batch_encode(const struct store_batch *batch, struct buf *out)
@@ -107,12 +110,13 @@ static int take_message(struct bytes_reader *reader, struct store_message *out)
     struct bytes client_id = take_bytes(reader);
     struct bytes payload = take_bytes(reader);
     struct bytes files = take_bytes(reader);
+    struct bytes sender_id = (flags >> 11 & 1) != 0 ? take_bytes(reader) : (struct bytes){0};
     if (reader->failed || !message_files_are_valid(files) || author_id.size > STORE_ID_BYTES_MAX ||
-        client_id.size > STORE_ID_BYTES_MAX) {
+        client_id.size > STORE_ID_BYTES_MAX || sender_id.size > STORE_ID_BYTES_MAX) {
         return ERR_CORRUPT;
     }
-    struct message *message =
-        message_create_with_files(sequence, timestamp_ms, author_id, client_id, payload, files);
+    const struct message_parts parts = {author_id, client_id, payload, files, sender_id};
+    struct message *message = message_create_from(sequence, timestamp_ms, &parts);
     if (message == NULL) {
         return ERR_NOMEM;
     }

@@ -14,12 +14,12 @@
  * varints, eight tags, four lengths and two small numbers. So 1 MiB of messages is at most 1 MiB on
  * the wire.
  */
-enum { FRAMING_BYTES = 56 };
+enum { FRAMING_BYTES = 56, SENDER_FRAMING_BYTES = 3 };
 /* On the wire a file has its id and hash in hex, and more framing: at most three times its stored
  * size. */
 enum { FILE_GROWTH = 3 };
 enum { BLOCK_BYTES = 64 };
-static_assert((STORE_PAYLOAD_BYTES_MAX + 2 * STORE_ID_BYTES_MAX + MESSAGE_FILES_BYTES_MAX) /
+static_assert((STORE_PAYLOAD_BYTES_MAX + 3 * STORE_ID_BYTES_MAX + MESSAGE_FILES_BYTES_MAX) /
                       BLOCK_BYTES <
                   UINT16_MAX,
               "first_blocks holds every size");
@@ -35,44 +35,49 @@ static uint8_t *put(uint8_t *at, struct bytes bytes)
 struct message *message_create(uint64_t sequence, int64_t timestamp_ms, struct bytes author_id,
                                struct bytes client_message_id, struct bytes payload)
 {
-    return message_create_with_files(sequence, timestamp_ms, author_id, client_message_id, payload,
-                                     (struct bytes){0});
+    const struct message_parts parts = {
+        .author_id = author_id, .client_id = client_message_id, .payload = payload};
+    return message_create_from(sequence, timestamp_ms, &parts);
 }
 
-struct message *message_create_with_files(uint64_t sequence, int64_t timestamp_ms,
-                                          struct bytes author_id, struct bytes client_message_id,
-                                          struct bytes payload, struct bytes files)
+struct message *message_create_from(uint64_t sequence, int64_t timestamp_ms,
+                                    const struct message_parts *parts)
 {
-    CHECK(files.size <= MESSAGE_FILES_BYTES_MAX);
-    CHECK(author_id.size <= UINT16_MAX);
-    CHECK(client_message_id.size <= UINT16_MAX);
-    CHECK(payload.size <= UINT32_MAX);
-    struct message *message = malloc(sizeof(*message) + author_id.size + client_message_id.size +
-                                     payload.size + files.size);
+    CHECK(parts->files.size <= MESSAGE_FILES_BYTES_MAX);
+    CHECK(parts->author_id.size <= UINT16_MAX);
+    CHECK(parts->client_id.size <= UINT16_MAX);
+    CHECK(parts->payload.size <= UINT32_MAX);
+    CHECK(parts->sender_id.size <= UINT16_MAX);
+    struct message *message =
+        malloc(sizeof(*message) + parts->author_id.size + parts->client_id.size +
+               parts->payload.size + parts->files.size + parts->sender_id.size);
     if (message == NULL) {
         return NULL;
     }
     *message = (struct message){
-        .payload_size = (uint32_t)payload.size,
+        .payload_size = (uint32_t)parts->payload.size,
         .sequence = sequence,
         .timestamp_ms = timestamp_ms,
-        .author_size = (uint16_t)author_id.size,
-        .client_id_size = (uint16_t)client_message_id.size,
-        .files_size = (uint16_t)files.size,
+        .author_size = (uint16_t)parts->author_id.size,
+        .client_id_size = (uint16_t)parts->client_id.size,
+        .files_size = (uint16_t)parts->files.size,
+        .sender_size = (uint16_t)parts->sender_id.size,
     };
-    if (files.size > 0) {
+    if (parts->files.size > 0) {
         message->first_blocks = (uint16_t)(message_data_bytes(message) / BLOCK_BYTES + 1);
     }
     atomic_init(&message->references, 1);
-    put(put(put(put(message->data, author_id), client_message_id), payload), files);
+    uint8_t *at = put(put(put(message->data, parts->author_id), parts->client_id), parts->payload);
+    put(put(at, parts->files), parts->sender_id);
     return message;
 }
 
 struct message *message_erased(const struct message *message)
 {
-    struct message *erased =
-        message_create(message->sequence, message->timestamp_ms, message_author_id(message),
-                       message_client_id(message), (struct bytes){0});
+    const struct message_parts parts = {.author_id = message_author_id(message),
+                                        .client_id = message_client_id(message),
+                                        .sender_id = message_sender_id(message)};
+    struct message *erased = message_create_from(message->sequence, message->timestamp_ms, &parts);
     if (erased != NULL) {
         erased->target_sequence = message->target_sequence;
         erased->erased_bytes = message->payload_size + message->erased_bytes +
@@ -118,7 +123,7 @@ struct bytes message_payload(const struct message *message)
 size_t message_data_bytes(const struct message *message)
 {
     return (size_t)message->author_size + message->client_id_size + message->payload_size +
-           message->files_size;
+           message->files_size + message->sender_size;
 }
 
 size_t message_first_bytes(const struct message *message)
@@ -129,8 +134,15 @@ size_t message_first_bytes(const struct message *message)
 
 struct bytes message_files(const struct message *message)
 {
-    return (struct bytes){message->data + message_data_bytes(message) - message->files_size,
+    return (struct bytes){message->data + message->author_size + message->client_id_size +
+                              message->payload_size,
                           message->files_size};
+}
+
+struct bytes message_sender_id(const struct message *message)
+{
+    return (struct bytes){message->data + message_data_bytes(message) - message->sender_size,
+                          message->sender_size};
 }
 
 uint64_t message_stored_bytes(const struct message *message)
@@ -148,8 +160,9 @@ uint64_t message_hash(const struct message *message)
     store_u64(numbers + 16, message->target_sequence);
     store_u64(numbers + 24, (uint64_t)message->author_size << 32 | message->client_id_size);
     store_u64(numbers + 32, (uint64_t)message->payload_size << 32 | message->erased_bytes);
-    store_u64(numbers + 40, (uint64_t)message->is_from_hook << 24 | (uint64_t)message->kind << 16 |
-                                (uint64_t)message->is_deleted << 8 |
+    store_u64(numbers + 40, (uint64_t)message->sender_size << 32 |
+                                (uint64_t)message->is_from_hook << 24 |
+                                (uint64_t)message->kind << 16 | (uint64_t)message->is_deleted << 8 |
                                 (uint64_t)message->is_id_of_author);
     return checksum64_seed(checksum64(numbers, sizeof(numbers)), message->data,
                            message_data_bytes(message));
@@ -158,5 +171,6 @@ uint64_t message_hash(const struct message *message)
 size_t message_page_bytes(const struct message *message)
 {
     return (size_t)message->author_size + message->client_id_size + message->payload_size +
-           (size_t)message->files_size * FILE_GROWTH + FRAMING_BYTES;
+           (size_t)message->files_size * FILE_GROWTH + FRAMING_BYTES +
+           (message->sender_size > 0 ? (size_t)message->sender_size + SENDER_FRAMING_BYTES : 0);
 }

@@ -29,21 +29,28 @@ struct message {
     uint16_t client_id_size;
     uint16_t files_size;
     uint16_t first_blocks; /* with files, also erased ones: for message_first_bytes(); not stored */
-    uint8_t kind;          /* enum message_kind */
-    bool is_deleted;       /* its payload was erased */
-    bool is_id_of_author;  /* the client id counts for this author only */
-    bool is_from_hook;
-    uint8_t data[]; /* author id, client message id, payload, list of files */
+    uint16_t sender_size;
+    uint8_t kind;             /* enum message_kind */
+    bool is_deleted : 1;      /* its payload was erased */
+    bool is_id_of_author : 1; /* the client id counts for this author only */
+    bool is_from_hook : 1;
+    uint8_t data[]; /* author id, client message id, payload, list of files, sender id */
 };
 
 /* Creates a plain message with one reference; its creator may set the other fields before any other
  * thread has it. NULL: out of memory. */
 struct message *message_create(uint64_t sequence, int64_t timestamp_ms, struct bytes author_id,
                                struct bytes client_message_id, struct bytes payload);
-/* The same, with a valid list of files (message_files.h). */
-struct message *message_create_with_files(uint64_t sequence, int64_t timestamp_ms,
-                                          struct bytes author_id, struct bytes client_message_id,
-                                          struct bytes payload, struct bytes files);
+struct message_parts {
+    struct bytes author_id;
+    struct bytes client_id;
+    struct bytes payload;
+    struct bytes files; /* a valid list (message_files.h) */
+    struct bytes sender_id;
+};
+/* The same, with files or a sender. */
+struct message *message_create_from(uint64_t sequence, int64_t timestamp_ms,
+                                    const struct message_parts *parts);
 /* Creates a copy without payload and files, as it is after its deletion. NULL: out of memory. */
 struct message *message_erased(const struct message *message);
 struct message *message_ref(struct message *message);
@@ -53,6 +60,8 @@ struct bytes message_client_id(const struct message *message);
 struct bytes message_payload(const struct message *message);
 /* Returns the list for message_files_next(). */
 struct bytes message_files(const struct message *message);
+/* Returns who wrote it under another person's account; empty if nobody did. */
+struct bytes message_sender_id(const struct message *message);
 /* Returns the size of `data`. */
 size_t message_data_bytes(const struct message *message);
 /* Returns about what `data` had before a deletion in this process. */

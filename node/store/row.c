@@ -238,15 +238,17 @@ enum {
     MESSAGE_IS_DELETED = 3,
     MESSAGE_ERASED_BYTES = 4,
     MESSAGE_IS_ID_OF_AUTHOR = 5,
-    MESSAGE_FILES_SIZE = 6, /* of the list that ends the row */
+    MESSAGE_FILES_SIZE = 6, /* of the list that follows the payload */
     MESSAGE_IS_FROM_HOOK = 7,
-    MESSAGE_FIELDS = 7,
+    MESSAGE_SENDER_SIZE = 8, /* of the id that ends the row */
+    MESSAGE_FIELDS = 8,
 };
 
 static bool has_fields(const struct message *message)
 {
     return message->kind != 0 || message->target_sequence != 0 || message->is_deleted ||
-           message->is_id_of_author || message->files_size != 0 || message->is_from_hook;
+           message->is_id_of_author || message->files_size != 0 || message->is_from_hook ||
+           message->sender_size != 0;
 }
 
 static size_t put_message_fields(uint8_t *out, const struct message *message)
@@ -257,7 +259,8 @@ static size_t put_message_fields(uint8_t *out, const struct message *message)
     size += fields_put(out + size, MESSAGE_ERASED_BYTES, message->erased_bytes);
     size += fields_put(out + size, MESSAGE_IS_ID_OF_AUTHOR, message->is_id_of_author);
     size += fields_put(out + size, MESSAGE_FILES_SIZE, message->files_size);
-    return size + fields_put(out + size, MESSAGE_IS_FROM_HOOK, message->is_from_hook);
+    size += fields_put(out + size, MESSAGE_IS_FROM_HOOK, message->is_from_hook);
+    return size + fields_put(out + size, MESSAGE_SENDER_SIZE, message->sender_size);
 }
 
 size_t row_message_body_size(uint64_t channel_number, const struct message *message)
@@ -314,6 +317,8 @@ static int take_message_fields(struct bytes_reader *reader, struct row_message *
             out->files.size = value;
         } else if (number == MESSAGE_IS_FROM_HOOK && value == 1) {
             out->is_from_hook = true;
+        } else if (number == MESSAGE_SENDER_SIZE && value <= STORE_ID_BYTES_MAX) {
+            out->sender_id.size = value;
         } else {
             return ERR_VERSION;
         }
@@ -340,9 +345,10 @@ int row_message_decode(struct bytes body, struct row_message *out)
     message.author_id = take_bytes(&reader, author_size);
     message.client_id = take_bytes(&reader, client_id_size);
     size_t left = bytes_reader_left(&reader);
-    message.payload =
-        take_bytes(&reader, left < message.files.size ? 0 : left - message.files.size);
+    size_t tail = message.files.size + message.sender_id.size;
+    message.payload = take_bytes(&reader, left < tail ? 0 : left - tail);
     message.files = take_bytes(&reader, message.files.size);
+    message.sender_id = take_bytes(&reader, message.sender_id.size);
     if (reader.failed || !message_files_are_valid(message.files) ||
         author_size > STORE_ID_BYTES_MAX || client_id_size > STORE_ID_BYTES_MAX ||
         message.payload.size > STORE_PAYLOAD_BYTES_MAX) {
@@ -354,8 +360,9 @@ int row_message_decode(struct bytes body, struct row_message *out)
 
 struct message *row_message_create(const struct row_message *row)
 {
-    struct message *message = message_create_with_files(
-        row->sequence, row->timestamp_ms, row->author_id, row->client_id, row->payload, row->files);
+    const struct message_parts parts = {row->author_id, row->client_id, row->payload, row->files,
+                                        row->sender_id};
+    struct message *message = message_create_from(row->sequence, row->timestamp_ms, &parts);
     if (message != NULL) {
         message->target_sequence = row->target_sequence;
         message->erased_bytes = row->erased_bytes;

@@ -115,6 +115,7 @@ struct row_message {
     struct bytes client_id;
     struct bytes payload;
     struct bytes files;
+    struct bytes sender_id;
     uint64_t target_sequence;
     uint32_t erased_bytes;
     uint8_t kind;
