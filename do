@@ -21,7 +21,7 @@ usage() {
 usage: ./do COMMAND [ARGUMENT...]
 
   setup            install what is missing: Debian packages (as root, or through sudo), and into
-                   build-tools/ the third-party clients that the tests use
+                   build-tools/ Node.js and the third-party clients that the tests use
   build            build the daemon, raftogramctl and the tests into build/
   run              build, then start the local three-node cluster; Ctrl-C stops it. A node that exits
                    is restarted after a few seconds
@@ -31,7 +31,9 @@ usage: ./do COMMAND [ARGUMENT...]
                    made below data/secure/
   test [STAGE...]  everything, or some of: unit layers format integration compat kubernetes e2e
                    clients lint chaos asan tsan integration_asan package; only on request: chart
-  test --in RELEASE [--user] [STAGE]
+  test --keep-going [STAGE...]
+                   the same, but goes on after a failed stage, and lists the failed ones at the end
+  test --in RELEASE [--user] [--keep-going] [STAGE...]
                    the same from nothing in a chroot of Debian bookworm or trixie, as root or as a
                    user with sudo (needs root and debootstrap)
   sim [ARG...]     the simulator of whole nodes: the seeds that once failed and 500 new ones, or as
@@ -66,6 +68,7 @@ fail() {
 }
 
 source scripts/setup.sh
+source scripts/setup_node.sh
 source scripts/build.sh
 source scripts/generate.sh
 source scripts/lint.sh

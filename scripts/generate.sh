@@ -8,7 +8,7 @@ do_generate() {
     local missing
     mapfile -t missing < <(
         missing_packages "${GENERATE_PACKAGES[@]}"
-        missing_node
+        missing_npm
         missing_go
     )
     ensure "${missing[@]}"

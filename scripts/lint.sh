@@ -6,24 +6,15 @@ set -euo pipefail
 LINT_PACKAGES=(clang-tidy-19 shellcheck python3 python3-venv ca-certificates)
 
 setup_lint() {
-    local missing modules=scripts/lint/node_modules lock=scripts/lint/package-lock.json
-    mapfile -t missing < <(
-        missing_packages "${LINT_PACKAGES[@]}"
-        missing_node
-    )
-    ensure "${missing[@]}"
+    ensure_packages "${LINT_PACKAGES[@]}"
+    ensure_node
     setup_venv "$BUILD_LINT/python" scripts/lint/requirements.txt
-    if ! cmp -s "$lock" "$modules/installed.json"; then
-        say "setup: $lock"
-        (cd scripts/lint && npm ci --no-audit --no-fund)
-        cp "$lock" "$modules/installed.json"
-    fi
+    setup_packages scripts/lint
 }
 
 do_lint() {
     ensure_run
     setup_lint
-    use_tools
     # clang-tidy needs the compile commands and the generated headers.
     configure dev
     ninja -C "$BUILD" raftogram_descriptors >/dev/null || fail "lint: protoc failed; ./do build shows why"

@@ -29,7 +29,7 @@ do_release() {
     do_package
     ensure_node
     ensure_packages python3-venv ca-certificates
-    setup_venv "$TOOLS/python" "$PYTHON_PACKAGES"
+    setup_venv "$TOOLS/python" "${PYTHON_PACKAGES[@]}"
     PATH=$PWD/$TOOLS/python/bin:$PATH release/archives "$(release/version)" "$BUILD_PACKAGE" "$BUILD_RELEASE"
     ls -1 "$BUILD_RELEASE"/*
 }

@@ -14,7 +14,7 @@ TEST_PACKAGES=(
     libjwt-dev # for the release 71b341c, which tests/compat builds
     clang lld libclang-rt-dev python3 python3-venv ca-certificates git chromium
     jq systemd util-linux mount groff-base zsh fish openssl argon2 iproute2 apprise protobuf-compiler-grpc
-    weechat-headless ii
+    weechat-headless weechat-plugins ii
 )
 # The foreign clients of README's examples, which Debian has not, or too old; see setup_tools.
 GO_VERSION=1.26.8
@@ -23,7 +23,7 @@ GO_TOOLS=(
     google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.11
     google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.6.1
 )
-PYTHON_PACKAGES=tests/integration/requirements.txt
+PYTHON_PACKAGES=(tests/integration/requirements.txt tests/integration/requirements-indirect.txt)
 BUF=@bufbuild/buf@1.76.0
 HELM=helm.sh/helm/v4/cmd/helm@v4.3.1
 
@@ -48,12 +48,6 @@ missing_packages() {
     done
 }
 
-# Whatever brought node and npm will do; only when they are absent Debian's are taken.
-missing_node() {
-    command -v node >/dev/null || echo nodejs
-    command -v npm >/dev/null || echo npm
-}
-
 # ensure [PACKAGE...]: installs what is missing, and says nothing when nothing is.
 ensure() {
     (($# > 0)) || return 0
@@ -74,27 +68,25 @@ ensure_run() {
     ensure_packages "${DAEMON_PACKAGES[@]}" "${RUN_PACKAGES[@]}"
 }
 
-# Go of our version or a later one: README's example uses the newest grpc-go.
 has_go() {
-    local version
-    version=$(go env GOVERSION 2>/dev/null) || return 1
-    printf 'go%s\n%s\n' "$GO_VERSION" "$version" | sort -C -V
+    [[ $(GOTOOLCHAIN=local go env GOVERSION 2>/dev/null) == "go$GO_VERSION" ]]
 }
 
 missing_go() {
-    has_go || [[ -x $TOOLS/bin/go ]] || echo golang-go
+    command -v go >/dev/null || [[ -x $TOOLS/bin/go ]] || echo golang-go
 }
 
 # use_tools: what setup_tools has brought comes first, and Go keeps its modules there.
 use_tools() {
     export PATH=$PWD/$TOOLS/bin:$PWD/$TOOLS/python/bin:$PATH
-    export GOPATH=$PWD/$TOOLS/go GOCACHE=$PWD/$TOOLS/go-build
+    export GOPATH=$PWD/$TOOLS/go GOCACHE=$PWD/$TOOLS/go-build GOTOOLCHAIN=local
+    unset GOROOT # it may name another version
     # Without the first, rm could not remove the modules.
     GOFLAGS="-modcacherw $(go env GOFLAGS 2>/dev/null || true)"
     export GOFLAGS
 }
 
-# Debian's Go is too old, but can fetch a newer one, checked by Go's checksum database. What that one
+# Any other version of Go can fetch ours, checked by Go's checksum database. What that one
 # does with itself at its first start is done here: programs may be run, go.mod gets its name.
 setup_go() {
     ! has_go || return 0
@@ -123,14 +115,20 @@ setup_go_tools() {
     printf '%s\n' "${GO_TOOLS[*]}" >"$stamp"
 }
 
-# setup_venv DIRECTORY REQUIREMENTS
+# setup_venv DIRECTORY REQUIREMENTS...: with Debian's Python, whatever else is on PATH. The files must list the
+# indirect dependencies too, so that pip chooses no version.
 setup_venv() {
-    local dir=$1 requirements=$2
-    ! cmp -s "$requirements" "$dir/installed.txt" || return 0
-    say "setup: $requirements"
-    python3 -m venv --clear "$dir"
-    "$dir/bin/pip" install --quiet --disable-pip-version-check -r "$requirements"
-    cp "$requirements" "$dir/installed.txt"
+    local dir=$1 file is_current=1
+    shift
+    for file in "$@"; do
+        cmp -s "$file" "$dir/${file##*/}" || is_current=0
+    done
+    ((!is_current)) || return 0
+    say "setup: $*"
+    /usr/bin/python3 -m venv --clear "$dir"
+    "$dir/bin/pip" install --quiet --disable-pip-version-check --no-deps "${@/#/--requirement=}"
+    "$dir/bin/pip" check --disable-pip-version-check || fail "setup: add the missing dependencies to ${*: -1}"
+    cp "$@" "$dir/"
 }
 
 # buf takes minutes to compile, and its makers publish it on npm.
@@ -155,7 +153,7 @@ setup_helm() {
 
 # Of Debian's prometheus only promtool: to install it would start a server.
 setup_promtool() {
-    ! command -v promtool >/dev/null || return 0
+    [[ ! -x $TOOLS/bin/promtool ]] || return 0
     say "setup: promtool"
     local dir=$TOOLS/prometheus package=prometheus
     if [[ $(apt-cache show promtool 2>/dev/null) == Package:* ]]; then
@@ -171,7 +169,7 @@ setup_promtool() {
 # Unpacked, since installing it would start a server. The path of its templates is compiled in.
 setup_alertmanager() {
     local dir=$TOOLS/alertmanager templates=/usr/share/prometheus/alertmanager
-    ! command -v prometheus-alertmanager >/dev/null || [[ ! -f $templates/default.tmpl ]] || return 0
+    [[ ! -x $TOOLS/bin/prometheus-alertmanager || ! -f $templates/default.tmpl ]] || return 0
     say "setup: prometheus-alertmanager"
     rm -rf "$dir"
     mkdir -p "$dir"
@@ -184,7 +182,7 @@ setup_alertmanager() {
 # setup_proxy NAME: unpacks the program from Debian's package, since installing that starts a server.
 setup_proxy() {
     local name=$1 dir=$TOOLS/$1 libraries
-    ! PATH=$PATH:/usr/sbin "$name" -v >/dev/null 2>&1 || return 0
+    ! "$TOOLS/bin/$name" -v >/dev/null 2>&1 || return 0
     say "setup: $name"
     rm -rf "$dir"
     mkdir -p "$dir"
@@ -198,10 +196,10 @@ setup_proxy() {
 
 setup_generators() {
     mkdir -p "$TOOLS/bin"
-    use_tools
+    ensure_node
     setup_go
     setup_go_tools
-    setup_venv "$TOOLS/python" "$PYTHON_PACKAGES"
+    setup_venv "$TOOLS/python" "${PYTHON_PACKAGES[@]}"
     setup_buf
 }
 
@@ -217,31 +215,13 @@ do_setup() {
     local missing
     mapfile -t missing < <(
         missing_packages "${DAEMON_PACKAGES[@]}" "${RUN_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
-        missing_node
+        missing_npm
         missing_go
     )
     ensure "${missing[@]}"
     setup_tools
-    setup_js_client
+    ensure_node_modules
+    setup_packages tests/e2e
     setup_lint
     say "setup: everything is installed"
-}
-
-ensure_node() {
-    local missing
-    mapfile -t missing < <(missing_node)
-    ensure "${missing[@]}"
-}
-
-# The dependencies of the JavaScript library, whose package.json is the one at the root.
-setup_js_client() {
-    ensure_node
-    [[ -d node_modules/ws ]] || npm install --no-package-lock --no-audit --no-fund
-}
-
-# The stock clients of the integration tests serve here too.
-ensure_node_modules() {
-    setup_js_client
-    [[ -d tests/integration/node_modules ]] ||
-        (cd tests/integration && npm ci --no-audit --no-fund)
 }

@@ -52,7 +52,6 @@ stage_tsan() {
     export TSAN_OPTIONS="suppressions=$PWD/tests/lib/tsan.supp halt_on_error=1"
     "${fixed_addresses[@]}" ctest --test-dir "$BUILD_TSAN" --output-on-failure \
         --no-tests=error -L threads
-    ensure_node_modules
     (
         cd tests/integration
         TSAN_OPTIONS+=" ignore_noninstrumented_modules=1" RAFTOGRAM_BUILD=$OLDPWD/$BUILD_TSAN \
@@ -63,7 +62,6 @@ stage_tsan() {
 stage_integration() {
     (
         cd tests/integration
-        npm ci --no-audit --no-fund
         RAFTOGRAM_BUILD=$OLDPWD/$BUILD npm test
     )
 }
@@ -86,7 +84,6 @@ stage_integration_asan() {
 
 # The runner's own tests, then a fixed seed. ./do chaos explores new seeds.
 stage_chaos() {
-    ensure_node_modules
     RAFTOGRAM_BUILD=$BUILD node --test tests/chaos/checker/ tests/chaos/disk/
     RAFTOGRAM_BUILD=$BUILD node tests/chaos/run.mjs --minutes 0.6 --seed 1
 }
@@ -95,7 +92,6 @@ stage_chaos() {
 stage_e2e() {
     (
         cd tests/e2e
-        npm ci --no-audit --no-fund
         RAFTOGRAM_BUILD=$OLDPWD/$BUILD npm test
     )
 }
@@ -106,11 +102,11 @@ check_clients() {
     go -C clients/go test ./...
     (cd clients/python && PYTHONPATH=src python3 -B -m pytest --quiet -p no:cacheprovider)
     node --test clients/js/test/*.test.mjs
+    node18 --test clients/js/test/*.test.mjs
 }
 
 # The client libraries: their scenarios, their examples, and their installation outside this tree.
 stage_clients() {
-    ensure_node_modules
     unless_prepared check_clients
     (
         cd tests/clients
@@ -125,7 +121,6 @@ stage_compat() {
 
 # The manifests, and the Helm chart if Helm is there.
 stage_kubernetes() {
-    ensure_node_modules
     (
         cd tests/kubernetes
         RAFTOGRAM_BUILD=$OLDPWD/$BUILD node ../run_files.mjs

@@ -93,9 +93,9 @@ run_stage() {
         return
     fi
     if ((status != 0)); then
-        say "test: $stage FAILED after $((SECONDS - begin)) s; passed before it: ${PASSED[*]:-none}"
-        tell_second_tries
-        exit 1
+        say "test: $stage FAILED after $((SECONDS - begin)) s"
+        FAILED+=("$stage")
+        return
     fi
     PASSED+=("$stage ($((SECONDS - begin)) s)")
 }
@@ -123,7 +123,7 @@ set_up_while_building() {
 }
 
 do_test() {
-    local stages known
+    local stages known keeps_going=0
     if [[ ${1:-} == --in ]]; then
         (($# >= 2)) || fail "test: --in needs a release: bookworm or trixie"
         local release=$2 who=root
@@ -133,6 +133,10 @@ do_test() {
             shift
         fi
         exec tests/chroot "$release" "$who" "$@"
+    fi
+    if [[ ${1:-} == --keep-going ]]; then
+        keeps_going=1
+        shift
     fi
     read -r -a known < <(known_stages | xargs)
     stages=("${known[@]}")
@@ -154,14 +158,19 @@ do_test() {
     export RAFTOGRAM_SECOND_TRIES=$PWD/$BUILD/second_tries
     rm -rf "$RAFTOGRAM_SECOND_TRIES" "$PREPARED"
     mkdir "$PREPARED"
-    PASSED=()
+    PASSED=() FAILED=()
     if ((${#stages[@]} > 1)); then
         ensure_packages "${PACKAGE_PACKAGES[@]}"
         start_preparing "${stages[@]}"
     fi
     for stage in "${stages[@]}"; do
         run_stage "$stage"
+        ((keeps_going || ${#FAILED[@]} == 0)) || break
     done
+    if ((${#FAILED[@]} > 0)); then
+        tell_second_tries
+        fail "test: failed: ${FAILED[*]}; passed: ${PASSED[*]:-none}"
+    fi
     say "test: passed"
     printf '    %s\n' "${PASSED[@]}"
     tell_second_tries

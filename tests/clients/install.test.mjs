@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { Cluster, Process, ROOT, until } from '../integration/lib/cluster.mjs';
+import { oldestNode } from '../integration/lib/oldest_node.mjs';
 import { GO_MODULE, copyCheckout, run } from './lib/programs.mjs';
 
 // go get reads a path with ".git" in it as a git URL, without asking the host. The tests redirect that URL to a folder.
@@ -66,21 +67,26 @@ describe('outside the checkout', { concurrency: 3 }, () => {
   // a function that compiles it if that is needed.
   const INSTALLERS = {
     async js(cwd, isFromGit) {
-      writeFileSync(join(cwd, 'package.json'), '{}');
+      // The package gets the tests' versions of Node.js and ws, and the git URL the oldest that it allows.
+      const ws = isFromGit ? JSON.parse(read('package.json')).dependencies.ws.replace('^', '') : JSON.parse(read('node_modules/ws/package.json')).version;
+      writeFileSync(join(cwd, 'package.json'), JSON.stringify({ overrides: { ws } }));
       await run(['npm', 'install', '--no-audit', '--no-fund', isFromGit ? `git+file://${repository}` : packageFile('.tgz')], { cwd });
-      return ['main.mjs', [process.execPath, 'main.mjs']];
+      return ['main.mjs', [isFromGit ? oldestNode() : process.execPath, 'main.mjs']];
     },
 
     async python(cwd, isFromGit) {
       await run(['python3', '-m', 'venv', '--without-pip', 'venv'], { cwd });
       const python = join(cwd, 'venv/bin/python');
-      // The wheel gets the newest dependencies, and the git URL the oldest that it allows. Those have no wheels for a
+      // The wheel gets the tests' dependencies, and the git URL the oldest that it allows. Those have no wheels for a
       // later Python than Debian 12's.
       const hasOldWheels = (await run([python, '--version'])).startsWith('Python 3.11.');
       const [dependencies] = /^dependencies = \[[^]*?\]$/m.exec(read('clients/python/pyproject.toml'));
       const oldest = hasOldWheels ? [...dependencies.matchAll(/"([\w-]+) *>= *([\d.]+)/g)].map(([, name, version]) => `${name}==${version}`) : [];
       const wanted = isFromGit ? [`git+file://${repository}#subdirectory=clients/python`, ...oldest] : [packageFile('.whl')];
-      const env = { PYTHONPATH: '' };
+      // As a variable, the constraints also hold for the environment in which pip builds the wheel.
+      const isOldest = (line) => wanted.some((each) => each.startsWith(`${line.split('==')[0]}==`));
+      writeFileSync(join(cwd, 'constraints.txt'), read('tests/integration/requirements.txt').split('\n').filter((line) => !isOldest(line)).join('\n'));
+      const env = { PYTHONPATH: '', PIP_CONSTRAINT: join(cwd, 'constraints.txt') };
       await run(['python3', '-m', 'pip', '--python', python, 'install', '--quiet', '--disable-pip-version-check', '--no-compile', ...wanted], { cwd, env });
       return ['main.py', [python, '-I', '-u', 'main.py']];
     },

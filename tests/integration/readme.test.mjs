@@ -177,7 +177,10 @@ describe('the documents', () => {
     mkdirSync(cwd, { recursive: true });
     await shell('raftogramctl create general');
     writeFileSync(join(cwd, 'main.go'), localise(blocks('http-api', '## Connect clients', 'go')[0]));
-    const { stdout, stderr } = await run('bash', ['-ec', blocks('http-api', '## Connect clients', 'sh')[0].replace('RAFTOGRAM/', `${ROOT}/`)], { cwd, timeout: 600000 });
+    // `go mod tidy` would take the newest versions.
+    const script = blocks('http-api', '## Connect clients', 'sh')[0].replace('RAFTOGRAM/', `${ROOT}/`)
+      .replace('go mod tidy', 'go get connectrpc.com/connect@v1.21.1 google.golang.org/protobuf@v1.36.12 && $&');
+    const { stdout, stderr } = await run('bash', ['-ec', script], { cwd, timeout: 600000 });
     assert.match(stdout, /^\d+: hello from Go$/m, stderr);
   });
 

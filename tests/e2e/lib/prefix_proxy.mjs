@@ -31,6 +31,9 @@ export async function startProxy(t, node) {
     for (const [from, to] of [[socket, upstream], [upstream, socket]]) from.on('error', () => to.destroy()).pipe(to);
   });
   await once(server.listen(0, host), 'listening');
-  t.after(() => server.close().closeAllConnections());
+  t.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
   return { url: `http://${host}:${server.address().port}${PREFIX}/`, strays };
 }

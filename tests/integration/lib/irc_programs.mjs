@@ -6,6 +6,8 @@ import { join } from 'node:path';
 import IrcFramework from 'irc-framework';
 import { until } from './cluster.mjs';
 
+const WEECHAT_PLUGINS = ['irc', 'logger', 'fifo', 'typing', 'trigger', 'alias'];
+
 const linesOf = (path) => (existsSync(path) ? readFileSync(path, 'utf8').split('\n').slice(0, -1) : []);
 
 // Fails, rather than blocks, while nobody reads the FIFO.
@@ -48,10 +50,19 @@ class Program {
   }
 }
 
+// WeeChat starts without a word if a plugin is missing. Each loaded one leaves its configuration file.
+function assertWeeChatPlugins(parent) {
+  const home = mkdtempSync(join(parent, 'plugins-'));
+  execFileSync('weechat-headless', ['--dir', home, '--plugins', WEECHAT_PLUGINS.join(), '--run-command', '/quit'], { stdio: 'ignore' });
+  const missing = WEECHAT_PLUGINS.filter((name) => !existsSync(join(home, `${name}.conf`)));
+  if (missing.length > 0) throw new Error(`WeeChat lacks the plugins ${missing.join(', ')}: install weechat-plugins`);
+}
+
 export class WeeChat extends Program {
   // options: channel (joined at once), password (for SASL), caFile (for TLS)
   constructor(parent, address, nick, { channel, password, caFile } = {}) {
     super(parent);
+    assertWeeChatPlugins(parent);
     const version = execFileSync('weechat-headless', ['--version'], { encoding: 'utf8' });
     const tls = Number.parseInt(version, 10) >= 4 ? 'tls' : 'ssl';
     const commands = [
@@ -69,7 +80,7 @@ export class WeeChat extends Program {
       ...password ? [`/set irc.server.team.sasl_username ${nick}`, `/set irc.server.team.sasl_password "${password}"`] : [],
       '/connect team',
     ];
-    this.run('weechat-headless', ['--dir', this.home, '--plugins', 'irc,logger,fifo,typing,trigger,alias', '--run-command', commands.join(';')]);
+    this.run('weechat-headless', ['--dir', this.home, '--plugins', WEECHAT_PLUGINS.join(), '--run-command', commands.join(';')]);
   }
 
   #buffer(target) { return target ? `irc.team.${target}` : 'irc.server.team'; }
