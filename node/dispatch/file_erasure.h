@@ -8,8 +8,7 @@
 #define FILE_ERASURES_MAX 16 /* at once */
 
 /* Has every file removed that this node knows to be obsolete, and waits until it has applied that.
- * On a thread that may wait. False: `status` says why not. */
-bool file_erasure_run(struct dispatch *dispatch, const struct dispatch_caller *caller,
-                      struct dispatch_status *status);
+ * On a thread that may wait. False: the call's status says why not. */
+bool file_erasure_run(struct dispatch *dispatch, struct dispatch_call *call);
 
 #endif

@@ -104,7 +104,7 @@ static void erase(struct work *work)
 static void erase_with_files(void *context)
 {
     struct work *work = context;
-    bool is_swept = file_erasure_run(work->dispatch, &work->call->caller, &work->call->status);
+    bool is_swept = file_erasure_run(work->dispatch, work->call);
     atomic_fetch_sub(&work->dispatch->file_erasures, 1);
     if (is_swept) {
         erase(work);
