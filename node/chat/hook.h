@@ -2,7 +2,7 @@
  *
  * key              value
  * 0 h h  id        struct hook
- * 0 h p  id        struct hook_position, of an outgoing hook
+ * 0 h p  id        struct hook_position, of an outgoing hook that no restore has voided
  * 0 h c  life      the ids of a channel's hooks, ascending
  * 0 h n            struct hook_counts; never removed
  * 0 c h  secret    the id of an incoming hook: a credential (account.h)

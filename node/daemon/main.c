@@ -48,7 +48,7 @@ static const char usage[] =
     "  -check-config   check the configuration and every file that it names, and exit\n"
     "  -restore FILE   fill the empty data_dir from a backup and exit; then start all nodes\n"
     "  -keep-credentials\n"
-    "                  with -restore: the backup's tokens and invites stay valid\n"
+    "                  with -restore: the backup's tokens, invites and webhooks stay valid\n"
     "  -salvage OUT    write a backup from the data_dir of a stopped node and exit\n"
     "  -dump-log DIR   print the log in DIR (the data_dir of a stopped node) and exit\n"
     "  -version        print the version and exit\n"
@@ -226,11 +226,11 @@ static int fail(int code, const char *error)
 
 static void explain_credentials(bool are_kept)
 {
-    puts(are_kept ? "The backup's tokens and invites stay valid, like the URLs of its incoming "
-                    "webhooks, even those revoked since it was taken."
+    puts(are_kept ? "The backup's tokens and invites stay valid, like its webhooks, even those "
+                    "revoked since it was taken. Outgoing webhooks post to their receivers."
                   : "The backup's tokens and invites are void: users must log in again, bots need "
-                    "new tokens, and incoming webhooks must be created again (-keep-credentials "
-                    "keeps them).");
+                    "new tokens, and incoming and outgoing webhooks must be created again "
+                    "(-keep-credentials keeps them).");
     puts("Passwords, roles and disabled users are as of the backup: repeat any later changes.");
 }
 

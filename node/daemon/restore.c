@@ -8,7 +8,7 @@
 #include "backup/backup.h"
 #include "base/errors.h"
 #include "base/write.h"
-#include "chat/account.h"
+#include "chat/hook.h"
 #include "storage/data_dir.h"
 #include "store/copy.h"
 
@@ -99,6 +99,24 @@ static int copy_store(struct restore *restore)
     return rc;
 }
 
+/* An outgoing hook without a position is never delivered, but can be listed and deleted. */
+static int void_credentials(struct restore *restore)
+{
+    const struct account_key positions = hook_key_of_position(NULL);
+    const struct bytes prefixes[] = {
+        {ACCOUNT_CREDENTIALS_PREFIX, ACCOUNT_CREDENTIALS_PREFIX_BYTES},
+        account_key_bytes(&positions),
+    };
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
+        uint64_t count = 0;
+        rc = store_copy_remove_records(restore->path, prefixes[i], &count, restore->error,
+                                       restore->error_size);
+        restore->removed_records += count;
+    }
+    return rc;
+}
+
 static int make_file(struct restore *restore)
 {
     restore->fd = openat(restore->dir_fd, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
@@ -115,9 +133,7 @@ static int make_file(struct restore *restore)
                                 restore->error_size);
     }
     if (rc == 0 && !restore->keeps_credentials) {
-        const struct bytes prefix = {ACCOUNT_CREDENTIALS_PREFIX, ACCOUNT_CREDENTIALS_PREFIX_BYTES};
-        rc = store_copy_remove_records(restore->path, prefix, &restore->removed_records,
-                                       restore->error, restore->error_size);
+        rc = void_credentials(restore);
     }
     return rc == 0 && fsync(restore->fd) != 0 ? fail_errno(restore) : rc;
 }

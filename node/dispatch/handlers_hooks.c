@@ -285,11 +285,21 @@ static char *copy_text(char *out, size_t size, struct bytes text)
     return out;
 }
 
-/* A restore removes credentials, among them the secrets of incoming hooks. */
-static bool is_voided(struct dispatch *dispatch, const struct hook *hook)
+/* A restore voids a hook by removing its secret or its position. Overwrites `memory`. */
+static int find_position(struct chat *chat, const uint8_t *id, const struct hook *hook,
+                         struct buf *memory, struct hook_position *out)
 {
-    uint8_t id[HOOK_ID_BYTES];
-    return chat_find_hook_id(dispatch->chat, hook->secret.data, id) == ERR_NOT_FOUND;
+    uint8_t same_id[HOOK_ID_BYTES];
+    struct hook again;
+    bool is_incoming = hook->kind == HOOK_INCOMING;
+    int rc = is_incoming ? chat_find_hook_id(chat, hook->secret.data, same_id)
+                         : chat_find_hook_position(chat, id, memory, out);
+    if (rc != ERR_NOT_FOUND) {
+        return rc;
+    }
+    out->error = bytes_of_text(is_incoming ? "a restore has voided its URL: create the hook again"
+                                           : "a restore has voided it: create the hook again");
+    return chat_find_hook(chat, id, memory, &again); /* it may have been deleted meanwhile */
 }
 
 /* The row has its id. Errors: ERR_NOT_FOUND (it has just been deleted), those of the store. */
@@ -317,10 +327,8 @@ static int fill_row(struct dispatch *dispatch, const uint8_t *id, struct buf *me
     principal_drop(creator);
     message->is_paused = rc == ERR_ACCESS;
     rc = message->is_paused ? 0 : rc;
-    if (rc == 0 && !message->is_incoming) {
-        rc = chat_find_hook_position(dispatch->chat, id, memory, &position);
-    } else if (rc == 0 && is_voided(dispatch, &hook)) {
-        position.error = bytes_of_text("a restore has voided its URL: create the hook again");
+    if (rc == 0) {
+        rc = find_position(dispatch->chat, id, &hook, memory, &position);
     }
     message->delivered_sequence = position.sequence;
     message->last_error = COPY_TEXT(row->error, position.error);
