@@ -4,8 +4,10 @@
 #include "base/clock.h"
 #include "base/errors.h"
 
-/* Leaves time to free the quota of a client that has vanished within 10 s. */
-#define CLIENT_WAIT_S 8
+/* A client may pause for 60 s. */
+#define CLIENT_WAIT_S 61
+/* Instead, while memory for uploads is short. */
+#define PRESSED_WAIT_S 8
 /* Dispatch reports a lost cluster sooner, unless the node's thread hangs. */
 #define CLUSTER_WAIT_S 60
 /* While memory for uploads is short, less than this does not count as progress. */
@@ -18,19 +20,37 @@ static bool awaits_client(const struct upload *upload)
 
 static void renew_deadline(struct upload *upload)
 {
-    uint64_t wait_s = awaits_client(upload) ? CLIENT_WAIT_S : CLUSTER_WAIT_S;
+    uint64_t wait_s = awaits_client(upload) ? PRESSED_WAIT_S : CLUSTER_WAIT_S;
     upload->recent_bytes = 0;
-    net_timer_set(&upload->deadline, net_now_ns(upload->loop) + wait_s * NS_PER_S);
+    upload->progress_ns = net_now_ns(upload->loop);
+    net_timer_set(&upload->deadline, upload->progress_ns + wait_s * NS_PER_S);
+}
+
+/* Memory may become short during a pause, so the timer expires several times. False: the pause is
+ * too long. */
+static bool extend_pause(struct upload *upload)
+{
+    uint64_t now_ns = net_now_ns(upload->loop);
+    uint64_t end_ns = upload->progress_ns + CLIENT_WAIT_S * NS_PER_S;
+    uint64_t next_ns = now_ns + PRESSED_WAIT_S * NS_PER_S;
+    if (now_ns >= end_ns || net_is_short_for(upload->port, NET_UPLOADS)) {
+        return false;
+    }
+    net_timer_set(&upload->deadline, next_ns < end_ns ? next_ns : end_ns);
+    return true;
 }
 
 static void on_deadline(struct net_timer *timer)
 {
     struct upload *upload = CONTAINER_OF(timer, struct upload, deadline);
     struct dispatch_status status;
+    if (awaits_client(upload) && extend_pause(upload)) {
+        return;
+    }
     if (awaits_client(upload)) {
         dispatch_status_set(&status, DISPATCH_DEADLINE_EXCEEDED, "UPLOAD_STALLED",
                             "the upload made no progress for %d s: send the file again",
-                            CLIENT_WAIT_S);
+                            (int)((net_now_ns(upload->loop) - upload->progress_ns) / NS_PER_S));
     } else {
         dispatch_status_set(&status, DISPATCH_UNAVAILABLE, NULL,
                             "the cluster did not respond for %d s: send the file to another node",

@@ -27,10 +27,11 @@ struct upload {
     struct dispatch_upload *dispatch; /* NULL: not open */
     struct net_task news;
     struct net_timer deadline;
-    size_t recent_bytes; /* written since the deadline was set */
-    bool is_accepted;    /* by the cluster */
-    bool is_full;        /* dispatch has not taken all of the last write */
-    bool is_whole;       /* upload_end() was called */
+    uint64_t progress_ns; /* when the deadline was last renewed */
+    size_t recent_bytes;  /* written since then */
+    bool is_accepted;     /* by the cluster */
+    bool is_full;         /* dispatch has not taken all of the last write */
+    bool is_whole;        /* upload_end() was called */
 };
 
 /* Copies `caller` and `head`. Errors: ERR_CLOSED (refused: `status` says why; no event follows). */

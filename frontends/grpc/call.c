@@ -405,6 +405,8 @@ void call_start(struct grpc_frontend *frontend, struct h2_call *stream,
         .context = call,
         .ends_with_half_close = kind->is_unary,
         .is_patient = kind->begin != NULL,
+        /* An upload may pause for 60 s, also in the middle of a message. */
+        .extra_waits = call->method->id == DISPATCH_UPLOAD_FILE ? 6 : 0,
         .settles_first = kind->settles_first,
         .unsent = is_write(method) ? &frontend->unknown : NULL,
     };

@@ -88,6 +88,7 @@ static void start_waiting(struct h2_call *call)
         return;
     }
     call->is_waiting = true;
+    call->extra_waits = 0;
     call->begin_ns = h2_now_ns(server);
     list_push_back(&server->waiting, &call->waiting_link);
     h2_check_at(server, call->begin_ns + server->options.message_wait_ms * NS_PER_MS);

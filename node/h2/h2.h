@@ -136,6 +136,8 @@ struct h2_call_events {
     bool ends_with_half_close;
     /* A message may come at any time: message_wait_ms begins with its first byte. */
     bool is_patient;
+    /* A message may take message_wait_ms so many times more. */
+    uint8_t extra_waits;
     /* Faulty input is told as a half-close, so that the messages before it are still answered. Its
      * status replaces an OK of h2_call_finish(). */
     bool settles_first;

@@ -112,6 +112,7 @@ struct h2_call {
     bool is_accepted;
     bool is_trusted;
     bool is_waiting;
+    uint8_t extra_waits; /* used for this message */
     bool is_receiving;
     bool is_half_closed;
     bool has_turn;

@@ -42,6 +42,13 @@ static void end_waiting(struct h2_server *server, uint64_t now_ns)
             h2_check_at(server, call->begin_ns + wait_ns);
             return;
         }
+        if (call->extra_waits < call->events.extra_waits) {
+            call->extra_waits++;
+            call->begin_ns = now_ns;
+            list_remove(&call->waiting_link);
+            list_push_back(&server->waiting, &call->waiting_link);
+            continue;
+        }
         h2_call_end(call, H2_DEADLINE_EXCEEDED, "the request's message did not come in time");
         h2_call_stop_waiting(call);
     }

@@ -117,12 +117,14 @@ static void test_only_a_stall_ends_a_slow_upload(void **state)
 {
     struct dispatch_upload *fake = begin();
     grant(fake, SIZE_MAX);
-    for (int i = 0; i < 12; i++) {
-        pass_ms(7000);
+    for (int i = 0; i < 3; i++) {
+        for (int second = 0; second < 60; second += 5) {
+            pass_ms(5000);
+        }
         assert_true(HOLDS(fake->closed == 0));
         ACT(upload_write(&fake->upload, pattern(0, 1)));
     }
-    pass_ms(9000);
+    pass_ms(62000);
     AWAIT(fake->closed == 1);
     assert_int_equal(fake->code, DISPATCH_DEADLINE_EXCEEDED);
 }
@@ -171,6 +173,21 @@ static void test_uploads_have_a_share_of_memory_and_must_then_keep_up(void **sta
     }
 }
 
+static void test_a_pause_ends_when_memory_becomes_short(void **state)
+{
+    struct dispatch_upload *paused = begin();
+    grant(paused, SIZE_MAX);
+    pass_ms(20000);
+    assert_true(HOLDS(paused->closed == 0));
+    while (open_next() != NULL) {
+    }
+    pass_ms(9000);
+    AWAIT(paused->closed == 1);
+    for (size_t i = 0; i < fake_count; i++) {
+        ACT(upload_close(&fakes[i].upload));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -178,6 +195,7 @@ int main(void)
         PLAIN(test_waiting_for_the_cluster_is_no_stall),
         PLAIN(test_closed_is_the_only_event_after_closing),
         PLAIN(test_uploads_have_a_share_of_memory_and_must_then_keep_up),
+        PLAIN(test_a_pause_ends_when_memory_becomes_short),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
