@@ -1,10 +1,11 @@
-// raftogram -restore voids tokens, invites and the URLs of incoming webhooks, unless -keep-credentials is given.
+// raftogram -restore voids tokens, invites and webhooks, unless -keep-credentials is given.
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, runDaemon } from './lib/cluster.mjs';
+import { HookReceiver } from './lib/hook_receiver.mjs';
 import { Client } from './lib/messenger.mjs';
 import { PASSWORD, Person, SETUP_CODE, accountsSection, saveSecret } from './lib/logins.mjs';
 
@@ -12,9 +13,14 @@ let dir;
 let backup;
 let invite;
 let hook;
+let receiver;
 const tokenFiles = [];
 
-const create = (size) => Cluster.create({ size, extra: accountsSection(dir).replace('send, create', 'send, create, manage') });
+const create = (size) => Cluster.create({
+  size, extra: `${accountsSection(dir).replace('send, create', 'send, create, manage')}\nwebhooks: {allowed_hosts: ["${receiver.host}"]}`,
+});
+const createOutgoing = (node, person, name) =>
+  callHooks(node, person, 'CreateOutgoingHook', { channelId: 'general', name, url: `${receiver.origin}/${name}` });
 const postToHook = async (node) => (await fetch(`http://${node.http}${hook.path}`, { method: 'POST', body: 'posted' })).status;
 
 async function callHooks(node, person, method, request) {
@@ -31,6 +37,7 @@ async function restore(node, ...flags) {
 before(async () => {
   dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
   backup = join(dir, 'backup');
+  receiver = await HookReceiver.start();
   const cluster = await create(1);
   try {
     cluster.startAll();
@@ -42,14 +49,18 @@ before(async () => {
     tokenFiles.push(saveSecret(dir, 'session', ann.stored.token), saveSecret(dir, 'api', (await ann.json('token', 'create', 'a', 'ci')).token));
     invite = (await ann.json('invite')).code;
     hook = await callHooks(cluster.nodes[0], ann, 'CreateIncomingHook', { channelId: 'general', name: 'ci' });
+    await createOutgoing(cluster.nodes[0], ann, 'old');
     await ann.run(['backup', 'save', backup]);
   } finally {
     await cluster.destroy();
   }
 });
-after(() => rmSync(dir, { recursive: true, force: true }));
+after(() => {
+  receiver.close();
+  rmSync(dir, { recursive: true, force: true });
+});
 
-test('tokens, invites and hook URLs are void; accounts, passwords and messages stay', async (t) => {
+test('tokens, invites and hooks are void; accounts, passwords and messages stay', async (t) => {
   const cluster = await create(3);
   t.after(() => cluster.destroy());
   for (const node of cluster.nodes) assert.match(await restore(node), /tokens and invites are void.*\nPasswords.* as of the backup/);
@@ -66,8 +77,12 @@ test('tokens, invites and hook URLs are void; accounts, passwords and messages s
   await ann.run(['token', 'create', 'b', 'ci']);
   assert.equal(await postToHook(cluster.nodes[0]), 404);
   const { hooks } = await callHooks(cluster.nodes[0], ann, 'ListHooks', { channelId: 'general' });
-  assert.match(hooks[0].lastError, /restore/);
-  await callHooks(cluster.nodes[0], ann, 'DeleteHook', { hookId: hook.hookId });
+  assert.deepEqual(hooks.map(({ lastError }) => /restore/.test(lastError)), [true, true]);
+  await createOutgoing(cluster.nodes[0], ann, 'new');
+  for (const text of ['one', 'two']) await ann.run(['send', 'general', text]);
+  await receiver.received('/new', 2);
+  assert.deepEqual(receiver.at('/old'), []);
+  for (const { hookId } of hooks) await callHooks(cluster.nodes[0], ann, 'DeleteHook', { hookId });
   await ann.run(['verify']);
   await ann.run(['backup', 'save', join(dir, 'again')]);
   await ann.run(['backup', 'verify', join(dir, 'again')]);
@@ -83,6 +98,7 @@ test('-keep-credentials keeps them', async (t) => {
   for (const file of tokenFiles) await bob.run(['history', 'general', ...at, '-token-file', file]);
   await bob.login('bob', ...at, '-invite', invite);
   assert.equal(await postToHook(cluster.nodes[0]), 200);
+  await receiver.received('/old', 1);
 });
 
 test('nodes restored with and without the flag form no cluster', async (t) => {
