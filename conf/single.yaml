@@ -12,5 +12,9 @@ irc:
   bind_addr: ""    # 127.0.0.1:6667 lets IRC clients in
 files:
   quota: 5GiB    # of all uploads together; every node stores all of them
+  quota_per_user: 1GiB
+webhooks:
+  max_incoming_per_user: 500
+  max_outgoing_per_user: 100
 search:
   enabled: true

@@ -204,6 +204,9 @@ static int take_option(struct arguments *arguments, enum flag_id id, const char 
     case FLAG_CHANNEL:
         arguments->channel = value;
         return value[0] != '\0' ? 0 : usage_error(arguments, "the channel's id is empty", "");
+    case FLAG_CREATOR:
+        arguments->creator = value;
+        return value[0] != '\0' ? 0 : usage_error(arguments, "the creator's id is empty", "");
     case FLAG_PAGE:
         arguments->page = value;
         return 0;

@@ -69,6 +69,7 @@ struct arguments {
     size_t file_count;
     bool has_operand_after_file; /* the second operand follows a -file */
     const char *channel;         /* NULL: not given */
+    const char *creator;         /* NULL: not given */
     const char *page;            /* NULL: not given */
     const char *files_dir;       /* a path, as given; NULL: not given */
     int64_t since_unix_ms;       /* these two: `options` says whether they are given */

@@ -108,13 +108,26 @@ static int write_file(struct store *store, struct store_read *read, const struct
     return rc;
 }
 
+/* A message may outlive its file (DeleteUserFiles). */
+static bool is_deleted(struct store *store, struct store_read *read, const uint8_t *id)
+{
+    const struct account_key key = file_key(id);
+    struct bytes value;
+    struct file file;
+    int rc = store->ops->get_value(read, account_key_bytes(&key), &value);
+    return rc == ERR_NOT_FOUND ||
+           (rc == 0 && file_decode(value, &file) == 0 && file.state == FILE_DISCARDED);
+}
+
 int backup_files_write(struct store *store, struct store_read *read, struct bytes list,
                        int directory, int *write_errno)
 {
     struct message_file file;
     int rc = 0;
     while (rc == 0 && message_files_next(&list, &file)) {
-        rc = write_file(store, read, &file, directory, write_errno);
+        rc = is_deleted(store, read, file.id)
+                 ? 0
+                 : write_file(store, read, &file, directory, write_errno);
     }
     return rc;
 }

@@ -175,6 +175,10 @@ const struct flag flags[FLAGS_COUNT] = {
                      .value = "json|slack",
                      .summary = "what an outgoing hook posts",
                      .option = OPTION_FORMAT},
+    [FLAG_CREATOR] = {.name = "creator",
+                      .value = "USER",
+                      .summary = "only the hooks of this person",
+                      .option = OPTION_CREATOR},
 };
 
 const struct flag *flag_of_options(uint64_t options)

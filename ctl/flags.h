@@ -47,6 +47,7 @@
 #define OPTION_PAGE (UINT64_C(1) << 38)
 #define OPTION_FILES (UINT64_C(1) << 39)
 #define OPTION_FORMAT (UINT64_C(1) << 40)
+#define OPTION_CREATOR (UINT64_C(1) << 41)
 
 /* Indexes of the table. */
 enum flag_id {
@@ -101,11 +102,12 @@ enum flag_id {
     FLAG_PAGE,
     FLAG_FILES,
     FLAG_FORMAT,
+    FLAG_CREATOR,
     FLAGS_COUNT,
 };
 /* An abbreviation that fits a flag before one of these never means a later one, so that new flags
  * do not break scripts. */
-#define FLAGS_FIRST_LATE FLAG_INVITE, FLAG_FILE, FLAG_FORMAT
+#define FLAGS_FIRST_LATE FLAG_INVITE, FLAG_FILE, FLAG_FORMAT, FLAG_CREATOR
 
 struct flag {
     const char *name;    /* without dashes */

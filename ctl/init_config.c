@@ -92,6 +92,8 @@ void init_config_append(const struct init_cluster *cluster, const struct init_no
     }
     buf_append_text(
         out, "files:\n  quota: 5GiB # of all uploads together; every node stores all of them\n");
+    buf_append_text(out, "  quota_per_user: 1GiB\n");
+    buf_append_text(out, "webhooks:\n  max_incoming_per_user: 500\n  max_outgoing_per_user: 100\n");
     buf_append_text(out, "search:\n  enabled: true\n");
     buf_append_text(out, "tls:\n");
     buf_printf(out, "  cert_file: %s/" INIT_SERVER_CERT_FILE "\n", folder);

@@ -1,7 +1,9 @@
 /* The subcommand file: downloads a file, or describes it. */
+#include "accounts.h"
 #include "base/write.h"
 #include "complain.h"
 #include "destination.h"
+#include "file_usage.h"
 #include "output.h"
 #include "progress.h"
 #include "transfer.h"
@@ -183,7 +185,17 @@ static int run_get(struct cluster *cluster, const struct arguments *arguments,
 
 static int run_file(struct cluster *cluster, const struct arguments *arguments)
 {
-    bool is_get = strcmp(arguments->operands[0], "get") == 0;
+    static const struct action actions[] = {
+        {"usage", "no argument", 0, 0, OPTION_LIMIT, file_usage_list},
+        {"purge", "USER", 1, 1, OPTION_SINCE, file_usage_purge},
+    };
+    const struct action *action =
+        action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);
+    if (action != NULL) {
+        return action_run(action, cluster, arguments);
+    }
+    bool is_get = strcmp(arguments->operands[0], "get") == 0 && arguments->operand_count > 1 &&
+                  (arguments->options & ~OPTION_FORCE) == 0;
     bool is_info = strcmp(arguments->operands[0], "info") == 0 && arguments->operand_count == 2 &&
                    arguments->options == 0;
     /* An empty path is most likely an unset variable, and must not let the uploader choose. */
@@ -203,12 +215,15 @@ static int run_file(struct cluster *cluster, const struct arguments *arguments)
 
 const struct verb verb_file = {
     .name = "file",
-    .synopsis = "get ID [PATH|-] [-force] | info ID",
-    .summary = "Downloads a file, or describes it",
+    .synopsis = "get ID [PATH|-] [-force] | info ID | usage | purge USER",
+    .summary = "Downloads or describes a file, or frees the quota",
     .help = "  get ID      saves the file under its own name in the current directory\n"
             "  PATH        another directory, or the name to save it under; - writes to stdout\n"
             "  -force      replace an existing file\n"
             "  info ID     shows its name, type, size and SHA-256\n"
+            "  usage       who holds the file quota, largest first (-limit N); needs `users`\n"
+            "  purge USER  deletes a person's files in all channels, for good; their messages\n"
+            "              stay. -since TIME spares earlier files. Needs `users`\n"
             "\n"
             "history, tail and search show the ids. If its node is lost, a download resumes at\n"
             "another. The file appears only when it is complete and its SHA-256 is correct.\n"
@@ -218,9 +233,9 @@ const struct verb verb_file = {
             "Examples:\n"
             "  raftogramctl file get 5f0c9e1ab2d34c7788a1e6f09b3d2c41 ~/Downloads\n"
             "  raftogramctl file get 5f0c9e1ab2d34c7788a1e6f09b3d2c41 - | tar -tz\n",
-    .operands_min = 2,
+    .operands_min = 1,
     .operands_max = 3,
-    .options = OPTION_FORCE,
-    .first_operand = "get|info",
+    .options = OPTION_FORCE | OPTION_LIMIT | OPTION_SINCE,
+    .first_operand = "get|info|usage|purge",
     .run = run_file,
 };

@@ -24,6 +24,7 @@
 #define DELIVERY_WAIT_MS_DEFAULT 15000
 #define DELIVERY_POLL_MS 200
 #define KEY_BYTES 17
+#define HOOK_ID_TEXT_BYTES 33
 
 /* Reads an operand that may hold a secret: "-" takes it from stdin, out of sight of `ps`. */
 static int read_secret_operand(struct cluster *cluster, const char *operand, struct buf *out)
@@ -153,11 +154,14 @@ static int run_add(struct cluster *cluster, const struct arguments *arguments)
 
 /* ---- list, remove ---- */
 
-static int list_hooks(struct cluster *cluster, const char *channel_id,
+static int list_hooks(struct cluster *cluster, const struct arguments *arguments,
+                      const char *channel_id, const char *after_hook_id,
                       Raftogram__V1__ListHooksResponse **out)
 {
     Raftogram__V1__ListHooksRequest request = RAFTOGRAM__V1__LIST_HOOKS_REQUEST__INIT;
     request.channel_id = field_of_text(channel_id);
+    request.creator_id = field_of_text(arguments->creator);
+    request.after_hook_id = field_of_text(after_hook_id);
     request.limit = LIST_LIMIT;
     return channel_call(cluster, CALL_READ, HOOKS_PATH("ListHooks"), channel_id, &request.base,
                         &raftogram__v1__list_hooks_response__descriptor, out);
@@ -182,26 +186,40 @@ static void add_row(struct table *table, const Raftogram__V1__Hook *hook)
                                                         : "ok");
 }
 
+/* With -o json, each page is a line. */
 static int run_list(struct cluster *cluster, const struct arguments *arguments)
 {
     static const char *const headers[] = {"ID", "NAME", "KIND", "RECEIVER", "DELIVERED", "STATE"};
-    Raftogram__V1__ListHooksResponse *list;
-    int code = list_hooks(cluster, arguments->operands[1], &list);
-    if (code != 0) {
-        return code;
+    if (arguments->operand_count < 2 && arguments->creator == NULL) {
+        complain("hook list wants CHANNEL or -creator USER; see raftogramctl hook -h");
+        return EXIT_USAGE;
     }
-    if (arguments->is_json) {
-        output_json(&list->base, NULL);
-    } else {
-        struct table table = {.headers = headers, .columns = 6};
-        for (size_t i = 0; i < list->n_hooks; i++) {
-            add_row(&table, list->hooks[i]);
+    const char *channel_id = arguments->operand_count > 1 ? arguments->operands[1] : "";
+    struct table table = {.headers = headers, .columns = 6};
+    char after[HOOK_ID_TEXT_BYTES] = "";
+    int code = EXIT_DONE;
+    for (bool has_more = true; has_more;) {
+        Raftogram__V1__ListHooksResponse *list;
+        code = list_hooks(cluster, arguments, channel_id, after, &list);
+        if (code != 0) {
+            break;
         }
-        table_print(&table);
-        table_finish(&table);
+        if (arguments->is_json) {
+            output_json(&list->base, NULL);
+        } else {
+            for (size_t i = 0; i < list->n_hooks; i++) {
+                add_row(&table, list->hooks[i]);
+            }
+            table_print(&table);
+        }
+        has_more = list->has_more && list->n_hooks > 0;
+        if (has_more) {
+            snprintf(after, sizeof(after), "%s", list->hooks[list->n_hooks - 1]->hook_id);
+        }
+        raftogram__v1__list_hooks_response__free_unpacked(list, NULL);
     }
-    raftogram__v1__list_hooks_response__free_unpacked(list, NULL);
-    return EXIT_DONE;
+    table_finish(&table);
+    return code;
 }
 
 static int run_remove(struct cluster *cluster, const struct arguments *arguments)
@@ -279,7 +297,7 @@ static int post(struct cluster *cluster, const struct arguments *arguments, cons
 static int find_outgoing(struct cluster *cluster, const struct arguments *arguments,
                          Raftogram__V1__ListHooksResponse **list, const Raftogram__V1__Hook **out)
 {
-    int code = list_hooks(cluster, arguments->channel, list);
+    int code = list_hooks(cluster, arguments, arguments->channel, "", list);
     if (code != 0) {
         return code;
     }
@@ -412,7 +430,7 @@ static int run_hook(struct cluster *cluster, const struct arguments *arguments)
 {
     static const struct action actions[] = {
         {"add", "CHANNEL NAME [URL|-]", 2, 3, OPTION_FORMAT, run_add},
-        {"list", "CHANNEL", 1, 1, 0, run_list},
+        {"list", "CHANNEL or -creator USER", 0, 1, OPTION_CREATOR, run_list},
         {"remove", "ID", 1, 1, 0, run_remove},
         {"test", "URL|- [TEXT], or ID [TEXT] -channel C", 1, 2, OPTION_CHANNEL, run_test},
     };
@@ -427,7 +445,7 @@ static int run_hook(struct cluster *cluster, const struct arguments *arguments)
 
 const struct verb verb_hook = {
     .name = "hook",
-    .synopsis = "add|list|remove|test ARGUMENT... [-format F] [-channel C]",
+    .synopsis = "add|list|remove|test ARGUMENT... [-format F] [-channel C] [-creator U]",
     .summary = "Manages a channel's webhooks",
     .help =
         "  add CHANNEL NAME            creates an incoming hook, and prints its URL\n"
@@ -435,6 +453,7 @@ const struct verb verb_hook = {
         "                              URL, and prints the secret that signs them\n"
         "    -format json|slack        what it posts (default json)\n"
         "  list CHANNEL                the hooks, and how far each has delivered\n"
+        "  list -creator USER          a person's hooks in all channels; another's need `users`\n"
         "  remove ID                   ends a hook\n"
         "  test URL|PATH|- [TEXT]      posts through an incoming hook, at the cluster of -addr\n"
         "  test ID [TEXT] -channel C   sends a message, and waits until the outgoing hook has\n"
@@ -449,7 +468,7 @@ const struct verb verb_hook = {
         "  raftogramctl hook add general archive https://archive.example.com/in\n",
     .operands_min = 1,
     .operands_max = ARGUMENTS_OPERANDS_MAX,
-    .options = OPTION_FORMAT | OPTION_CHANNEL,
+    .options = OPTION_FORMAT | OPTION_CHANNEL | OPTION_CREATOR,
     .first_operand = "add|list|remove|test",
     .run = run_hook,
 };

@@ -7,5 +7,9 @@ cluster:
   data_dir: /var/lib/raftogram
 files:
   quota: 5GiB    # of all uploads together; every node stores all of them
+  quota_per_user: 1GiB
+webhooks:
+  max_incoming_per_user: 500
+  max_outgoing_per_user: 100
 search:
   enabled: true

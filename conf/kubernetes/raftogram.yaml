@@ -46,6 +46,10 @@ data:
       probe_bind_addr: 0.0.0.0:8090
     files:
       quota: 5GiB # a quarter of the volume: backups and snapshots copy the store
+      quota_per_user: 1GiB
+    webhooks:
+      max_incoming_per_user: 500
+      max_outgoing_per_user: 100
     search:
       enabled: true
 ---

@@ -13,5 +13,9 @@ cluster:
     - {node_id: node3, raft_addr: 127.0.0.1:7002, grpc_addr: 127.0.0.1:9002, http_addr: 127.0.0.1:8082}
 files:
   quota: 1GiB
+  quota_per_user: 214748364 # a fifth
+webhooks:
+  max_incoming_per_user: 500
+  max_outgoing_per_user: 100
 search:
   enabled: true

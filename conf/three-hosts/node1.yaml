@@ -12,5 +12,9 @@ cluster:
     - {node_id: node3, raft_addr: 10.0.0.3:7000, grpc_addr: 10.0.0.3:9000, http_addr: 10.0.0.3:8080}
 files:
   quota: 5GiB    # of all uploads together; every node stores all of them
+  quota_per_user: 1GiB
+webhooks:
+  max_incoming_per_user: 500
+  max_outgoing_per_user: 100
 search:
   enabled: true

@@ -13,6 +13,7 @@
 #include "chat/apply_members.h"
 #include "chat/apply_message.h"
 #include "chat/apply_reach.h"
+#include "chat/apply_shares.h"
 #include "chat/apply_trim.h"
 
 #include <stdlib.h>
@@ -313,6 +314,8 @@ static int apply_command(struct chat *chat, uint64_t index, const struct command
         return apply_account(chat, index, command, out);
     case COMMAND_HOOK:
         return apply_hook_command(chat, command, out);
+    case COMMAND_SHARES:
+        return apply_shares(chat, command, out);
     case COMMAND_FILE:
         return apply_file(chat, command, out);
     case COMMAND_CREATE_CHANNEL:

@@ -2,8 +2,11 @@
 #include "chat/apply_files.h"
 
 #include "base/errors.h"
+#include "chat/apply_holdings.h"
 #include "chat/apply_reach.h"
 #include "chat/file.h"
+
+#include <string.h>
 
 static const struct file no_file = {0};
 
@@ -51,6 +54,26 @@ static void put_usage(struct ledger *ledger, const struct file *before, const st
     atomic_store(&ledger->chat->has_files, true);
 }
 
+static struct share share_of(struct bytes uploader)
+{
+    struct share share = {.kind = SHARE_FILES};
+    if (uploader.size == sizeof(share.holder)) {
+        memcpy(share.holder, uploader.data, uploader.size);
+    }
+    return share;
+}
+
+/* A discarded file has no uploader any more. */
+static void put_holding(struct ledger *ledger, const uint8_t *id, const struct file *before,
+                        const struct file *after)
+{
+    bool is_held = after->state > FILE_DISCARDED;
+    if (is_held || before->state > FILE_DISCARDED) {
+        const struct share share = share_of(is_held ? after->uploader : before->uploader);
+        ledger_count_item(ledger, &share, id, is_held ? &after->size_bytes : NULL);
+    }
+}
+
 /* Also updates the index and the counts. Either may be `no_file`. */
 static void put_file(struct ledger *ledger, const uint8_t *id, const struct file *before,
                      const struct file *after)
@@ -70,6 +93,7 @@ static void put_file(struct ledger *ledger, const uint8_t *id, const struct file
     }
     if (is_new_state || before->size_bytes != after->size_bytes) {
         put_usage(ledger, before, after);
+        put_holding(ledger, id, before, after);
     }
     struct buf value = {0};
     if (after->state != 0) {
@@ -98,9 +122,13 @@ static bool is_owner(const struct file *file, const uint8_t sender[ACCOUNT_KEY_B
 
 /* ---- uploads ---- */
 
-static bool fits(struct ledger *ledger, const struct file_change *change, uint64_t more_bytes)
+static bool fits(struct ledger *ledger, const struct command *command,
+                 const struct file_change *change, struct bytes uploader, uint64_t more_bytes)
 {
-    return get_usage(ledger).bytes + more_bytes <= change->quota_bytes;
+    const struct share share = share_of(uploader);
+    return get_usage(ledger).bytes + more_bytes <= change->quota_bytes &&
+           (command->share == 0 ||
+            ledger_get_holding(ledger, &share).bytes + more_bytes <= command->share);
 }
 
 static enum command_outcome begin(struct ledger *ledger, const struct command *command,
@@ -122,7 +150,7 @@ static enum command_outcome begin(struct ledger *ledger, const struct command *c
         outcome = is_owner(&file, command->guard.subject) ? COMMAND_OK : COMMAND_UPLOAD_LOST;
     } else if (count_unattached(ledger, change->uploader) >= FILE_UNATTACHED_MAX) {
         outcome = COMMAND_TOO_MANY_UPLOADS;
-    } else if (!fits(ledger, change, change->number)) {
+    } else if (!fits(ledger, command, change, change->uploader, change->number)) {
         outcome = COMMAND_FILE_QUOTA;
     } else {
         file = (struct file){
@@ -142,9 +170,10 @@ static enum command_outcome begin(struct ledger *ledger, const struct command *c
     return outcome;
 }
 
-static enum command_outcome write_chunk(struct ledger *ledger, const struct file_change *change,
-                                        struct bytes chunk, struct file *file)
+static enum command_outcome write_chunk(struct ledger *ledger, const struct command *command,
+                                        const struct file_change *change, struct file *file)
 {
+    const struct bytes chunk = command->payload;
     const struct account_key key = file_key_of_chunk(change->ids.data, change->number);
     uint64_t end = change->number * FILE_CHUNK_BYTES + chunk.size;
     if (end > FILE_BYTES_MAX) {
@@ -153,7 +182,8 @@ static enum command_outcome write_chunk(struct ledger *ledger, const struct file
     if (change->number < file->chunk_count && ledger_get(ledger, key).size > 0) {
         return COMMAND_OK;
     }
-    if (end > file->size_bytes && !fits(ledger, change, end - file->size_bytes)) {
+    if (end > file->size_bytes &&
+        !fits(ledger, command, change, file->uploader, end - file->size_bytes)) {
         return COMMAND_FILE_QUOTA;
     }
     file->size_bytes = end > file->size_bytes ? end : file->size_bytes;
@@ -208,7 +238,7 @@ static enum command_outcome continue_upload(struct ledger *ledger, const struct 
     if (change->operation == FILE_FINISH) {
         outcome = finish(ledger, change, &after);
     } else if (command->payload.size > 0) {
-        outcome = write_chunk(ledger, change, command->payload, &after);
+        outcome = write_chunk(ledger, command, change, &after);
     }
     put_file(ledger, id, &before, &after);
     return outcome;
@@ -258,6 +288,24 @@ int apply_file(struct chat *chat, const struct command *command, struct command_
     return ledger_finish(&ledger);
 }
 
+/* ---- shares ---- */
+
+void ledger_count_file(struct ledger *ledger, const uint8_t *id)
+{
+    struct file file;
+    if (get_file(ledger, id, &file)) {
+        put_holding(ledger, id, &file, &file);
+    }
+}
+
+void ledger_discard_file(struct ledger *ledger, const uint8_t *id)
+{
+    struct file file;
+    if (get_file(ledger, id, &file)) {
+        (void)discard(ledger, id, &file, 0);
+    }
+}
+
 /* ---- messages ---- */
 
 int apply_attach_files(struct chat *chat, const struct overlay_channel *channel,
@@ -290,10 +338,7 @@ int apply_discard_files(struct chat *chat, struct bytes list)
     struct ledger ledger = {.chat = chat};
     struct message_file listed;
     while (message_files_next(&list, &listed)) {
-        struct file file;
-        if (get_file(&ledger, listed.id, &file)) {
-            (void)discard(&ledger, listed.id, &file, 0);
-        }
+        ledger_discard_file(&ledger, listed.id);
     }
     return ledger_finish(&ledger);
 }

@@ -2,6 +2,7 @@
 #include "chat/apply_hooks.h"
 
 #include "base/errors.h"
+#include "chat/apply_holdings.h"
 #include "chat/apply_reach.h"
 
 #include <string.h>
@@ -43,6 +44,30 @@ static void put_position(struct ledger *ledger, const uint8_t *id,
     ledger_put_buf(ledger, hook_key_of_position(id), &value);
 }
 
+static struct share share_of(const struct hook *hook)
+{
+    struct share share = {.kind = hook->kind == HOOK_INCOMING ? SHARE_INCOMING_HOOKS
+                                                              : SHARE_OUTGOING_HOOKS};
+    account_subject_key(hook->creator, share.holder);
+    return share;
+}
+
+static void put_holding(struct ledger *ledger, const uint8_t *id, const struct hook *hook,
+                        bool is_held)
+{
+    static const uint64_t no_bytes = 0;
+    const struct share share = share_of(hook);
+    ledger_count_item(ledger, &share, id, is_held ? &no_bytes : NULL);
+}
+
+void ledger_count_hook(struct ledger *ledger, const uint8_t *id)
+{
+    struct hook hook;
+    if (get_hook(ledger, id, &hook)) {
+        put_holding(ledger, id, &hook, true);
+    }
+}
+
 /* Adds the id to its channel's list, or takes it off. */
 static void relist(struct ledger *ledger, uint64_t life, const uint8_t *id, bool is_added)
 {
@@ -70,6 +95,7 @@ static void drop(struct ledger *ledger, const uint8_t *id, const struct hook *ho
     ledger_put(ledger,
                is_incoming ? hook_key_of_secret(hook->secret.data) : hook_key_of_position(id),
                (struct bytes){0});
+    put_holding(ledger, id, hook, false);
     counts->all--;
     counts->outgoing -= !is_incoming;
 }
@@ -85,7 +111,7 @@ static void remove_hook(struct ledger *ledger, const uint8_t *id, const struct h
 /* ---- operations in a channel ---- */
 
 static enum command_outcome create(struct ledger *ledger, const struct hook_change *change,
-                                   const struct overlay_channel *channel)
+                                   const struct overlay_channel *channel, uint64_t share_max)
 {
     const uint8_t *id = change->id.data;
     struct hook hook;
@@ -105,6 +131,11 @@ static enum command_outcome create(struct ledger *ledger, const struct hook_chan
             HOOKS_OF_CHANNEL_MAX) {
         return COMMAND_TOO_MANY_HOOKS;
     }
+    const struct share share = share_of(&hook);
+    if (share_max != 0 && ledger_get_holding(ledger, &share).count >= share_max) {
+        return COMMAND_TOO_MANY_HOOKS;
+    }
+    put_holding(ledger, id, &hook, true);
     struct buf value = {0};
     hook_encode(&hook, &value);
     ledger_put_buf(ledger, hook_key(id), &value);
@@ -142,7 +173,7 @@ static enum command_outcome change_in(struct ledger *ledger, const struct comman
 {
     struct hook hook;
     if (change->operation == HOOK_CREATE) {
-        return create(ledger, change, channel);
+        return create(ledger, change, channel, command->share);
     }
     if (!get_hook(ledger, change->id.data, &hook) || hook.life != apply_life_of(channel) ||
         (change->operation == HOOK_POST && hook.kind != HOOK_INCOMING)) {

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "chat/file.h"
 #include "chat/hook.h"
+#include "chat/shares.h"
 #include "store/fields.h"
 
 #include <assert.h>
@@ -20,7 +21,7 @@ enum {
     OFFSET_TIMESTAMP = 2,
     COMMAND_HEADER_BYTES = 10,
     FIELDS_MAX = 4,
-    RESULT_FORMAT_VERSION = 8,
+    RESULT_FORMAT_VERSION = 9,
     GUARD_BYTES = 2 * ACCOUNT_KEY_BYTES + 8,
     OPTIONS_FORMAT_VERSION = 3,
     RESULT_HEADER_BYTES = 12,
@@ -120,6 +121,7 @@ static const struct kind kinds[] = {
                       COMMAND_HOOK_FORMAT,
                       {FIELD(value, HOOK_CHANGE_BYTES_MAX), FIELD(channel_id, COMMAND_ID_BYTES_MAX),
                        FIELD(payload, COMMAND_PAYLOAD_BYTES_MAX)}},
+    [COMMAND_SHARES] = {"shares", COMMAND_SHARES_FORMAT, {FIELD(value, SHARE_CHANGE_BYTES_MAX)}},
 };
 
 /* ---- options ---- */
@@ -141,6 +143,7 @@ enum {
     OPTION_REACH = 33,
     OPTION_FLAGS = 34,
     OPTION_FILE_COUNT = 35,
+    OPTION_SHARE = 36,
     OPTIONS_MAX = 16, /* that a command can have */
     OPTIONS_BYTES_MAX = OPTIONS_MAX * FIELDS_FIELD_BYTES_MAX,
 };
@@ -174,7 +177,8 @@ static size_t put_options(uint8_t out[OPTIONS_BYTES_MAX], const struct command *
     size += fields_put(out + size, OPTION_IS_MODERATOR, command->is_moderator);
     size += fields_put(out + size, OPTION_REACH, command->reach);
     size += fields_put(out + size, OPTION_FLAGS, command->flags);
-    return size + fields_put(out + size, OPTION_FILE_COUNT, command->file_ids.size / FILE_ID_BYTES);
+    size += fields_put(out + size, OPTION_FILE_COUNT, command->file_ids.size / FILE_ID_BYTES);
+    return size + fields_put(out + size, OPTION_SHARE, command->share);
 }
 
 static bool set_option(struct command *command, uint64_t number, uint64_t value)
@@ -204,6 +208,9 @@ static bool set_option(struct command *command, uint64_t number, uint64_t value)
     case OPTION_FILE_COUNT:
         command->file_ids.size = value * FILE_ID_BYTES;
         return value <= MESSAGE_FILES_MAX;
+    case OPTION_SHARE:
+        command->share = value;
+        return command->kind == COMMAND_FILE || command->kind == COMMAND_HOOK;
     case OPTION_HAS_RETENTION:
         command->has_retention = true;
         return value == 1;
@@ -227,6 +234,9 @@ static bool set_option(struct command *command, uint64_t number, uint64_t value)
 /* Returns the format version that a command with options needs. */
 static uint8_t options_version(const struct command *command)
 {
+    if (command->share != 0) {
+        return COMMAND_SHARES_FORMAT;
+    }
     if (command->file_ids.size > 0) {
         return COMMAND_FILE_FORMAT;
     }
@@ -449,6 +459,7 @@ enum command_fault command_check(const struct command *command, uint32_t payload
         return is_text(command->channel_id, COMMAND_ID_BYTES_MAX) ? COMMAND_FINE
                                                                   : COMMAND_FAULT_CHANNEL_ID;
     case COMMAND_ACCOUNT:
+    case COMMAND_SHARES:
         return COMMAND_FINE; /* apply decodes the change */
     }
     CHECK(!"a known kind");
@@ -917,6 +928,15 @@ static void describe_hook(const struct command *command, struct buf *out)
     }
 }
 
+static void describe_shares(const struct command *command, struct buf *out)
+{
+    struct share_change change;
+    if (share_change_decode(command->value, &change) == 0) {
+        buf_printf(out, " operation=%s ids=%zu", share_change_name(&change),
+                   change.ids.size / SHARE_ID_BYTES);
+    }
+}
+
 void command_describe(struct bytes data, struct buf *out)
 {
     if (data.size == 0) {
@@ -940,6 +960,10 @@ void command_describe(struct bytes data, struct buf *out)
     }
     if (command.kind == COMMAND_ACCOUNT) {
         describe_account(command.payload, out);
+        return;
+    }
+    if (command.kind == COMMAND_SHARES) {
+        describe_shares(&command, out);
         return;
     }
     if (command.kind == COMMAND_HOOK) {

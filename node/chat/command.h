@@ -29,6 +29,7 @@
  * Version 8 adds the kind HOOK.
  *
  * From version 9 on, a SEND_MESSAGE or SEND_MESSAGES has a sender_id before all its other fields.
+ * Version 9 also adds the kind SHARES, and the option `share`.
  */
 #ifndef RAFTOGRAM_CHAT_COMMAND_H
 #define RAFTOGRAM_CHAT_COMMAND_H
@@ -52,7 +53,8 @@
 #define COMMAND_ID_BYTES_MAX STORE_ID_BYTES_MAX
 #define COMMAND_NAME_BYTES_MAX STORE_NAME_BYTES_MAX
 #define COMMAND_PAYLOAD_BYTES_MAX \
-    STORE_PAYLOAD_BYTES_MAX /* the most that limits.max_payload_bytes may say */
+    STORE_PAYLOAD_BYTES_MAX     /* the most that limits.max_payload_bytes may say */
+#define COMMAND_SHARES_FORMAT 9 /* of a SHARES, and of a command with a share */
 #define COMMAND_BYTES_MAX (COMMAND_PAYLOAD_BYTES_MAX + 4096)
 #define COMMAND_MESSAGES_MAX 1000 /* of one SEND_MESSAGES */
 #define COMMAND_REACTION_BYTES_MAX 64
@@ -89,6 +91,7 @@ enum command_kind {
     COMMAND_ACCOUNT = 32, /* payload: a struct account_change */
     COMMAND_FILE = 33,    /* value (a struct file_change), channel_id, payload */
     COMMAND_HOOK = 34,    /* value (a struct hook_change), channel_id, payload */
+    COMMAND_SHARES = 35,  /* value (a struct share_change) */
 };
 
 /* Who a command is from, and when its node last knew that their credential and roles were valid.
@@ -138,8 +141,9 @@ struct command {
     struct bytes file_ids;    /* FILE_ID_BYTES each; of a decoded SEND_MESSAGES: its last ones */
     /* CREATE_CHANNEL: a deleted channel starts at the command's time, not at its last message's */
     bool resets_time;
-    uint8_t reach; /* enum command_reach; of a decoded SEND_MESSAGES: that of all its messages */
-    uint8_t flags; /* enum conversation_flag */
+    uint8_t reach;  /* enum command_reach; of a decoded SEND_MESSAGES: that of all its messages */
+    uint8_t flags;  /* enum conversation_flag */
+    uint64_t share; /* FILE, HOOK: the most bytes or hooks that the sender may hold (shares.h) */
     bool has_retention; /* CREATE_CHANNEL, CREATE_PRIVATE, UPDATE_CHANNEL */
     struct store_retention retention;
 };

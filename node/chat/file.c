@@ -231,9 +231,9 @@ static void extend_by_number(struct account_key *key, uint64_t number, size_t si
     account_key_extend(key, data + sizeof(data) - size, size);
 }
 
-struct account_key file_key(const uint8_t id[FILE_ID_BYTES])
+struct account_key file_key(const uint8_t *id)
 {
-    return account_key_make("ff", id, FILE_ID_BYTES);
+    return id != NULL ? account_key_make("ff", id, FILE_ID_BYTES) : account_key_make("ff", "", 0);
 }
 
 struct account_key file_key_of_chunk(const uint8_t id[FILE_ID_BYTES], uint64_t number)

@@ -120,7 +120,8 @@ bool file_id_from_hex(const char *text, uint8_t out[FILE_ID_BYTES]);
 
 /* ---- keys ---- */
 
-struct account_key file_key(const uint8_t id[FILE_ID_BYTES]);
+/* `id` NULL: what the keys of all start with. */
+struct account_key file_key(const uint8_t *id);
 struct account_key file_key_of_chunk(const uint8_t id[FILE_ID_BYTES], uint64_t number);
 struct account_key file_key_in_index(const uint8_t id[FILE_ID_BYTES], const struct file *file);
 /* What the index keys of a state start with. They end with the id. */

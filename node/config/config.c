@@ -130,6 +130,7 @@ static const struct config_section defaults_section = SECTION_OF(defaults_keys);
 static const struct config_key files_keys[] = {
     NUMBER("max_bytes", struct config_files, max_bytes, CONFIG_SIZE, 1, 256 * MIB),
     NUMBER("quota", struct config_files, quota_bytes, CONFIG_SIZE, 0, UINT64_MAX),
+    NUMBER("quota_per_user", struct config_files, quota_per_user_bytes, CONFIG_SIZE, 0, UINT64_MAX),
 };
 static const struct config_section files_section = SECTION_OF(files_keys);
 
@@ -170,6 +171,10 @@ static const struct config_key webhooks_keys[] = {
     PATH_AT("ca_file", struct config_webhooks, ca_file, false),
     NUMBER("posts_per_second", struct config_webhooks, posts_per_second, CONFIG_COUNT, 0, 1000000),
     NUMBER("burst", struct config_webhooks, burst, CONFIG_COUNT, 0, 1000000),
+    NUMBER("max_incoming_per_user", struct config_webhooks, max_incoming_per_user, CONFIG_COUNT, 0,
+           1000000),
+    NUMBER("max_outgoing_per_user", struct config_webhooks, max_outgoing_per_user, CONFIG_COUNT, 0,
+           1000000),
 };
 static const struct config_section webhooks_section = SECTION_OF(webhooks_keys);
 

@@ -96,8 +96,9 @@ struct config_retention {
 };
 
 struct config_files {
-    uint64_t max_bytes;   /* of one file */
-    uint64_t quota_bytes; /* of all; 0: files are off */
+    uint64_t max_bytes;            /* of one file */
+    uint64_t quota_bytes;          /* of all; 0: files are off */
+    uint64_t quota_per_user_bytes; /* 0: no limit */
 };
 
 struct config_search {
@@ -109,6 +110,8 @@ struct config_search {
 struct config_webhooks {
     uint64_t posts_per_second; /* of one incoming hook; 0: no limit */
     uint64_t burst;
+    uint64_t max_incoming_per_user; /* these two: 0 is no limit */
+    uint64_t max_outgoing_per_user;
     char allowed_hosts[CONFIG_HOOK_HOSTS_MAX][ADDRESS_BYTES_MAX + 1];
     size_t allowed_host_count;
     struct address allowed_addresses[CONFIG_HOOK_HOSTS_MAX]; /* the same; port 0: none is given */

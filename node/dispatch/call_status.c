@@ -359,8 +359,9 @@ void dispatch_status_of_refusal(enum command_outcome outcome, struct dispatch_st
         [COMMAND_FILES_DISABLED] = {DISPATCH_FAILED_PRECONDITION, "FILES_DISABLED",
                                     "files are off: an operator can set files.quota on all nodes"},
         [COMMAND_FILE_QUOTA] = {DISPATCH_RESOURCE_EXHAUSTED, "FILE_QUOTA",
-                                "the file does not fit into files.quota: delete messages with "
-                                "files, or raise the quota"},
+                                "the file does not fit into files.quota, or into your share of it "
+                                "(files.quota_per_user): delete messages with files, or raise the "
+                                "limit"},
         [COMMAND_TOO_MANY_UPLOADS] = {DISPATCH_RESOURCE_EXHAUSTED, "FILE_QUOTA",
                                       "a caller has at most 20 uploads that no message has "
                                       "attached: send them, or wait an hour until they expire"},
@@ -371,9 +372,11 @@ void dispatch_status_of_refusal(enum command_outcome outcome, struct dispatch_st
                                  "the upload was interrupted, and nothing of it is kept: upload "
                                  "the file again"},
         [COMMAND_HOOK_NOT_FOUND] = {DISPATCH_NOT_FOUND, "HOOK_NOT_FOUND", "no such hook"},
-        [COMMAND_TOO_MANY_HOOKS] = {DISPATCH_RESOURCE_EXHAUSTED, "TOO_MANY_HOOKS",
-                                    "a channel has at most 1000 hooks, and a cluster 100000, of "
-                                    "which 2000 may be outgoing: delete some"},
+        [COMMAND_TOO_MANY_HOOKS] =
+            {DISPATCH_RESOURCE_EXHAUSTED, "TOO_MANY_HOOKS",
+             "a channel has at most 1000 hooks, and a cluster 100000, of "
+             "which 2000 may be outgoing; webhooks.max_outgoing_per_user and "
+             "max_incoming_per_user limit each person: delete some"},
     };
     if (refusals[outcome].reason == NULL) {
         dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",

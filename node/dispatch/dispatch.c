@@ -3,6 +3,7 @@
 #include "base/errors.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/hook_sender.h"
+#include "dispatch/shares.h"
 
 #include <stdlib.h>
 
@@ -51,6 +52,9 @@ int dispatch_create(const struct dispatch_options *options, struct dispatch **ou
     }
     rc = create_logins(dispatch);
     if (rc == 0) {
+        rc = shares_create(dispatch, &dispatch->shares);
+    }
+    if (rc == 0) {
         rc = uploads_create(dispatch, &dispatch->uploads);
     }
     if (rc == 0) {
@@ -76,6 +80,7 @@ destroy_logins:
     hook_sender_destroy(dispatch->hook_sender);
     clients_destroy(dispatch->hook_rates);
     uploads_destroy(dispatch->uploads);
+    shares_destroy(dispatch->shares);
     destroy_logins(dispatch);
     unread_destroy(dispatch->unread);
 destroy_clients:
@@ -102,6 +107,7 @@ void dispatch_destroy(struct dispatch *dispatch)
     hook_sender_destroy(dispatch->hook_sender);
     uploads_destroy(dispatch->uploads);
     dispatch_streams_finish(dispatch);
+    shares_destroy(dispatch->shares);
     readers_stop(dispatch);
     dispatch_presences_stop(dispatch);
     destroy_logins(dispatch);

@@ -140,6 +140,7 @@ struct dispatch {
     struct dispatch_presences presences;
     struct unread *unread;
     struct uploads *uploads;
+    struct shares *shares;
     atomic_uint_fast64_t calls[DISPATCH_METHOD_COUNT][DISPATCH_CODES];
     struct dispatch_verify verify;
     pthread_mutex_t stream_lock;
@@ -275,6 +276,8 @@ extern const struct method_handler dispatch_handle_search_messages;
 extern const struct method_handler dispatch_handle_upload_file;
 extern const struct method_handler dispatch_handle_discard_upload;
 extern const struct method_handler dispatch_handle_download_file;
+extern const struct method_handler dispatch_handle_list_file_usage;
+extern const struct method_handler dispatch_handle_delete_user_files;
 extern const struct method_handler dispatch_handle_create_incoming_hook;
 extern const struct method_handler dispatch_handle_create_outgoing_hook;
 extern const struct method_handler dispatch_handle_list_hooks;

@@ -63,4 +63,6 @@ const struct method_handler *const dispatch_method_handlers[DISPATCH_METHOD_COUN
     [DISPATCH_DELETE_HOOK] = &dispatch_handle_delete_hook,
     [DISPATCH_POST_TO_HOOK] = &dispatch_handle_post_to_hook,
     [DISPATCH_DISCOVER] = &dispatch_handle_discover,
+    [DISPATCH_LIST_FILE_USAGE] = &dispatch_handle_list_file_usage,
+    [DISPATCH_DELETE_USER_FILES] = &dispatch_handle_delete_user_files,
 };

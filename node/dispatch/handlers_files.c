@@ -6,19 +6,49 @@
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/file_rows.h"
 #include "dispatch/files.h"
+#include "dispatch/shares.h"
 
 #define PIECE_CHUNKS (DISPATCH_DOWNLOAD_BYTES_MAX / FILE_CHUNK_BYTES)
 
 /* ---- one command of an upload ---- */
 
-static bool upload_prepare(struct work *work)
+/* True for a command that can take quota. */
+static bool may_grow(const struct command *command)
 {
-    if (work->call->command == NULL) {
-        return work_refuse_field(work, "INVALID_FIELD", "this method is a stream");
-    }
+    struct file_change change;
+    return command->payload.size > 0 ||
+           (file_change_decode(command->value, &change) == 0 && change.operation == FILE_BEGIN);
+}
+
+static bool encode_step(struct work *work)
+{
     struct command command = *work->call->command;
+    command.share = may_grow(&command) ? shares_limit(work, SHARE_FILES) : 0;
     work_name_sender(work, &command);
     return work_refuse_command(work, &command) && work_prepare_command(work, &command);
+}
+
+static void submit_beginning(struct work *work)
+{
+    buf_reset(&work->command);
+    if (encode_step(work)) {
+        work_submit(work);
+    }
+}
+
+static void start_beginning(struct work *work)
+{
+    shares_prepare(work, SHARE_FILES, submit_beginning);
+}
+
+static bool upload_prepare(struct work *work)
+{
+    const struct command *command = work->call->command;
+    if (command == NULL) {
+        return work_refuse_field(work, "INVALID_FIELD", "this method is a stream");
+    }
+    work->start = command->payload.size == 0 && may_grow(command) ? start_beginning : NULL;
+    return encode_step(work);
 }
 
 static void upload_applied(struct work *work)

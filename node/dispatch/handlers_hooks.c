@@ -4,8 +4,10 @@
 #include "base/random.h"
 #include "base/unconst.h"
 #include "chat/file.h"
+#include "chat/share_queries.h"
 #include "dispatch/hook_calls.h"
 #include "dispatch/hook_sender.h"
+#include "dispatch/shares.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -34,6 +36,11 @@ static int find_channel(struct work *work, const char *channel_id, uint32_t furt
     }
     return rc == ERR_NOT_FOUND ? hook_reach_channel(work->dispatch, caller, id, further_right, out)
                                : rc;
+}
+
+static bool is_admin(struct work *work)
+{
+    return access_is_granted(work->dispatch, &work->call->caller, AUTH_USERS, (struct bytes){0});
 }
 
 static void refuse(struct work *work, int error, const char *target)
@@ -99,7 +106,10 @@ static void submit_creation(struct work *work, const struct channel_info *channe
     } else {
         const struct hook_change change = {
             HOOK_CREATE, {creation->id, HOOK_ID_BYTES}, buf_bytes(&data)};
-        hook_call_submit(work, &change, channel, (struct bytes){0});
+        enum share_kind kind =
+            hook.kind == HOOK_INCOMING ? SHARE_INCOMING_HOOKS : SHARE_OUTGOING_HOOKS;
+        hook_call_submit_in_share(work, &change, channel, (struct bytes){0},
+                                  shares_limit(work, kind));
     }
     buf_finish(&roles);
     buf_finish(&data);
@@ -116,7 +126,7 @@ static bool reach_for_creation(struct work *work, const char *channel_id, enum h
     return rc == 0;
 }
 
-static void incoming_start(struct work *work)
+static void incoming_submit(struct work *work)
 {
     const Raftogram__V1__CreateIncomingHookRequest *request = (const void *)work->call->request;
     struct channel_info channel;
@@ -124,6 +134,11 @@ static void incoming_start(struct work *work)
         submit_creation(work, &channel,
                         (struct hook){.kind = HOOK_INCOMING, .name = bytes_of_text(request->name)});
     }
+}
+
+static void incoming_start(struct work *work)
+{
+    shares_prepare(work, SHARE_INCOMING_HOOKS, incoming_submit);
 }
 
 static bool incoming_prepare(struct work *work)
@@ -159,7 +174,7 @@ static void incoming_applied(struct work *work)
     buf_finish(&url);
 }
 
-static void outgoing_start(struct work *work)
+static void outgoing_submit(struct work *work)
 {
     const Raftogram__V1__CreateOutgoingHookRequest *request = (const void *)work->call->request;
     struct channel_info channel;
@@ -180,6 +195,11 @@ static void outgoing_start(struct work *work)
                                   .name = bytes_of_text(request->name),
                                   .url = bytes_of_text(request->url),
                                   .origin = bytes_of_text(origin)});
+}
+
+static void outgoing_start(struct work *work)
+{
+    shares_prepare(work, SHARE_OUTGOING_HOOKS, outgoing_submit);
 }
 
 static bool outgoing_prepare(struct work *work)
@@ -230,6 +250,10 @@ static void delete_start(struct work *work)
     if (rc == 0) {
         rc = hook_reach_channel(work->dispatch, work->call->caller.principal, hook.channel_id, 0,
                                 &channel);
+        /* Not as a member, so the command reaches a private channel as `access` does. */
+        if ((rc == ERR_ACCESS || rc == ERR_NOT_FOUND) && is_admin(work)) {
+            rc = chat_find_channel(work->dispatch->chat, hook.channel_id, &channel);
+        }
     }
     buf_finish(&memory);
     if (rc == 0) {
@@ -302,10 +326,13 @@ static int find_position(struct chat *chat, const uint8_t *id, const struct hook
     return chat_find_hook(chat, id, memory, &again); /* it may have been deleted meanwhile */
 }
 
-/* The row has its id. Errors: ERR_NOT_FOUND (it has just been deleted), those of the store. */
-static int fill_row(struct dispatch *dispatch, const uint8_t *id, struct buf *memory,
-                    struct hook_row *row)
+/* The row has its id. Errors: ERR_NOT_FOUND (it has just been deleted, or is another creator's),
+ * those of the store. */
+static int fill_row(struct work *work, const uint8_t *id, struct hook_row *row)
 {
+    const Raftogram__V1__ListHooksRequest *request = (const void *)work->call->request;
+    struct dispatch *dispatch = work->dispatch;
+    struct buf *memory = &work->command;
     Raftogram__V1__Hook *message = &row->message;
     struct hook hook;
     struct hook_position position = {0};
@@ -315,6 +342,10 @@ static int fill_row(struct dispatch *dispatch, const uint8_t *id, struct buf *me
     if (rc != 0) {
         return rc;
     }
+    if (request->creator_id[0] != '\0' &&
+        !bytes_equal(hook.creator, bytes_of_text(request->creator_id))) {
+        return ERR_NOT_FOUND;
+    }
     raftogram__v1__hook__init(message);
     message->hook_id = row->id;
     message->name = COPY_TEXT(row->name, hook.name);
@@ -323,12 +354,20 @@ static int fill_row(struct dispatch *dispatch, const uint8_t *id, struct buf *me
     message->is_incoming = hook.kind == HOOK_INCOMING;
     message->format = hook.kind == HOOK_SLACK ? RAFTOGRAM__V1__HOOK_FORMAT__SLACK
                                               : RAFTOGRAM__V1__HOOK_FORMAT__JSON;
+    bool is_outsider = request->channel_id[0] == '\0' &&
+                       hook_reach_channel(dispatch, work->call->caller.principal, hook.channel_id,
+                                          0, &channel) != 0 &&
+                       conversation_is_marked(hook.channel_id);
     rc = hook_check(dispatch, &hook, &channel, &creator);
     principal_drop(creator);
     message->is_paused = rc == ERR_ACCESS;
     rc = message->is_paused ? 0 : rc;
     if (rc == 0) {
         rc = find_position(dispatch->chat, id, &hook, memory, &position);
+    }
+    /* Sequences, also in an error, would show an outsider the traffic of a private channel. */
+    if (is_outsider && position.sequence != 0) {
+        position = (struct hook_position){0};
     }
     message->delivered_sequence = position.sequence;
     message->last_error = COPY_TEXT(row->error, position.error);
@@ -340,18 +379,15 @@ static int list_page(struct work *work, struct bytes ids, struct hook_row *rows,
 {
     const Raftogram__V1__ListHooksRequest *request = (const void *)work->call->request;
     int rc = 0;
-    for (size_t at = 0; at + HOOK_ID_BYTES <= ids.size && rc == 0; at += HOOK_ID_BYTES) {
+    for (size_t at = 0; at + HOOK_ID_BYTES <= ids.size && rc == 0 && !response->has_more;
+         at += HOOK_ID_BYTES) {
         const uint8_t *id = (const uint8_t *)ids.data + at;
-        if (response->n_hooks == limit) {
-            response->has_more = true;
-            break;
-        }
         struct hook_row *row = &rows[response->n_hooks];
         file_to_hex((struct bytes){id, HOOK_ID_BYTES}, row->id);
-        rc = strcmp(row->id, request->after_hook_id) > 0
-                 ? fill_row(work->dispatch, id, &work->command, row)
-                 : ERR_NOT_FOUND;
-        if (rc == 0) {
+        rc = strcmp(row->id, request->after_hook_id) > 0 ? fill_row(work, id, row) : ERR_NOT_FOUND;
+        if (rc == 0 && response->n_hooks == limit) {
+            response->has_more = true;
+        } else if (rc == 0) {
             response->hooks[response->n_hooks++] = &row->message;
         }
         rc = rc == ERR_NOT_FOUND ? 0 : rc;
@@ -359,29 +395,92 @@ static int list_page(struct work *work, struct bytes ids, struct hook_row *rows,
     return rc;
 }
 
+static int append_ids(struct chat *chat, struct account_key prefix, struct buf *out)
+{
+    struct id_page page = {0};
+    int rc;
+    do {
+        rc = chat_turn_id_page(chat, prefix, &page);
+        buf_append(out, page.ids, page.count * HOOK_ID_BYTES);
+    } while (rc == 0 && page.count > 0);
+    return rc == 0 && buf_failed(out) ? ERR_NOMEM : rc;
+}
+
+static int compare_ids(const void *a, const void *b)
+{
+    return memcmp(a, b, HOOK_ID_BYTES);
+}
+
+/* Appends ids, ascending, among which are all of this creator's. */
+static int list_candidates(struct chat *chat, const char *creator, struct buf *out)
+{
+    if (!chat_has_holdings(chat)) {
+        return append_ids(chat, hook_key(NULL), out);
+    }
+    struct share share = {.kind = SHARE_INCOMING_HOOKS};
+    account_subject_key(bytes_of_text(creator), share.holder);
+    int rc = append_ids(chat, share_key_of_item(&share, NULL), out);
+    share.kind = SHARE_OUTGOING_HOOKS;
+    rc = rc == 0 ? append_ids(chat, share_key_of_item(&share, NULL), out) : rc;
+    if (rc == 0 && out->size > 0) {
+        qsort(out->data, out->size / HOOK_ID_BYTES, HOOK_ID_BYTES, compare_ids);
+    }
+    return rc;
+}
+
+static int list_ids(struct work *work, struct buf *out)
+{
+    const Raftogram__V1__ListHooksRequest *request = (const void *)work->call->request;
+    struct channel_info channel;
+    if (request->channel_id[0] == '\0') {
+        return list_candidates(work->dispatch->chat, request->creator_id, out);
+    }
+    int rc = find_channel(work, request->channel_id, 0, &channel);
+    if (rc != 0) {
+        return rc;
+    }
+    work->is_privileged |= channel_is_private(&channel) && !channel.is_member;
+    return chat_list_hooks(work->dispatch->chat, &channel, out);
+}
+
 static bool list_prepare(struct work *work)
 {
     const Raftogram__V1__ListHooksRequest *request = (const void *)work->call->request;
+    const struct principal *caller = work->call->caller.principal;
     const char *fault = dispatch_channel_id_fault(request->channel_id);
     work->request.kind = NODE_REQUEST_READ;
+    if (request->channel_id[0] == '\0' && request->creator_id[0] != '\0') {
+        work->is_privileged = caller != NULL && strcmp(request->creator_id, caller->subject) != 0;
+        work->further_right = work->is_privileged ? AUTH_USERS : 0;
+        return true;
+    }
     return fault == NULL || work_refuse_field(work, "INVALID_FIELD", fault);
+}
+
+/* The method is a listing, so the roles have not been asked about the channel yet. */
+static bool may_list(struct work *work)
+{
+    struct dispatch_call *call = work->call;
+    const Raftogram__V1__ListHooksRequest *request = (const void *)call->request;
+    const struct bytes id = bytes_of_text(request->channel_id);
+    return id.size == 0 || access_is_deferred(call->method, id) ||
+           dispatch_authorize(work->dispatch, &call->caller, call->method, id, &call->status);
 }
 
 static void list_read(struct work *work)
 {
     const Raftogram__V1__ListHooksRequest *request = (const void *)work->call->request;
+    if (!may_list(work)) {
+        work_finish_denied(work);
+        return;
+    }
     Raftogram__V1__ListHooksResponse response = RAFTOGRAM__V1__LIST_HOOKS_RESPONSE__INIT;
     Raftogram__V1__Hook *list[PAGE_LIMIT_MAX];
     size_t limit = work_clamp_limit(request->limit);
-    struct hook_row *rows = malloc(limit * sizeof(*rows));
-    struct channel_info channel;
+    struct hook_row *rows = malloc((limit + 1) * sizeof(*rows)); /* the last shows has_more */
     struct buf ids = {0};
     response.hooks = list;
-    int rc = rows != NULL ? find_channel(work, request->channel_id, 0, &channel) : ERR_NOMEM;
-    if (rc == 0) {
-        work->is_privileged |= channel_is_private(&channel) && !channel.is_member;
-        rc = chat_list_hooks(work->dispatch->chat, &channel, &ids);
-    }
+    int rc = rows != NULL ? list_ids(work, &ids) : ERR_NOMEM;
     if (rc == 0) {
         rc = list_page(work, buf_bytes(&ids), rows, limit, &response);
     }

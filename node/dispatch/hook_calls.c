@@ -39,14 +39,22 @@ bool hook_call_look_again(struct work *work, int error)
 void hook_call_submit(struct work *work, const struct hook_change *change,
                       const struct channel_info *channel, struct bytes payload)
 {
+    hook_call_submit_in_share(work, change, channel, payload, 0);
+}
+
+void hook_call_submit_in_share(struct work *work, const struct hook_change *change,
+                               const struct channel_info *channel, struct bytes payload,
+                               uint64_t share)
+{
     struct buf value = {0};
     hook_change_encode(change, &value);
     struct command command = {.kind = COMMAND_HOOK,
                               .value = buf_bytes(&value),
                               .channel_id = bytes_of_text(channel_plain_id(channel)),
-                              .payload = payload};
+                              .payload = payload,
+                              .share = share};
     if (channel_is_private(channel)) {
-        work->is_privileged = !channel->is_member;
+        work->is_privileged |= !channel->is_member;
         command.reach = REACH_PRIVATE | REACH_NOT_PUBLIC | (channel->is_member ? 0 : REACH_ACCESS);
     }
     work_name_sender(work, &command);

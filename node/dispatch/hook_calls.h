@@ -13,5 +13,9 @@ bool hook_call_look_again(struct work *work, int error);
  */
 void hook_call_submit(struct work *work, const struct hook_change *change,
                       const struct channel_info *channel, struct bytes payload);
+/* The same for a creation, with the result of shares_limit(). */
+void hook_call_submit_in_share(struct work *work, const struct hook_change *change,
+                               const struct channel_info *channel, struct bytes payload,
+                               uint64_t share);
 
 #endif

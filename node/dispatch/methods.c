@@ -100,10 +100,13 @@ static void make_methods(void)
         {DISPATCH_DOWNLOAD_FILE, messenger, "DownloadFile", ANSWERS, false, AUTH_READ | LISTING},
         {DISPATCH_CREATE_INCOMING_HOOK, hooks, "CreateIncomingHook", UNARY, true, AUTH_MANAGE},
         {DISPATCH_CREATE_OUTGOING_HOOK, hooks, "CreateOutgoingHook", UNARY, true, AUTH_MANAGE},
-        {DISPATCH_LIST_HOOKS, hooks, "ListHooks", UNARY, false, AUTH_MANAGE},
+        {DISPATCH_LIST_HOOKS, hooks, "ListHooks", UNARY, false, AUTH_MANAGE | LISTING},
         {DISPATCH_DELETE_HOOK, hooks, "DeleteHook", UNARY, true, AUTH_MANAGE | LISTING},
         {DISPATCH_POST_TO_HOOK, hooks, "PostToHook", UNARY, true, OPEN},
         {DISPATCH_DISCOVER, cluster, "Discover", UNARY, false, ANY},
+        {DISPATCH_LIST_FILE_USAGE, messenger, "ListFileUsage", UNARY, false, AUTH_USERS},
+        {DISPATCH_DELETE_USER_FILES, messenger, "DeleteUserFiles", UNARY, true,
+         AUTH_USERS | OTHERS},
     };
     static_assert(sizeof(rows) / sizeof(rows[0]) == DISPATCH_METHOD_COUNT, "a row for each method");
     for (size_t i = 0; i < DISPATCH_METHOD_COUNT; i++) {

@@ -52,6 +52,10 @@ struct dispatch_options {
     uint32_t max_payload_bytes;
     uint64_t file_bytes_max;
     uint64_t file_quota_bytes; /* 0: no uploads */
+    /* Of one person; 0: no limit. */
+    uint64_t file_share_bytes;
+    uint64_t incoming_hook_share;
+    uint64_t outgoing_hook_share;
     uint32_t reader_count;
     uint64_t election_timeout_ns;
     const struct backup_place *backups; /* must outlive dispatch; NULL: no backups */

@@ -353,6 +353,11 @@ static struct footprint footprint_of(struct bytes encoded)
         footprint.rows = footprint.scattered_rows = 4;
         break;
     }
+    case COMMAND_SHARES:
+        /* An admin needs a census to find and delete the files that fill the disk. */
+        footprint.effect = DELETES_MESSAGES;
+        footprint.rows = footprint.scattered_rows = 1 + (int64_t)command.value.size / 8;
+        break;
     case COMMAND_FILE: {
         struct file_change change;
         bool frees = file_change_decode(command.value, &change) == 0 &&

@@ -39,6 +39,8 @@ const TABLE = {
     DiscardUpload: { right: 'send', request: { channelId: 'a', fileId: '0'.repeat(32) }, on: unary },
     // Of a file that does not exist. files.test.mjs has who may download one.
     DownloadFile: { right: null, request: { fileId: '0'.repeat(32) }, on: [] },
+    ListFileUsage: { right: 'users', request: {}, on: unary },
+    DeleteUserFiles: { right: 'users', request: { userId: 'nobody' }, on: unary },
     UpdateChannel: { right: 'manage', request: { channelId: 'a' }, on: unary },
     PurgeChannel: { right: 'moderate', request: { channelId: 'a', upToSequence: 1 }, on: unary },
     // Only refusals: the other rows need the channel.

@@ -108,7 +108,7 @@ describe('files', () => {
     [ann, bob] = ['ann', 'bob'].map(member);
     await team.call(ann, 'CreateChannel', { channelId: 'a' });
     large = await share(LARGE);
-    // These wait for their deadline beside the first tests.
+    // These pause beside the first tests.
     stalled = { http: beginUpload(node, 'a', { size: 10, headers: bob }), grpc: beginGrpcUpload(team.client(node), bob) };
     stalled.grpc.stream.write({ channelId: 'a', name: 'stalled' });
   });
@@ -419,25 +419,34 @@ print(connection.getresponse().status)`;
       }
     });
 
-    test('the quota counts uploads in progress, and one that is cut off frees its part', async () => {
+    test('the quota counts the bytes that have arrived, and an upload that is cut off frees its part', async () => {
       const by = member('filler');
-      const tryOpen = async () => {
-        const attempt = beginUpload(node, 'a', { size: MAX_BYTES, headers: by });
-        return attempt.opened.then(() => attempt, async () => assert.equal(verdictOf(await attempt.response), '429 FILE_QUOTA'));
+      const begin = () => beginUpload(node, 'a', { size: MAX_BYTES, headers: by });
+      const fits = async () => {
+        const { opened, response, body } = begin();
+        const isOpened = await opened.then(() => true, async () => assert.equal(verdictOf(await response), '429 FILE_QUOTA'));
+        body.destroy();
+        return isOpened;
       };
-      const open = [await until('room for one', tryOpen)];
-      for (let attempt = open[0]; attempt; attempt = await tryOpen()) {
-        open.push(attempt);
-        assert.ok(open.length <= QUOTA / MAX_BYTES, 'the quota was exceeded');
-        attempt.body.write(BYTES);
-      }
+      await until('room for one', fits);
+      const open = range(2, begin);
+      await Promise.all(open.map(({ opened }) => opened));
+      open.forEach(({ body }) => body.write(LARGE.subarray(1)));
+      await until('the quota to be used', async () => !await fits());
       open.forEach(({ body }) => body.destroy());
-      (await until('the quota to be freed', tryOpen)).body.destroy();
+      await until('the quota to be freed', fits);
     });
 
-    test('an upload that stalls is ended', async () => {
-      assert.equal(verdictOf(await stalled.http.response), '408 UPLOAD_STALLED');
-      assert.equal(await outcomeOf(stalled.grpc.file), 'DEADLINE_EXCEEDED UPLOAD_STALLED');
+    // tests/unit/frontend_common/upload_test.c has the pause of 60 s.
+    test('an upload that stalls is ended early while memory for uploads is short', async () => {
+      const count = MEMORY / 4 / (MIB / 4);
+      const http = range(count, () => beginUpload(node, 'a', { size: 10, headers: member('idler') }));
+      const streams = range(count, () => beginGrpcUpload(team.client(node), member('sleeper')));
+      streams.forEach(({ stream }) => stream.write({ channelId: 'a', name: 'stalled' }));
+      const verdicts = await Promise.all([stalled.http.response.then(verdictOf), outcomeOf(stalled.grpc.file)]);
+      http.forEach(({ body }) => body.destroy());
+      streams.forEach(({ stream }) => stream.cancel());
+      assert.deepEqual(verdicts, ['408 UPLOAD_STALLED', 'DEADLINE_EXCEEDED UPLOAD_STALLED']);
     });
 
     test('50 uploads and 200 stalled downloads fit the smallest limits.memory, and others are served', async () => {

@@ -208,7 +208,10 @@ void sim_files_apply(struct sim *sim, raft_index index, const struct command *co
         sweep(sim, index, change.ids, command->timestamp_ms);
         return;
     }
-    if (change.quota_bytes - sim->levels.file_quota_bytes >= SIM_NODES_MAX) {
+    /* The leader takes the announced size off the quota of a FILE_BEGIN. */
+    uint64_t quota_min = change.operation == FILE_BEGIN ? 1 : sim->levels.file_quota_bytes;
+    if (change.quota_bytes < quota_min ||
+        change.quota_bytes >= sim->levels.file_quota_bytes + SIM_NODES_MAX) {
         sim_violation(sim, "entry %llu has a quota that no node has", (unsigned long long)index);
     }
     unsigned number = number_at(change.ids, 0);

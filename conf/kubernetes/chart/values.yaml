@@ -38,7 +38,8 @@ auth:
 
 # Anything else of the configuration: docs/configuration.md. Wins over what the chart writes.
 config:
-  files: {quota: 5GiB} # a quarter of storage.size: backups and snapshots copy the store
+  files: {quota: 5GiB, quota_per_user: 1GiB} # a quarter of storage.size: backups and snapshots copy the store
+  webhooks: {max_incoming_per_user: 500, max_outgoing_per_user: 100}
   search: {enabled: true}
 #  irc: {bind_addr: "0.0.0.0:6697"} # the service gets this port; it speaks TLS with tls.secret
 #  limits: {memory: 1GiB}

@@ -104,6 +104,9 @@ static const struct method_case {
     {DISPATCH_DELETE_HOOK, "", AUTH_MANAGE},
     {DISPATCH_POST_TO_HOOK, "", 0},
     {DISPATCH_DISCOVER, "{}", 0},
+    /* These take several steps: tests/integration/access.test.mjs. */
+    {DISPATCH_LIST_FILE_USAGE, "", AUTH_USERS},
+    {DISPATCH_DELETE_USER_FILES, "", AUTH_USERS},
 };
 
 /* ---- the fixture: roles by name, and callers who have one ---- */

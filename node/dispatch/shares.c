@@ -1,0 +1,208 @@
+/* The limits of callers, the census, and the queue of calls that wait for it. The frontends' limits
+ * on calls and uploads bound that queue. */
+#include "dispatch/shares.h"
+
+#include "base/errors.h"
+#include "chat/file.h"
+#include "chat/hook.h"
+#include "chat/share_queries.h"
+#include "dispatch/awaited.h"
+#include "dispatch/dispatch_internal.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct shares {
+    struct dispatch *dispatch;
+    atomic_bool is_counted; /* caches chat_has_holdings() */
+    pthread_mutex_t lock;   /* guards the rest */
+    struct list waiters;
+    bool has_thread;
+};
+
+struct waiter {
+    struct list link;
+    struct work *work;
+    void (*next)(struct work *work);
+    bool needs_census; /* false: it goes on without one while a member is too old */
+};
+
+int shares_create(struct dispatch *dispatch, struct shares **out)
+{
+    struct shares *shares = calloc(1, sizeof(*shares));
+    if (shares == NULL) {
+        return ERR_NOMEM;
+    }
+    shares->dispatch = dispatch;
+    pthread_mutex_init(&shares->lock, NULL);
+    list_init(&shares->waiters);
+    *out = shares;
+    return 0;
+}
+
+void shares_destroy(struct shares *shares)
+{
+    if (shares != NULL) {
+        pthread_mutex_destroy(&shares->lock);
+        free(shares);
+    }
+}
+
+/* ---- the census ---- */
+
+static bool is_counted(struct shares *shares)
+{
+    if (!atomic_load(&shares->is_counted) && chat_has_holdings(shares->dispatch->chat)) {
+        atomic_store(&shares->is_counted, true);
+    }
+    return atomic_load(&shares->is_counted);
+}
+
+bool shares_propose(struct dispatch *dispatch, const struct dispatch_call *call,
+                    const struct share_change *change, struct dispatch_status *status)
+{
+    struct buf value = {0};
+    struct buf command = {0};
+    share_change_encode(change, &value);
+    command_encode(&(struct command){.kind = COMMAND_SHARES, .value = buf_bytes(&value)}, &command);
+    command.failed |= buf_failed(&value);
+    bool is_done = awaited_propose(dispatch, call, &command, status);
+    buf_finish(&value);
+    buf_finish(&command);
+    return is_done;
+}
+
+static bool count_all(struct dispatch *dispatch, struct account_key prefix,
+                      enum share_operation operation, struct dispatch_status *status)
+{
+    struct id_page page = {0};
+    for (;;) {
+        int rc = chat_turn_id_page(dispatch->chat, prefix, &page);
+        if (rc != 0) {
+            dispatch_status_of_error(rc, status);
+            return false;
+        }
+        if (page.count == 0) {
+            return true;
+        }
+        const struct share_change change = {operation, {page.ids, page.count * SHARE_ID_BYTES}};
+        if (!shares_propose(dispatch, NULL, &change, status)) {
+            return false;
+        }
+    }
+}
+
+/* Once the first command is applied here, this node sees every item that apply has not counted. */
+static bool take_census(struct shares *shares, struct dispatch_status *status)
+{
+    static const struct share_change begin = {.operation = SHARE_BEGIN_CENSUS};
+    static const struct share_change end = {.operation = SHARE_END_CENSUS};
+    struct dispatch *dispatch = shares->dispatch;
+    if (!shares_propose(dispatch, NULL, &begin, status)) {
+        return false;
+    }
+    return is_counted(shares) || (count_all(dispatch, file_key(NULL), SHARE_COUNT_FILES, status) &&
+                                  count_all(dispatch, hook_key(NULL), SHARE_COUNT_HOOKS, status) &&
+                                  shares_propose(dispatch, NULL, &end, status));
+}
+
+/* ---- the thread ---- */
+
+static void resume(struct waiter *waiter, const struct dispatch_status *census)
+{
+    bool is_too_old = census->reason != NULL && strcmp(census->reason, "MEMBER_TOO_OLD") == 0;
+    if (census->code == DISPATCH_OK || (is_too_old && !waiter->needs_census)) {
+        waiter->next(waiter->work);
+    } else {
+        waiter->work->call->status = *census;
+        dispatch_finish_work(waiter->work, NULL);
+    }
+    free(waiter);
+}
+
+/* False: there are none, and the thread ends. */
+static bool take_waiters(struct shares *shares, struct list *out)
+{
+    list_init(out);
+    pthread_mutex_lock(&shares->lock);
+    for (struct list *link; (link = list_pop_front(&shares->waiters)) != NULL;) {
+        list_push_back(out, link);
+    }
+    shares->has_thread = !list_is_empty(out);
+    pthread_mutex_unlock(&shares->lock);
+    return !list_is_empty(out);
+}
+
+static void serve(void *context)
+{
+    struct shares *shares = context;
+    struct list waiters;
+    while (take_waiters(shares, &waiters)) {
+        struct dispatch_status census = {.code = DISPATCH_OK};
+        if (!is_counted(shares)) {
+            (void)take_census(shares, &census);
+        }
+        for (struct list *link; (link = list_pop_front(&waiters)) != NULL;) {
+            resume(LIST_ENTRY(link, struct waiter, link), &census);
+        }
+    }
+}
+
+static void enqueue(struct work *work, void (*next)(struct work *work), bool needs_census)
+{
+    struct shares *shares = work->dispatch->shares;
+    struct waiter *waiter = malloc(sizeof(*waiter));
+    if (waiter == NULL) {
+        work_finish_with_error(work, ERR_NOMEM);
+        return;
+    }
+    *waiter = (struct waiter){.work = work, .next = next, .needs_census = needs_census};
+    pthread_mutex_lock(&shares->lock);
+    int rc = shares->has_thread ? 0 : dispatch_run_apart(shares->dispatch, serve, shares);
+    if (rc == 0) {
+        shares->has_thread = true;
+        list_push_back(&shares->waiters, &waiter->link);
+    }
+    pthread_mutex_unlock(&shares->lock);
+    if (rc != 0) {
+        free(waiter);
+        work_finish_with_error(work, rc);
+    }
+}
+
+void shares_run(struct work *work, void (*next)(struct work *work))
+{
+    enqueue(work, next, true);
+}
+
+/* ---- callers ---- */
+
+static uint64_t configured_limit(struct work *work, enum share_kind kind)
+{
+    const struct dispatch_options *options = &work->dispatch->options;
+    const struct dispatch_caller *caller = &work->call->caller;
+    uint64_t limit = kind == SHARE_FILES            ? options->file_share_bytes
+                     : kind == SHARE_OUTGOING_HOOKS ? options->outgoing_hook_share
+                                                    : options->incoming_hook_share;
+    /* Without logins a file has its uploader's address, but a hook has no creator. */
+    bool has_holder = kind == SHARE_FILES || caller->principal != NULL;
+    return limit != 0 && has_holder &&
+                   !access_is_granted(work->dispatch, caller, AUTH_USERS, (struct bytes){0})
+               ? limit
+               : 0;
+}
+
+uint64_t shares_limit(struct work *work, enum share_kind kind)
+{
+    uint64_t limit = configured_limit(work, kind);
+    return limit != 0 && is_counted(work->dispatch->shares) ? limit : 0;
+}
+
+void shares_prepare(struct work *work, enum share_kind kind, void (*next)(struct work *work))
+{
+    if (configured_limit(work, kind) == 0 || is_counted(work->dispatch->shares)) {
+        next(work);
+    } else {
+        enqueue(work, next, false);
+    }
+}
