@@ -41,7 +41,7 @@ type HooksClient interface {
 	CreateOutgoingHook(ctx context.Context, in *CreateOutgoingHookRequest, opts ...grpc.CallOption) (*CreateOutgoingHookResponse, error)
 	// Ascending by id. Needs `manage`. Linearizable on every node.
 	ListHooks(ctx context.Context, in *ListHooksRequest, opts ...grpc.CallOption) (*ListHooksResponse, error)
-	// Needs `manage` on the hook's channel.
+	// Needs `manage` on the hook's channel, or `users`.
 	DeleteHook(ctx context.Context, in *DeleteHookRequest, opts ...grpc.CallOption) (*DeleteHookResponse, error)
 	// What a POST to an incoming hook's path does with its text. Needs no other credential than the secret.
 	PostToHook(ctx context.Context, in *PostToHookRequest, opts ...grpc.CallOption) (*PostToHookResponse, error)
@@ -118,7 +118,7 @@ type HooksServer interface {
 	CreateOutgoingHook(context.Context, *CreateOutgoingHookRequest) (*CreateOutgoingHookResponse, error)
 	// Ascending by id. Needs `manage`. Linearizable on every node.
 	ListHooks(context.Context, *ListHooksRequest) (*ListHooksResponse, error)
-	// Needs `manage` on the hook's channel.
+	// Needs `manage` on the hook's channel, or `users`.
 	DeleteHook(context.Context, *DeleteHookRequest) (*DeleteHookResponse, error)
 	// What a POST to an incoming hook's path does with its text. Needs no other credential than the secret.
 	PostToHook(context.Context, *PostToHookRequest) (*PostToHookResponse, error)

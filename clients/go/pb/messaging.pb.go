@@ -1241,6 +1241,266 @@ func (*DiscardUploadResponse) Descriptor() ([]byte, []int) {
 	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{16}
 }
 
+type ListFileUsageRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Limit         uint32                 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"` // 0 means 100; at most 1000
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListFileUsageRequest) Reset() {
+	*x = ListFileUsageRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListFileUsageRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListFileUsageRequest) ProtoMessage() {}
+
+func (x *ListFileUsageRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListFileUsageRequest.ProtoReflect.Descriptor instead.
+func (*ListFileUsageRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *ListFileUsageRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+type FileUsage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // empty without logins, and for a subject that has neither an account nor a message with a file
+	FileCount     uint64                 `protobuf:"varint,2,opt,name=file_count,json=fileCount,proto3" json:"file_count,omitempty"`
+	Bytes         uint64                 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FileUsage) Reset() {
+	*x = FileUsage{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FileUsage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FileUsage) ProtoMessage() {}
+
+func (x *FileUsage) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FileUsage.ProtoReflect.Descriptor instead.
+func (*FileUsage) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *FileUsage) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *FileUsage) GetFileCount() uint64 {
+	if x != nil {
+		return x.FileCount
+	}
+	return 0
+}
+
+func (x *FileUsage) GetBytes() uint64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+type ListFileUsageResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Users         []*FileUsage           `protobuf:"bytes,1,rep,name=users,proto3" json:"users,omitempty"`
+	HasMore       bool                   `protobuf:"varint,2,opt,name=has_more,json=hasMore,proto3" json:"has_more,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListFileUsageResponse) Reset() {
+	*x = ListFileUsageResponse{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListFileUsageResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListFileUsageResponse) ProtoMessage() {}
+
+func (x *ListFileUsageResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListFileUsageResponse.ProtoReflect.Descriptor instead.
+func (*ListFileUsageResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *ListFileUsageResponse) GetUsers() []*FileUsage {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
+func (x *ListFileUsageResponse) GetHasMore() bool {
+	if x != nil {
+		return x.HasMore
+	}
+	return false
+}
+
+type DeleteUserFilesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	AfterUnixMs   int64                  `protobuf:"varint,2,opt,name=after_unix_ms,json=afterUnixMs,proto3" json:"after_unix_ms,omitempty"` // only files that were uploaded later; 0: all
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteUserFilesRequest) Reset() {
+	*x = DeleteUserFilesRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteUserFilesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteUserFilesRequest) ProtoMessage() {}
+
+func (x *DeleteUserFilesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteUserFilesRequest.ProtoReflect.Descriptor instead.
+func (*DeleteUserFilesRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *DeleteUserFilesRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *DeleteUserFilesRequest) GetAfterUnixMs() int64 {
+	if x != nil {
+		return x.AfterUnixMs
+	}
+	return 0
+}
+
+type DeleteUserFilesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	FileCount     uint64                 `protobuf:"varint,1,opt,name=file_count,json=fileCount,proto3" json:"file_count,omitempty"`
+	Bytes         uint64                 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteUserFilesResponse) Reset() {
+	*x = DeleteUserFilesResponse{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteUserFilesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteUserFilesResponse) ProtoMessage() {}
+
+func (x *DeleteUserFilesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteUserFilesResponse.ProtoReflect.Descriptor instead.
+func (*DeleteUserFilesResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *DeleteUserFilesResponse) GetFileCount() uint64 {
+	if x != nil {
+		return x.FileCount
+	}
+	return 0
+}
+
+func (x *DeleteUserFilesResponse) GetBytes() uint64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
 type DownloadFileRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	FileId        string                 `protobuf:"bytes,1,opt,name=file_id,json=fileId,proto3" json:"file_id,omitempty"`
@@ -1252,7 +1512,7 @@ type DownloadFileRequest struct {
 
 func (x *DownloadFileRequest) Reset() {
 	*x = DownloadFileRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[17]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1264,7 +1524,7 @@ func (x *DownloadFileRequest) String() string {
 func (*DownloadFileRequest) ProtoMessage() {}
 
 func (x *DownloadFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[17]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1277,7 +1537,7 @@ func (x *DownloadFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DownloadFileRequest.ProtoReflect.Descriptor instead.
 func (*DownloadFileRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{17}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DownloadFileRequest) GetFileId() string {
@@ -1311,7 +1571,7 @@ type DownloadFileResponse struct {
 
 func (x *DownloadFileResponse) Reset() {
 	*x = DownloadFileResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[18]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1323,7 +1583,7 @@ func (x *DownloadFileResponse) String() string {
 func (*DownloadFileResponse) ProtoMessage() {}
 
 func (x *DownloadFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[18]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1336,7 +1596,7 @@ func (x *DownloadFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DownloadFileResponse.ProtoReflect.Descriptor instead.
 func (*DownloadFileResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{18}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DownloadFileResponse) GetFile() *File {
@@ -1369,7 +1629,7 @@ type SearchMessagesRequest struct {
 
 func (x *SearchMessagesRequest) Reset() {
 	*x = SearchMessagesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[19]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1381,7 +1641,7 @@ func (x *SearchMessagesRequest) String() string {
 func (*SearchMessagesRequest) ProtoMessage() {}
 
 func (x *SearchMessagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[19]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1394,7 +1654,7 @@ func (x *SearchMessagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchMessagesRequest.ProtoReflect.Descriptor instead.
 func (*SearchMessagesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{19}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SearchMessagesRequest) GetQuery() string {
@@ -1463,7 +1723,7 @@ type SearchHit struct {
 
 func (x *SearchHit) Reset() {
 	*x = SearchHit{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[20]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1475,7 +1735,7 @@ func (x *SearchHit) String() string {
 func (*SearchHit) ProtoMessage() {}
 
 func (x *SearchHit) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[20]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1488,7 +1748,7 @@ func (x *SearchHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchHit.ProtoReflect.Descriptor instead.
 func (*SearchHit) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{20}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SearchHit) GetChannelId() string {
@@ -1549,7 +1809,7 @@ type SearchMessagesResponse struct {
 
 func (x *SearchMessagesResponse) Reset() {
 	*x = SearchMessagesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[21]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1561,7 +1821,7 @@ func (x *SearchMessagesResponse) String() string {
 func (*SearchMessagesResponse) ProtoMessage() {}
 
 func (x *SearchMessagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[21]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1574,7 +1834,7 @@ func (x *SearchMessagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchMessagesResponse.ProtoReflect.Descriptor instead.
 func (*SearchMessagesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{21}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SearchMessagesResponse) GetHits() []*SearchHit {
@@ -1609,7 +1869,7 @@ type ListChannelsRequest struct {
 
 func (x *ListChannelsRequest) Reset() {
 	*x = ListChannelsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[22]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1621,7 +1881,7 @@ func (x *ListChannelsRequest) String() string {
 func (*ListChannelsRequest) ProtoMessage() {}
 
 func (x *ListChannelsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[22]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1634,7 +1894,7 @@ func (x *ListChannelsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelsRequest.ProtoReflect.Descriptor instead.
 func (*ListChannelsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{22}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ListChannelsRequest) GetAfterChannelId() string {
@@ -1668,7 +1928,7 @@ type ListChannelsResponse struct {
 
 func (x *ListChannelsResponse) Reset() {
 	*x = ListChannelsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[23]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1680,7 +1940,7 @@ func (x *ListChannelsResponse) String() string {
 func (*ListChannelsResponse) ProtoMessage() {}
 
 func (x *ListChannelsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[23]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1693,7 +1953,7 @@ func (x *ListChannelsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelsResponse.ProtoReflect.Descriptor instead.
 func (*ListChannelsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{23}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ListChannelsResponse) GetChannels() []*Channel {
@@ -1729,7 +1989,7 @@ type Channel struct {
 
 func (x *Channel) Reset() {
 	*x = Channel{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[24]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1741,7 +2001,7 @@ func (x *Channel) String() string {
 func (*Channel) ProtoMessage() {}
 
 func (x *Channel) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[24]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1754,7 +2014,7 @@ func (x *Channel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Channel.ProtoReflect.Descriptor instead.
 func (*Channel) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{24}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Channel) GetChannelId() string {
@@ -1843,7 +2103,7 @@ type ChannelResponse struct {
 
 func (x *ChannelResponse) Reset() {
 	*x = ChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[25]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1855,7 +2115,7 @@ func (x *ChannelResponse) String() string {
 func (*ChannelResponse) ProtoMessage() {}
 
 func (x *ChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[25]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1868,7 +2128,7 @@ func (x *ChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelResponse.ProtoReflect.Descriptor instead.
 func (*ChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{25}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ChannelResponse) GetChannel() *Channel {
@@ -1891,7 +2151,7 @@ type CreatePrivateChannelRequest struct {
 
 func (x *CreatePrivateChannelRequest) Reset() {
 	*x = CreatePrivateChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[26]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1903,7 +2163,7 @@ func (x *CreatePrivateChannelRequest) String() string {
 func (*CreatePrivateChannelRequest) ProtoMessage() {}
 
 func (x *CreatePrivateChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[26]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1916,7 +2176,7 @@ func (x *CreatePrivateChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatePrivateChannelRequest.ProtoReflect.Descriptor instead.
 func (*CreatePrivateChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{26}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *CreatePrivateChannelRequest) GetName() string {
@@ -1963,7 +2223,7 @@ type OpenDirectRequest struct {
 
 func (x *OpenDirectRequest) Reset() {
 	*x = OpenDirectRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[27]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1975,7 +2235,7 @@ func (x *OpenDirectRequest) String() string {
 func (*OpenDirectRequest) ProtoMessage() {}
 
 func (x *OpenDirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[27]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1988,7 +2248,7 @@ func (x *OpenDirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenDirectRequest.ProtoReflect.Descriptor instead.
 func (*OpenDirectRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{27}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *OpenDirectRequest) GetUserIds() []string {
@@ -2008,7 +2268,7 @@ type OpenDirectResponse struct {
 
 func (x *OpenDirectResponse) Reset() {
 	*x = OpenDirectResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[28]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2020,7 +2280,7 @@ func (x *OpenDirectResponse) String() string {
 func (*OpenDirectResponse) ProtoMessage() {}
 
 func (x *OpenDirectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[28]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2033,7 +2293,7 @@ func (x *OpenDirectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenDirectResponse.ProtoReflect.Descriptor instead.
 func (*OpenDirectResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{28}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *OpenDirectResponse) GetChannel() *Channel {
@@ -2060,7 +2320,7 @@ type AddChannelMembersRequest struct {
 
 func (x *AddChannelMembersRequest) Reset() {
 	*x = AddChannelMembersRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[29]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2072,7 +2332,7 @@ func (x *AddChannelMembersRequest) String() string {
 func (*AddChannelMembersRequest) ProtoMessage() {}
 
 func (x *AddChannelMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[29]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2085,7 +2345,7 @@ func (x *AddChannelMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddChannelMembersRequest.ProtoReflect.Descriptor instead.
 func (*AddChannelMembersRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{29}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AddChannelMembersRequest) GetChannelId() string {
@@ -2112,7 +2372,7 @@ type RemoveChannelMemberRequest struct {
 
 func (x *RemoveChannelMemberRequest) Reset() {
 	*x = RemoveChannelMemberRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[30]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2124,7 +2384,7 @@ func (x *RemoveChannelMemberRequest) String() string {
 func (*RemoveChannelMemberRequest) ProtoMessage() {}
 
 func (x *RemoveChannelMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[30]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2137,7 +2397,7 @@ func (x *RemoveChannelMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveChannelMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveChannelMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{30}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RemoveChannelMemberRequest) GetChannelId() string {
@@ -2162,7 +2422,7 @@ type RemoveChannelMemberResponse struct {
 
 func (x *RemoveChannelMemberResponse) Reset() {
 	*x = RemoveChannelMemberResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2174,7 +2434,7 @@ func (x *RemoveChannelMemberResponse) String() string {
 func (*RemoveChannelMemberResponse) ProtoMessage() {}
 
 func (x *RemoveChannelMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2187,7 +2447,7 @@ func (x *RemoveChannelMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveChannelMemberResponse.ProtoReflect.Descriptor instead.
 func (*RemoveChannelMemberResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{31}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{36}
 }
 
 type ListChannelMembersRequest struct {
@@ -2201,7 +2461,7 @@ type ListChannelMembersRequest struct {
 
 func (x *ListChannelMembersRequest) Reset() {
 	*x = ListChannelMembersRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2213,7 +2473,7 @@ func (x *ListChannelMembersRequest) String() string {
 func (*ListChannelMembersRequest) ProtoMessage() {}
 
 func (x *ListChannelMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2226,7 +2486,7 @@ func (x *ListChannelMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelMembersRequest.ProtoReflect.Descriptor instead.
 func (*ListChannelMembersRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{32}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListChannelMembersRequest) GetChannelId() string {
@@ -2261,7 +2521,7 @@ type ChannelMember struct {
 
 func (x *ChannelMember) Reset() {
 	*x = ChannelMember{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2273,7 +2533,7 @@ func (x *ChannelMember) String() string {
 func (*ChannelMember) ProtoMessage() {}
 
 func (x *ChannelMember) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2286,7 +2546,7 @@ func (x *ChannelMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelMember.ProtoReflect.Descriptor instead.
 func (*ChannelMember) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{33}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ChannelMember) GetUserId() string {
@@ -2320,7 +2580,7 @@ type ListChannelMembersResponse struct {
 
 func (x *ListChannelMembersResponse) Reset() {
 	*x = ListChannelMembersResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2332,7 +2592,7 @@ func (x *ListChannelMembersResponse) String() string {
 func (*ListChannelMembersResponse) ProtoMessage() {}
 
 func (x *ListChannelMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2345,7 +2605,7 @@ func (x *ListChannelMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelMembersResponse.ProtoReflect.Descriptor instead.
 func (*ListChannelMembersResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{34}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ListChannelMembersResponse) GetMembers() []*ChannelMember {
@@ -2372,7 +2632,7 @@ type SetChannelOwnerRequest struct {
 
 func (x *SetChannelOwnerRequest) Reset() {
 	*x = SetChannelOwnerRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2384,7 +2644,7 @@ func (x *SetChannelOwnerRequest) String() string {
 func (*SetChannelOwnerRequest) ProtoMessage() {}
 
 func (x *SetChannelOwnerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2397,7 +2657,7 @@ func (x *SetChannelOwnerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelOwnerRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelOwnerRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{35}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SetChannelOwnerRequest) GetChannelId() string {
@@ -2424,7 +2684,7 @@ type SetTopicRequest struct {
 
 func (x *SetTopicRequest) Reset() {
 	*x = SetTopicRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2436,7 +2696,7 @@ func (x *SetTopicRequest) String() string {
 func (*SetTopicRequest) ProtoMessage() {}
 
 func (x *SetTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2449,7 +2709,7 @@ func (x *SetTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTopicRequest.ProtoReflect.Descriptor instead.
 func (*SetTopicRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{36}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SetTopicRequest) GetChannelId() string {
@@ -2476,7 +2736,7 @@ type WatchChannelsRequest struct {
 
 func (x *WatchChannelsRequest) Reset() {
 	*x = WatchChannelsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2488,7 +2748,7 @@ func (x *WatchChannelsRequest) String() string {
 func (*WatchChannelsRequest) ProtoMessage() {}
 
 func (x *WatchChannelsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2501,7 +2761,7 @@ func (x *WatchChannelsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchChannelsRequest.ProtoReflect.Descriptor instead.
 func (*WatchChannelsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{37}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *WatchChannelsRequest) GetReaderId() string {
@@ -2529,7 +2789,7 @@ type ChannelChange struct {
 
 func (x *ChannelChange) Reset() {
 	*x = ChannelChange{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2541,7 +2801,7 @@ func (x *ChannelChange) String() string {
 func (*ChannelChange) ProtoMessage() {}
 
 func (x *ChannelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2554,7 +2814,7 @@ func (x *ChannelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelChange.ProtoReflect.Descriptor instead.
 func (*ChannelChange) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{38}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ChannelChange) GetChannel() *Channel {
@@ -2589,7 +2849,7 @@ type WatchChannelsResponse struct {
 
 func (x *WatchChannelsResponse) Reset() {
 	*x = WatchChannelsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2601,7 +2861,7 @@ func (x *WatchChannelsResponse) String() string {
 func (*WatchChannelsResponse) ProtoMessage() {}
 
 func (x *WatchChannelsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2614,7 +2874,7 @@ func (x *WatchChannelsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchChannelsResponse.ProtoReflect.Descriptor instead.
 func (*WatchChannelsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{39}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *WatchChannelsResponse) GetChanges() []*ChannelChange {
@@ -2646,7 +2906,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2658,7 +2918,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2671,7 +2931,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{40}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Retention) GetMaxMessages() uint64 {
@@ -2720,7 +2980,7 @@ type UpdateChannelRequest struct {
 
 func (x *UpdateChannelRequest) Reset() {
 	*x = UpdateChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2732,7 +2992,7 @@ func (x *UpdateChannelRequest) String() string {
 func (*UpdateChannelRequest) ProtoMessage() {}
 
 func (x *UpdateChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2745,7 +3005,7 @@ func (x *UpdateChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateChannelRequest.ProtoReflect.Descriptor instead.
 func (*UpdateChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{41}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *UpdateChannelRequest) GetChannelId() string {
@@ -2778,7 +3038,7 @@ type UpdateChannelResponse struct {
 
 func (x *UpdateChannelResponse) Reset() {
 	*x = UpdateChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2790,7 +3050,7 @@ func (x *UpdateChannelResponse) String() string {
 func (*UpdateChannelResponse) ProtoMessage() {}
 
 func (x *UpdateChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2803,7 +3063,7 @@ func (x *UpdateChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateChannelResponse.ProtoReflect.Descriptor instead.
 func (*UpdateChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{42}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *UpdateChannelResponse) GetChannel() *Channel {
@@ -2823,7 +3083,7 @@ type PurgeChannelRequest struct {
 
 func (x *PurgeChannelRequest) Reset() {
 	*x = PurgeChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2835,7 +3095,7 @@ func (x *PurgeChannelRequest) String() string {
 func (*PurgeChannelRequest) ProtoMessage() {}
 
 func (x *PurgeChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2848,7 +3108,7 @@ func (x *PurgeChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeChannelRequest.ProtoReflect.Descriptor instead.
 func (*PurgeChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{43}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PurgeChannelRequest) GetChannelId() string {
@@ -2874,7 +3134,7 @@ type PurgeChannelResponse struct {
 
 func (x *PurgeChannelResponse) Reset() {
 	*x = PurgeChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2886,7 +3146,7 @@ func (x *PurgeChannelResponse) String() string {
 func (*PurgeChannelResponse) ProtoMessage() {}
 
 func (x *PurgeChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2899,7 +3159,7 @@ func (x *PurgeChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeChannelResponse.ProtoReflect.Descriptor instead.
 func (*PurgeChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{44}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PurgeChannelResponse) GetFirstSequence() uint64 {
@@ -2918,7 +3178,7 @@ type DeleteChannelRequest struct {
 
 func (x *DeleteChannelRequest) Reset() {
 	*x = DeleteChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2930,7 +3190,7 @@ func (x *DeleteChannelRequest) String() string {
 func (*DeleteChannelRequest) ProtoMessage() {}
 
 func (x *DeleteChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2943,7 +3203,7 @@ func (x *DeleteChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteChannelRequest.ProtoReflect.Descriptor instead.
 func (*DeleteChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{45}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *DeleteChannelRequest) GetChannelId() string {
@@ -2961,7 +3221,7 @@ type DeleteChannelResponse struct {
 
 func (x *DeleteChannelResponse) Reset() {
 	*x = DeleteChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2973,7 +3233,7 @@ func (x *DeleteChannelResponse) String() string {
 func (*DeleteChannelResponse) ProtoMessage() {}
 
 func (x *DeleteChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2986,7 +3246,7 @@ func (x *DeleteChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteChannelResponse.ProtoReflect.Descriptor instead.
 func (*DeleteChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{46}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{51}
 }
 
 type GetPresenceRequest struct {
@@ -2998,7 +3258,7 @@ type GetPresenceRequest struct {
 
 func (x *GetPresenceRequest) Reset() {
 	*x = GetPresenceRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3010,7 +3270,7 @@ func (x *GetPresenceRequest) String() string {
 func (*GetPresenceRequest) ProtoMessage() {}
 
 func (x *GetPresenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3023,7 +3283,7 @@ func (x *GetPresenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPresenceRequest.ProtoReflect.Descriptor instead.
 func (*GetPresenceRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{47}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *GetPresenceRequest) GetChannelId() string {
@@ -3043,7 +3303,7 @@ type GetPresenceResponse struct {
 
 func (x *GetPresenceResponse) Reset() {
 	*x = GetPresenceResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3055,7 +3315,7 @@ func (x *GetPresenceResponse) String() string {
 func (*GetPresenceResponse) ProtoMessage() {}
 
 func (x *GetPresenceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3068,7 +3328,7 @@ func (x *GetPresenceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPresenceResponse.ProtoReflect.Descriptor instead.
 func (*GetPresenceResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{48}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *GetPresenceResponse) GetUserIds() []string {
@@ -3097,7 +3357,7 @@ type SendSignalRequest struct {
 
 func (x *SendSignalRequest) Reset() {
 	*x = SendSignalRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3109,7 +3369,7 @@ func (x *SendSignalRequest) String() string {
 func (*SendSignalRequest) ProtoMessage() {}
 
 func (x *SendSignalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3122,7 +3382,7 @@ func (x *SendSignalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendSignalRequest.ProtoReflect.Descriptor instead.
 func (*SendSignalRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{49}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SendSignalRequest) GetChannelId() string {
@@ -3161,7 +3421,7 @@ type SendSignalResponse struct {
 
 func (x *SendSignalResponse) Reset() {
 	*x = SendSignalResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3173,7 +3433,7 @@ func (x *SendSignalResponse) String() string {
 func (*SendSignalResponse) ProtoMessage() {}
 
 func (x *SendSignalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3186,7 +3446,7 @@ func (x *SendSignalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendSignalResponse.ProtoReflect.Descriptor instead.
 func (*SendSignalResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{50}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{55}
 }
 
 type ReadRelatedRequest struct {
@@ -3200,7 +3460,7 @@ type ReadRelatedRequest struct {
 
 func (x *ReadRelatedRequest) Reset() {
 	*x = ReadRelatedRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3212,7 +3472,7 @@ func (x *ReadRelatedRequest) String() string {
 func (*ReadRelatedRequest) ProtoMessage() {}
 
 func (x *ReadRelatedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3225,7 +3485,7 @@ func (x *ReadRelatedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRelatedRequest.ProtoReflect.Descriptor instead.
 func (*ReadRelatedRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{51}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ReadRelatedRequest) GetChannelId() string {
@@ -3260,7 +3520,7 @@ type ReadRelatedResponse struct {
 
 func (x *ReadRelatedResponse) Reset() {
 	*x = ReadRelatedResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3272,7 +3532,7 @@ func (x *ReadRelatedResponse) String() string {
 func (*ReadRelatedResponse) ProtoMessage() {}
 
 func (x *ReadRelatedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3285,7 +3545,7 @@ func (x *ReadRelatedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRelatedResponse.ProtoReflect.Descriptor instead.
 func (*ReadRelatedResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{52}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ReadRelatedResponse) GetMessages() []*StoredMessage {
@@ -3321,7 +3581,7 @@ type ReadRepliesRequest struct {
 
 func (x *ReadRepliesRequest) Reset() {
 	*x = ReadRepliesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3333,7 +3593,7 @@ func (x *ReadRepliesRequest) String() string {
 func (*ReadRepliesRequest) ProtoMessage() {}
 
 func (x *ReadRepliesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3346,7 +3606,7 @@ func (x *ReadRepliesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepliesRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepliesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{53}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ReadRepliesRequest) GetChannelId() string {
@@ -3388,7 +3648,7 @@ type ReadRepliesResponse struct {
 
 func (x *ReadRepliesResponse) Reset() {
 	*x = ReadRepliesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3400,7 +3660,7 @@ func (x *ReadRepliesResponse) String() string {
 func (*ReadRepliesResponse) ProtoMessage() {}
 
 func (x *ReadRepliesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3413,7 +3673,7 @@ func (x *ReadRepliesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepliesResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepliesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{54}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ReadRepliesResponse) GetMessages() []*StoredMessage {
@@ -3448,7 +3708,7 @@ type MarkReadRequest struct {
 
 func (x *MarkReadRequest) Reset() {
 	*x = MarkReadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3460,7 +3720,7 @@ func (x *MarkReadRequest) String() string {
 func (*MarkReadRequest) ProtoMessage() {}
 
 func (x *MarkReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3473,7 +3733,7 @@ func (x *MarkReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkReadRequest.ProtoReflect.Descriptor instead.
 func (*MarkReadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{55}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *MarkReadRequest) GetChannelId() string {
@@ -3506,7 +3766,7 @@ type MarkReadResponse struct {
 
 func (x *MarkReadResponse) Reset() {
 	*x = MarkReadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3518,7 +3778,7 @@ func (x *MarkReadResponse) String() string {
 func (*MarkReadResponse) ProtoMessage() {}
 
 func (x *MarkReadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3531,7 +3791,7 @@ func (x *MarkReadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkReadResponse.ProtoReflect.Descriptor instead.
 func (*MarkReadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{56}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *MarkReadResponse) GetSequence() uint64 {
@@ -3552,7 +3812,7 @@ type ListUnreadRequest struct {
 
 func (x *ListUnreadRequest) Reset() {
 	*x = ListUnreadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3564,7 +3824,7 @@ func (x *ListUnreadRequest) String() string {
 func (*ListUnreadRequest) ProtoMessage() {}
 
 func (x *ListUnreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3577,7 +3837,7 @@ func (x *ListUnreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUnreadRequest.ProtoReflect.Descriptor instead.
 func (*ListUnreadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{57}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ListUnreadRequest) GetReaderId() string {
@@ -3611,7 +3871,7 @@ type ListUnreadResponse struct {
 
 func (x *ListUnreadResponse) Reset() {
 	*x = ListUnreadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3623,7 +3883,7 @@ func (x *ListUnreadResponse) String() string {
 func (*ListUnreadResponse) ProtoMessage() {}
 
 func (x *ListUnreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3636,7 +3896,7 @@ func (x *ListUnreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUnreadResponse.ProtoReflect.Descriptor instead.
 func (*ListUnreadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{58}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ListUnreadResponse) GetRows() []*UnreadRow {
@@ -3671,7 +3931,7 @@ type UnreadRow struct {
 
 func (x *UnreadRow) Reset() {
 	*x = UnreadRow{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3683,7 +3943,7 @@ func (x *UnreadRow) String() string {
 func (*UnreadRow) ProtoMessage() {}
 
 func (x *UnreadRow) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3696,7 +3956,7 @@ func (x *UnreadRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadRow.ProtoReflect.Descriptor instead.
 func (*UnreadRow) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{59}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *UnreadRow) GetChannelId() string {
@@ -3764,7 +4024,7 @@ type NotLeader struct {
 
 func (x *NotLeader) Reset() {
 	*x = NotLeader{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3776,7 +4036,7 @@ func (x *NotLeader) String() string {
 func (*NotLeader) ProtoMessage() {}
 
 func (x *NotLeader) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3789,7 +4049,7 @@ func (x *NotLeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotLeader.ProtoReflect.Descriptor instead.
 func (*NotLeader) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{60}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *NotLeader) GetLeaderGrpcTarget() string {
@@ -3897,7 +4157,24 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x17\n" +
 	"\afile_id\x18\x02 \x01(\tR\x06fileId\"\x17\n" +
-	"\x15DiscardUploadResponse\"^\n" +
+	"\x15DiscardUploadResponse\",\n" +
+	"\x14ListFileUsageRequest\x12\x14\n" +
+	"\x05limit\x18\x01 \x01(\rR\x05limit\"Y\n" +
+	"\tFileUsage\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1d\n" +
+	"\n" +
+	"file_count\x18\x02 \x01(\x04R\tfileCount\x12\x14\n" +
+	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\"a\n" +
+	"\x15ListFileUsageResponse\x12-\n" +
+	"\x05users\x18\x01 \x03(\v2\x17.raftogram.v1.FileUsageR\x05users\x12\x19\n" +
+	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"U\n" +
+	"\x16DeleteUserFilesRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\"\n" +
+	"\rafter_unix_ms\x18\x02 \x01(\x03R\vafterUnixMs\"N\n" +
+	"\x17DeleteUserFilesResponse\x12\x1d\n" +
+	"\n" +
+	"file_count\x18\x01 \x01(\x04R\tfileCount\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\"^\n" +
 	"\x13DownloadFileRequest\x12\x17\n" +
 	"\afile_id\x18\x01 \x01(\tR\x06fileId\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x04R\x06offset\x12\x16\n" +
@@ -4098,7 +4375,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\aHistory\x12\a\n" +
 	"\x03ALL\x10\x00\x12\x0e\n" +
 	"\n" +
-	"SINCE_JOIN\x10\x012\xa7\x13\n" +
+	"SINCE_JOIN\x10\x012\xe6\x14\n" +
 	"\tMessenger\x12X\n" +
 	"\rCreateChannel\x12\".raftogram.v1.CreateChannelRequest\x1a#.raftogram.v1.CreateChannelResponse\x12R\n" +
 	"\vSendMessage\x12 .raftogram.v1.SendMessageRequest\x1a!.raftogram.v1.SendMessageResponse\x12U\n" +
@@ -4130,7 +4407,9 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\n" +
 	"UploadFile\x12\x1f.raftogram.v1.UploadFileRequest\x1a\x12.raftogram.v1.File(\x01\x12X\n" +
 	"\rDiscardUpload\x12\".raftogram.v1.DiscardUploadRequest\x1a#.raftogram.v1.DiscardUploadResponse\x12W\n" +
-	"\fDownloadFile\x12!.raftogram.v1.DownloadFileRequest\x1a\".raftogram.v1.DownloadFileResponse0\x01\x12`\n" +
+	"\fDownloadFile\x12!.raftogram.v1.DownloadFileRequest\x1a\".raftogram.v1.DownloadFileResponse0\x01\x12]\n" +
+	"\rListFileUsage\x12\".raftogram.v1.ListFileUsageRequest\x1a#.raftogram.v1.ListFileUsageResponse\"\x03\x90\x02\x01\x12^\n" +
+	"\x0fDeleteUserFiles\x12$.raftogram.v1.DeleteUserFilesRequest\x1a%.raftogram.v1.DeleteUserFilesResponse\x12`\n" +
 	"\x0eSearchMessages\x12#.raftogram.v1.SearchMessagesRequest\x1a$.raftogram.v1.SearchMessagesResponse\"\x03\x90\x02\x01B3\n" +
 	"\fraftogram.v1Z#example.com/raftogram/clients/go/pbb\x06proto3"
 
@@ -4147,7 +4426,7 @@ func file_raftogram_v1_messaging_proto_rawDescGZIP() []byte {
 }
 
 var file_raftogram_v1_messaging_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_raftogram_v1_messaging_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
+var file_raftogram_v1_messaging_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
 var file_raftogram_v1_messaging_proto_goTypes = []any{
 	(MessageKind)(0),                    // 0: raftogram.v1.MessageKind
 	(History)(0),                        // 1: raftogram.v1.History
@@ -4168,53 +4447,58 @@ var file_raftogram_v1_messaging_proto_goTypes = []any{
 	(*UploadFileRequest)(nil),           // 16: raftogram.v1.UploadFileRequest
 	(*DiscardUploadRequest)(nil),        // 17: raftogram.v1.DiscardUploadRequest
 	(*DiscardUploadResponse)(nil),       // 18: raftogram.v1.DiscardUploadResponse
-	(*DownloadFileRequest)(nil),         // 19: raftogram.v1.DownloadFileRequest
-	(*DownloadFileResponse)(nil),        // 20: raftogram.v1.DownloadFileResponse
-	(*SearchMessagesRequest)(nil),       // 21: raftogram.v1.SearchMessagesRequest
-	(*SearchHit)(nil),                   // 22: raftogram.v1.SearchHit
-	(*SearchMessagesResponse)(nil),      // 23: raftogram.v1.SearchMessagesResponse
-	(*ListChannelsRequest)(nil),         // 24: raftogram.v1.ListChannelsRequest
-	(*ListChannelsResponse)(nil),        // 25: raftogram.v1.ListChannelsResponse
-	(*Channel)(nil),                     // 26: raftogram.v1.Channel
-	(*ChannelResponse)(nil),             // 27: raftogram.v1.ChannelResponse
-	(*CreatePrivateChannelRequest)(nil), // 28: raftogram.v1.CreatePrivateChannelRequest
-	(*OpenDirectRequest)(nil),           // 29: raftogram.v1.OpenDirectRequest
-	(*OpenDirectResponse)(nil),          // 30: raftogram.v1.OpenDirectResponse
-	(*AddChannelMembersRequest)(nil),    // 31: raftogram.v1.AddChannelMembersRequest
-	(*RemoveChannelMemberRequest)(nil),  // 32: raftogram.v1.RemoveChannelMemberRequest
-	(*RemoveChannelMemberResponse)(nil), // 33: raftogram.v1.RemoveChannelMemberResponse
-	(*ListChannelMembersRequest)(nil),   // 34: raftogram.v1.ListChannelMembersRequest
-	(*ChannelMember)(nil),               // 35: raftogram.v1.ChannelMember
-	(*ListChannelMembersResponse)(nil),  // 36: raftogram.v1.ListChannelMembersResponse
-	(*SetChannelOwnerRequest)(nil),      // 37: raftogram.v1.SetChannelOwnerRequest
-	(*SetTopicRequest)(nil),             // 38: raftogram.v1.SetTopicRequest
-	(*WatchChannelsRequest)(nil),        // 39: raftogram.v1.WatchChannelsRequest
-	(*ChannelChange)(nil),               // 40: raftogram.v1.ChannelChange
-	(*WatchChannelsResponse)(nil),       // 41: raftogram.v1.WatchChannelsResponse
-	(*Retention)(nil),                   // 42: raftogram.v1.Retention
-	(*UpdateChannelRequest)(nil),        // 43: raftogram.v1.UpdateChannelRequest
-	(*UpdateChannelResponse)(nil),       // 44: raftogram.v1.UpdateChannelResponse
-	(*PurgeChannelRequest)(nil),         // 45: raftogram.v1.PurgeChannelRequest
-	(*PurgeChannelResponse)(nil),        // 46: raftogram.v1.PurgeChannelResponse
-	(*DeleteChannelRequest)(nil),        // 47: raftogram.v1.DeleteChannelRequest
-	(*DeleteChannelResponse)(nil),       // 48: raftogram.v1.DeleteChannelResponse
-	(*GetPresenceRequest)(nil),          // 49: raftogram.v1.GetPresenceRequest
-	(*GetPresenceResponse)(nil),         // 50: raftogram.v1.GetPresenceResponse
-	(*SendSignalRequest)(nil),           // 51: raftogram.v1.SendSignalRequest
-	(*SendSignalResponse)(nil),          // 52: raftogram.v1.SendSignalResponse
-	(*ReadRelatedRequest)(nil),          // 53: raftogram.v1.ReadRelatedRequest
-	(*ReadRelatedResponse)(nil),         // 54: raftogram.v1.ReadRelatedResponse
-	(*ReadRepliesRequest)(nil),          // 55: raftogram.v1.ReadRepliesRequest
-	(*ReadRepliesResponse)(nil),         // 56: raftogram.v1.ReadRepliesResponse
-	(*MarkReadRequest)(nil),             // 57: raftogram.v1.MarkReadRequest
-	(*MarkReadResponse)(nil),            // 58: raftogram.v1.MarkReadResponse
-	(*ListUnreadRequest)(nil),           // 59: raftogram.v1.ListUnreadRequest
-	(*ListUnreadResponse)(nil),          // 60: raftogram.v1.ListUnreadResponse
-	(*UnreadRow)(nil),                   // 61: raftogram.v1.UnreadRow
-	(*NotLeader)(nil),                   // 62: raftogram.v1.NotLeader
+	(*ListFileUsageRequest)(nil),        // 19: raftogram.v1.ListFileUsageRequest
+	(*FileUsage)(nil),                   // 20: raftogram.v1.FileUsage
+	(*ListFileUsageResponse)(nil),       // 21: raftogram.v1.ListFileUsageResponse
+	(*DeleteUserFilesRequest)(nil),      // 22: raftogram.v1.DeleteUserFilesRequest
+	(*DeleteUserFilesResponse)(nil),     // 23: raftogram.v1.DeleteUserFilesResponse
+	(*DownloadFileRequest)(nil),         // 24: raftogram.v1.DownloadFileRequest
+	(*DownloadFileResponse)(nil),        // 25: raftogram.v1.DownloadFileResponse
+	(*SearchMessagesRequest)(nil),       // 26: raftogram.v1.SearchMessagesRequest
+	(*SearchHit)(nil),                   // 27: raftogram.v1.SearchHit
+	(*SearchMessagesResponse)(nil),      // 28: raftogram.v1.SearchMessagesResponse
+	(*ListChannelsRequest)(nil),         // 29: raftogram.v1.ListChannelsRequest
+	(*ListChannelsResponse)(nil),        // 30: raftogram.v1.ListChannelsResponse
+	(*Channel)(nil),                     // 31: raftogram.v1.Channel
+	(*ChannelResponse)(nil),             // 32: raftogram.v1.ChannelResponse
+	(*CreatePrivateChannelRequest)(nil), // 33: raftogram.v1.CreatePrivateChannelRequest
+	(*OpenDirectRequest)(nil),           // 34: raftogram.v1.OpenDirectRequest
+	(*OpenDirectResponse)(nil),          // 35: raftogram.v1.OpenDirectResponse
+	(*AddChannelMembersRequest)(nil),    // 36: raftogram.v1.AddChannelMembersRequest
+	(*RemoveChannelMemberRequest)(nil),  // 37: raftogram.v1.RemoveChannelMemberRequest
+	(*RemoveChannelMemberResponse)(nil), // 38: raftogram.v1.RemoveChannelMemberResponse
+	(*ListChannelMembersRequest)(nil),   // 39: raftogram.v1.ListChannelMembersRequest
+	(*ChannelMember)(nil),               // 40: raftogram.v1.ChannelMember
+	(*ListChannelMembersResponse)(nil),  // 41: raftogram.v1.ListChannelMembersResponse
+	(*SetChannelOwnerRequest)(nil),      // 42: raftogram.v1.SetChannelOwnerRequest
+	(*SetTopicRequest)(nil),             // 43: raftogram.v1.SetTopicRequest
+	(*WatchChannelsRequest)(nil),        // 44: raftogram.v1.WatchChannelsRequest
+	(*ChannelChange)(nil),               // 45: raftogram.v1.ChannelChange
+	(*WatchChannelsResponse)(nil),       // 46: raftogram.v1.WatchChannelsResponse
+	(*Retention)(nil),                   // 47: raftogram.v1.Retention
+	(*UpdateChannelRequest)(nil),        // 48: raftogram.v1.UpdateChannelRequest
+	(*UpdateChannelResponse)(nil),       // 49: raftogram.v1.UpdateChannelResponse
+	(*PurgeChannelRequest)(nil),         // 50: raftogram.v1.PurgeChannelRequest
+	(*PurgeChannelResponse)(nil),        // 51: raftogram.v1.PurgeChannelResponse
+	(*DeleteChannelRequest)(nil),        // 52: raftogram.v1.DeleteChannelRequest
+	(*DeleteChannelResponse)(nil),       // 53: raftogram.v1.DeleteChannelResponse
+	(*GetPresenceRequest)(nil),          // 54: raftogram.v1.GetPresenceRequest
+	(*GetPresenceResponse)(nil),         // 55: raftogram.v1.GetPresenceResponse
+	(*SendSignalRequest)(nil),           // 56: raftogram.v1.SendSignalRequest
+	(*SendSignalResponse)(nil),          // 57: raftogram.v1.SendSignalResponse
+	(*ReadRelatedRequest)(nil),          // 58: raftogram.v1.ReadRelatedRequest
+	(*ReadRelatedResponse)(nil),         // 59: raftogram.v1.ReadRelatedResponse
+	(*ReadRepliesRequest)(nil),          // 60: raftogram.v1.ReadRepliesRequest
+	(*ReadRepliesResponse)(nil),         // 61: raftogram.v1.ReadRepliesResponse
+	(*MarkReadRequest)(nil),             // 62: raftogram.v1.MarkReadRequest
+	(*MarkReadResponse)(nil),            // 63: raftogram.v1.MarkReadResponse
+	(*ListUnreadRequest)(nil),           // 64: raftogram.v1.ListUnreadRequest
+	(*ListUnreadResponse)(nil),          // 65: raftogram.v1.ListUnreadResponse
+	(*UnreadRow)(nil),                   // 66: raftogram.v1.UnreadRow
+	(*NotLeader)(nil),                   // 67: raftogram.v1.NotLeader
 }
 var file_raftogram_v1_messaging_proto_depIdxs = []int32{
-	42, // 0: raftogram.v1.CreateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	47, // 0: raftogram.v1.CreateChannelRequest.retention:type_name -> raftogram.v1.Retention
 	0,  // 1: raftogram.v1.SendMessageRequest.kind:type_name -> raftogram.v1.MessageKind
 	4,  // 2: raftogram.v1.SendMessagesRequest.messages:type_name -> raftogram.v1.SendMessageRequest
 	5,  // 3: raftogram.v1.SendMessagesResponse.results:type_name -> raftogram.v1.SendMessageResponse
@@ -4224,85 +4508,90 @@ var file_raftogram_v1_messaging_proto_depIdxs = []int32{
 	14, // 7: raftogram.v1.SubscribeChunk.messages:type_name -> raftogram.v1.StoredMessage
 	0,  // 8: raftogram.v1.StoredMessage.kind:type_name -> raftogram.v1.MessageKind
 	15, // 9: raftogram.v1.StoredMessage.files:type_name -> raftogram.v1.File
-	15, // 10: raftogram.v1.DownloadFileResponse.file:type_name -> raftogram.v1.File
-	14, // 11: raftogram.v1.SearchHit.message:type_name -> raftogram.v1.StoredMessage
-	22, // 12: raftogram.v1.SearchMessagesResponse.hits:type_name -> raftogram.v1.SearchHit
-	26, // 13: raftogram.v1.ListChannelsResponse.channels:type_name -> raftogram.v1.Channel
-	42, // 14: raftogram.v1.Channel.retention:type_name -> raftogram.v1.Retention
-	26, // 15: raftogram.v1.ChannelResponse.channel:type_name -> raftogram.v1.Channel
-	1,  // 16: raftogram.v1.CreatePrivateChannelRequest.history:type_name -> raftogram.v1.History
-	42, // 17: raftogram.v1.CreatePrivateChannelRequest.retention:type_name -> raftogram.v1.Retention
-	26, // 18: raftogram.v1.OpenDirectResponse.channel:type_name -> raftogram.v1.Channel
-	35, // 19: raftogram.v1.ListChannelMembersResponse.members:type_name -> raftogram.v1.ChannelMember
-	26, // 20: raftogram.v1.ChannelChange.channel:type_name -> raftogram.v1.Channel
-	61, // 21: raftogram.v1.ChannelChange.unread:type_name -> raftogram.v1.UnreadRow
-	40, // 22: raftogram.v1.WatchChannelsResponse.changes:type_name -> raftogram.v1.ChannelChange
-	42, // 23: raftogram.v1.UpdateChannelRequest.retention:type_name -> raftogram.v1.Retention
-	26, // 24: raftogram.v1.UpdateChannelResponse.channel:type_name -> raftogram.v1.Channel
-	14, // 25: raftogram.v1.ReadRelatedResponse.messages:type_name -> raftogram.v1.StoredMessage
-	14, // 26: raftogram.v1.ReadRepliesResponse.messages:type_name -> raftogram.v1.StoredMessage
-	61, // 27: raftogram.v1.ListUnreadResponse.rows:type_name -> raftogram.v1.UnreadRow
-	2,  // 28: raftogram.v1.Messenger.CreateChannel:input_type -> raftogram.v1.CreateChannelRequest
-	4,  // 29: raftogram.v1.Messenger.SendMessage:input_type -> raftogram.v1.SendMessageRequest
-	6,  // 30: raftogram.v1.Messenger.SendMessages:input_type -> raftogram.v1.SendMessagesRequest
-	8,  // 31: raftogram.v1.Messenger.Publish:input_type -> raftogram.v1.PublishRequest
-	10, // 32: raftogram.v1.Messenger.ReadHistory:input_type -> raftogram.v1.ReadHistoryRequest
-	24, // 33: raftogram.v1.Messenger.ListChannels:input_type -> raftogram.v1.ListChannelsRequest
-	12, // 34: raftogram.v1.Messenger.Subscribe:input_type -> raftogram.v1.SubscribeRequest
-	53, // 35: raftogram.v1.Messenger.ReadRelated:input_type -> raftogram.v1.ReadRelatedRequest
-	55, // 36: raftogram.v1.Messenger.ReadReplies:input_type -> raftogram.v1.ReadRepliesRequest
-	57, // 37: raftogram.v1.Messenger.MarkRead:input_type -> raftogram.v1.MarkReadRequest
-	59, // 38: raftogram.v1.Messenger.ListUnread:input_type -> raftogram.v1.ListUnreadRequest
-	49, // 39: raftogram.v1.Messenger.GetPresence:input_type -> raftogram.v1.GetPresenceRequest
-	51, // 40: raftogram.v1.Messenger.SendSignal:input_type -> raftogram.v1.SendSignalRequest
-	43, // 41: raftogram.v1.Messenger.UpdateChannel:input_type -> raftogram.v1.UpdateChannelRequest
-	45, // 42: raftogram.v1.Messenger.PurgeChannel:input_type -> raftogram.v1.PurgeChannelRequest
-	47, // 43: raftogram.v1.Messenger.DeleteChannel:input_type -> raftogram.v1.DeleteChannelRequest
-	28, // 44: raftogram.v1.Messenger.CreatePrivateChannel:input_type -> raftogram.v1.CreatePrivateChannelRequest
-	29, // 45: raftogram.v1.Messenger.OpenDirect:input_type -> raftogram.v1.OpenDirectRequest
-	31, // 46: raftogram.v1.Messenger.AddChannelMembers:input_type -> raftogram.v1.AddChannelMembersRequest
-	32, // 47: raftogram.v1.Messenger.RemoveChannelMember:input_type -> raftogram.v1.RemoveChannelMemberRequest
-	34, // 48: raftogram.v1.Messenger.ListChannelMembers:input_type -> raftogram.v1.ListChannelMembersRequest
-	37, // 49: raftogram.v1.Messenger.SetChannelOwner:input_type -> raftogram.v1.SetChannelOwnerRequest
-	38, // 50: raftogram.v1.Messenger.SetTopic:input_type -> raftogram.v1.SetTopicRequest
-	39, // 51: raftogram.v1.Messenger.WatchChannels:input_type -> raftogram.v1.WatchChannelsRequest
-	16, // 52: raftogram.v1.Messenger.UploadFile:input_type -> raftogram.v1.UploadFileRequest
-	17, // 53: raftogram.v1.Messenger.DiscardUpload:input_type -> raftogram.v1.DiscardUploadRequest
-	19, // 54: raftogram.v1.Messenger.DownloadFile:input_type -> raftogram.v1.DownloadFileRequest
-	21, // 55: raftogram.v1.Messenger.SearchMessages:input_type -> raftogram.v1.SearchMessagesRequest
-	3,  // 56: raftogram.v1.Messenger.CreateChannel:output_type -> raftogram.v1.CreateChannelResponse
-	5,  // 57: raftogram.v1.Messenger.SendMessage:output_type -> raftogram.v1.SendMessageResponse
-	7,  // 58: raftogram.v1.Messenger.SendMessages:output_type -> raftogram.v1.SendMessagesResponse
-	9,  // 59: raftogram.v1.Messenger.Publish:output_type -> raftogram.v1.PublishResponse
-	11, // 60: raftogram.v1.Messenger.ReadHistory:output_type -> raftogram.v1.ReadHistoryResponse
-	25, // 61: raftogram.v1.Messenger.ListChannels:output_type -> raftogram.v1.ListChannelsResponse
-	13, // 62: raftogram.v1.Messenger.Subscribe:output_type -> raftogram.v1.SubscribeChunk
-	54, // 63: raftogram.v1.Messenger.ReadRelated:output_type -> raftogram.v1.ReadRelatedResponse
-	56, // 64: raftogram.v1.Messenger.ReadReplies:output_type -> raftogram.v1.ReadRepliesResponse
-	58, // 65: raftogram.v1.Messenger.MarkRead:output_type -> raftogram.v1.MarkReadResponse
-	60, // 66: raftogram.v1.Messenger.ListUnread:output_type -> raftogram.v1.ListUnreadResponse
-	50, // 67: raftogram.v1.Messenger.GetPresence:output_type -> raftogram.v1.GetPresenceResponse
-	52, // 68: raftogram.v1.Messenger.SendSignal:output_type -> raftogram.v1.SendSignalResponse
-	44, // 69: raftogram.v1.Messenger.UpdateChannel:output_type -> raftogram.v1.UpdateChannelResponse
-	46, // 70: raftogram.v1.Messenger.PurgeChannel:output_type -> raftogram.v1.PurgeChannelResponse
-	48, // 71: raftogram.v1.Messenger.DeleteChannel:output_type -> raftogram.v1.DeleteChannelResponse
-	27, // 72: raftogram.v1.Messenger.CreatePrivateChannel:output_type -> raftogram.v1.ChannelResponse
-	30, // 73: raftogram.v1.Messenger.OpenDirect:output_type -> raftogram.v1.OpenDirectResponse
-	27, // 74: raftogram.v1.Messenger.AddChannelMembers:output_type -> raftogram.v1.ChannelResponse
-	33, // 75: raftogram.v1.Messenger.RemoveChannelMember:output_type -> raftogram.v1.RemoveChannelMemberResponse
-	36, // 76: raftogram.v1.Messenger.ListChannelMembers:output_type -> raftogram.v1.ListChannelMembersResponse
-	27, // 77: raftogram.v1.Messenger.SetChannelOwner:output_type -> raftogram.v1.ChannelResponse
-	27, // 78: raftogram.v1.Messenger.SetTopic:output_type -> raftogram.v1.ChannelResponse
-	41, // 79: raftogram.v1.Messenger.WatchChannels:output_type -> raftogram.v1.WatchChannelsResponse
-	15, // 80: raftogram.v1.Messenger.UploadFile:output_type -> raftogram.v1.File
-	18, // 81: raftogram.v1.Messenger.DiscardUpload:output_type -> raftogram.v1.DiscardUploadResponse
-	20, // 82: raftogram.v1.Messenger.DownloadFile:output_type -> raftogram.v1.DownloadFileResponse
-	23, // 83: raftogram.v1.Messenger.SearchMessages:output_type -> raftogram.v1.SearchMessagesResponse
-	56, // [56:84] is the sub-list for method output_type
-	28, // [28:56] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	20, // 10: raftogram.v1.ListFileUsageResponse.users:type_name -> raftogram.v1.FileUsage
+	15, // 11: raftogram.v1.DownloadFileResponse.file:type_name -> raftogram.v1.File
+	14, // 12: raftogram.v1.SearchHit.message:type_name -> raftogram.v1.StoredMessage
+	27, // 13: raftogram.v1.SearchMessagesResponse.hits:type_name -> raftogram.v1.SearchHit
+	31, // 14: raftogram.v1.ListChannelsResponse.channels:type_name -> raftogram.v1.Channel
+	47, // 15: raftogram.v1.Channel.retention:type_name -> raftogram.v1.Retention
+	31, // 16: raftogram.v1.ChannelResponse.channel:type_name -> raftogram.v1.Channel
+	1,  // 17: raftogram.v1.CreatePrivateChannelRequest.history:type_name -> raftogram.v1.History
+	47, // 18: raftogram.v1.CreatePrivateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	31, // 19: raftogram.v1.OpenDirectResponse.channel:type_name -> raftogram.v1.Channel
+	40, // 20: raftogram.v1.ListChannelMembersResponse.members:type_name -> raftogram.v1.ChannelMember
+	31, // 21: raftogram.v1.ChannelChange.channel:type_name -> raftogram.v1.Channel
+	66, // 22: raftogram.v1.ChannelChange.unread:type_name -> raftogram.v1.UnreadRow
+	45, // 23: raftogram.v1.WatchChannelsResponse.changes:type_name -> raftogram.v1.ChannelChange
+	47, // 24: raftogram.v1.UpdateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	31, // 25: raftogram.v1.UpdateChannelResponse.channel:type_name -> raftogram.v1.Channel
+	14, // 26: raftogram.v1.ReadRelatedResponse.messages:type_name -> raftogram.v1.StoredMessage
+	14, // 27: raftogram.v1.ReadRepliesResponse.messages:type_name -> raftogram.v1.StoredMessage
+	66, // 28: raftogram.v1.ListUnreadResponse.rows:type_name -> raftogram.v1.UnreadRow
+	2,  // 29: raftogram.v1.Messenger.CreateChannel:input_type -> raftogram.v1.CreateChannelRequest
+	4,  // 30: raftogram.v1.Messenger.SendMessage:input_type -> raftogram.v1.SendMessageRequest
+	6,  // 31: raftogram.v1.Messenger.SendMessages:input_type -> raftogram.v1.SendMessagesRequest
+	8,  // 32: raftogram.v1.Messenger.Publish:input_type -> raftogram.v1.PublishRequest
+	10, // 33: raftogram.v1.Messenger.ReadHistory:input_type -> raftogram.v1.ReadHistoryRequest
+	29, // 34: raftogram.v1.Messenger.ListChannels:input_type -> raftogram.v1.ListChannelsRequest
+	12, // 35: raftogram.v1.Messenger.Subscribe:input_type -> raftogram.v1.SubscribeRequest
+	58, // 36: raftogram.v1.Messenger.ReadRelated:input_type -> raftogram.v1.ReadRelatedRequest
+	60, // 37: raftogram.v1.Messenger.ReadReplies:input_type -> raftogram.v1.ReadRepliesRequest
+	62, // 38: raftogram.v1.Messenger.MarkRead:input_type -> raftogram.v1.MarkReadRequest
+	64, // 39: raftogram.v1.Messenger.ListUnread:input_type -> raftogram.v1.ListUnreadRequest
+	54, // 40: raftogram.v1.Messenger.GetPresence:input_type -> raftogram.v1.GetPresenceRequest
+	56, // 41: raftogram.v1.Messenger.SendSignal:input_type -> raftogram.v1.SendSignalRequest
+	48, // 42: raftogram.v1.Messenger.UpdateChannel:input_type -> raftogram.v1.UpdateChannelRequest
+	50, // 43: raftogram.v1.Messenger.PurgeChannel:input_type -> raftogram.v1.PurgeChannelRequest
+	52, // 44: raftogram.v1.Messenger.DeleteChannel:input_type -> raftogram.v1.DeleteChannelRequest
+	33, // 45: raftogram.v1.Messenger.CreatePrivateChannel:input_type -> raftogram.v1.CreatePrivateChannelRequest
+	34, // 46: raftogram.v1.Messenger.OpenDirect:input_type -> raftogram.v1.OpenDirectRequest
+	36, // 47: raftogram.v1.Messenger.AddChannelMembers:input_type -> raftogram.v1.AddChannelMembersRequest
+	37, // 48: raftogram.v1.Messenger.RemoveChannelMember:input_type -> raftogram.v1.RemoveChannelMemberRequest
+	39, // 49: raftogram.v1.Messenger.ListChannelMembers:input_type -> raftogram.v1.ListChannelMembersRequest
+	42, // 50: raftogram.v1.Messenger.SetChannelOwner:input_type -> raftogram.v1.SetChannelOwnerRequest
+	43, // 51: raftogram.v1.Messenger.SetTopic:input_type -> raftogram.v1.SetTopicRequest
+	44, // 52: raftogram.v1.Messenger.WatchChannels:input_type -> raftogram.v1.WatchChannelsRequest
+	16, // 53: raftogram.v1.Messenger.UploadFile:input_type -> raftogram.v1.UploadFileRequest
+	17, // 54: raftogram.v1.Messenger.DiscardUpload:input_type -> raftogram.v1.DiscardUploadRequest
+	24, // 55: raftogram.v1.Messenger.DownloadFile:input_type -> raftogram.v1.DownloadFileRequest
+	19, // 56: raftogram.v1.Messenger.ListFileUsage:input_type -> raftogram.v1.ListFileUsageRequest
+	22, // 57: raftogram.v1.Messenger.DeleteUserFiles:input_type -> raftogram.v1.DeleteUserFilesRequest
+	26, // 58: raftogram.v1.Messenger.SearchMessages:input_type -> raftogram.v1.SearchMessagesRequest
+	3,  // 59: raftogram.v1.Messenger.CreateChannel:output_type -> raftogram.v1.CreateChannelResponse
+	5,  // 60: raftogram.v1.Messenger.SendMessage:output_type -> raftogram.v1.SendMessageResponse
+	7,  // 61: raftogram.v1.Messenger.SendMessages:output_type -> raftogram.v1.SendMessagesResponse
+	9,  // 62: raftogram.v1.Messenger.Publish:output_type -> raftogram.v1.PublishResponse
+	11, // 63: raftogram.v1.Messenger.ReadHistory:output_type -> raftogram.v1.ReadHistoryResponse
+	30, // 64: raftogram.v1.Messenger.ListChannels:output_type -> raftogram.v1.ListChannelsResponse
+	13, // 65: raftogram.v1.Messenger.Subscribe:output_type -> raftogram.v1.SubscribeChunk
+	59, // 66: raftogram.v1.Messenger.ReadRelated:output_type -> raftogram.v1.ReadRelatedResponse
+	61, // 67: raftogram.v1.Messenger.ReadReplies:output_type -> raftogram.v1.ReadRepliesResponse
+	63, // 68: raftogram.v1.Messenger.MarkRead:output_type -> raftogram.v1.MarkReadResponse
+	65, // 69: raftogram.v1.Messenger.ListUnread:output_type -> raftogram.v1.ListUnreadResponse
+	55, // 70: raftogram.v1.Messenger.GetPresence:output_type -> raftogram.v1.GetPresenceResponse
+	57, // 71: raftogram.v1.Messenger.SendSignal:output_type -> raftogram.v1.SendSignalResponse
+	49, // 72: raftogram.v1.Messenger.UpdateChannel:output_type -> raftogram.v1.UpdateChannelResponse
+	51, // 73: raftogram.v1.Messenger.PurgeChannel:output_type -> raftogram.v1.PurgeChannelResponse
+	53, // 74: raftogram.v1.Messenger.DeleteChannel:output_type -> raftogram.v1.DeleteChannelResponse
+	32, // 75: raftogram.v1.Messenger.CreatePrivateChannel:output_type -> raftogram.v1.ChannelResponse
+	35, // 76: raftogram.v1.Messenger.OpenDirect:output_type -> raftogram.v1.OpenDirectResponse
+	32, // 77: raftogram.v1.Messenger.AddChannelMembers:output_type -> raftogram.v1.ChannelResponse
+	38, // 78: raftogram.v1.Messenger.RemoveChannelMember:output_type -> raftogram.v1.RemoveChannelMemberResponse
+	41, // 79: raftogram.v1.Messenger.ListChannelMembers:output_type -> raftogram.v1.ListChannelMembersResponse
+	32, // 80: raftogram.v1.Messenger.SetChannelOwner:output_type -> raftogram.v1.ChannelResponse
+	32, // 81: raftogram.v1.Messenger.SetTopic:output_type -> raftogram.v1.ChannelResponse
+	46, // 82: raftogram.v1.Messenger.WatchChannels:output_type -> raftogram.v1.WatchChannelsResponse
+	15, // 83: raftogram.v1.Messenger.UploadFile:output_type -> raftogram.v1.File
+	18, // 84: raftogram.v1.Messenger.DiscardUpload:output_type -> raftogram.v1.DiscardUploadResponse
+	25, // 85: raftogram.v1.Messenger.DownloadFile:output_type -> raftogram.v1.DownloadFileResponse
+	21, // 86: raftogram.v1.Messenger.ListFileUsage:output_type -> raftogram.v1.ListFileUsageResponse
+	23, // 87: raftogram.v1.Messenger.DeleteUserFiles:output_type -> raftogram.v1.DeleteUserFilesResponse
+	28, // 88: raftogram.v1.Messenger.SearchMessages:output_type -> raftogram.v1.SearchMessagesResponse
+	59, // [59:89] is the sub-list for method output_type
+	29, // [29:59] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_messaging_proto_init() }
@@ -4314,10 +4603,10 @@ func file_raftogram_v1_messaging_proto_init() {
 		(*StoredMessage_IsFromHook)(nil),
 		(*StoredMessage_SenderId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[20].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[25].OneofWrappers = []any{
 		(*SearchHit_EditorId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[59].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[64].OneofWrappers = []any{
 		(*UnreadRow_Mentions)(nil),
 	}
 	type x struct{}
@@ -4326,7 +4615,7 @@ func file_raftogram_v1_messaging_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_messaging_proto_rawDesc), len(file_raftogram_v1_messaging_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   61,
+			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

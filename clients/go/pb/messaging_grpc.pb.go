@@ -48,6 +48,8 @@ const (
 	Messenger_UploadFile_FullMethodName           = "/raftogram.v1.Messenger/UploadFile"
 	Messenger_DiscardUpload_FullMethodName        = "/raftogram.v1.Messenger/DiscardUpload"
 	Messenger_DownloadFile_FullMethodName         = "/raftogram.v1.Messenger/DownloadFile"
+	Messenger_ListFileUsage_FullMethodName        = "/raftogram.v1.Messenger/ListFileUsage"
+	Messenger_DeleteUserFiles_FullMethodName      = "/raftogram.v1.Messenger/DeleteUserFiles"
 	Messenger_SearchMessages_FullMethodName       = "/raftogram.v1.Messenger/SearchMessages"
 )
 
@@ -112,6 +114,10 @@ type MessengerClient interface {
 	DiscardUpload(ctx context.Context, in *DiscardUploadRequest, opts ...grpc.CallOption) (*DiscardUploadResponse, error)
 	// For those who may read the file's message; before it is attached, for the uploader. Every node.
 	DownloadFile(ctx context.Context, in *DownloadFileRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[DownloadFileResponse], error)
+	// Who holds the file quota, largest first. Needs `users`. Linearizable on every node.
+	ListFileUsage(ctx context.Context, in *ListFileUsageRequest, opts ...grpc.CallOption) (*ListFileUsageResponse, error)
+	// Deletes a person's files in all channels, also private ones. Their messages stay. Needs `users`. Every node.
+	DeleteUserFiles(ctx context.Context, in *DeleteUserFilesRequest, opts ...grpc.CallOption) (*DeleteUserFilesResponse, error)
 	// Newest first, among what the caller may read now. Every node.
 	// FAILED_PRECONDITION, SEARCH_DISABLED: search.enabled is off.
 	SearchMessages(ctx context.Context, in *SearchMessagesRequest, opts ...grpc.CallOption) (*SearchMessagesResponse, error)
@@ -428,6 +434,26 @@ func (c *messengerClient) DownloadFile(ctx context.Context, in *DownloadFileRequ
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Messenger_DownloadFileClient = grpc.ServerStreamingClient[DownloadFileResponse]
 
+func (c *messengerClient) ListFileUsage(ctx context.Context, in *ListFileUsageRequest, opts ...grpc.CallOption) (*ListFileUsageResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListFileUsageResponse)
+	err := c.cc.Invoke(ctx, Messenger_ListFileUsage_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *messengerClient) DeleteUserFiles(ctx context.Context, in *DeleteUserFilesRequest, opts ...grpc.CallOption) (*DeleteUserFilesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DeleteUserFilesResponse)
+	err := c.cc.Invoke(ctx, Messenger_DeleteUserFiles_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *messengerClient) SearchMessages(ctx context.Context, in *SearchMessagesRequest, opts ...grpc.CallOption) (*SearchMessagesResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(SearchMessagesResponse)
@@ -499,6 +525,10 @@ type MessengerServer interface {
 	DiscardUpload(context.Context, *DiscardUploadRequest) (*DiscardUploadResponse, error)
 	// For those who may read the file's message; before it is attached, for the uploader. Every node.
 	DownloadFile(*DownloadFileRequest, grpc.ServerStreamingServer[DownloadFileResponse]) error
+	// Who holds the file quota, largest first. Needs `users`. Linearizable on every node.
+	ListFileUsage(context.Context, *ListFileUsageRequest) (*ListFileUsageResponse, error)
+	// Deletes a person's files in all channels, also private ones. Their messages stay. Needs `users`. Every node.
+	DeleteUserFiles(context.Context, *DeleteUserFilesRequest) (*DeleteUserFilesResponse, error)
 	// Newest first, among what the caller may read now. Every node.
 	// FAILED_PRECONDITION, SEARCH_DISABLED: search.enabled is off.
 	SearchMessages(context.Context, *SearchMessagesRequest) (*SearchMessagesResponse, error)
@@ -592,6 +622,12 @@ func (UnimplementedMessengerServer) DiscardUpload(context.Context, *DiscardUploa
 }
 func (UnimplementedMessengerServer) DownloadFile(*DownloadFileRequest, grpc.ServerStreamingServer[DownloadFileResponse]) error {
 	return status.Error(codes.Unimplemented, "method DownloadFile not implemented")
+}
+func (UnimplementedMessengerServer) ListFileUsage(context.Context, *ListFileUsageRequest) (*ListFileUsageResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListFileUsage not implemented")
+}
+func (UnimplementedMessengerServer) DeleteUserFiles(context.Context, *DeleteUserFilesRequest) (*DeleteUserFilesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method DeleteUserFiles not implemented")
 }
 func (UnimplementedMessengerServer) SearchMessages(context.Context, *SearchMessagesRequest) (*SearchMessagesResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SearchMessages not implemented")
@@ -1060,6 +1096,42 @@ func _Messenger_DownloadFile_Handler(srv interface{}, stream grpc.ServerStream) 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Messenger_DownloadFileServer = grpc.ServerStreamingServer[DownloadFileResponse]
 
+func _Messenger_ListFileUsage_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListFileUsageRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).ListFileUsage(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_ListFileUsage_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).ListFileUsage(ctx, req.(*ListFileUsageRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Messenger_DeleteUserFiles_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DeleteUserFilesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).DeleteUserFiles(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_DeleteUserFiles_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).DeleteUserFiles(ctx, req.(*DeleteUserFilesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Messenger_SearchMessages_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(SearchMessagesRequest)
 	if err := dec(in); err != nil {
@@ -1172,6 +1244,14 @@ var Messenger_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "DiscardUpload",
 			Handler:    _Messenger_DiscardUpload_Handler,
+		},
+		{
+			MethodName: "ListFileUsage",
+			Handler:    _Messenger_ListFileUsage_Handler,
+		},
+		{
+			MethodName: "DeleteUserFiles",
+			Handler:    _Messenger_DeleteUserFiles_Handler,
 		},
 		{
 			MethodName: "SearchMessages",

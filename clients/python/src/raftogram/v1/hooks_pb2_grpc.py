@@ -70,7 +70,7 @@ class HooksServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def DeleteHook(self, request, context):
-        """Needs `manage` on the hook's channel.
+        """Needs `manage` on the hook's channel, or `users`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -42,7 +42,7 @@ class HooksStub:
     ListHooks: _grpc.UnaryUnaryMultiCallable[_hooks_pb2.ListHooksRequest, _hooks_pb2.ListHooksResponse]
     """Ascending by id. Needs `manage`. Linearizable on every node."""
     DeleteHook: _grpc.UnaryUnaryMultiCallable[_hooks_pb2.DeleteHookRequest, _hooks_pb2.DeleteHookResponse]
-    """Needs `manage` on the hook's channel."""
+    """Needs `manage` on the hook's channel, or `users`."""
     PostToHook: _grpc.UnaryUnaryMultiCallable[_hooks_pb2.PostToHookRequest, _hooks_pb2.PostToHookResponse]
     """What a POST to an incoming hook's path does with its text. Needs no other credential than the secret."""
 
@@ -60,7 +60,7 @@ class HooksAsyncStub(HooksStub):
     ListHooks: _aio.UnaryUnaryMultiCallable[_hooks_pb2.ListHooksRequest, _hooks_pb2.ListHooksResponse]  # type: ignore[assignment]
     """Ascending by id. Needs `manage`. Linearizable on every node."""
     DeleteHook: _aio.UnaryUnaryMultiCallable[_hooks_pb2.DeleteHookRequest, _hooks_pb2.DeleteHookResponse]  # type: ignore[assignment]
-    """Needs `manage` on the hook's channel."""
+    """Needs `manage` on the hook's channel, or `users`."""
     PostToHook: _aio.UnaryUnaryMultiCallable[_hooks_pb2.PostToHookRequest, _hooks_pb2.PostToHookResponse]  # type: ignore[assignment]
     """What a POST to an incoming hook's path does with its text. Needs no other credential than the secret."""
 
@@ -99,7 +99,7 @@ class HooksServicer(metaclass=_abc_1.ABCMeta):
         request: _hooks_pb2.DeleteHookRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_hooks_pb2.DeleteHookResponse, _abc.Awaitable[_hooks_pb2.DeleteHookResponse]]:
-        """Needs `manage` on the hook's channel."""
+        """Needs `manage` on the hook's channel, or `users`."""
 
     @_abc_1.abstractmethod
     def PostToHook(

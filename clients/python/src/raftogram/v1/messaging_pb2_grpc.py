@@ -149,6 +149,16 @@ class MessengerStub(object):
                 request_serializer=raftogram_dot_v1_dot_messaging__pb2.DownloadFileRequest.SerializeToString,
                 response_deserializer=raftogram_dot_v1_dot_messaging__pb2.DownloadFileResponse.FromString,
                 )
+        self.ListFileUsage = channel.unary_unary(
+                '/raftogram.v1.Messenger/ListFileUsage',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.ListFileUsageRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.ListFileUsageResponse.FromString,
+                )
+        self.DeleteUserFiles = channel.unary_unary(
+                '/raftogram.v1.Messenger/DeleteUserFiles',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.DeleteUserFilesRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.DeleteUserFilesResponse.FromString,
+                )
         self.SearchMessages = channel.unary_unary(
                 '/raftogram.v1.Messenger/SearchMessages',
                 request_serializer=raftogram_dot_v1_dot_messaging__pb2.SearchMessagesRequest.SerializeToString,
@@ -351,6 +361,20 @@ class MessengerServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListFileUsage(self, request, context):
+        """Who holds the file quota, largest first. Needs `users`. Linearizable on every node.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def DeleteUserFiles(self, request, context):
+        """Deletes a person's files in all channels, also private ones. Their messages stay. Needs `users`. Every node.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def SearchMessages(self, request, context):
         """Newest first, among what the caller may read now. Every node.
         FAILED_PRECONDITION, SEARCH_DISABLED: search.enabled is off.
@@ -496,6 +520,16 @@ def add_MessengerServicer_to_server(servicer, server):
                     servicer.DownloadFile,
                     request_deserializer=raftogram_dot_v1_dot_messaging__pb2.DownloadFileRequest.FromString,
                     response_serializer=raftogram_dot_v1_dot_messaging__pb2.DownloadFileResponse.SerializeToString,
+            ),
+            'ListFileUsage': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListFileUsage,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.ListFileUsageRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.ListFileUsageResponse.SerializeToString,
+            ),
+            'DeleteUserFiles': grpc.unary_unary_rpc_method_handler(
+                    servicer.DeleteUserFiles,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.DeleteUserFilesRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.DeleteUserFilesResponse.SerializeToString,
             ),
             'SearchMessages': grpc.unary_unary_rpc_method_handler(
                     servicer.SearchMessages,
@@ -968,6 +1002,40 @@ class Messenger(object):
         return grpc.experimental.unary_stream(request, target, '/raftogram.v1.Messenger/DownloadFile',
             raftogram_dot_v1_dot_messaging__pb2.DownloadFileRequest.SerializeToString,
             raftogram_dot_v1_dot_messaging__pb2.DownloadFileResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ListFileUsage(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/ListFileUsage',
+            raftogram_dot_v1_dot_messaging__pb2.ListFileUsageRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.ListFileUsageResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def DeleteUserFiles(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/DeleteUserFiles',
+            raftogram_dot_v1_dot_messaging__pb2.DeleteUserFilesRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.DeleteUserFilesResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

@@ -92,6 +92,10 @@ class MessengerStub:
     """Removes an unattached upload of the caller at once; any other file stays. Leader only, as SendMessage."""
     DownloadFile: _grpc.UnaryStreamMultiCallable[_messaging_pb2.DownloadFileRequest, _messaging_pb2.DownloadFileResponse]
     """For those who may read the file's message; before it is attached, for the uploader. Every node."""
+    ListFileUsage: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.ListFileUsageRequest, _messaging_pb2.ListFileUsageResponse]
+    """Who holds the file quota, largest first. Needs `users`. Linearizable on every node."""
+    DeleteUserFiles: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.DeleteUserFilesRequest, _messaging_pb2.DeleteUserFilesResponse]
+    """Deletes a person's files in all channels, also private ones. Their messages stay. Needs `users`. Every node."""
     SearchMessages: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.SearchMessagesRequest, _messaging_pb2.SearchMessagesResponse]
     """Newest first, among what the caller may read now. Every node.
     FAILED_PRECONDITION, SEARCH_DISABLED: search.enabled is off.
@@ -161,6 +165,10 @@ class MessengerAsyncStub(MessengerStub):
     """Removes an unattached upload of the caller at once; any other file stays. Leader only, as SendMessage."""
     DownloadFile: _aio.UnaryStreamMultiCallable[_messaging_pb2.DownloadFileRequest, _messaging_pb2.DownloadFileResponse]  # type: ignore[assignment]
     """For those who may read the file's message; before it is attached, for the uploader. Every node."""
+    ListFileUsage: _aio.UnaryUnaryMultiCallable[_messaging_pb2.ListFileUsageRequest, _messaging_pb2.ListFileUsageResponse]  # type: ignore[assignment]
+    """Who holds the file quota, largest first. Needs `users`. Linearizable on every node."""
+    DeleteUserFiles: _aio.UnaryUnaryMultiCallable[_messaging_pb2.DeleteUserFilesRequest, _messaging_pb2.DeleteUserFilesResponse]  # type: ignore[assignment]
+    """Deletes a person's files in all channels, also private ones. Their messages stay. Needs `users`. Every node."""
     SearchMessages: _aio.UnaryUnaryMultiCallable[_messaging_pb2.SearchMessagesRequest, _messaging_pb2.SearchMessagesResponse]  # type: ignore[assignment]
     """Newest first, among what the caller may read now. Every node.
     FAILED_PRECONDITION, SEARCH_DISABLED: search.enabled is off.
@@ -389,6 +397,22 @@ class MessengerServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_abc.Iterator[_messaging_pb2.DownloadFileResponse], _abc.AsyncIterator[_messaging_pb2.DownloadFileResponse]]:
         """For those who may read the file's message; before it is attached, for the uploader. Every node."""
+
+    @_abc_1.abstractmethod
+    def ListFileUsage(
+        self,
+        request: _messaging_pb2.ListFileUsageRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.ListFileUsageResponse, _abc.Awaitable[_messaging_pb2.ListFileUsageResponse]]:
+        """Who holds the file quota, largest first. Needs `users`. Linearizable on every node."""
+
+    @_abc_1.abstractmethod
+    def DeleteUserFiles(
+        self,
+        request: _messaging_pb2.DeleteUserFilesRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.DeleteUserFilesResponse, _abc.Awaitable[_messaging_pb2.DeleteUserFilesResponse]]:
+        """Deletes a person's files in all channels, also private ones. Their messages stay. Needs `users`. Every node."""
 
     @_abc_1.abstractmethod
     def SearchMessages(
