@@ -51,20 +51,22 @@ class Connection:
         self.headers = f"host: {HOST}\r\ncontent-type: application/json\r\n"
         self.headers += f"authorization: Bearer {token}\r\n" if token else ""
 
-    async def try_call(self, method: str, request: Result) -> tuple[int, Result]:
-        """Returns the HTTP status and the body."""
-        body = json.dumps(request)
-        self.writer.write(f"POST /raftogram.v1.{method} HTTP/1.1\r\n{self.headers}"
-                          f"content-length: {len(body)}\r\n\r\n{body}".encode())
+    async def request(self, line: str, body: bytes = b"") -> tuple[int, bytes]:
+        """`line` is the method and the target. Returns the HTTP status and the body."""
+        self.writer.write(f"{line} HTTP/1.1\r\n{self.headers}content-length: {len(body)}\r\n\r\n".encode() + body)
         try:
             async with asyncio.timeout(CALL_SECONDS):
                 head = await self.reader.readuntil(b"\r\n\r\n")
                 length = re.search(rb"(?i)\ncontent-length: *(\d+)", head)
                 if length is None:
-                    raise Failure(f"{method}: the response has no Content-Length")
-                return int(head.split()[1]), json.loads(await self.reader.readexactly(int(length[1])))
+                    raise Failure(f"{line}: the response has no Content-Length")
+                return int(head.split()[1]), await self.reader.readexactly(int(length[1]))
         except (EOFError, TimeoutError) as error:
-            raise Failure(f"{method}: no response ({type(error).__name__})") from error
+            raise Failure(f"{line}: no response ({type(error).__name__})") from error
+
+    async def try_call(self, method: str, request: Result) -> tuple[int, Result]:
+        status, body = await self.request(f"POST /raftogram.v1.{method}", json.dumps(request).encode())
+        return status, json.loads(body)
 
     async def call(self, method: str, request: Result) -> Result:
         status, response = await self.try_call(method, request)

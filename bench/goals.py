@@ -52,14 +52,18 @@ class Comparison(NamedTuple):
     digits: int = 2
     is_worst_judged: bool = False  # the highest ratio must meet the goal, not only the median
     relation: str = "at most"
+    allowance: float = 0  # a measured time in ms up to this meets the goal, whatever its ratio
 
     def cells(self, runs: list[Result]) -> list[str]:
         pairs = [self.values(run) for run in runs]
         ratios = [measured / baseline for baseline, measured in pairs]
         judged = max(ratios) if self.is_worst_judged else statistics.median(ratios)
-        return [self.row, self.text,
-                *(f"{statistics.median(column):,.{self.digits}f}" for column in zip(*pairs, strict=True)),
-                report.spread(ratios, 2), *verdict(self.relation, self.goal, judged)]
+        baseline, measured = (statistics.median(column) for column in zip(*pairs, strict=True))
+        goal, result = verdict(self.relation, self.goal, judged)
+        if self.allowance:
+            goal, result = f"{goal}, or {self.allowance:g} ms", "met" if measured <= self.allowance else result
+        return [self.row, self.text, f"{baseline:,.{self.digits}f}", f"{measured:,.{self.digits}f}",
+                report.spread(ratios, 2), goal, result]
 
 
 class Amount(NamedTuple):

@@ -70,7 +70,7 @@ class Section:
 
     @contextlib.contextmanager
     def jetstream(self) -> Iterator[clusters.Nats]:
-        *_, program = peers.require(self.build, "nats-server", ["nats-server"], self.say)
+        program = peers.build_release(self.build, "nats-server", self.say)
         cluster = clusters.Nats(tempfile.mkdtemp(prefix="libraries-", dir=self.folder), program)
         try:
             measure.first_write(measure.Bench(str(self.build / "raftogram-bench")), cluster)

@@ -50,15 +50,8 @@ class Sender(NamedTuple):
         return dict(json.loads(out))
 
 
-def find_tool(name: str) -> str:
-    program = shutil.which(name, path=ROOT / "build-tools/bin") or shutil.which(name)
-    if program is None:
-        raise Failure(f"{name} is not installed; run ./do setup")
-    return program
-
-
 def install_go(folder: pathlib.Path) -> Sender:
-    peers.run([find_tool("go"), "build", "-buildvcs=false", "-tags=nats", "-o", folder / "sender"], SOURCES / "go")
+    peers.run([peers.find_tool("go"), "build", "-buildvcs=false", "-tags=nats", "-o", folder / "sender"], SOURCES / "go")
     [version] = re.findall(r"nats\.go v(\S+)", (SOURCES / "go/go.mod").read_text())
     return Sender([str(folder / "sender")], f"nats.go {version}")
 
@@ -77,7 +70,7 @@ def install_python(folder: pathlib.Path) -> Sender:
 def install_node(folder: pathlib.Path) -> Sender:
     shutil.rmtree(folder / "node_modules", ignore_errors=True)  # npm would keep an earlier copy of the same version
     (folder / "package.json").write_text("{}")
-    peers.run([find_tool("npm"), "install", "--install-links", "--no-save", "--prefer-offline", "--ignore-scripts",
+    peers.run([peers.find_tool("npm"), "install", "--install-links", "--no-save", "--prefer-offline", "--ignore-scripts",
                ROOT, f"@nats-io/transport-node@{NATS_JS}", f"@nats-io/jetstream@{NATS_JS}", "--no-audit"], folder)
     return Sender(["node", str(shutil.copy(SOURCES / "sender.mjs", folder))], f"nats.js {NATS_JS}")
 

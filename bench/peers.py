@@ -1,4 +1,5 @@
-"""Finds the servers that raftogram is compared with, and fetches them from Debian. The packages are only unpacked, in
+"""Finds and fetches the servers that raftogram is compared with. Those written in Go are built from their current
+release, since Debian's are years older and much slower. Debian's packages of the others are only unpacked. All stay in
 the build directory: that needs no root, and starts no service."""
 
 import os
@@ -9,12 +10,39 @@ from collections.abc import Callable, Iterable
 
 from clusters import Failure
 
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+RELEASES = {"etcd": "go.etcd.io/etcd/server/v3@v3.7.5", "nats-server": "github.com/nats-io/nats-server/v2@v2.15.4"}
+
 
 def run(command: list[str | pathlib.Path], folder: pathlib.Path) -> None:
     """Runs a step of an installation, quietly unless it fails."""
     ended = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
     if ended.returncode != 0:
         raise Failure(f"{' '.join(map(str, command))}: {(ended.stdout + ended.stderr).strip()[-600:]}")
+
+
+def find_tool(name: str) -> str:
+    program = shutil.which(name, path=ROOT / "build-tools/bin") or shutil.which(name)
+    if program is None:
+        raise Failure(f"{name} is not installed; run ./do setup")
+    return program
+
+
+def release_path(build: pathlib.Path, name: str) -> pathlib.Path:
+    return build / "peers" / f"{name}-{RELEASES[name].partition('@')[2]}" / name
+
+
+def build_release(build: pathlib.Path, name: str, say: Callable[[str], None]) -> str:
+    """Builds in a module of its own, because `go install` rejects the replace directives in etcd's go.mod."""
+    program = release_path(build, name)
+    if not program.exists():
+        say(f"building {RELEASES[name]}")
+        go, folder = find_tool("go"), program.parent
+        folder.mkdir(parents=True, exist_ok=True)
+        (folder / "go.mod").write_text("module peer\n")
+        run([go, "get", RELEASES[name]], folder)
+        run([go, "build", "-buildvcs=false", "-o", program, RELEASES[name].partition("@")[0]], folder)
+    return str(program)
 
 
 def unpack(build: pathlib.Path, packages: Iterable[str], say: Callable[[str], None]) -> None:
@@ -28,6 +56,8 @@ def unpack(build: pathlib.Path, packages: Iterable[str], say: Callable[[str], No
 
 
 def find(build: pathlib.Path, name: str) -> str | None:
+    if name in RELEASES and release_path(build, name).exists():
+        return str(release_path(build, name))
     folders = [os.environ.get("PATH", ""), f"{build}/peers/usr/bin", f"{build}/peers/usr/sbin", "/usr/sbin"]
     return shutil.which(name, path=os.pathsep.join(folders))
 

@@ -1,0 +1,218 @@
+"""The section `fairness`: what another user notices while one member goes to the limits. Each row starts a cluster of
+its own, with the shipped roles."""
+
+import argparse
+import asyncio
+import contextlib
+import functools
+import itertools
+import math
+import pathlib
+import secrets
+import textwrap
+import time
+import uuid
+from collections.abc import Awaitable, Callable
+
+import account_clients
+import clusters
+import fairness_floods as floods
+import goals
+import peers
+import private_clients
+from clusters import Failure
+from connection_clients import Result
+from goals import Amount, Comparison
+from plain_clients import Client, Service, running
+
+ROWS = ("unread", "watchers", "searches", "history", "uploads", "hook-posts", "channels", "direct-channels")
+PROBES = ("delivery", "login", "channel list", "/livez")
+ACCOUNTS = "/raftogram.v1.Accounts/"
+HOOKS = "/raftogram.v1.Hooks/"
+PASSWORD = "the right password"
+GENERAL = "general"  # the member writes here; the other user has it in their list
+QUIET = "quiet"  # the other user's deliveries
+PROBE_INTERVAL_SECONDS = 0.02
+LOGIN_INTERVAL_SECONDS = 0.25
+SECONDS_FACTOR = 3  # of --seconds: a p99 needs many samples
+NAMED_MESSAGES = 11_500
+WATCHED_CHANNELS = 1000
+SEARCHED_MESSAGES = 50_000
+GROUP_MEMBERS = 20  # accounts that the direct channels combine
+
+
+def add_arguments(parser: argparse.ArgumentParser) -> None:
+    group = parser.add_argument_group("the section fairness")
+    group.add_argument("--fairness-rows", nargs="+", choices=ROWS, default=ROWS, metavar="ROW",
+                       help=f"some of: {' '.join(ROWS)}")
+
+
+class Team:
+    """An admin, the member "mallory" and the other user, "bo". Logins are timed as "cy", to keep the sessions of bo."""
+
+    def __init__(self, service: Service, setup_code: str) -> None:
+        self.service = service
+        self.address = service.cluster.http_address(service.leader)
+        self.admin = self.register("admin", setup_code)
+        self.member, self.other, _ = (self.join(user_id) for user_id in ("mallory", "bo", "cy"))
+        for channel in (GENERAL, QUIET):
+            self.call(self.admin, "CreateChannel", {"channelId": channel})
+
+    def call(self, token: str, method: str, request: Result, *service: str) -> Result:
+        with contextlib.closing(Client(self.address, token)) as client:
+            return client.call(method, request, *service)
+
+    def register(self, user_id: str, code: str) -> str:
+        return str(self.call("", "Register", {"code": code, "userId": user_id, "password": PASSWORD}, ACCOUNTS)["token"])
+
+    def join(self, user_id: str, role: str = "member") -> str:
+        return self.register(user_id, self.call(self.admin, "CreateInvite", {"roles": [role]}, ACCOUNTS)["code"])
+
+    def write(self, channel: str, count: int, text_of: Callable[[int], str], batch: int = 500) -> None:
+        for begin in range(0, count, batch):
+            messages = [{"channelId": channel, "text": text_of(number)}
+                        for number in range(begin, min(count, begin + batch))]
+            self.call(self.member, "SendMessages", {"messages": messages})
+
+    # Each of these prepares the data of a row, and returns its flood.
+
+    def unread(self) -> floods.Flood:
+        notes = self.call(self.member, "OpenDirect", {})["channel"]["channelId"]
+        self.write(notes, NAMED_MESSAGES, lambda _: "@a " * 64)
+        self.write(GENERAL, NAMED_MESSAGES, lambda number: " ".join(f"@u{number}-{name}" for name in range(64)))
+        return floods.calls("ListUnread", itertools.repeat({}))
+
+    def watchers(self) -> floods.Flood:
+        for number in range(WATCHED_CHANNELS):
+            self.call(self.member, "CreateChannel", {"channelId": f"watched{number}"})
+        return floods.watchers
+
+    def searches(self) -> floods.Flood:
+        self.write(GENERAL, SEARCHED_MESSAGES, lambda number: f"one two three word{number}")
+        # Every message has the words, and none the phrase.
+        queries = ({"query": query, "limit": 1000} for query in ("one", "word*", '"three two"'))
+        return floods.calls("SearchMessages", itertools.cycle(queries))
+
+    def history(self) -> floods.Flood:
+        self.write(GENERAL, 20_000, lambda _: "x" * 1000)
+        pages = ({"channelId": GENERAL, "afterSequence": after, "limit": 1000} for after in range(1, 19_000, 97))
+        return floods.calls("ReadHistory", itertools.cycle(pages))
+
+    def uploads(self) -> floods.Flood:
+        return floods.uploads(GENERAL)
+
+    def hook_posts(self) -> floods.Flood:
+        leaver = self.join("leaver", "admin")
+        paths = [self.call(token, "CreateIncomingHook", {"channelId": GENERAL, "name": "flood"}, HOOKS)["path"]
+                 for token in (self.admin, leaver)]
+        self.call(self.admin, "SetDisabled", {"userId": "leaver", "isDisabled": True}, ACCOUNTS)  # pauses a hook
+        return floods.hook_posts(paths)
+
+    def channels(self) -> floods.Flood:
+        return floods.calls("CreateChannel", ({"channelId": uuid.uuid4().hex} for _ in itertools.count()))
+
+    def direct_channels(self) -> floods.Flood:
+        others = [f"other{number}" for number in range(GROUP_MEMBERS)]
+        for user_id in others:
+            self.call(self.admin, "CreateBot", {"userId": user_id}, ACCOUNTS)
+
+        def group(_: int) -> Result:
+            return {"userIds": ["bo", *secrets.SystemRandom().sample(others, 7)]}
+
+        return floods.calls("OpenDirect", map(group, itertools.count()))
+
+
+async def p99_ms(probe: Callable[[], Awaitable[object]], interval: float, seconds: float) -> float:
+    """Times count from when a probe was due, so that a stall counts for every probe that it held back."""
+    begin, times = time.perf_counter(), []
+    for number in range(math.ceil(seconds / interval)):
+        due = begin + number * interval
+        await asyncio.sleep(due - time.perf_counter())
+        await probe()
+        times.append(time.perf_counter() - due)
+    return sorted(times)[math.ceil(0.99 * len(times)) - 1] * 1000
+
+
+async def probe_all(team: Team, seconds: float) -> Result:
+    """Returns the p99 of each of PROBES. Each has its own connection, and none may fail."""
+    socket = await private_clients.connect(team.address, team.other)
+    delivered = asyncio.Event()
+    socket.on_page = lambda _: delivered.set()
+    await socket.call("Subscribe", {"channelId": QUIET, "liveOnly": True})
+
+    async def deliver() -> None:
+        delivered.clear()
+        await socket.call("SendMessage", {"channelId": QUIET, "text": "hello"})
+        await private_clients.in_time("a delivery", delivered.wait())
+
+    async with (account_clients.connect(team.address) as login, account_clients.connect(team.address) as anonymous,
+                account_clients.connect(team.address, team.other) as lists):
+        async def list_channels() -> None:
+            await lists.call("Messenger/ListChannels", {})
+            await lists.call("Messenger/ListUnread", {})
+
+        async def check_live() -> None:
+            if (await anonymous.request("GET /livez"))[0] != 200:
+                raise Failure("/livez failed")
+
+        with contextlib.closing(socket.transport):
+            results = await asyncio.gather(
+                p99_ms(deliver, PROBE_INTERVAL_SECONDS, seconds),
+                p99_ms(lambda: login.call("Accounts/Login", {"userId": "cy", "password": PASSWORD}),
+                       LOGIN_INTERVAL_SECONDS, seconds),
+                p99_ms(list_channels, 5 * PROBE_INTERVAL_SECONDS, seconds),
+                p99_ms(check_live, PROBE_INTERVAL_SECONDS, seconds))
+    return dict(zip(PROBES, results, strict=True))
+
+
+class Section:
+    def __init__(self, arguments: argparse.Namespace, folder: pathlib.Path, daemon: str) -> None:
+        self.arguments = arguments
+        self.folder = folder / "fairness"
+        self.folder.mkdir()
+        self.daemon = daemon
+        self.setup_code = secrets.token_urlsafe()
+        (self.folder / "setup_code").touch(mode=0o600)
+        (self.folder / "setup_code").write_text(self.setup_code)
+
+    def cluster(self, name: str) -> clusters.Raftogram:
+        roles = textwrap.indent((peers.ROOT / "conf/roles.yaml").read_text(), "    ")
+        return clusters.Raftogram(self.folder, self.daemon, name, settings=(
+            "files: {quota: 4GiB}\nsearch: {enabled: true}\nauth:\n  mode: required\n"
+            f"  accounts: {{enabled: true, setup_code_file: {self.folder}/setup_code}}\n  roles:\n{roles}"))
+
+    def measure_round(self, name: str, row: str) -> Result:
+        seconds = self.arguments.seconds * SECONDS_FACTOR
+        with running(self.cluster(name), self.arguments.keep) as service:
+            team = Team(service, self.setup_code)
+            flood = getattr(team, row.replace("-", "_"))()
+            time.sleep(goals.SETTLE_SECONDS)
+            calm = asyncio.run(probe_all(team, seconds))
+            counts, begin = floods.Counts(), time.monotonic()
+            with floods.running(flood, floods.Member(team.address, team.member, counts)):
+                flooded = asyncio.run(probe_all(team, seconds))
+            elapsed = time.monotonic() - begin
+        return {"calm": calm, "flooded": flooded, "served": counts.served.value / elapsed,
+                "refused": counts.refused.value / elapsed}
+
+    def measure(self, row: str) -> list[Result]:
+        """A new cluster for each round, since some floods leave data that would slow the next calm phase."""
+        return [self.measure_round(f"{row}{number}", row) for number in range(self.arguments.rounds)]
+
+    def run(self, say: Callable[[str], None]) -> Result:
+        rows = {row: functools.partial(self.measure, row) for row in ROWS if row in self.arguments.fairness_rows}
+        return goals.run_rows("fairness", rows, say)
+
+
+def times_of(probe: str) -> Callable[[Result], tuple[float, float]]:
+    return lambda run: (run["calm"][probe], run["flooded"][probe])
+
+
+def lines_of(row: str) -> list[Comparison | Amount]:
+    return [*(Comparison(row, f"{probe}, p99 ms", times_of(probe), 3, 1, allowance=100) for probe in PROBES),
+            Amount(row, "the member's requests served a second", "served", digits=0),
+            Amount(row, "refused a second", "refused", digits=0)]
+
+
+REPORT = goals.Report("fairness", lambda _: "Each row compares another user's latencies beside one member's flood to "
+                      "those without it", [line for row in ROWS for line in lines_of(row)])
