@@ -63,7 +63,8 @@ class Team:
             return client.call(method, request, *service)
 
     def register(self, user_id: str, code: str) -> str:
-        return str(self.call("", "Register", {"code": code, "userId": user_id, "password": PASSWORD}, ACCOUNTS)["token"])
+        request = {"code": code, "userId": user_id, "password": PASSWORD}
+        return str(self.call("", "Register", request, ACCOUNTS)["token"])
 
     def join(self, user_id: str, role: str = "member") -> str:
         return self.register(user_id, self.call(self.admin, "CreateInvite", {"roles": [role]}, ACCOUNTS)["code"])

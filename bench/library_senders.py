@@ -21,6 +21,7 @@ from typing import NamedTuple
 import peers
 from clusters import Failure
 from connection_clients import Result
+from peers import find_tool
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 SOURCES = ROOT / "bench/senders"
@@ -51,7 +52,7 @@ class Sender(NamedTuple):
 
 
 def install_go(folder: pathlib.Path) -> Sender:
-    peers.run([peers.find_tool("go"), "build", "-buildvcs=false", "-tags=nats", "-o", folder / "sender"], SOURCES / "go")
+    peers.run([find_tool("go"), "build", "-buildvcs=false", "-tags=nats", "-o", folder / "sender"], SOURCES / "go")
     [version] = re.findall(r"nats\.go v(\S+)", (SOURCES / "go/go.mod").read_text())
     return Sender([str(folder / "sender")], f"nats.go {version}")
 
@@ -70,7 +71,7 @@ def install_python(folder: pathlib.Path) -> Sender:
 def install_node(folder: pathlib.Path) -> Sender:
     shutil.rmtree(folder / "node_modules", ignore_errors=True)  # npm would keep an earlier copy of the same version
     (folder / "package.json").write_text("{}")
-    peers.run([peers.find_tool("npm"), "install", "--install-links", "--no-save", "--prefer-offline", "--ignore-scripts",
+    peers.run([find_tool("npm"), "install", "--install-links", "--no-save", "--prefer-offline", "--ignore-scripts",
                ROOT, f"@nats-io/transport-node@{NATS_JS}", f"@nats-io/jetstream@{NATS_JS}", "--no-audit"], folder)
     return Sender(["node", str(shutil.copy(SOURCES / "sender.mjs", folder))], f"nats.js {NATS_JS}")
 
