@@ -9,7 +9,6 @@ from report import group
 
 WIDTH = 120
 BEGIN, END = "<!-- figures of `./do bench --docs`: begin -->\n", "<!-- figures: end -->\n"
-README_BEGIN = "With three nodes and the client sharing two cores"
 
 
 def values(runs, *path):
@@ -126,11 +125,13 @@ class Figures:
             if not ours:
                 continue
             total = in_flight * messages
-            etcd, nats = (self.of("publish", system, total) for system in ("etcd", "nats"))
+            etcd, synced, nats = (self.of("publish", system, total)
+                                  for system in ("etcd", "nats-sync-always", "nats"))
             rate = middle(ours, "messages")
             rows.append([f"{in_flight} of {messages}", ranged(ours, "messages"),
-                         ranged(etcd, "messages"), ranged(nats, "messages"),
+                         ranged(etcd, "messages"), ranged(synced, "messages"), ranged(nats, "messages"),
                          number(ratio(rate, middle(etcd, "messages"))),
+                         number(ratio(rate, middle(synced, "messages"))),
                          number(ratio(rate, middle(nats, "messages"))),
                          number(middle(ours, "latencyUs", "p50") / 1000),
                          number(middle(ours, "serverCpuUs"), 1)])
@@ -236,12 +237,12 @@ class Figures:
         parts.append(wrapped(
             "Rates are per second and latencies in ms. CPU is the CPU time per operation in us, "
             "summed over the three nodes. Cells with slashes list raftogram / etcd / NATS, and p99 "
-            "is raftogram's. NATS does not sync to disk."))
+            "is raftogram's. NATS does not sync to disk, except where it says so (`sync_interval: always`)."))
         tables = [
             (["workload", "in flight", "raftogram", "etcd", "NATS", "vs etcd", "p50", "p99", "CPU"],
              self.load_rows()),
-            (["Publish: frames in flight, of messages", "raftogram", "etcd", "NATS", "vs etcd",
-              "vs NATS", "p50", "CPU"], self.publish_rows()),
+            (["Publish: frames in flight, of messages", "raftogram", "etcd", "NATS, syncing", "NATS",
+              "vs etcd", "vs NATS, syncing", "vs NATS", "p50", "CPU"], self.publish_rows()),
             (["fan-out to 200 subscribers", "peak deliveries", "CPU per delivery", "p50 at 100/s",
               "p99"], self.fanout_rows()),
             (["", "raftogram", "etcd", "NATS"], self.life_rows()),
@@ -251,32 +252,33 @@ class Figures:
         return "\n".join(parts)
 
     def short(self):
-        """README's paragraph."""
-        writes = self.of("write", "raftogram", 64)
-        reads = self.of("read", "raftogram", 64)
-        published = self.of("publish", "raftogram", 16, 64)
+        """README's summary: the peers' versions, our ratios to them, and where we are behind."""
+        version = {name: re.search(r"\d[\d.]+", text).group() for name, text in self.document["versions"].items()}
+        peers = {"etcd": f"etcd {version['etcd']}", "nats-sync-always": f"NATS {version['nats']}, syncing",
+                 "nats": "NATS, not syncing"}
+        loads = [("sends, 256 in flight", "write", 256, 1), ("streamed sends, one a frame", "publish", 256, 1),
+                 ("streamed sends, 64 a frame", "publish", 16, 64), ("linearizable reads, 64 in flight", "read", 64, 1)]
+        rows = []
+        for name, work, in_flight, messages in loads:
+            ours = middle(self.of(work, "raftogram", in_flight, messages), "messages")
+            ratios = [ratio(ours, middle(self.of(work, peer, in_flight * messages), "messages")) for peer in peers]
+            rows.append([name, f"{round(ours, -2):,.0f}", *(number(value, 2) for value in ratios)])
+        ours = self.fanout("raftogram", 0, "deliveries")
+        rows.append(["deliveries to 200 WebSocket subscribers", f"{ours / 1e6:.1f} million", "", "",
+                     number(ratio(ours, self.fanout("nats", 0, "deliveries")), 2)])
         gaps = {name: middle(self.other("gap", "raftogram", signal=name), "gapMs")
                 for name in ("SIGKILL", "SIGTERM")}
-
-        def beside(work, ours):
-            return number(ratio(middle(ours, "throughput"),
-                                middle(self.of(work, "etcd", 64), "throughput")), 1)
-        return wrapped(
-            f"{README_BEGIN}, the medians are "
-            f"{round(middle(writes, 'throughput'), -2):,.0f} durable sends per second with 64 in "
-            f"flight ({beside('write', writes)} times etcd's Put), "
-            f"{round(middle(published, 'messages'), -2):,.0f} with streamed batches, and "
-            f"{round(middle(reads, 'throughput'), -2):,.0f} linearizable reads "
-            f"({beside('read', reads)} times etcd). Fan-out to 200 WebSocket subscribers reaches "
-            f"{self.fanout('raftogram', 0, 'deliveries') / 1e6:.1f} million deliveries per second. "
-            f"Writes pause for {gaps['SIGKILL']:.0f} ms after the leader is killed, and "
-            f"{gaps['SIGTERM']:.0f} ms when it shuts down gracefully.")
+        return "\n".join([
+            wrapped("Three nodes and the client share two cores. The last three columns are raftogram's rate divided by "
+                    "the peer's, so it is behind wherever they are below 1."),
+            table(["workload", "per second", *peers.values()], rows),
+            wrapped("raftogram, etcd and NATS JetStream with `sync_interval: always` sync a write before they acknowledge "
+                    "it. By default JetStream does not, and the NATS of the last row stores nothing. Writes pause for "
+                    f"{gaps['SIGKILL']:.0f} ms after the leader is killed, and {gaps['SIGTERM']:.0f} ms when it shuts down "
+                    "gracefully.")])
 
 
 def write(document, root):
     figures = Figures(document)
     replace_between(root / "docs/performance.md", BEGIN, END, figures.section())
-    path = root / "README.md"
-    text = path.read_text()
-    begin = text.index(README_BEGIN)
-    path.write_text(text[:begin] + figures.short() + text[text.index("\n\n", begin) + 1:])
+    replace_between(root / "README.md", BEGIN, END, figures.short())
