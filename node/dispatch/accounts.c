@@ -182,9 +182,23 @@ bool accounts_take_secret(struct account_work *task, const char *prefix)
     return true;
 }
 
+bool accounts_is_reserved(struct bytes user_id)
+{
+    static const char *const ids[] = {"nickserv", "chanserv", "here", "channel", "all", "everyone"};
+    for (size_t i = 0; i < sizeof(ids) / sizeof(ids[0]); i++) {
+        if (bytes_equal(user_id, bytes_of_text(ids[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool accounts_check_free(struct account_work *task)
 {
     uint64_t roles;
+    if (accounts_is_reserved(task->change.user_id)) {
+        return work_refuse(task->work, COMMAND_USER_EXISTS);
+    }
     return !auth_find_name(task->rules, task->change.user_id, &roles) ||
            work_refuse(task->work, COMMAND_USER_EXISTS);
 }

@@ -45,7 +45,9 @@ bool accounts_take_roles(struct account_work *task, char *const *roles, size_t c
 bool accounts_take_ttl(struct account_work *task, uint64_t ttl_ms);
 /* Creates task->secret, as the change's token. */
 bool accounts_take_secret(struct account_work *task, const char *prefix);
-/* Refuses an id that the users file or certificate_roles has. */
+/* True for the ids that IRC clients send passwords to, and for those that mention everybody. */
+bool accounts_is_reserved(struct bytes user_id);
+/* Refuses an id that is reserved, or that the users file or certificate_roles has. */
 bool accounts_check_free(struct account_work *task);
 /* Encodes the change as the request's command. */
 bool accounts_encode(struct account_work *task);

@@ -50,11 +50,15 @@ static void append_name(const char *name, struct buf *out)
     }
 }
 
-/* Lists the configuration's names that are the id, or could be the id with a number. */
+/* Lists the id if it is reserved, and the configuration's names that are the id, or could be the id
+ * with a number. */
 static void append_reserved(const struct auth_rules *rules, struct bytes id, struct buf *out)
 {
     const char *name;
     buf_init(out, ACCOUNT_RESERVED_BYTES_MAX);
+    if (accounts_is_reserved(id)) {
+        account_list_add(out, id);
+    }
     for (size_t i = 0; (name = auth_name_at(rules, i)) != NULL; i++) {
         struct bytes stem = bytes_of_text(name);
         bool is_full = stem.size == ACCOUNT_ID_BYTES_MAX;

@@ -111,6 +111,12 @@ test('a callback yields a session once, in a document that is neither stored nor
   for (const secret of [token, SECRET, login.query.code]) assert.ok(!node.process.stderr.includes(secret));
 });
 
+test('a reserved id gets a number', async () => {
+  for (const [name, userId] of [['NickServ', 'nickserv2'], ['all', 'all2'], ['allan', 'allan']]) {
+    assert.equal((await logIn({ claims: { sub: name, preferred_username: name, name, roles: [] } })).userId, userId);
+  }
+});
+
 test('missing claims come from userinfo, if it is about the same person', async () => {
   const userinfo = { preferred_username: 'bob', name: 'Bob', roles: ['admin'] };
   const user = await whoAmI((await logIn({ claims: { sub: 'u2' }, userinfo })).token);
