@@ -1,1 +1,1 @@
-raftogram_module(frontend_irc DEPS frontend_common dispatch net proto base LIBS crypto)
+raftogram_module(frontend_irc DEPS frontend_common dispatch net proto base LIBS crypto PkgConfig::UTF8PROC)

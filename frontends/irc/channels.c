@@ -9,8 +9,11 @@
 #define DELIVERY_WAIT_NS (5 * NS_PER_S)
 /* Without a leader for so long, clients are sent away, so that they try another node. */
 #define FAILING_NS_MAX (60 * NS_PER_S)
-/* Direct channels that stay subscribed when they have nothing new. The watch wakes the others. */
-#define QUIET_DIRECTS_MAX 32
+/* The latest direct channels, in which the client stays when they have nothing new. */
+#define RECENT_DIRECTS_MAX 32
+/* Direct channels that are subscribed at once for what others have written: so many with a nick,
+ * and as many groups. Others cannot take more of the user's subscriptions. */
+#define CATCHING_UP_MAX 4
 #define ENTRY_BYTES 256 /* charged for an irc_channel */
 
 /* ---- entries ---- */
@@ -22,15 +25,18 @@ struct irc_channel *irc_add_channel(struct irc_client *client, const char *id)
         return channel;
     }
     channel = calloc(1, sizeof(*channel) + strlen(id) + 1);
-    if (channel == NULL || !budget_take(client->service->host.memory, ENTRY_BYTES)) {
-        free(channel);
-        irc_close(client, "Out of memory");
-        return NULL;
+    if (channel != NULL && budget_take(client->service->host.memory, ENTRY_BYTES)) {
+        channel->client = client;
+        memcpy(channel->id, id, strlen(id));
+        if (irc_index_channel(channel, true)) {
+            list_push_front(&client->channels, &channel->link);
+            return channel;
+        }
+        budget_give(client->service->host.memory, ENTRY_BYTES);
     }
-    channel->client = client;
-    memcpy(channel->id, id, strlen(id));
-    list_push_front(&client->channels, &channel->link);
-    return channel;
+    free(channel);
+    irc_close(client, "Out of memory");
+    return NULL;
 }
 
 /* Returns the other person of a direct channel of two, `user_id` for its notes, and else NULL. */
@@ -103,9 +109,10 @@ void irc_unsubscribe(struct irc_channel *channel)
 {
     irc_room_leave(channel, IRC_PARTED, "");
     remove_source(&channel->source);
-    channel->is_wanted = false;
+    channel->is_wanted = channel->is_chosen = false;
     if (!channel->is_private && !channel->is_joining) {
         budget_give(channel->client->service->host.memory, ENTRY_BYTES);
+        (void)irc_index_channel(channel, false);
         list_remove(&channel->link);
         free(channel->peer);
         free(channel);
@@ -119,15 +126,26 @@ static void forget(struct irc_channel *channel)
     irc_unsubscribe(channel);
 }
 
-void irc_open_direct(struct irc_channel *channel)
+/* The channel is deleted, or the client may not read it any more. */
+static void throw_out(struct irc_channel *channel, const char *reason)
+{
+    if (irc_is_joined(channel)) {
+        irc_tell(channel->client, NULL, "KICK %s %s :%s", IRC_NAME(channel), channel->client->nick,
+                 reason);
+    }
+    forget(channel);
+}
+
+void irc_open_direct(struct irc_channel *channel, bool is_chosen)
 {
     struct irc_client *client = channel->client;
     list_remove(&channel->link);
     list_push_front(&client->channels, &channel->link);
-    if (!channel->is_wanted && !channel->is_joining) {
+    channel->is_chosen |= is_chosen;
+    if (channel->source == NULL && !channel->is_joining) {
         channel->is_live_only = false;
-        irc_subscribe(channel);
-        irc_tick_within(client, RESUBSCRIBE_NS);
+        channel->is_wanted = true;
+        irc_tick_within(client, 0);
     }
 }
 
@@ -151,9 +169,41 @@ void irc_wait_delivered(struct irc_request *request, uint64_t sequence, irc_step
     irc_wait(request, is_delivered, irc_now_ns(request->client) + DELIVERY_WAIT_NS, then);
 }
 
+/* Ends the subscriptions of direct channels that have nothing new: the watch wakes them. Counts
+ * those that are catching up, by whether they are groups. */
+static void release_directs(struct irc_client *client, size_t catching_up[2])
+{
+    size_t count = 0;
+    size_t chosen_count = 0;
+    LIST_FOR_EACH (link, &client->channels) {
+        struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
+        if (!channel->is_direct || !channel->is_wanted || channel->is_joining) {
+            continue;
+        }
+        struct irc_source *source = channel->source;
+        bool is_recent = ++count <= RECENT_DIRECTS_MAX;
+        if (channel->is_chosen && ++chosen_count <= RECENT_DIRECTS_MAX) {
+            continue;
+        }
+        if (channel->cursor < channel->last ||
+            (source != NULL && client->feed.current == &source->source)) {
+            channel->is_chosen = false;
+            catching_up[channel->peer == NULL] += source != NULL;
+        } else if (is_recent) {
+            remove_source(&channel->source);
+        } else {
+            if (irc_is_joined(channel)) {
+                irc_tell(client, client->nick, "PART %s :Until its next message",
+                         IRC_NAME(channel));
+            }
+            irc_unsubscribe(channel);
+        }
+    }
+}
+
 void irc_channels_tick(struct irc_client *client)
 {
-    size_t quiet_count = 0;
+    size_t catching_up[2] = {0};
     if (client->failing_since_ns != 0 &&
         irc_now_ns(client) > client->failing_since_ns + FAILING_NS_MAX) {
         irc_close(client, "This node has no leader: try another");
@@ -164,15 +214,14 @@ void irc_channels_tick(struct irc_client *client)
     if (client->watch == NULL) {
         irc_watch(client);
     }
+    release_directs(client, catching_up);
     LIST_FOR_EACH (link, &client->channels) {
         struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
-        bool has_news = channel->is_direct && channel->cursor < channel->last;
-        if (channel->source == NULL && client->is_registered &&
-            (channel->is_wanted || (has_news && !channel->is_joining))) {
+        if (channel->source == NULL && channel->is_wanted && client->is_registered &&
+            (!channel->is_direct || channel->is_chosen ||
+             (channel->cursor < channel->last &&
+              catching_up[channel->peer == NULL]++ < CATCHING_UP_MAX))) {
             irc_subscribe(channel);
-        } else if (channel->is_wanted && channel->peer != NULL && !has_news &&
-                   ++quiet_count > QUIET_DIRECTS_MAX) {
-            irc_unsubscribe(channel);
         }
     }
 }
@@ -214,8 +263,10 @@ static void take_change(struct irc_client *client, const Raftogram__V1__ChannelC
     struct irc_channel *channel = irc_find_channel(client, described->channel_id);
     if (change->is_gone) {
         /* A subscription ends by itself, after the messages that the client may still read. */
-        if (channel != NULL && !channel->is_wanted) {
-            forget(channel);
+        if (channel != NULL &&
+            (!channel->is_wanted ||
+             (channel->is_direct && channel->source == NULL && !channel->is_joining))) {
+            throw_out(channel, "The channel was deleted");
         }
         return;
     }
@@ -224,6 +275,8 @@ static void take_change(struct irc_client *client, const Raftogram__V1__ChannelC
     if (channel == NULL) {
         return;
     }
+    bool has_grown = described->last_sequence > channel->last;
+    bool is_first_news = channel->is_direct ? has_grown && channel->last == 0 : is_new;
     channel->last = irc_max(channel->last, described->last_sequence);
     channel->mark =
         irc_max(channel->mark, change->unread != NULL ? change->unread->read_sequence : 0);
@@ -231,17 +284,19 @@ static void take_change(struct irc_client *client, const Raftogram__V1__ChannelC
         uint64_t replayed = irc_is_plain(client) ? IRC_REPLAY_ENTRIES_MAX : 0;
         channel->told_mark = channel->mark;
         channel->cursor = irc_max(channel->mark, irc_max(channel->last, replayed) - replayed);
-    } else if (is_new && channel->peer == NULL) {
+    } else if (is_first_news && channel->peer == NULL && client->is_listed) {
         introduce(channel, described);
     }
     if (channel->room != NULL) {
         irc_tell_topic(channel, NULL, described->topic);
     }
-    if (channel->is_direct && !channel->is_wanted) {
+    if (channel->is_direct && (!channel->is_wanted || channel->cursor == 0)) {
         channel->cursor = irc_max(channel->cursor, described->first_sequence - 1);
-        if (client->is_registered && channel->cursor < channel->last) {
-            irc_open_direct(channel);
-        }
+    }
+    if (channel->is_direct && has_grown && channel->cursor < channel->last &&
+        (client->is_listed || channel->peer != NULL ||
+         ++client->unread_groups <= IRC_REPLAYED_GROUPS_MAX)) {
+        irc_open_direct(channel, false);
     }
     if (channel->mark > channel->told_mark && (client->caps & IRC_CAP_READ_MARKER) != 0) {
         irc_tick_within(client, 0);
@@ -327,6 +382,9 @@ void irc_channels_written(struct irc_client *client)
     client->page_bytes = 0;
     if (channel != NULL) {
         irc_note_written(channel);
+        if (channel->is_direct && !channel->is_chosen) {
+            irc_tick_within(client, 0); /* to release its subscription */
+        }
     }
     if (channel == NULL || client->page_at == dispatch_page_rows(feed->page)->count) {
         feed_next(feed);
@@ -349,16 +407,6 @@ static void on_page(struct feed_source *source, struct bytes encoded, size_t mes
         deliver(channel_of(source));
     }
     irc_poll(client);
-}
-
-/* The channel is deleted, or the client may not read it any more. */
-static void throw_out(struct irc_channel *channel, const struct dispatch_status *status)
-{
-    if (irc_is_joined(channel)) {
-        irc_tell(channel->client, NULL, "KICK %s %s :%s", IRC_NAME(channel), channel->client->nick,
-                 status->message);
-    }
-    forget(channel);
 }
 
 static void skip_trimmed(struct irc_channel *channel, uint64_t first_sequence)
@@ -399,7 +447,8 @@ static void on_ended(struct feed_source *source, const struct dispatch_status *s
     } else if (channel->is_joining) {
         channel->is_wanted = false;
     } else {
-        throw_out(channel, status);
+        throw_out(channel, status->message);
+        irc_tick_within(client, 0); /* a direct channel may wait for its turn */
     }
     if (!client->is_closing) {
         net_wake(client->net); /* a command may wait for this */

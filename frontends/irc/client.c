@@ -120,15 +120,22 @@ bool irc_is_backlogged(const struct irc_client *client)
 
 /* ---- its channels ---- */
 
+static int compare_ids(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+bool irc_index_channel(struct irc_channel *channel, bool is_indexed)
+{
+    void **tree = &channel->client->channels_by_id;
+    return (is_indexed ? tsearch(channel->id, tree, compare_ids)
+                       : tdelete(channel->id, tree, compare_ids)) != NULL;
+}
+
 struct irc_channel *irc_find_channel(struct irc_client *client, const char *id)
 {
-    LIST_FOR_EACH (link, &client->channels) {
-        struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
-        if (strcmp(channel->id, id) == 0) {
-            return channel;
-        }
-    }
-    return NULL;
+    char *const *found = tfind(id, &client->channels_by_id, compare_ids);
+    return found != NULL ? CONTAINER_OF(*found, struct irc_channel, id) : NULL;
 }
 
 const char *irc_channel_name(const struct irc_channel *channel, char out[IRC_NAME_SIZE])
@@ -149,12 +156,13 @@ void irc_select(struct irc_request *request, const struct irc_channel *channel)
 }
 
 /* The list may change between two steps, so the order is that of the ids. */
-struct irc_channel *irc_select_next(struct irc_request *request)
+bool irc_select_next(struct irc_request *request, bool is_joined_only)
 {
     struct irc_channel *next = NULL;
     LIST_FOR_EACH (link, &request->client->channels) {
         struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
-        if (strcmp(channel->id, request->channel_id) > 0 &&
+        if ((!is_joined_only || irc_is_joined(channel)) &&
+            strcmp(channel->id, request->channel_id) > 0 &&
             (next == NULL || strcmp(channel->id, next->id) < 0)) {
             next = channel;
         }
@@ -162,7 +170,7 @@ struct irc_channel *irc_select_next(struct irc_request *request)
     if (next != NULL) {
         irc_select(request, next);
     }
-    return next;
+    return next != NULL;
 }
 
 int irc_resolve(struct irc_request *request, const char *name)

@@ -24,8 +24,9 @@
 #define IRC_RETRY_NS (15 * NS_PER_S)      /* of a command, while the node cannot serve it */
 #define IRC_REPLAY_MAX 100                /* messages past the read mark, for a plain client */
 #define IRC_REPLAY_ENTRIES_MAX \
-    1000                    /* with edits and reactions; the only limit of a direct channel */
-#define IRC_HISTORY_MAX 100 /* messages or targets in one CHATHISTORY */
+    1000 /* with edits and reactions; the only limit of a direct channel */
+#define IRC_REPLAYED_GROUPS_MAX 20 /* direct channels of three or more, at connect */
+#define IRC_HISTORY_MAX 100        /* messages or targets in one CHATHISTORY */
 #define IRC_REASON_BYTES_MAX 200
 #define IRC_REAL_NAME_BYTES_MAX 128
 #define IRC_ID_PREFIX "irc-"        /* of client message ids */
@@ -103,6 +104,8 @@ struct irc_client {
     size_t page_at;       /* the next message of the feed's page */
     size_t page_bytes;    /* what pages have added to the unsent output */
     struct list channels; /* the most recently used first */
+    void *channels_by_id; /* the same, as a tree of search.h */
+    size_t unread_groups; /* at connect; see IRC_REPLAYED_GROUPS_MAX */
     struct irc_source *watch;
     bool is_paused;            /* nothing is delivered until `command` ends */
     bool is_listed;            /* `channels` has all its private channels */
@@ -137,8 +140,9 @@ struct irc_channel {
     uint32_t topic_hash;
     bool is_private;
     bool is_direct;
-    bool is_joining;      /* a JOIN is running, and gets the subscription's error */
-    bool is_wanted;       /* it is subscribed, or will be again */
+    bool is_joining; /* a JOIN is running, and gets the subscription's error */
+    bool is_wanted;  /* it is subscribed, or will be again */
+    bool is_chosen;  /* direct: the client has joined it or written to it, so it stays subscribed */
     bool is_live_only;    /* `cursor` is not known before the subscription opens */
     bool has_stale_names; /* JOIN and PART lines were dropped, since the client does not read */
     char id[];
@@ -220,13 +224,15 @@ bool irc_set_user(struct irc_client *client, const char *user_id, const char *sp
 void irc_index_client(struct irc_client *client, bool is_indexed);
 /* Returns one of this user's connections to this node, or NULL. */
 struct irc_client *irc_find_client(struct irc_service *service, const char *user_id);
+/* The same for an entry, by its id. Returns false without memory. */
+bool irc_index_channel(struct irc_channel *channel, bool is_indexed);
 struct irc_channel *irc_find_channel(struct irc_client *client, const char *id);
 /* The name under which the client knows the channel. */
 const char *irc_channel_name(const struct irc_channel *channel, char out[IRC_NAME_SIZE]);
 /* Makes the channel the request's channel_id and target. */
 void irc_select(struct irc_request *request, const struct irc_channel *channel);
-/* Selects the entry whose id follows request->channel_id, and returns it; NULL after the last. */
-struct irc_channel *irc_select_next(struct irc_request *request);
+/* Selects the entry whose id follows request->channel_id. Returns false after the last. */
+bool irc_select_next(struct irc_request *request, bool is_joined_only);
 /* Sets channel_id and target from a channel's name, or from a nick with which the client has a
  * direct channel. The channel need not exist. Sends nothing.
  * Errors: ERR_INVALID (no valid name), ERR_NOT_FOUND (no direct channel, or an unknown hash);
@@ -268,8 +274,8 @@ struct irc_channel *irc_add_private(struct irc_client *client,
 void irc_subscribe(struct irc_channel *channel);
 /* Takes the client out of the channel. Frees the entry unless the channel is private. */
 void irc_unsubscribe(struct irc_channel *channel);
-/* Subscribes to a direct channel. One with more than two members is joined. */
-void irc_open_direct(struct irc_channel *channel);
+/* Has a direct channel delivered up to `last`. One with more than two members is joined. */
+void irc_open_direct(struct irc_channel *channel, bool is_chosen);
 /* Opens the watch anew, for the client's user id. */
 void irc_watch(struct irc_client *client);
 /* Waits, for a few seconds at most, until the client was sent request->channel_id up to this
@@ -286,11 +292,15 @@ void irc_channels_close(struct irc_client *client);
 /* Queues the feed's page, or its next part. Stops at the client's removal from the channel. */
 void irc_deliver(struct irc_channel *channel);
 /* Appends the lines of a message. With `is_shared` they depend on the client only through
- * IRC_CAPS_OF_RENDERING, and `target` must be a channel. */
+ * IRC_CAPS_OF_RENDERING, and `target` must be a channel. `editor_id` has written the payload; NULL:
+ * the message is as it was stored. */
 void irc_render(struct buf *out, const struct irc_client *client, const char *channel_id,
-                const char *target, const Raftogram__V1__StoredMessage *message, bool is_shared);
+                const char *target, const Raftogram__V1__StoredMessage *message,
+                const char *editor_id, bool is_shared);
 /* Appends the name of a private channel, or the members of a direct one. */
 void irc_render_title(struct buf *out, const Raftogram__V1__Channel *channel);
+/* The user who has really written the message, whatever its author. */
+const char *irc_writer_of(const Raftogram__V1__StoredMessage *message);
 /* Returns the kind of the signal for a value of +typing, or NULL. */
 const char *irc_signal_of_typing(const char *state);
 /* Appends a TAGMSG for this client, if the signal is one of typing. */

@@ -40,7 +40,8 @@ static struct rendering *render_page(const struct irc_channel *channel,
     }
     buf_init(&page->text, SHARED_BYTES_MAX);
     while (page->count < rows->count) {
-        irc_render(&page->text, channel->client, channel->id, name, rows->list[page->count], true);
+        irc_render(&page->text, channel->client, channel->id, name, rows->list[page->count], NULL,
+                   true);
         if (buf_failed(&page->text)) {
             break;
         }
@@ -76,7 +77,7 @@ static bool is_own(const struct irc_client *client, const Raftogram__V1__StoredM
            strncmp(message->client_message_id, client->send_prefix, strlen(client->send_prefix)) ==
                0 &&
            (client->session.caller.principal == NULL ||
-            strcmp(message->author_id, client->user_id) == 0);
+            strcmp(irc_writer_of(message), client->user_id) == 0);
 }
 
 /* In a replay a removal is only a note: it may be the reader's own, from long ago. */
@@ -126,7 +127,7 @@ static void deliver_one(struct irc_channel *channel, const Raftogram__V1__Stored
         return;
     }
     struct buf lines = {0};
-    irc_render(&lines, client, channel->id, name, message, false);
+    irc_render(&lines, client, channel->id, name, message, NULL, false);
     struct irc_request *command = client->command;
     if (is_echoed && command != NULL && command->echo_id != NULL &&
         strcmp(command->echo_id, message->client_message_id) == 0) {

@@ -7,6 +7,7 @@
 
 #include "base/unconst.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -54,6 +55,7 @@ struct history {
     size_t target_at;
     size_t related_at;
     struct buf edit; /* the latest text so far of the current target */
+    char editor_id[IRC_ID_SIZE];
     bool is_edited;
 };
 
@@ -204,6 +206,8 @@ static bool take_edits(struct history *history, const Raftogram__V1__ReadRelated
         if (entry->kind == RAFTOGRAM__V1__MESSAGE_KIND__EDIT) {
             buf_reset(&history->edit);
             buf_append(&history->edit, entry->payload.data, entry->payload.len);
+            (void)snprintf(history->editor_id, sizeof(history->editor_id), "%s",
+                           irc_writer_of(entry));
             history->is_edited = true;
             message->is_deleted = entry->is_deleted; /* since the page was read */
         }
@@ -224,7 +228,7 @@ static void send_message(struct irc_request *request, Raftogram__V1__StoredMessa
         note_edge(request, &message, false);
     }
     open_batch(request);
-    irc_reply_message(request, &message);
+    irc_reply_message(request, &message, history->is_edited ? history->editor_id : NULL);
     history->sent++;
 }
 

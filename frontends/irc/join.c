@@ -4,16 +4,20 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #define LISTED_AT_ONCE 1000
+#define PRIVATE_PREFIX "pv"
+#define PRIVATE_DIGITS_MIN 16 /* half of a private id, so that a mistyped one counts too */
 
 struct joining {
     const char *rest; /* of the list */
     bool has_created;
-    uint64_t skipped; /* unread entries that the replay leaves out */
+    uint64_t skipped;           /* unread entries that the replay leaves out */
+    char namesake[IRC_ID_SIZE]; /* the id of a private channel that is named like a missing one */
 };
 
-static irc_step join_next, subscribe;
+static irc_step join_next, subscribe, find_namesake;
 
 /* Returns false at the end of the list. */
 static bool take_name(const char **rest, char name[IRC_LINE_BYTES_MAX])
@@ -91,19 +95,24 @@ static void part_all(struct irc_request *request)
  * is missing), read the topic, reply, and wait for the replay. While `is_joining` is set, nothing
  * else frees the channel's entry. */
 
-static void refuse(struct irc_request *request)
+static void give_up(struct irc_request *request)
 {
     struct irc_channel *channel = channel_of(request);
-    if (irc_is_transient(&request->status) || request->status.code == DISPATCH_UNAVAILABLE) {
-        irc_numeric(request, 437, "%s :%s", request->target, request->status.message);
-    } else {
-        irc_reply_status(request, 403);
-    }
     if (channel != NULL) {
         channel->is_joining = false;
         irc_unsubscribe(channel);
     }
     join_next(request);
+}
+
+static void refuse(struct irc_request *request)
+{
+    if (irc_is_transient(&request->status) || request->status.code == DISPATCH_UNAVAILABLE) {
+        irc_numeric(request, 437, "%s :%s", request->target, request->status.message);
+    } else {
+        irc_reply_status(request, 403);
+    }
+    give_up(request);
 }
 
 static void start_replay(struct irc_request *request)
@@ -164,6 +173,54 @@ static void on_not_created(struct irc_request *request)
     refuse(request);
 }
 
+/* Who manages private channels finds those of others in the list, but has no mark in them. */
+static void on_namesake_mark(struct irc_request *request)
+{
+    const char *id = ((const struct joining *)request->state)->namesake;
+    if (irc_found_mark(request, id) == NULL) {
+        irc_list_channels(request, PRIVATE_PREFIX, id, LISTED_AT_ONCE, find_namesake, refuse);
+        return;
+    }
+    irc_numeric(request, 403,
+                "%s :No public channel was created, since your private channel has this name: "
+                "JOIN %s",
+                request->target, IRC_CHANNEL(id));
+    give_up(request);
+}
+
+/* Creates the channel, unless the client may take it for one of its private ones. The watch could
+ * be behind, so they are listed. */
+static void find_namesake(struct irc_request *request)
+{
+    struct joining *joining = request->state;
+    const Raftogram__V1__ListChannelsResponse *list = request->response;
+    for (size_t i = 0; i < list->n_channels; i++) {
+        const Raftogram__V1__Channel *listed = list->channels[i];
+        snprintf(joining->namesake, sizeof(joining->namesake), "%s", listed->channel_id);
+        if (listed->is_private && !listed->is_direct &&
+            irc_name_resembles(listed->name, request->channel_id)) {
+            irc_look_up_mark(request, joining->namesake, on_namesake_mark, refuse);
+            return;
+        }
+    }
+    if (list->has_more && list->n_channels > 0) {
+        irc_list_channels(request, PRIVATE_PREFIX, joining->namesake, LISTED_AT_ONCE, find_namesake,
+                          refuse);
+        return;
+    }
+    Raftogram__V1__CreateChannelRequest create = RAFTOGRAM__V1__CREATE_CHANNEL_REQUEST__INIT;
+    create.channel_id = create.name = request->channel_id;
+    joining->has_created = true;
+    irc_call(request, DISPATCH_CREATE_CHANNEL, &create.base, subscribe, on_not_created);
+}
+
+static bool looks_private(const char *id)
+{
+    size_t size = strlen(PRIVATE_PREFIX);
+    return strncasecmp(id, PRIVATE_PREFIX, size) == 0 &&
+           strspn(id + size, "0123456789abcdefABCDEF") >= PRIVATE_DIGITS_MIN;
+}
+
 static bool is_decided(const struct irc_request *request)
 {
     const struct irc_channel *channel = channel_of(request);
@@ -172,17 +229,20 @@ static bool is_decided(const struct irc_request *request)
 
 static void on_subscribed(struct irc_request *request)
 {
-    struct joining *joining = request->state;
+    const struct joining *joining = request->state;
     const struct irc_channel *channel = channel_of(request);
     if (channel->source != NULL && channel->source->source.is_open) {
         irc_look_up(request, on_described, refuse);
-    } else if (request->status.code == DISPATCH_NOT_FOUND && !joining->has_created) {
-        Raftogram__V1__CreateChannelRequest create = RAFTOGRAM__V1__CREATE_CHANNEL_REQUEST__INIT;
-        create.channel_id = create.name = request->channel_id;
-        joining->has_created = true;
-        irc_call(request, DISPATCH_CREATE_CHANNEL, &create.base, subscribe, on_not_created);
-    } else {
+    } else if (request->status.code != DISPATCH_NOT_FOUND || joining->has_created) {
         refuse(request);
+    } else if (looks_private(request->channel_id)) {
+        irc_numeric(request, 403,
+                    "%s :You have no private channel with this id, and JOIN creates none: LIST "
+                    "shows yours, and a member can INVITE you to another",
+                    request->target);
+        give_up(request);
+    } else {
+        irc_list_channels(request, PRIVATE_PREFIX, "", LISTED_AT_ONCE, find_namesake, refuse);
     }
 }
 
@@ -211,7 +271,7 @@ static void on_newest(struct irc_request *request)
 
 static void on_mark(struct irc_request *request)
 {
-    const Raftogram__V1__UnreadRow *row = irc_found_mark(request);
+    const Raftogram__V1__UnreadRow *row = irc_found_mark(request, request->channel_id);
     struct irc_channel *channel = channel_of(request);
     channel->cursor = channel->mark = channel->told_mark = row != NULL ? row->read_sequence : 0;
     if (row != NULL && irc_is_plain(request->client) &&
@@ -242,15 +302,20 @@ static void begin_join(struct irc_request *request)
         irc_numeric(request, 403, "%s :This is a direct channel: write to the nick",
                     request->target);
     } else if (channel != NULL && channel->is_wanted) {
-        return;
+        if (channel->is_direct) {
+            irc_open_direct(channel, true);
+        }
     } else if (count_joined(client) >= client->service->options.max_subscriptions) {
         irc_numeric(request, 405, "%s :You have joined too many channels", request->target);
     } else if (irc_add_channel(client, request->channel_id) != NULL) {
         channel = channel_of(request);
         channel->is_joining = true;
         channel->is_live_only = !irc_is_plain(client);
+        if (channel->is_direct) {
+            irc_open_direct(channel, true);
+        }
         if (irc_is_plain(client) || (client->caps & IRC_CAP_READ_MARKER) != 0) {
-            irc_look_up_mark(request, on_mark, refuse);
+            irc_look_up_mark(request, request->channel_id, on_mark, refuse);
         } else {
             subscribe(request);
         }

@@ -29,11 +29,11 @@ const Raftogram__V1__Channel *irc_found_channel(const struct irc_request *reques
 }
 
 /* ListUnread begins after an id. None is between `after` and the channel's: 0xff is not UTF-8. */
-void irc_look_up_mark(struct irc_request *request, irc_step *then, irc_step *failed)
+void irc_look_up_mark(struct irc_request *request, const char *id, irc_step *then, irc_step *failed)
 {
     char after[IRC_ID_SIZE] = {0};
-    size_t size = strlen(request->channel_id);
-    memcpy(after, request->channel_id, size);
+    size_t size = strlen(id);
+    memcpy(after, id, size + 1);
     if (size > 0) {
         after[size - 1]--;
         after[size] = size < IRC_ID_BYTES_MAX ? '\xff' : '\0';
@@ -45,10 +45,10 @@ void irc_look_up_mark(struct irc_request *request, irc_step *then, irc_step *fai
     irc_call(request, DISPATCH_LIST_UNREAD, &query.base, then, failed);
 }
 
-const Raftogram__V1__UnreadRow *irc_found_mark(const struct irc_request *request)
+const Raftogram__V1__UnreadRow *irc_found_mark(const struct irc_request *request, const char *id)
 {
     const Raftogram__V1__ListUnreadResponse *list = request->response;
-    bool is_found = list->n_rows > 0 && strcmp(list->rows[0]->channel_id, request->channel_id) == 0;
+    bool is_found = list->n_rows > 0 && strcmp(list->rows[0]->channel_id, id) == 0;
     return is_found ? list->rows[0] : NULL;
 }
 

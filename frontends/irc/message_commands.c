@@ -38,7 +38,7 @@ static void on_first_unread(struct irc_request *request)
 
 static void on_mark(struct irc_request *request)
 {
-    const Raftogram__V1__UnreadRow *row = irc_found_mark(request);
+    const Raftogram__V1__UnreadRow *row = irc_found_mark(request, request->channel_id);
     int64_t time_ms;
     if (row != NULL && irc_timestamp_parse(request->line->params[1], &time_ms)) {
         (void)irc_keep_response(request);
@@ -58,7 +58,7 @@ void irc_markread(struct irc_request *request)
         irc_reply(request, "FAIL MARKREAD INVALID_PARAMS %s :Invalid timestamp",
                   irc_word(line->params[1]));
     } else if (irc_resolve(request, line->params[0]) == 0) {
-        irc_look_up_mark(request, on_mark, on_no_mark);
+        irc_look_up_mark(request, request->channel_id, on_mark, on_no_mark);
     } else {
         irc_reply_mark(request, 0, NULL);
     }

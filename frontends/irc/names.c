@@ -12,6 +12,7 @@
 #include <string.h>
 #include <strings.h>
 #include <time.h>
+#include <utf8proc.h>
 
 /* No encoded id has this, because its "%" is always followed by a hex digit. */
 #define HASH_MARK "%~"
@@ -60,6 +61,12 @@ static char *put_hex(char *out, const uint8_t *data, size_t size)
     return out;
 }
 
+/* With one of these characters, a nick would look like another. */
+static bool is_invisible(struct bytes character)
+{
+    return utf8proc_get_property((int32_t)text_code_point(character))->ignorable;
+}
+
 static const char *encode(const struct name_rules *rules, struct bytes id, char *out)
 {
     const uint8_t *data = id.data;
@@ -68,6 +75,9 @@ static const char *encode(const struct name_rules *rules, struct bytes id, char 
     for (size_t at = 0; at < id.size;) {
         size_t size =
             data[at] == '%' || fold(data[at]) != data[at] ? 0 : allowed_size(rules, id, at);
+        if (size > 1 && rules == &nick_rules && is_invisible((struct bytes){data + at, size})) {
+            size = 0;
+        }
         if ((size_t)(end - out) + (size > 0 ? size : 3) > IRC_NAME_BYTES_MAX) {
             /* A cryptographic hash, so that nobody can choose an id that looks like another. */
             uint8_t hash[SHA256_DIGEST_LENGTH];
@@ -153,6 +163,25 @@ int irc_name_to_user(const char *nick, char out[IRC_ID_SIZE])
 bool irc_name_equal(const char *a, const char *b)
 {
     return strcasecmp(a, b) == 0; /* the locale is always C */
+}
+
+bool irc_name_resembles(const char *a, const char *b)
+{
+    static const char ignored[] = " -_#";
+    char *folded_a = (char *)utf8proc_NFKC_Casefold((const uint8_t *)a);
+    char *folded_b = (char *)utf8proc_NFKC_Casefold((const uint8_t *)b);
+    bool is_equal = true;
+    for (a = folded_a, b = folded_b; a != NULL && b != NULL && is_equal; a++, b++) {
+        a += strspn(a, ignored);
+        b += strspn(b, ignored);
+        is_equal = *a == *b;
+        if (*a == '\0') {
+            break;
+        }
+    }
+    free(folded_a);
+    free(folded_b);
+    return is_equal;
 }
 
 /* Only the latest "*" is ever tried again, so the time is at most quadratic. */

@@ -1,4 +1,4 @@
-/* How channels, users, messages and times are written in IRC. No I/O and no allocation.
+/* How channels, users, messages and times are written in IRC. No I/O.
  *
  * IRC ignores the case of ASCII letters (CASEMAPPING=ascii) and ids do not. So capital letters are
  * percent-encoded, like "%" and the bytes that IRC forbids: the id "Q&A 1" is "#%51&%41%201". The
@@ -29,6 +29,10 @@ int irc_name_to_user(const char *nick, char out[IRC_ID_SIZE]);
 
 /* True if the two are equal but for the case of ASCII letters. */
 bool irc_name_equal(const char *a, const char *b);
+
+/* True if the two UTF-8 texts are equal but for case, normal form, and spaces, "-", "_" and "#".
+ * Also true without memory. */
+bool irc_name_resembles(const char *a, const char *b);
 
 /* Matches a name against a mask with "*" and "?", without regard to ASCII case. */
 bool irc_mask_matches(struct bytes mask, const char *name);

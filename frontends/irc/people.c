@@ -171,13 +171,11 @@ static void search_accounts(struct irc_request *request)
 
 static void search_next_channel(struct irc_request *request)
 {
-    for (const struct irc_channel *channel; (channel = irc_select_next(request)) != NULL;) {
-        if (irc_is_joined(channel)) {
-            irc_get_presence(request, on_presence);
-            return;
-        }
+    if (irc_select_next(request, true)) {
+        irc_get_presence(request, on_presence);
+    } else {
+        search_accounts(request);
     }
-    search_accounts(request);
 }
 
 /* ---- WHO ---- */

@@ -71,6 +71,12 @@ static void welcome(struct irc_request *request)
     irc_numeric(request, 4, "%s raftogram-" RAFTOGRAM_VERSION " i biosv", service->name);
     reply_isupport(request);
     irc_motd(request);
+    if (client->unread_groups > IRC_REPLAYED_GROUPS_MAX) {
+        irc_reply(request,
+                  "NOTICE %s :Unread group conversations that are not shown: %zu. LIST has them "
+                  "all, and JOIN opens one",
+                  client->nick, client->unread_groups - IRC_REPLAYED_GROUPS_MAX);
+    }
     irc_channels_tick(client);
 }
 

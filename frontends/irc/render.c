@@ -18,9 +18,15 @@ struct lines {
     struct bytes channel_id;
     const char *target;
     const char *nick;
+    const char *editor_id; /* NULL: the text is that of the message's writer */
     char time[IRC_TIME_SIZE];
     bool has_begun;
 };
+
+static bool has_sender(const Raftogram__V1__StoredMessage *message)
+{
+    return message->sender_case == RAFTOGRAM__V1__STORED_MESSAGE__SENDER_SENDER_ID;
+}
 
 static void begin_tag(struct lines *lines, size_t line_begin, const char *key, const char *value)
 {
@@ -63,16 +69,54 @@ static size_t begin_line(struct lines *lines, const char *command)
     return left;
 }
 
+const char *irc_writer_of(const Raftogram__V1__StoredMessage *message)
+{
+    return has_sender(message) ? message->sender_id : message->author_id;
+}
+
+/* Names those who have written the text, unless that is its author alone. A text that imitates this
+ * mark gets one too, so the first mark of a line is always true. Appends at most `budget` bytes. */
+static void append_mark(struct buf *out, const struct lines *lines, struct bytes payload,
+                        size_t budget)
+{
+    static const char cut_end[] = "...] ";
+    if (has_sender(lines->message) ||
+        (lines->editor_id == NULL && irc_text_imitates_mark(payload))) {
+        buf_printf(out, "[sent by %s", IRC_NICK(irc_writer_of(lines->message)));
+    }
+    if (lines->editor_id != NULL) {
+        buf_printf(out, "%sedited by %s", out->size > 0 ? ", " : "[", IRC_NICK(lines->editor_id));
+    }
+    if (out->size > 0) {
+        buf_append_text(out, "] ");
+    }
+    if (out->size > budget) {
+        size_t size = budget - strlen(cut_end);
+        while ((out->data[size] & 0xc0) == 0x80) {
+            size--;
+        }
+        buf_cut(out, size);
+        buf_append_text(out, cut_end);
+    }
+}
+
 static void append_text(struct lines *lines, const char *command, struct bytes payload)
 {
     struct irc_text text;
+    struct buf mark = {0};
     irc_text_init(&text, payload);
     for (bool has_more = true; has_more;) {
         size_t budget = begin_line(lines, command);
+        if (text.line_count == 0) {
+            append_mark(&mark, lines, payload, budget - IRC_TEXT_BUDGET_MIN);
+            text.mark = buf_bytes(&mark);
+        }
         buf_append_text(lines->out, " :");
-        has_more = irc_text_next(&text, budget, lines->out);
+        has_more = irc_text_next(&text, budget - mark.size, lines->out);
         buf_append_text(lines->out, "\r\n");
     }
+    lines->out->failed |= buf_failed(&mark);
+    buf_finish(&mark);
 }
 
 /* Says in words what IRC has no command for. */
@@ -120,9 +164,16 @@ static void append_deletion(struct lines *lines)
         append_text(lines, "NOTICE", bytes_of_text("[deleted a message or a reaction]"));
         return;
     }
-    (void)begin_line(lines, "REDACT");
-    buf_printf(lines->out, " %s\r\n",
+    size_t budget = begin_line(lines, "REDACT") - IRC_MSGID_SIZE - strlen("deleted");
+    buf_printf(lines->out, " %s",
                irc_msgid_format(lines->channel_id, lines->message->target_sequence, msgid));
+    if (has_sender(lines->message)) {
+        struct buf mark = {0};
+        append_mark(&mark, lines, (struct bytes){0}, budget);
+        buf_printf(lines->out, " :%sdeleted", buf_text(&mark));
+        buf_finish(&mark);
+    }
+    buf_append_text(lines->out, "\r\n");
 }
 
 static void append_membership(struct lines *lines, struct bytes member)
@@ -137,7 +188,8 @@ static void append_membership(struct lines *lines, struct bytes member)
 }
 
 void irc_render(struct buf *out, const struct irc_client *client, const char *channel_id,
-                const char *target, const Raftogram__V1__StoredMessage *message, bool is_shared)
+                const char *target, const Raftogram__V1__StoredMessage *message,
+                const char *editor_id, bool is_shared)
 {
     const struct bytes payload = {message->payload.data, message->payload.len};
     bool is_by_reader = !is_shared && strcmp(message->author_id, client->user_id) == 0;
@@ -149,6 +201,9 @@ void irc_render(struct buf *out, const struct irc_client *client, const char *ch
                           .target = is_to_reader ? client->nick : target};
     if (message->is_deleted) {
         return;
+    }
+    if (editor_id != NULL && strcmp(editor_id, irc_writer_of(message)) != 0) {
+        lines.editor_id = editor_id;
     }
     lines.nick = is_by_reader ? client->nick : IRC_NICK(message->author_id);
     if ((client->caps & IRC_CAP_SERVER_TIME) != 0) {
@@ -167,7 +222,7 @@ void irc_render(struct buf *out, const struct irc_client *client, const char *ch
         append_deletion(&lines);
         break;
     case RAFTOGRAM__V1__MESSAGE_KIND__REACTION:
-        if ((client->caps & IRC_CAP_MESSAGE_TAGS) != 0) {
+        if ((client->caps & IRC_CAP_MESSAGE_TAGS) != 0 && !has_sender(message)) {
             (void)begin_line(&lines, "TAGMSG");
             buf_append_text(out, "\r\n");
         } else {
@@ -209,7 +264,7 @@ void irc_render_signal(struct buf *out, const struct irc_client *client, const c
 void irc_render_title(struct buf *out, const Raftogram__V1__Channel *channel)
 {
     for (size_t i = 0; i < channel->n_member_ids; i++) {
-        buf_printf(out, "%s%s", i > 0 ? ", " : "", channel->member_ids[i]);
+        buf_printf(out, "%s%s", i > 0 ? ", " : "", IRC_NICK(channel->member_ids[i]));
     }
     buf_append_text(out, channel->is_private && !channel->is_direct ? channel->name : "");
 }

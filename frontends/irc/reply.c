@@ -223,10 +223,12 @@ void irc_numeric(struct irc_request *request, int numeric, const char *format, .
     irc_reply(request, "%03d %s %s", numeric, nick != NULL ? nick : "*", text.data);
 }
 
-void irc_reply_message(struct irc_request *request, const Raftogram__V1__StoredMessage *message)
+void irc_reply_message(struct irc_request *request, const Raftogram__V1__StoredMessage *message,
+                       const char *editor_id)
 {
     struct buf lines = {0};
-    irc_render(&lines, request->client, request->channel_id, request->target, message, false);
+    irc_render(&lines, request->client, request->channel_id, request->target, message, editor_id,
+               false);
     reply_buffer(request, &lines);
 }
 

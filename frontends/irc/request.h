@@ -110,8 +110,9 @@ void irc_reply_from(struct irc_request *request, const char *nick, const char *f
 void irc_numeric(struct irc_request *request, int numeric, const char *format, ...) IRC_PRINTF(3);
 /* Complete lines, each with its CR LF and possibly with tags. */
 void irc_reply_lines(struct irc_request *request, struct bytes lines);
-/* A message of request->channel_id and request->target, as it is delivered live. */
-void irc_reply_message(struct irc_request *request, const Raftogram__V1__StoredMessage *message);
+/* A message of request->channel_id and request->target, as irc_render() writes it. */
+void irc_reply_message(struct irc_request *request, const Raftogram__V1__StoredMessage *message,
+                       const char *editor_id);
 /* True if the same call may succeed later on this node. */
 bool irc_is_transient(const struct dispatch_status *status);
 bool irc_has_reason(const struct dispatch_status *status, const char *reason);
@@ -143,9 +144,10 @@ void irc_list_channels(struct irc_request *request, const char *prefix, const ch
 /* In `then`, irc_found_channel() has the channel, or NULL if the client cannot see such a one. */
 void irc_look_up(struct irc_request *request, irc_step *then, irc_step *failed);
 const Raftogram__V1__Channel *irc_found_channel(const struct irc_request *request);
-/* The same for the client's read mark. */
-void irc_look_up_mark(struct irc_request *request, irc_step *then, irc_step *failed);
-const Raftogram__V1__UnreadRow *irc_found_mark(const struct irc_request *request);
+/* The same for the client's read mark, in any channel. */
+void irc_look_up_mark(struct irc_request *request, const char *id, irc_step *then,
+                      irc_step *failed);
+const Raftogram__V1__UnreadRow *irc_found_mark(const struct irc_request *request, const char *id);
 /* Reads the newest entries before a sequence. */
 void irc_read_before(struct irc_request *request, uint64_t sequence, uint32_t limit, irc_step *then,
                      irc_step *failed);

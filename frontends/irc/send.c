@@ -111,7 +111,7 @@ static void echo_directly(struct irc_request *request, const struct item *item, 
     message.kind = item->message.kind;
     message.target_sequence = item->message.target_sequence;
     select_item(request, item);
-    irc_reply_message(request, &message);
+    irc_reply_message(request, &message, NULL);
 }
 
 /* The recipient's watch would take a moment to notice a direct channel that it is not reading. */
@@ -130,7 +130,7 @@ static void wake_recipient(const struct irc_channel *own, uint64_t sequence)
     struct irc_channel *channel = irc_add_private(other, &described);
     if (channel != NULL) {
         channel->last = irc_max(channel->last, sequence);
-        irc_open_direct(channel);
+        irc_open_direct(channel, false);
     }
 }
 
@@ -143,9 +143,11 @@ static void on_stored(struct irc_request *request)
     uint64_t awaited = 0;
     for (size_t i = 0; i < stored->n_results; i++) {
         const struct item *item = item_at(sending, sending->done++);
-        const struct irc_channel *channel =
-            irc_find_channel(request->client, item->message.channel_id);
+        struct irc_channel *channel = irc_find_channel(request->client, item->message.channel_id);
         uint64_t sequence = stored->results[i]->sequence;
+        if (channel != NULL && channel->is_direct) {
+            irc_open_direct(channel, true);
+        }
         if (channel != NULL && channel->room != NULL) {
             channel->room->sequence = irc_max(channel->room->sequence, sequence);
         }
@@ -234,11 +236,6 @@ static bool add_item(struct irc_request *request, const Raftogram__V1__SendMessa
     budget_take_over(client->service->host.memory, bytes);
     sending->bytes += bytes;
     sending->messages[sending->count++] = &item->message;
-    struct irc_channel *channel =
-        request->target[0] != '#' ? irc_find_channel(client, request->channel_id) : NULL;
-    if (channel != NULL) {
-        irc_open_direct(channel);
-    }
     return true;
 }
 
@@ -291,6 +288,14 @@ static bool is_message(const char *text)
     return is_valid;
 }
 
+/* Clients send passwords to these nicks on their own, whoever may have such an id. */
+static bool is_service(const char *nick)
+{
+    char id[IRC_ID_SIZE];
+    return irc_name_to_user(nick, id) == 0 &&
+           (irc_name_equal(id, "nickserv") || irc_name_equal(id, "chanserv"));
+}
+
 /* Begins or extends the send with a PRIVMSG or NOTICE. */
 static void add_text(struct irc_request *request, const struct irc_line *line)
 {
@@ -326,7 +331,7 @@ static bool gather(struct irc_client *client, const struct irc_line *line)
                 !budget_is_short(client->service->host.memory) &&
                 (strcmp(line->command, "PRIVMSG") == 0 || strcmp(line->command, "NOTICE") == 0) &&
                 irc_line_tag(line, "label") == NULL && is_message(line->params[1]) &&
-                bytes_is_utf8(bytes_of_text(line->params[1])) &&
+                bytes_is_utf8(bytes_of_text(line->params[1])) && !is_service(line->params[0]) &&
                 irc_resolve(request, line->params[0]) == 0;
     if (fits) {
         add_text(request, line);
@@ -448,7 +453,13 @@ void irc_send(struct irc_request *request)
     bool is_known = irc_resolve(request, name) == 0;
     bool is_new_direct = !is_known && request->client->session.caller.principal != NULL &&
                          irc_name_to_user(name, user_id) == 0 && user_id[0] != '\0';
-    if ((!is_known && !is_new_direct) || (has_text && !is_message(line->params[1]))) {
+    if (has_text && is_service(name)) {
+        irc_reply(
+            request,
+            "NOTICE %s :There is no %s here, and your message was not stored. Logins use SASL "
+            "or the server password, and roles decide who may do what",
+            request->client->nick, name);
+    } else if ((!is_known && !is_new_direct) || (has_text && !is_message(line->params[1]))) {
         refuse(request, is_known || is_new_direct);
     } else if (!has_text) {
         send_tags(request);

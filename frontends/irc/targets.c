@@ -78,7 +78,7 @@ static void on_newest(struct irc_request *request)
 static void read_next(struct irc_request *request)
 {
     struct targets *targets = request->state;
-    if (irc_select_next(request) != NULL) {
+    if (irc_select_next(request, false)) {
         targets->reads = 0;
         irc_read_before(request, UINT64_MAX, FIRST_READ_LIMIT, on_newest, on_failed);
         return;

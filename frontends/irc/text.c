@@ -3,11 +3,14 @@
 
 #include "base/check.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #define ACTION_STORED "/me "
 #define ACTION_BEGIN "\001ACTION "
 #define CTCP_MARK '\001'
+#define HEX_COLOR '\004'
+#define HEX_COLOR_DIGITS 6
 #define REPLACEMENT "\xef\xbf\xbd"
 #define WORD_BYTES_MAX 30 /* a longer word is split rather than moved to the next line */
 
@@ -43,7 +46,9 @@ static size_t measure(struct bytes text, bool *is_safe)
         return 1;
     }
     size_t size = bytes_utf8_character(text);
-    *is_safe = size > 0 && (at[0] != 0xc2 || at[1] >= 0xa0); /* not C1 */
+    /* Neither C1, nor U+2028 and U+2029, at which a client may begin a new line. */
+    *is_safe = size > 0 && (at[0] != 0xc2 || at[1] >= 0xa0) &&
+               (at[0] != 0xe2 || at[1] != 0x80 || (at[2] != 0xa8 && at[2] != 0xa9));
     return size > 0 ? size : 1;
 }
 
@@ -115,15 +120,18 @@ static struct bytes cut_at_word(struct bytes text, size_t size)
 bool irc_text_next(struct irc_text *text, size_t budget, struct buf *out)
 {
     CHECK(budget >= IRC_TEXT_BUDGET_MIN);
-    if (text->is_binary || ++text->line_count == IRC_TEXT_LINES_MAX) {
+    bool is_note = text->is_binary || ++text->line_count == IRC_TEXT_LINES_MAX;
+    if (text->is_action && !is_note) {
+        buf_append_text(out, ACTION_BEGIN);
+        budget -= strlen(ACTION_BEGIN) + 1;
+    }
+    buf_append(out, text->mark.data, text->mark.size);
+    if (is_note) {
         buf_printf(out, text->is_binary ? "[%zu bytes of binary data]" : "[%zu more bytes]",
                    text->rest.size);
         return false;
     }
-    if (text->is_action) {
-        buf_append_text(out, ACTION_BEGIN);
-        budget -= strlen(ACTION_BEGIN) + 1;
-    } else if (text->rest.size == 0) {
+    if (!text->is_action && text->rest.size == 0) {
         buf_append_byte(out, ' '); /* a PRIVMSG needs a text */
     }
     size_t begin = out->size;
@@ -140,6 +148,34 @@ bool irc_text_next(struct irc_text *text, size_t budget, struct buf *out)
     }
     text->rest = skip_breaks(rest);
     return text->rest.size > 0;
+}
+
+/* Only letters count, so formatting codes and invisible characters hide nothing. */
+bool irc_text_imitates_mark(struct bytes payload)
+{
+    const char *text = payload.data;
+    const char *first = payload.size > 0 ? memchr(text, '[', payload.size) : NULL;
+    char word[sizeof("editedby")];
+    size_t size = 0;
+    for (size_t at = first != NULL ? (size_t)(first - text) : payload.size; at < payload.size;
+         at++) {
+        char letter = (char)(text[at] | 0x20);
+        if (text[at] == '[') {
+            size = 0;
+        } else if (text[at] == HEX_COLOR) {
+            for (size_t end = at + HEX_COLOR_DIGITS;
+                 at < end && at + 1 < payload.size && isxdigit((uint8_t)text[at + 1]);) {
+                at++;
+            }
+        } else if (letter >= 'a' && letter <= 'z' && size < sizeof(word) - 1) {
+            word[size++] = letter;
+            word[size] = '\0';
+            if (strcmp(word, "sentby") == 0 || strcmp(word, "editedby") == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 void irc_text_append_short(struct buf *out, struct bytes text, size_t budget)

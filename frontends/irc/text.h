@@ -16,6 +16,7 @@
 /* The lines of one payload. */
 struct irc_text {
     struct bytes rest; /* a view into the payload */
+    struct bytes mark; /* the caller may set it: begins each line, on top of the budget */
     size_t line_count;
     bool is_action;
     bool is_binary;
@@ -28,6 +29,9 @@ void irc_text_init(struct irc_text *text, struct bytes payload);
  * skipped. Every payload has a line: an empty one has " ", and one that is not UTF-8 has a note
  * with its size. Returns whether more lines follow. */
 bool irc_text_next(struct irc_text *text, size_t budget, struct buf *out);
+
+/* True if a reader could take a part of the payload for the mark "[sent by" or "[edited by". */
+bool irc_text_imitates_mark(struct bytes payload);
 
 /* Appends as much of `text` as fits in `budget` bytes, with spaces for line breaks: for topics,
  * reasons, display names and quotations. Invalid UTF-8 becomes U+FFFD. */

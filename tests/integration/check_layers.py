@@ -82,7 +82,7 @@ FOREIGN = {
     "grpc/": {"rpc"},
     "nghttp2/": {"h2"},
     "openssl/": {"auth", "store", "chat", "tls", "ctl", "frontend_irc"},
-    "utf8proc.h": {"dispatch", "search"},
+    "utf8proc.h": {"dispatch", "search", "frontend_irc"},
     "sqlite3.h": {"search"},
     "argon2.h": {"auth"},
     "curl/": {"fetch"},
