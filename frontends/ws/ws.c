@@ -129,6 +129,7 @@ static void take_message(struct ws *ws, struct bytes text)
         return;
     }
     ws->service->frames_received_total++;
+    ws_write_pongs(ws);
     ws_serve_message(ws, text);
     ws_regulate(ws);
 }

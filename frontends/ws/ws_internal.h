@@ -118,6 +118,8 @@ void ws_send(struct ws *ws, struct buf *text);
 /* The same for a text that goes on with `shared`, a part of the feed's page, and a closing brace.
  */
 void ws_send_page(struct ws *ws, struct buf *text, struct bytes shared);
+/* Queues the pongs that are due. They precede the responses to all later frames. */
+void ws_write_pongs(struct ws *ws);
 /* Queues a close frame, unless there was one; nothing is sent after it. */
 void ws_write_close(struct ws *ws, int code, const char *reason);
 /* Unsent bytes, without the page. */

@@ -1,5 +1,6 @@
-/* Writes frames. Responses and pages are queued at once. What is only due, such as a heartbeat or a
- * pong, waits until the socket has taken the rest. */
+/* Writes frames. Responses and pages are queued at once. What is only due, such as a heartbeat,
+ * waits until the socket has taken the rest. So does a pong, unless a later frame needs a response.
+ */
 #include "ws_internal.h"
 
 #include "base/check.h"
@@ -7,6 +8,7 @@
 #include <string.h>
 
 #define CLOSE_FRAME 0x88
+#define PONG_FRAME 0x8a
 
 void ws_begin_text(struct buf *out)
 {
@@ -67,11 +69,24 @@ void ws_send_page(struct ws *ws, struct buf *text, struct bytes shared)
     buf_finish(text);
 }
 
+/* Like the close frame that may follow them, pongs are written without libwebsockets. */
+void ws_write_pongs(struct ws *ws)
+{
+    uint8_t frame[2 + WS_CONTROL_BYTES_MAX];
+    int size;
+    while (!ws->is_close_sent && (size = ws_frames_take_ping(&ws->engine.frames, frame + 2)) >= 0) {
+        frame[0] = PONG_FRAME;
+        frame[1] = (uint8_t)size;
+        net_write(ws->net, (struct bytes){frame, 2 + (size_t)size});
+    }
+}
+
 /* libwebsockets has no call that writes a close frame and then goes on reading. */
 void ws_write_close(struct ws *ws, int code, const char *reason)
 {
     size_t size = strlen(reason);
     CHECK(size <= WS_CONTROL_BYTES_MAX - 2);
+    ws_write_pongs(ws);
     if (!ws->is_close_sent) {
         const uint8_t head[] = {CLOSE_FRAME, (uint8_t)(size + 2), (uint8_t)(code >> 8),
                                 (uint8_t)code};
@@ -84,12 +99,9 @@ void ws_write_close(struct ws *ws, int code, const char *reason)
 static void write_control_frames(struct ws *ws)
 {
     static const char ping[] = "raftogram"; /* some libraries lose empty pongs */
-    uint8_t block[WS_HEADROOM_BYTES + WS_CONTROL_BYTES_MAX];
+    uint8_t block[WS_HEADROOM_BYTES + sizeof(ping)];
     uint8_t *payload = block + WS_HEADROOM_BYTES;
-    int size;
-    while ((size = ws_frames_take_ping(&ws->engine.frames, payload)) >= 0) {
-        ws_engine_write(&ws->engine, WS_PONG, payload, (size_t)size);
-    }
+    ws_write_pongs(ws);
     if (ws->is_ping_due) {
         ws->is_ping_due = false;
         ws->is_ping_sent = true;
