@@ -3,13 +3,16 @@
 
 #include "base/errors.h"
 #include "base/text_file.h"
+#include "config/unquoted.h"
 
+#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #define NOT_VALID "not valid YAML"
 #define OVER_LIMIT "too complex"
+#define SHOWN_BYTES_MAX 64 /* of a value in an error */
 
 __attribute__((format(printf, 4, 5))) static int
 refuse(struct config_syntax_error *error, size_t line, const char *subject, const char *format, ...)
@@ -23,8 +26,16 @@ refuse(struct config_syntax_error *error, size_t line, const char *subject, cons
     return ERR_INVALID;
 }
 
-/* Returns the line with this index, without its comment. */
-static struct bytes line_at(struct bytes text, size_t index)
+static bool parser_init(yaml_parser_t *parser, struct bytes text)
+{
+    if (yaml_parser_initialize(parser) == 0) {
+        return false;
+    }
+    yaml_parser_set_input_string(parser, text.data, text.size);
+    return true;
+}
+
+static struct bytes whole_line_at(struct bytes text, size_t index)
 {
     const char *data = text.data;
     size_t start = 0;
@@ -32,11 +43,22 @@ static struct bytes line_at(struct bytes text, size_t index)
         index -= data[start] == '\n';
     }
     size_t end = start;
-    while (end < text.size && data[end] != '\n' &&
-           !(data[end] == '#' && (end == start || data[end - 1] == ' '))) {
+    while (end < text.size && data[end] != '\n') {
         end++;
     }
     return (struct bytes){data + start, end - start};
+}
+
+/* Returns the line with this index, without its comment. */
+static struct bytes line_at(struct bytes text, size_t index)
+{
+    struct bytes line = whole_line_at(text, index);
+    const char *data = line.data;
+    size_t end = 0;
+    while (end < line.size && !(data[end] == '#' && (end == 0 || data[end - 1] == ' '))) {
+        end++;
+    }
+    return (struct bytes){data, end};
 }
 
 static size_t lines_before(struct bytes text, size_t offset)
@@ -66,6 +88,86 @@ static int refuse_lookalike(struct config_syntax_error *error, size_t line, cons
                   lookalike);
 }
 
+/* Returns how many brackets are open at the start of a line. */
+static size_t flow_depth_at(struct bytes text, struct bytes line)
+{
+    yaml_parser_t parser;
+    text.size = (size_t)((const char *)line.data - (const char *)text.data);
+    if (!parser_init(&parser, text)) {
+        return 0;
+    }
+    yaml_token_t token;
+    bool is_over = false;
+    while (!is_over && yaml_parser_scan(&parser, &token) != 0) {
+        is_over = token.type == YAML_STREAM_END_TOKEN;
+        yaml_token_delete(&token);
+    }
+    size_t depth = (size_t)parser.flow_level;
+    yaml_parser_delete(&parser);
+    return depth;
+}
+
+/* Returns 0 if the line has no value that needs quotes. */
+static int refuse_unquoted(struct bytes text, size_t index, size_t column,
+                           struct config_syntax_error *error)
+{
+    struct bytes line = whole_line_at(text, index);
+    struct config_unquoted found;
+    if (!config_find_unquoted(line, flow_depth_at(text, line), column, &found)) {
+        return 0;
+    }
+    const char *value = found.text.data;
+    int size = (int)found.text.size;
+    if (size > SHOWN_BYTES_MAX || memchr(value, '"', found.text.size) != NULL ||
+        memchr(value, '\\', found.text.size) != NULL) {
+        return refuse(error, index, NOT_VALID, "a value %s; put it in single quotes", found.cause);
+    }
+    if (size > 2 && memcmp(value, "*:", 2) == 0 && isdigit((unsigned char)value[2])) {
+        return refuse(error, index, NOT_VALID,
+                      "%.*s is not an address, even in quotes; write 0.0.0.0%.*s to bind every "
+                      "interface",
+                      size, value, size - 1, value + 1);
+    }
+    return refuse(error, index, NOT_VALID, "%.*s %s; put it in quotes: \"%.*s\"", size, value,
+                  found.cause, size, value);
+}
+
+static bool has_word(const char *text, const char *word)
+{
+    return text != NULL && strstr(text, word) != NULL;
+}
+
+/* Adds a remedy to libyaml's description. libyaml has no error codes, so its words decide. */
+static int refuse_with_remedy(const yaml_parser_t *parser, const char *problem,
+                              struct config_syntax_error *error)
+{
+    size_t line = parser->problem_mark.line;
+    size_t start = parser->context_mark.line;
+    if (has_word(problem, "escape") || has_word(problem, "hexdecimal")) {
+        return refuse(error, line, NOT_VALID,
+                      "a backslash in double quotes begins an escape; use single quotes");
+    }
+    if (has_word(parser->context, "quoted scalar")) {
+        return refuse(error, start, NOT_VALID, "a quote is not closed; close it");
+    }
+    if (has_word(parser->context, "simple key")) {
+        return refuse(error, start, NOT_VALID,
+                      "has no colon with a space after it; write KEY: VALUE, or begin a comment "
+                      "with #");
+    }
+    if (has_word(parser->context, "flow sequence") || has_word(parser->context, "flow mapping")) {
+        return refuse(error, line, NOT_VALID,
+                      "%s; check the commas, quotes and closing bracket of the %s that begins on "
+                      "line %zu",
+                      problem, has_word(parser->context, "sequence") ? "list" : "mapping",
+                      start + 1);
+    }
+    return refuse(error, line, NOT_VALID,
+                  "%s at column %zu; check this line and the one before it for their indentation, "
+                  "their quotes, and a space after each key's colon",
+                  problem, parser->problem_mark.column + 1);
+}
+
 /* Prefers a cause that is hard to see in an editor to libyaml's description of its effect. */
 static int refuse_syntax(const yaml_parser_t *parser, struct bytes text,
                          struct config_syntax_error *error)
@@ -89,8 +191,19 @@ static int refuse_syntax(const yaml_parser_t *parser, struct bytes text,
             return refuse_lookalike(error, suspects[i], lookalike);
         }
     }
-    return refuse(error, line, NOT_VALID, "%s%s%s", problem, parser->context != NULL ? ", " : "",
-                  parser->context != NULL ? parser->context : "");
+    if (has_word(problem, "undefined alias")) {
+        return refuse(error, line, NOT_VALID,
+                      "%s; put a value that begins with * in quotes, or define its anchor first",
+                      problem);
+    }
+    int rc = refuse_unquoted(text, line, parser->problem_mark.column, error);
+    if (rc == 0 && has_word(parser->context, "flow")) {
+        /* Without a node, libyaml reports where it looked for one, and not the open bracket. */
+        size_t start = parser->context_mark.line;
+        start -= start > 0 && has_word(parser->context, "flow node");
+        rc = refuse_unquoted(text, start, CONFIG_UNCLOSED, error);
+    }
+    return rc != 0 ? rc : refuse_with_remedy(parser, problem, error);
 }
 
 /* A plain scalar takes in the quotes and spaces that a word processor has replaced. */
@@ -168,15 +281,6 @@ static int check_token(const yaml_token_t *token, struct bytes text, struct coun
                       CONFIG_VALUES_MAX);
     }
     return 0;
-}
-
-static bool parser_init(yaml_parser_t *parser, struct bytes text)
-{
-    if (yaml_parser_initialize(parser) == 0) {
-        return false;
-    }
-    yaml_parser_set_input_string(parser, text.data, text.size);
-    return true;
 }
 
 /* Stops at a syntax error without reporting it: loading fails there too, or earlier. */

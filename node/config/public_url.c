@@ -6,6 +6,7 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 const char *config_check_authority(const char *text, size_t size)
 {
@@ -68,6 +69,10 @@ int config_check_public_url(struct config_reader *reader, struct config *config)
     size_t size = strlen(url);
     if (size == 0) {
         return 0;
+    }
+    /* Schemes are case-insensitive (RFC 3986, 3.1), and the users of this URL expect lower case. */
+    for (char *at = url; isalpha((unsigned char)*at) && strncasecmp(url, "http", 4) == 0; at++) {
+        *at = (char)tolower((unsigned char)*at);
     }
     const char *problem = check_url(url);
     if (problem != NULL) {

@@ -186,13 +186,29 @@ static const char *quote(const char *text, char out[static QUOTED_TEXT_SIZE])
 static int check_scalar(struct config_reader *reader, const yaml_node_t *node, int line,
                         const char *path, const char *expected)
 {
+    /* Within a list, YAML reads [fd00::1]:443 as a mapping whose key is a list. */
+    if (node->type == YAML_MAPPING_NODE &&
+        node->data.mapping.pairs.top > node->data.mapping.pairs.start &&
+        node_at(reader, node->data.mapping.pairs.start->key)->type == YAML_SEQUENCE_NODE) {
+        return config_reader_fail(reader, line, path,
+                                  "begins with [, which YAML reads as a list; put it in quotes");
+    }
     if (node->type != YAML_SCALAR_NODE) {
         return config_reader_fail(reader, line, path, "is %s; it must be %s", kind_text(node),
                                   expected);
     }
     if (node->tag != NULL && strcmp((const char *)node->tag, YAML_STR_TAG) != 0) {
-        return config_reader_fail(reader, line, path, "has the tag %s; remove it",
-                                  (const char *)node->tag);
+        return config_reader_fail(reader, line, path, "has the tag %s; remove it%s",
+                                  (const char *)node->tag,
+                                  node->tag[0] == '!' ? ", or put the value in quotes if the ! is "
+                                                        "part of it"
+                                                      : "");
+    }
+    /* An empty scalar takes up space in the file only if it has an anchor. */
+    if (is_plain(node) && node->data.scalar.length == 0 &&
+        node->end_mark.index > node->start_mark.index) {
+        return config_reader_fail(reader, line, path,
+                                  "begins with &, which YAML reads as an anchor; put it in quotes");
     }
     if (strlen(text_of(node)) != node->data.scalar.length) {
         return config_reader_fail(reader, line, path, "contains a NUL character; remove it");
