@@ -98,6 +98,19 @@ static void append_origin_fields(const struct session *session, struct buf *out)
     }
 }
 
+/* Clients such as wget send a password only after this challenge. It is not offered where the
+ * password would travel in the clear, nor to a browser: that would open its own login dialog, and
+ * then attach the password to requests from any page. */
+static bool offers_basic(const struct session *session)
+{
+    const struct http_head *head = &session->http.filter.head;
+    struct bytes fields = head->fields;
+    struct bytes value;
+    return session->client.is_private && head->origin.data == NULL &&
+           (head->authorization.data == NULL || dispatch_is_password(head->authorization)) &&
+           !http_head_next_value(&fields, "sec-fetch-site", &value);
+}
+
 static void append_fields(struct session *session, struct buf *out)
 {
     struct answer *answer = &session->answer;
@@ -116,6 +129,9 @@ static void append_fields(struct session *session, struct buf *out)
         buf_append_text(out, "upgrade: websocket\r\nsec-websocket-version: 13\r\n");
     }
     buf_append(out, answer->fields.data, answer->fields.size);
+    if (answer->status == 401 && offers_basic(session)) {
+        buf_append_text(out, "www-authenticate: Basic realm=\"raftogram\", charset=\"UTF-8\"\r\n");
+    }
     append_page_fields(answer, out);
     buf_append_text(out, "x-content-type-options: nosniff\r\n");
 }

@@ -101,6 +101,11 @@ bool authority_is_ip(const struct authority *authority)
 
 bool authority_has_host(const struct authority *authority, struct bytes host)
 {
+    uint8_t ips[2][16];
+    if (is_bracketed(host) && read_ip(host, ips[0]) == 16 &&
+        read_ip(authority->host, ips[1]) == 16) {
+        return memcmp(ips[0], ips[1], 16) == 0; /* an IPv6 address has many spellings */
+    }
     return authority->host.size == host.size &&
            strncasecmp(authority->host.data, host.data, host.size) == 0;
 }
@@ -178,12 +183,16 @@ static bool read_public_origin(const struct origin_rules *rules, struct origin *
     return read_origin((struct bytes){url, (size_t)(path - url)}, out);
 }
 
+static bool is_same_origin(const struct origin *a, const struct origin *b)
+{
+    return a->is_tls == b->is_tls && a->port == b->port &&
+           authority_has_host(&a->authority, b->authority.host);
+}
+
 static bool is_public_origin(const struct origin_rules *rules, const struct origin *origin)
 {
     struct origin public;
-    return read_public_origin(rules, &public) && origin->is_tls == public.is_tls &&
-           origin->port == public.port &&
-           authority_has_host(&origin->authority, public.authority.host);
+    return read_public_origin(rules, &public) && is_same_origin(origin, &public);
 }
 
 bool origin_host_is_public(const struct origin_rules *rules, struct bytes host)
@@ -265,14 +274,20 @@ static bool is_of_a_peer(const struct origin_rules *rules, const struct origin *
     return false;
 }
 
+/* Browsers leave out a default port. Other schemes, such as an app's, are compared as text. */
 static bool is_in_list(const struct origin_rules *rules, struct bytes origin)
 {
+    struct origin from;
+    bool is_web = read_origin(origin, &from);
     for (size_t i = 0; i < rules->origin_count; i++) {
         size_t size = strlen(rules->origins[i]);
         if (size > 0 && rules->origins[i][size - 1] == '/') {
             size--;
         }
-        if (origin.size == size && strncasecmp(origin.data, rules->origins[i], size) == 0) {
+        struct origin listed;
+        if (is_web && read_origin((struct bytes){rules->origins[i], size}, &listed)
+                ? is_same_origin(&from, &listed)
+                : origin.size == size && strncasecmp(origin.data, rules->origins[i], size) == 0) {
             return true;
         }
     }

@@ -9,6 +9,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define VERIFY_DEPTH 5
 /* TLS 1.2: forward secrecy and authenticated encryption, as HTTP/2 requires. */
@@ -58,14 +59,15 @@ static bool use_cas(SSL_CTX *context, const struct tls_material *material)
 static int select_protocol(SSL *ssl, const unsigned char **out, unsigned char *out_size,
                            const unsigned char *in, unsigned in_size, void *context)
 {
-    static const char *const lists[] = {[TLS_HTTP1] = "\x08http/1.1",
+    static const char *const lists[] = {[TLS_HTTP1] = "\x08http/1.1\x08http/1.0",
                                         [TLS_HTTP2] = "\x02h2",
                                         [TLS_NODES] = "\x02h2",
                                         [TLS_IRC] = "\x03irc"};
     const enum tls_protocol *protocol = SSL_get_app_data(ssl);
-    const unsigned char *list = (const unsigned char *)lists[*protocol];
+    const char *list = lists[*protocol];
     unsigned char *chosen;
-    int rc = SSL_select_next_proto(&chosen, out_size, list, 1u + list[0], in, in_size);
+    int rc = SSL_select_next_proto(&chosen, out_size, (const unsigned char *)list,
+                                   (unsigned)strlen(list), in, in_size);
     *out = chosen;
     return rc == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_ALERT_FATAL;
 }

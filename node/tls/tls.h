@@ -64,7 +64,7 @@ int64_t tls_expires_ms(struct tls *tls);
 /* ---- connections ---- */
 
 enum tls_protocol {
-    TLS_HTTP1, /* ALPN http/1.1 */
+    TLS_HTTP1, /* ALPN http/1.1 or http/1.0 */
     TLS_HTTP2, /* ALPN h2 */
     TLS_NODES, /* the same, of other nodes: the caller may serve plain ones */
     TLS_IRC,   /* ALPN irc; a plain client is hung up on */
