@@ -14,6 +14,7 @@
 
 #define STATUS_PATH "/raftogram.v1.Cluster/Status"
 #define ESTABLISH_MS_MAX 2000 /* a node that takes longer is skipped */
+#define HEARTBEAT_MS "20000"  /* below the usual idle timeouts of proxies */
 #define CANCEL_MS_MAX 500
 #define BACKOFF_MS_MIN 20
 #define BACKOFF_MS_MAX 500
@@ -97,8 +98,13 @@ static bool open_stream(struct follower *follower)
     follower->stream->pack_request(follower->stream->context, &packed);
     struct rpc_channel *channel =
         cluster_channel(follower->cluster, follower->index, &follower->end);
+    /* A proxy may hold the response headers back until the first message, and close a silent
+     * stream. The first heartbeat is sent at once. */
+    const struct rpc_metadata heartbeat = {"raftogram-heartbeat-ms", bytes_of_text(HEARTBEAT_MS)};
     const struct rpc_client_options options = {.path = follower->stream->path,
-                                               .deadline_ns = UINT64_MAX};
+                                               .deadline_ns = UINT64_MAX,
+                                               .metadata = &heartbeat,
+                                               .metadata_count = 1};
     const struct rpc_client_events events = {on_headers, on_message, NULL, on_closed, follower};
     bool is_open = !buf_failed(&packed) && channel != NULL &&
                    rpc_stream_open(channel, &options, &events, &follower->call) == 0;

@@ -19,6 +19,8 @@ struct connect_feed {
     struct feed_source source;
     const char *content_type;
     bool has_head;  /* it was sent */
+    bool has_flags; /* the first byte of the next envelope was sent ahead, and says "message" */
+    bool is_json;
     struct buf end; /* the last envelope, which follows the present page; empty: it goes on */
 };
 
@@ -73,12 +75,25 @@ static void write_head(struct connect_feed *stream)
     }
 }
 
+static void write_message(struct connect_feed *stream, struct bytes encoded)
+{
+    uint8_t envelope[8]; /* ends with the flags, which are 0, and the size */
+    size_t size = ENVELOPE_BYTES - (stream->has_flags ? 1 : 0);
+    stream->has_flags = false;
+    store_u64_be(envelope, encoded.size);
+    http1_send(&stream->session->http, (struct bytes){envelope + sizeof(envelope) - size, size},
+               encoded);
+}
+
 static void on_writable(struct http1_responder *responder)
 {
     struct connect_feed *stream = CONTAINER_OF(responder, struct connect_feed, responder);
     struct http1 *http = &stream->session->http;
     feed_next(&stream->feed);
     if (stream->end.size > 0 && http->responder == responder) {
+        if (stream->has_flags) {
+            write_message(stream, bytes_of_text(stream->is_json ? "{}" : ""));
+        }
         http1_send(http, buf_bytes(&stream->end), (struct bytes){0});
         http1_end_stream(http);
         feed_close(&stream->feed);
@@ -122,19 +137,22 @@ static void on_drain(struct http1_responder *responder)
 
 static void on_opened(struct feed_source *source)
 {
-    write_head(CONTAINER_OF(source, struct connect_feed, source));
+    struct connect_feed *stream = CONTAINER_OF(source, struct connect_feed, source);
+    write_head(stream);
+    /* nginx holds the headers back from an HTTP/2 client until the body begins. The first byte of
+     * a message releases them, without a message that the client did not ask for. */
+    if (stream->session->is_peer_proxy && stream->end.size == 0) {
+        http1_send(&stream->session->http, (struct bytes){"", 1}, (struct bytes){0});
+        stream->has_flags = true;
+    }
     feed_start(source);
 }
 
 static void on_page(struct feed_source *source, struct bytes encoded, size_t message_count)
 {
     struct connect_feed *stream = CONTAINER_OF(source, struct connect_feed, source);
-    uint8_t envelope[8]; /* ends with the flags, which are 0, and the size */
     if (stream->end.size == 0) {
-        store_u64_be(envelope, encoded.size);
-        http1_send(&stream->session->http,
-                   (struct bytes){envelope + sizeof(envelope) - ENVELOPE_BYTES, ENVELOPE_BYTES},
-                   encoded);
+        write_message(stream, encoded);
         stream->session->frontend->streamed_messages_total += message_count;
     }
 }
@@ -216,6 +234,7 @@ static int begin(struct session *session, const struct connect_request *call,
     stream->responder = (struct http1_responder){
         .writable = on_writable, .late = on_late, .gone = on_gone, .drain = on_drain};
     stream->content_type = type_of(call);
+    stream->is_json = call->is_json;
     session->frontend->stream_count++;
     http1_defer(&session->http, &stream->responder,
                 call->has_timeout ? session_now_ns(session) + call->timeout_ms * NS_PER_MS
