@@ -488,6 +488,25 @@ static int check_exclusive(const struct arguments *arguments)
     return 0;
 }
 
+/* No value is lost in silence. The values are not shown, because some are secrets. */
+static int check_repeats(const struct arguments *arguments)
+{
+    for (size_t id = 0; id < FLAGS_COUNT; id++) {
+        if (!arguments->repeats.is_replaced[id]) {
+            continue;
+        }
+        bool is_filter = id == FLAG_AUTHOR && arguments->verb == &verb_search;
+        if (flags[id].repeat == REPEAT_FAILS || is_filter) {
+            complain("-%s is given more than once, but takes one value; see raftogramctl %s -h",
+                     flags[id].name, arguments->verb->name);
+            return EXIT_USAGE;
+        }
+        complain("-%s is given more than once; only the last value is used%s", flags[id].name,
+                 id == FLAG_ADDR ? " (for several nodes, write -addr HOST:PORT,HOST:PORT)" : "");
+    }
+    return 0;
+}
+
 static int check(const struct arguments *arguments)
 {
     const struct verb *verb = arguments->verb;
@@ -511,7 +530,8 @@ static int check(const struct arguments *arguments)
     if (verb->is_of_channel && arguments->operand_count > 0 && arguments->operands[0][0] == '\0') {
         return usage_error(arguments, "the channel's id is empty", "");
     }
-    return check_exclusive(arguments);
+    int code = check_exclusive(arguments);
+    return code != 0 ? code : check_repeats(arguments);
 }
 
 /* Takes what getopt found in `word`. */
@@ -526,8 +546,15 @@ static int take_word(struct arguments *arguments, int flag, const struct option 
     case '?':
         return refuse_flag(arguments, options, word);
     default:
-        return take_flag(arguments, (enum flag_id)(flag - FLAG_FIRST), optarg);
+        break;
     }
+    enum flag_id id = (enum flag_id)(flag - FLAG_FIRST);
+    char *value = optarg;
+    if (!repeats_note(&arguments->repeats, id, &value)) {
+        complain("out of memory");
+        return EXIT_REFUSED;
+    }
+    return take_flag(arguments, id, value);
 }
 
 /* Reads all words. Flags and operands come in any order, also with POSIXLY_CORRECT. */
@@ -650,4 +677,5 @@ bool arguments_have_login(const struct arguments *arguments)
 void arguments_finish(struct arguments *arguments)
 {
     free(arguments->address_text);
+    repeats_finish(&arguments->repeats);
 }

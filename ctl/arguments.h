@@ -3,6 +3,7 @@
 #define RAFTOGRAM_CTL_ARGUMENTS_H
 
 #include "cluster.h"
+#include "repeats.h"
 
 #include <limits.h>
 #include <stdbool.h>
@@ -15,7 +16,7 @@
 
 struct verb;
 
-/* All pointers are into argv and the environment, except addresses and paths. */
+/* All pointers are into argv and the environment, except addresses, lists and paths. */
 struct arguments {
     const struct verb *verb; /* NULL: none was given, as with -h alone */
     bool is_help;
@@ -23,6 +24,7 @@ struct arguments {
     char *operands[ARGUMENTS_OPERANDS_MAX];
     size_t operand_count;
     uint64_t options; /* the OPTION_* (flags.h) that were given */
+    struct repeats repeats;
     char *address_text;
     char *addresses[CLUSTER_ADDRESSES_MAX];
     size_t address_count;

@@ -109,6 +109,14 @@ enum flag_id {
  * do not break scripts. */
 #define FLAGS_FIRST_LATE FLAG_INVITE, FLAG_FILE, FLAG_FORMAT, FLAG_CREATOR
 
+/* What happens if a flag is given again with another value. */
+enum flag_repeat {
+    REPEAT_OVERRIDES, /* with a warning, so that a wrapper's defaults can be changed */
+    REPEAT_JOINS,     /* the values form one list */
+    REPEAT_ADDS,      /* each value is taken on its own */
+    REPEAT_FAILS,     /* both values may be meant, but only one can apply */
+};
+
 struct flag {
     const char *name;    /* without dashes */
     const char *alias;   /* a second name; may be NULL */
@@ -116,6 +124,7 @@ struct flag {
     const char *summary; /* one line */
     const char *note;    /* a second line of help; may be NULL */
     uint64_t option;     /* OPTION_*; 0: every verb takes it */
+    enum flag_repeat repeat;
 };
 
 extern const struct flag flags[FLAGS_COUNT];
