@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 int channel_call(struct cluster *cluster, enum call_kind kind, const char *path,
                  const char *channel_id, const ProtobufCMessage *request,
@@ -71,7 +72,10 @@ static void add_duration(struct table *table, const char *name, uint64_t ms, con
 static void add_name(struct table *table, const Raftogram__V1__Channel *channel, bool has_kind)
 {
     struct buf text = {0};
-    buf_append_text(&text, channel->name);
+    /* A public channel must not pass for a private one. */
+    bool is_misleading = has_kind && (strcasestr(channel->name, "(direct") != NULL ||
+                                      strcasestr(channel->name, "(private") != NULL);
+    buf_printf(&text, is_misleading ? "\"%s\"" : "%s", channel->name);
     for (size_t i = 0; i < channel->n_member_ids && channel->name[0] == '\0'; i++) {
         buf_printf(&text, "%s%s", i == 0 ? "" : ", ", channel->member_ids[i]);
     }

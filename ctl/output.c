@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "complain.h"
 #include "progress.h"
+#include "speaker.h"
 #include "text.h"
 #include "json/json.h"
 
@@ -12,8 +13,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
-#include <wchar.h>
-#include <wctype.h>
 
 /* ---- tables ---- */
 
@@ -181,12 +180,12 @@ static void add_member_change(struct table *table, const Raftogram__V1__StoredMe
     const struct bytes member = {message->payload.data, message->payload.len};
     bool is_join = message->kind == RAFTOGRAM__V1__MESSAGE_KIND__JOINED;
     struct buf text = {0};
-    buf_append_text(&text, message->author_id);
+    speaker_append_id(&text, bytes_of_text(message->author_id));
     if (bytes_equal(member, bytes_of_text(message->author_id))) {
         buf_append_text(&text, is_join ? " joined" : " left");
     } else {
         buf_append_text(&text, is_join ? " added " : " removed ");
-        buf_append(&text, member.data, member.size);
+        speaker_append_id(&text, member);
     }
     table_add_text(table, "*");
     table_add(table, buf_bytes(&text));
@@ -210,44 +209,17 @@ static void add_text_and_files(struct table *table, const Raftogram__V1__StoredM
     buf_finish(&cell);
 }
 
-#define HOOK_AUTHOR_PREFIX "hook:"
-
-/* True if the author begins with a bracket, with what may look like one, or with a blank. */
-static bool may_pass_for_label(struct bytes author)
+static void add_author(struct table *table, const Raftogram__V1__StoredMessage *message,
+                       const char *editor_id)
 {
-    size_t size = author.size > 0 ? bytes_utf8_character(author) : 0;
-    if (size == 0) {
-        return false;
-    }
-    uint32_t point = text_code_point((struct bytes){author.data, size});
-    if (size == 1) {
-        return point == '[' || point == ' ';
-    }
-    /* The Hangul fillers are blank letters. */
-    bool is_blank =
-        wcwidth((wchar_t)point) <= 0 || point == 0x115f || point == 0x3164 || point == 0xffa0;
-    return !text_is_control(point) && (is_blank || !iswalnum(point));
-}
-
-/* Only a hook's cell begins with the label. Any author that could imitate it is quoted. */
-static void add_author(struct table *table, const Raftogram__V1__StoredMessage *message)
-{
-    const char *author = message->author_id;
-    size_t prefix = strlen(HOOK_AUTHOR_PREFIX);
     struct buf cell = {0};
-    if (message->is_from_hook) {
-        buf_printf(&cell, "[webhook] %s",
-                   strncmp(author, HOOK_AUTHOR_PREFIX, prefix) == 0 ? author + prefix : author);
-    } else {
-        const char *quote = may_pass_for_label(bytes_of_text(author)) ? "\"" : "";
-        buf_printf(&cell, "%s%s%s", quote, author, quote);
-    }
+    speaker_describe(message, editor_id, &cell);
     table_add(table, buf_bytes(&cell));
     buf_finish(&cell);
 }
 
 void message_add_cells(struct table *table, const Raftogram__V1__StoredMessage *message,
-                       struct bytes text)
+                       struct bytes text, const char *editor_id)
 {
     char time[64];
     format_time(message->timestamp_unix_ms, time, sizeof(time));
@@ -258,7 +230,7 @@ void message_add_cells(struct table *table, const Raftogram__V1__StoredMessage *
         add_member_change(table, message);
         return;
     }
-    add_author(table, message);
+    add_author(table, message, editor_id);
     add_text_and_files(table, message, text);
 }
 
@@ -271,7 +243,7 @@ void message_output_print(struct message_output *output, Raftogram__V1__StoredMe
         } else {
             const ProtobufCBinaryData payload = messages[i]->payload;
             message_add_cells(&output->table, messages[i],
-                              (struct bytes){payload.data, payload.len});
+                              (struct bytes){payload.data, payload.len}, NULL);
         }
     }
     if (!output->is_json) {

@@ -40,9 +40,10 @@ void output_json(const ProtobufCMessage *message, const char *before);
 /* Writes a time in UTC, to the second. */
 void output_format_time(uint64_t unix_ms, char *out, size_t size);
 
-/* Adds a message's sequence, time and author, and `text` with the message's files. */
+/* Adds a message's sequence, time and author, and `text` with the message's files. `editor_id`
+ * wrote `text` in the author's place; it may be NULL. */
 void message_add_cells(struct table *table, const Raftogram__V1__StoredMessage *message,
-                       struct bytes text);
+                       struct bytes text, const char *editor_id);
 
 /* Prints messages for history and tail, as a table or as JSON. */
 struct message_output {

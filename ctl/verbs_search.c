@@ -28,7 +28,9 @@ static void print_rows(struct results *results, const Raftogram__V1__SearchMessa
         const Raftogram__V1__SearchHit *hit = page->hits[i];
         if (hit->message != NULL) {
             table_add_text(&results->table, hit->channel_id);
-            message_add_cells(&results->table, hit->message, bytes_of_text(hit->text));
+            bool is_edited = hit->editor_case == RAFTOGRAM__V1__SEARCH_HIT__EDITOR_EDITOR_ID;
+            message_add_cells(&results->table, hit->message, bytes_of_text(hit->text),
+                              is_edited ? hit->editor_id : NULL);
         }
     }
     if (page->n_hits > 0) {
