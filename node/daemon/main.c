@@ -28,7 +28,8 @@
 #define EXIT_USAGE 2
 
 struct arguments {
-    const char *config_path; /* NULL: the default one */
+    const char *config_path;         /* NULL: the default one */
+    const char *ignored_config_path; /* of an earlier -config; NULL: none */
     const char *dump_path;
     const char *restore_path;
     const char *salvage_path;
@@ -85,6 +86,9 @@ static bool expand_path(const char **path, char out[PATH_MAX])
 static int check_arguments(struct arguments *arguments)
 {
     static char paths[3][PATH_MAX];
+    if (arguments->config_path == NULL && is_set("RAFTOGRAM_CONFIG")) {
+        arguments->config_path = getenv("RAFTOGRAM_CONFIG");
+    }
     const char *out = arguments->salvage_path;
     if (out != NULL &&
         (arguments->is_check || arguments->restore_path != NULL || arguments->dump_path != NULL)) {
@@ -107,6 +111,29 @@ static int check_arguments(struct arguments *arguments)
     return is_expanded ? -1 : EXIT_USAGE;
 }
 
+/* Takes the value of a flag that names what to work on. Returns false if it has another one. */
+static bool take_once(const char *flag, const char **value)
+{
+    if (*value != NULL && strcmp(*value, optarg) != 0) {
+        fprintf(
+            stderr,
+            "raftogram: -%s is given more than once, but takes one value; see raftogram -help\n",
+            flag);
+        return false;
+    }
+    *value = optarg;
+    return true;
+}
+
+/* The last -config applies, so that the default of a wrapper or a container can be changed. */
+static void take_config(struct arguments *arguments)
+{
+    if (arguments->config_path != NULL && strcmp(arguments->config_path, optarg) != 0) {
+        arguments->ignored_config_path = arguments->config_path;
+    }
+    arguments->config_path = optarg;
+}
+
 /* Returns an exit code, or -1 to continue. */
 static int parse_arguments(int argc, char **argv, struct arguments *out)
 {
@@ -122,14 +149,13 @@ static int parse_arguments(int argc, char **argv, struct arguments *out)
         {"keep-credentials", no_argument, NULL, 'K'},
         {NULL, 0, NULL, 0},
     };
-    out->config_path = is_set("RAFTOGRAM_CONFIG") ? getenv("RAFTOGRAM_CONFIG") : NULL;
     out->is_dev = is_set("RAFTOGRAM_DEV");
     opterr = 0;
     int option;
     while ((option = getopt_long_only(argc, argv, ":", options, NULL)) != -1) {
         switch (option) {
         case 'c':
-            out->config_path = optarg;
+            take_config(out);
             break;
         case 'd':
             out->is_dev = true;
@@ -138,16 +164,22 @@ static int parse_arguments(int argc, char **argv, struct arguments *out)
             out->is_check = true;
             break;
         case 'l':
-            out->dump_path = optarg;
+            if (!take_once("dump-log", &out->dump_path)) {
+                return EXIT_USAGE;
+            }
             break;
         case 'r':
-            out->restore_path = optarg;
+            if (!take_once("restore", &out->restore_path)) {
+                return EXIT_USAGE;
+            }
             break;
         case 'K':
             out->keeps_credentials = true;
             break;
         case 's':
-            out->salvage_path = optarg;
+            if (!take_once("salvage", &out->salvage_path)) {
+                return EXIT_USAGE;
+            }
             break;
         case 'v':
             printf("raftogram %s\n", RAFTOGRAM_VERSION);
@@ -319,6 +351,11 @@ int main(int argc, char **argv)
     set_table_keys();
     log_init(arguments.is_dev, LOG_LEVEL_INFO);
     (void)log_start(); /* without memory for a thread the start fails later, and says so */
+    if (arguments.ignored_config_path != NULL) {
+        log_warn("daemon", "-config is given more than once; only the last file is read",
+                 LOG_STR("event", "config_flag_repeated"),
+                 LOG_STR("ignored", arguments.ignored_config_path));
+    }
     struct config *config = NULL;
     static char error[CONFIG_ERROR_BYTES_MAX];
     if (config_load(arguments.config_path, &config, error, sizeof(error)) != 0) {
