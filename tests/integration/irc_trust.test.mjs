@@ -144,6 +144,26 @@ test('a mark fits beside the longest names', async () => {
   assert.equal(lines.map(({ text }) => /\[edited by é+\.\.\.\] (x+)/.exec(text)[1]).join(''), 'x'.repeat(100));
 });
 
+test("what is written under another's id names its sender: live, in a replay and in the history", async () => {
+  const [plain, rich] = [await open('eve'), await open('ann', ALL_CAPS)];
+  for (const client of [plain, rich]) await client.join('#speakers');
+  const asBo = (text, more) => say('boss', 'speakers', text, { authorId: 'bo', ...more });
+  await asBo('one\ntwo');
+  await say('bo', 'speakers', 'own');
+  await asBo('changed', { kind: 'EDIT', targetSequence: 2 });
+  await asBo('+1', { kind: 'REACTION', targetSequence: 1 });
+  const marked = (...texts) => texts.map((text) => `<bo> [sent by boss] ${text}`);
+  const expected = [...marked('one', 'two'), '<bo> own', ...marked('[edited] changed', '[reacted with +1]')];
+  const late = await open('bo');
+  await late.join('#speakers');
+  for (const client of [plain, rich, late]) assert.deepEqual(shown(await client.readThrough(/reacted|TAGMSG/)), expected);
+  await say('boss', 'speakers', 'three', { kind: 'EDIT', targetSequence: 1 });
+  await rich.next(/three/);
+  assert.deepEqual(shown(await rich.ask('CHATHISTORY LATEST #speakers * 10')), [...marked('three'), '<bo> [edited by boss] changed']);
+  await asBo('', { kind: 'DELETE', targetSequence: 2 });
+  assert.deepEqual(shown([await plain.next(/deleted/), await rich.next('REDACT')]), marked('[deleted a message or a reaction]', 'deleted'));
+});
+
 test("group conversations neither take a user's subscriptions nor flood a client that connects", async () => {
   const others = Array.from({ length: 60 }, (_, i) => `bot${i}`);
   await Promise.all(others.map((userId) => addBot(userId)));
