@@ -430,6 +430,9 @@ int chat_apply(struct chat *chat, uint64_t index, uint64_t term, struct bytes da
         apply_drop_changes(chat);
     }
     if (rc == 0) {
+        if (command_format(data) > working->command_format) {
+            working->command_format = command_format(data);
+        }
         command_result_encode(&result, hashed);
         record_entry(chat, index, term, data.size, hashed);
         chat->overlay.active->file_bytes += result.kind == COMMAND_FILE ? data.size : 0;

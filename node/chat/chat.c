@@ -49,6 +49,9 @@ static int read_stored_meta(struct store *store, struct store_meta *out, struct 
         return rc;
     }
     rc = store->ops->read_meta(read, out);
+    if (rc == 0 && out->command_format > COMMAND_FORMAT_VERSION) {
+        rc = ERR_VERSION;
+    }
     if (rc == 0) {
         rc = read_marker(store, read, account_key_of_marker(), &markers->has_accounts);
     }

@@ -135,7 +135,8 @@ static int check_data_dir(const struct config_cluster *cluster, char *error, siz
 {
     struct data_dir dir;
     const char *path = cluster->data_dir;
-    int rc = data_dir_open(&dir, fs_dry_run(), path, cluster->node_id, error, error_size);
+    int rc = data_dir_open(&dir, fs_dry_run(), path, cluster->node_id, COMMAND_FORMAT_VERSION,
+                           error, error_size);
     if (rc == 0) {
         rc = check_contents(&dir, error, error_size);
         data_dir_close(&dir);

@@ -7,7 +7,6 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#define RESERVE_NAME "reserve"
 #define STAT_BLOCK_BYTES 512
 #define STORE_STEP_BYTES (UINT64_C(1) << 20) /* released for each commit that fails */
 #define EXTRA_BYTES_MAX (UINT64_C(2) << 20)
@@ -43,9 +42,10 @@ static bool get_usage(const struct daemon *daemon, struct usage *out)
     if (statvfs(daemon->boot.dir.path, &volume) != 0 || volume.f_blocks == 0) {
         return false;
     }
-    *out = (struct usage){.total_bytes = (uint64_t)volume.f_blocks * volume.f_frsize,
-                          .free_bytes = (uint64_t)volume.f_bavail * volume.f_frsize,
-                          .held_bytes = allocated_bytes(daemon->boot.dir.path, RESERVE_NAME)};
+    *out =
+        (struct usage){.total_bytes = (uint64_t)volume.f_blocks * volume.f_frsize,
+                       .free_bytes = (uint64_t)volume.f_bavail * volume.f_frsize,
+                       .held_bytes = allocated_bytes(daemon->boot.dir.path, DATA_DIR_RESERVE_NAME)};
     return true;
 }
 
@@ -53,7 +53,7 @@ static bool get_usage(const struct daemon *daemon, struct usage *out)
 static bool resize(struct daemon *daemon, const struct usage *usage, uint64_t bytes)
 {
     char path[PATH_MAX + 16];
-    snprintf(path, sizeof(path), "%s/" RESERVE_NAME, daemon->boot.dir.path);
+    snprintf(path, sizeof(path), "%s/" DATA_DIR_RESERVE_NAME, daemon->boot.dir.path);
     int fd = bytes == usage->held_bytes
                  ? -1
                  : open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);

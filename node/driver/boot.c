@@ -486,7 +486,8 @@ int boot_open(const struct boot_options *options, struct boot *boot, char *error
 {
     *boot = (struct boot){0};
     struct fs *fs = options->fs != NULL ? options->fs : fs_posix();
-    int rc = data_dir_open(&boot->dir, fs, options->data_dir, options->node_id, error, error_size);
+    int rc = data_dir_open(&boot->dir, fs, options->data_dir, options->node_id,
+                           COMMAND_FORMAT_VERSION, error, error_size);
     if (rc != 0) {
         add_remedy(options, rc, error, error_size);
         return rc;

@@ -31,11 +31,11 @@ static raft_member find(const struct node *node, const char *node_id)
 static raft_member find_old_version(const struct node *node, raft_member leaving)
 {
     const struct raft_config *newest = raft_newest_config(node->raft);
-    if (newest->has_addresses || node->formats.log >= NODE_CHANGES_FORMAT) {
+    if (newest->has_addresses || node_used_format(node) >= NODE_CHANGES_FORMAT) {
         return RAFT_NO_MEMBER;
     }
     RAFT_FOR_EACH (i, newest->voters) {
-        if (i != node->self && i != leaving && node->formats.members[i] < NODE_CHANGES_FORMAT) {
+        if (i != node->self && i != leaving && node_member_format(node, i) < NODE_CHANGES_FORMAT) {
             return i;
         }
     }

@@ -236,6 +236,9 @@ int node_create(const struct node_options *options, struct node **out, char *err
     if (rc == 0) {
         rc = create_core(node, error, error_size);
     }
+    if (rc == 0) {
+        rc = node_formats_init(node, error, error_size);
+    }
     if (rc != 0) {
         if (rc == ERR_NOMEM) {
             snprintf(error, error_size, "%s", error_text(rc));

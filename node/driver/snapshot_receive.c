@@ -277,6 +277,10 @@ static void install(struct node *node, struct node_job *job)
         stop_receiving(node, PEER_SNAPSHOT_DONE, "this node already has it");
         return;
     }
+    if (node_note_snapshot_format(node, job->complete.store) != 0) {
+        stop_receiving(node, PEER_SNAPSHOT_REFUSED, "its format is too new, or cannot be recorded");
+        return;
+    }
     chat_announce_replacement(node->chat, true);
     bool is_switched = switch_files(node);
     if (!is_switched) {

@@ -182,7 +182,8 @@ static void handle_stream(struct node *node, const struct peer_event *event,
     if (event->kind == PEER_EVENT_HELLO) {
         step.stream.incarnation = event->hello.incarnation;
         step.stream.is_fresh = event->hello.is_fresh;
-        node_note_member_format(node, event->peer, event->hello.command_format);
+        node_note_member_format(node, event->peer, event->hello.command_format,
+                                event->hello.incarnation);
         node_snapshot_peer_connected(node, event->peer);
         node_note_other_cluster(node, event->peer, event->hello.is_other_cluster);
     }
@@ -431,6 +432,7 @@ uint64_t node_turn(struct node *node, uint64_t now_ns)
     node_look_for_room(node);
     node_look_at_space(node);
     node_erasure_turn(node);
+    node_formats_turn(node);
     node_publish_status(node);
     node_mark_log(node);
     node_take_ready_reads(node);

@@ -2,6 +2,7 @@
 #include "storage/data_dir.h"
 
 #include "base/buf.h"
+#include "base/check.h"
 #include "base/checksum.h"
 #include "base/errors.h"
 #include "storage/snapshot.h"
@@ -12,10 +13,12 @@
 
 #define IDENTITY_BYTES_MAX 1024
 
-static int read_identity(struct data_dir *dir, const char *path, char *text, size_t text_size,
-                         size_t *out_size)
+int data_dir_read_file(struct data_dir *dir, const char *name, char *text, size_t text_size,
+                       size_t *out_size)
 {
     struct fs *fs = dir->fs;
+    char path[PATH_MAX];
+    snprintf(path, sizeof(path), "%s/%s", dir->path, name);
     struct fs_file *file;
     int rc = fs->ops->open(fs, path, FS_OPEN_READ, &file);
     if (rc != 0) {
@@ -35,23 +38,30 @@ static int read_identity(struct data_dir *dir, const char *path, char *text, siz
     return rc;
 }
 
-/* Writes through a temporary file, so that the identity is complete or absent. */
-static int write_identity(struct data_dir *dir, const char *path, const char *text)
+static int write_synced(struct fs *fs, const char *path, enum fs_open_mode mode, struct bytes data)
 {
-    struct fs *fs = dir->fs;
-    char temporary[PATH_MAX];
-    snprintf(temporary, sizeof(temporary), "%s/identity.new", dir->path);
-    (void)fs->ops->remove(fs, temporary);
     struct fs_file *file;
-    int rc = fs->ops->open(fs, temporary, FS_OPEN_CREATE, &file);
+    int rc = fs->ops->open(fs, path, mode, &file);
     if (rc != 0) {
         return rc;
     }
-    rc = fs->ops->write_at(fs, file, 0, text, strlen(text));
+    rc = fs->ops->write_at(fs, file, 0, data.data, data.size);
     if (rc == 0) {
         rc = fs->ops->sync(fs, file);
     }
     fs->ops->close(fs, file);
+    return rc;
+}
+
+int data_dir_write_file(struct data_dir *dir, const char *name, struct bytes data)
+{
+    struct fs *fs = dir->fs;
+    char path[PATH_MAX];
+    char temporary[PATH_MAX];
+    snprintf(path, sizeof(path), "%s/%s", dir->path, name);
+    snprintf(temporary, sizeof(temporary), "%s/%s.new", dir->path, name);
+    (void)fs->ops->remove(fs, temporary);
+    int rc = write_synced(fs, temporary, FS_OPEN_CREATE, data);
     if (rc == 0) {
         rc = fs->ops->rename(fs, temporary, path);
     }
@@ -99,10 +109,10 @@ struct identity {
     char whole[IDENTITY_BYTES_MAX + 64];
 };
 
-static void make_identity(const char *node_id, struct identity *out)
+static void make_identity(const char *node_id, unsigned fence, struct identity *out)
 {
-    snprintf(out->text, sizeof(out->text), "raftogram data_dir %d\nnode_id: %s\n",
-             DATA_DIR_FORMAT_VERSION, node_id);
+    snprintf(out->text, sizeof(out->text), "raftogram data_dir %u\nnode_id: %s\n",
+             fence != 0 ? fence : DATA_DIR_FORMAT_VERSION, node_id);
     snprintf(out->line, sizeof(out->line), CHECKSUM_LABEL "%016" PRIx64 "\n",
              checksum64(out->text, strlen(out->text)));
     snprintf(out->whole, sizeof(out->whole), "%s%s", out->text, out->line);
@@ -134,11 +144,31 @@ static void parse_identity(struct found *found)
     snprintf(found->owner, sizeof(found->owner), "%.*s", (int)(end - owner - 9), owner + 9);
 }
 
+static bool has_checksum(const struct found *found, const struct identity *wanted)
+{
+    return memmem(found->text, found->size, wanted->line + strlen(CHECKSUM_LABEL), 16) != NULL;
+}
+
 /* True if the text or the checksum is ours and the rest is damaged. */
 static bool is_ours_damaged(const struct found *found, const struct identity *wanted)
 {
     return strncmp(found->text, wanted->text, strlen(wanted->text)) == 0 ||
-           memmem(found->text, found->size, wanted->line + strlen(CHECKSUM_LABEL), 16) != NULL;
+           has_checksum(found, wanted);
+}
+
+/* Believes the checksum before the number, which one flipped bit turns into another. */
+static unsigned find_fence(const struct found *found, const char *node_id, unsigned format_max)
+{
+    struct identity identity;
+    for (unsigned fence = 0; fence <= format_max;
+         fence = fence == 0 ? DATA_DIR_FENCE_MIN : fence + 1) {
+        make_identity(node_id, fence, &identity);
+        if (has_checksum(found, &identity)) {
+            return fence;
+        }
+    }
+    bool is_fence = found->version >= DATA_DIR_FENCE_MIN && (unsigned)found->version <= format_max;
+    return is_fence ? (unsigned)found->version : 0;
 }
 
 static bool is_blank(const struct found *found)
@@ -153,13 +183,13 @@ static bool is_blank(const struct found *found)
 
 /* Explains why the directory is not this node's; 0: the identity is only damaged. */
 static int judge_foreign(struct data_dir *dir, const char *path, const struct found *found,
-                         const char *node_id, char *error, size_t error_size)
+                         const char *node_id, unsigned format_max, char *error, size_t error_size)
 {
-    if (found->version > DATA_DIR_FORMAT_VERSION) {
+    if (found->version > DATA_DIR_FORMAT_VERSION && dir->fence == 0) {
         snprintf(error, error_size,
-                 "%s: written by a newer raftogram (format %d, this one knows %d); upgrade this "
+                 "%s: written by a newer raftogram (format %d, this one knows %u); upgrade this "
                  "node",
-                 path, found->version, DATA_DIR_FORMAT_VERSION);
+                 path, found->version, format_max);
         return ERR_VERSION;
     }
     if (found->owner[0] != '\0' && strcmp(found->owner, node_id) != 0) {
@@ -183,7 +213,7 @@ static int judge_foreign(struct data_dir *dir, const char *path, const struct fo
 static int write_anew(struct data_dir *dir, const char *path, const struct identity *wanted,
                       bool is_needed, char *error, size_t error_size)
 {
-    int rc = write_identity(dir, path, wanted->whole);
+    int rc = data_dir_write_file(dir, "identity", bytes_of_text(wanted->whole));
     if (rc == ERR_NO_SPACE && !is_needed) {
         return 0;
     }
@@ -194,14 +224,15 @@ static int write_anew(struct data_dir *dir, const char *path, const struct ident
     return rc;
 }
 
-static int check_identity(struct data_dir *dir, const char *node_id, char *error, size_t error_size)
+static int check_identity(struct data_dir *dir, const char *node_id, unsigned format_max,
+                          char *error, size_t error_size)
 {
     char path[PATH_MAX];
     snprintf(path, sizeof(path), "%s/identity", dir->path);
     struct identity wanted;
-    make_identity(node_id, &wanted);
+    make_identity(node_id, 0, &wanted);
     struct found found = {.size = 0};
-    int rc = read_identity(dir, path, found.text, sizeof(found.text), &found.size);
+    int rc = data_dir_read_file(dir, "identity", found.text, sizeof(found.text), &found.size);
     if (rc == ERR_NOT_FOUND) {
         bool was_in_use = is_in_use(dir);
         dir->identity_mended = was_in_use ? "it was missing" : "";
@@ -212,17 +243,20 @@ static int check_identity(struct data_dir *dir, const char *node_id, char *error
                  remedy_of(rc));
         return rc;
     }
+    parse_identity(&found);
+    dir->fence = find_fence(&found, node_id, format_max);
+    make_identity(node_id, dir->fence, &wanted);
     if (strcmp(found.text, wanted.whole) == 0) {
         return 0;
     }
-    parse_identity(&found);
-    dir->is_older_format = found.version > 0 && found.version < DATA_DIR_FORMAT_VERSION &&
+    dir->is_older_format = dir->fence == 0 && found.version > 0 &&
+                           found.version < DATA_DIR_FORMAT_VERSION &&
                            strcmp(found.owner, node_id) == 0;
     if (dir->is_older_format) {
         return 0;
     }
     if (!is_blank(&found) && !is_ours_damaged(&found, &wanted)) {
-        rc = judge_foreign(dir, path, &found, node_id, error, error_size);
+        rc = judge_foreign(dir, path, &found, node_id, format_max, error, error_size);
         if (rc != 0) {
             return rc;
         }
@@ -232,7 +266,7 @@ static int check_identity(struct data_dir *dir, const char *node_id, char *error
 }
 
 int data_dir_open(struct data_dir *dir, struct fs *fs, const char *path, const char *node_id,
-                  char *error, size_t error_size)
+                  unsigned format_max, char *error, size_t error_size)
 {
     *dir = (struct data_dir){.fs = fs, .identity_mended = ""};
     if (strlen(path) >= sizeof(dir->path)) {
@@ -269,7 +303,7 @@ int data_dir_open(struct data_dir *dir, struct fs *fs, const char *path, const c
                  remedy_of(rc));
         return rc;
     }
-    rc = check_identity(dir, node_id, error, error_size);
+    rc = check_identity(dir, node_id, format_max, error, error_size);
     if (rc != 0) {
         data_dir_close(dir);
     }
@@ -281,12 +315,26 @@ int data_dir_upgrade(struct data_dir *dir, const char *node_id)
     if (!dir->is_older_format) {
         return 0;
     }
-    char path[PATH_MAX];
-    snprintf(path, sizeof(path), "%s/identity", dir->path);
     struct identity wanted;
-    make_identity(node_id, &wanted);
-    int rc = write_identity(dir, path, wanted.whole);
+    make_identity(node_id, 0, &wanted);
+    int rc = data_dir_write_file(dir, "identity", bytes_of_text(wanted.whole));
     dir->is_older_format = rc != 0;
+    return rc;
+}
+
+int data_dir_set_fence(struct data_dir *dir, const char *node_id, unsigned format)
+{
+    CHECK(format >= DATA_DIR_FENCE_MIN);
+    struct identity wanted;
+    make_identity(node_id, format, &wanted);
+    int rc = data_dir_write_file(dir, "identity", bytes_of_text(wanted.whole));
+    if (rc == ERR_NO_SPACE) {
+        /* A torn identity is rewritten by the next start. */
+        char path[PATH_MAX];
+        snprintf(path, sizeof(path), "%s/identity", dir->path);
+        rc = write_synced(dir->fs, path, FS_OPEN_READ_WRITE, bytes_of_text(wanted.whole));
+    }
+    dir->fence = rc == 0 ? format : dir->fence;
     return rc;
 }
 
@@ -372,7 +420,7 @@ int data_dir_take_restored(struct data_dir *dir)
     return rc == 0 ? fs->ops->sync_dir(fs, dir->path) : rc;
 }
 
-static bool has_mark(struct data_dir *dir, const char *name)
+bool data_dir_has_file(struct data_dir *dir, const char *name)
 {
     char path[PATH_MAX];
     snprintf(path, sizeof(path), "%s/%s", dir->path, name);
@@ -391,7 +439,7 @@ int data_dir_mark_removed(struct data_dir *dir)
 
 bool data_dir_is_removed(struct data_dir *dir)
 {
-    return has_mark(dir, "removed");
+    return data_dir_has_file(dir, "removed");
 }
 
 int data_dir_begin_install(struct data_dir *dir)
@@ -401,7 +449,7 @@ int data_dir_begin_install(struct data_dir *dir)
 
 bool data_dir_is_installing(struct data_dir *dir)
 {
-    return has_mark(dir, "install");
+    return data_dir_has_file(dir, "install");
 }
 
 int data_dir_swap_store(struct data_dir *dir)

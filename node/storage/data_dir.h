@@ -1,7 +1,8 @@
 /* The directory that holds all data of a node. One process locks it; it belongs to one node id.
  *
  *   LOCK        locked while a process uses it
- *   identity    format version and node id, written once
+ *   identity    format version and node id
+ *   formats     what the other members support (driver/formats.h)
  *   log/        the Raft log (wal.h)
  *   store/      the state machine
  *   snapshots/  the file that this node serves to others; created when it is needed
@@ -18,6 +19,7 @@
 #ifndef RAFTOGRAM_STORAGE_DATA_DIR_H
 #define RAFTOGRAM_STORAGE_DATA_DIR_H
 
+#include "base/buf.h"
 #include "storage/fs.h"
 
 #include <limits.h>
@@ -26,8 +28,12 @@
 
 /* 2: the identity has a checksum. */
 #define DATA_DIR_FORMAT_VERSION 2
+/* A version from this one on is a *fence*: the newest command format that the directory may hold.
+ * Every release refuses a version that is higher than those it knows. */
+#define DATA_DIR_FENCE_MIN 4
 
 #define DATA_DIR_RESTORED_NAME "restored"
+#define DATA_DIR_RESERVE_NAME "reserve"
 
 struct data_dir {
     struct fs *fs;
@@ -43,19 +49,31 @@ struct data_dir {
      * nothing. */
     const char *identity_mended;
     bool is_older_format; /* until data_dir_upgrade() */
+    unsigned fence;       /* 0: none */
 };
 
 /* Creates the directory with its parents (mode 0700) if absent, locks it, and checks or writes
  * the identity. A damaged identity is rewritten unless its readable part names another node. On
  * error `error` gets one line: path, reason, remedy. Errors: ERR_LOCKED, ERR_FOREIGN (another
- * node's), ERR_VERSION, ERR_CORRUPT (not a data_dir), ERR_INVALID (path too long), those of fs.
- * A failed open owes no close. */
+ * node's), ERR_VERSION (also for a fence beyond `format_max`), ERR_CORRUPT (not a data_dir),
+ * ERR_INVALID (path too long), those of fs. A failed open owes no close. */
 int data_dir_open(struct data_dir *dir, struct fs *fs, const char *path, const char *node_id,
-                  char *error, size_t error_size);
+                  unsigned format_max, char *error, size_t error_size);
 void data_dir_close(struct data_dir *dir);
 /* Gives a directory of an older format the present identity, durably; older releases refuse it from
  * then on. Call it before writing anything that they would take for damage. Errors: those of fs. */
 int data_dir_upgrade(struct data_dir *dir, const char *node_id);
+/* Sets the fence, durably. Needs no free space, except on a copy-on-write file system. Errors:
+ * those of fs. */
+int data_dir_set_fence(struct data_dir *dir, const char *node_id, unsigned format);
+
+bool data_dir_has_file(struct data_dir *dir, const char *name);
+/* Reads a whole file, and appends a 0 byte. Errors: ERR_CORRUPT (it does not fit), those of fs. */
+int data_dir_read_file(struct data_dir *dir, const char *name, char *text, size_t text_size,
+                       size_t *out_size);
+/* Replaces a file durably, in one step. Errors: those of fs. */
+int data_dir_write_file(struct data_dir *dir, const char *name, struct bytes data);
+
 /* Moves log and store into damaged-<wall_ms>/, durably; both are absent afterwards. Only the log
  * when `is_store_kept`, only the store when `is_log_kept`. */
 int data_dir_set_aside(struct data_dir *dir, int64_t wall_ms, bool is_log_kept, bool is_store_kept);

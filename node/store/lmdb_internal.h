@@ -12,6 +12,10 @@
 #include <stdatomic.h>
 
 #define STORE_FORMAT_VERSION 3
+/* The same rows, once a command after format STORE_FENCE_COMMAND_FORMAT is applied. Releases that
+ * do not read store_meta.command_format then refuse the store, and its snapshots and backups. */
+#define STORE_FORMAT_FENCED 4
+#define STORE_FENCE_COMMAND_FORMAT 8
 #define STORE_FORMAT_UNKEYED 2 /* the same without a secret; used as it is */
 #define STORE_FORMAT_OLDEST 1  /* must be converted (lmdb_convert.c) */
 /* Client ids wait in `recent` until there are this many, and then move to `ids` a slice at a time

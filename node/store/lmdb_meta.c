@@ -1,5 +1,5 @@
-/* The rows of the meta database: the format is written with its secret, the state and the contents'
- * hash by each commit. */
+/* The rows of the meta database: the format is written with its secret, the state, the contents'
+ * hash and the format of the commands by each commit. */
 #include "store/lmdb_internal.h"
 
 #include "base/check.h"
@@ -42,16 +42,22 @@ int store_format_read(struct lmdb_store *store, MDB_txn *txn, uint32_t *version)
         return ERR_CORRUPT;
     }
     *version = load_u32(body.data);
-    return *version >= STORE_FORMAT_OLDEST && *version <= STORE_FORMAT_VERSION ? 0 : ERR_VERSION;
+    return *version >= STORE_FORMAT_OLDEST && *version <= STORE_FORMAT_FENCED ? 0 : ERR_VERSION;
+}
+
+static int write_format(struct lmdb_store *store, MDB_txn *txn, uint32_t version,
+                        const struct client_id_secret *secret)
+{
+    uint8_t value[ROW_CHECKSUM_BYTES + FORMAT_BODY_BYTES];
+    store_u32(value + ROW_CHECKSUM_BYTES, version);
+    memcpy(value + ROW_CHECKSUM_BYTES + sizeof(uint32_t), secret, sizeof(*secret));
+    return store_meta_row_write(store, txn, "format", value, sizeof(value));
 }
 
 int store_format_write(struct lmdb_store *store, MDB_txn *txn,
                        const struct client_id_secret *secret)
 {
-    uint8_t value[ROW_CHECKSUM_BYTES + FORMAT_BODY_BYTES];
-    store_u32(value + ROW_CHECKSUM_BYTES, STORE_FORMAT_VERSION);
-    memcpy(value + ROW_CHECKSUM_BYTES + sizeof(uint32_t), secret, sizeof(*secret));
-    return store_meta_row_write(store, txn, "format", value, sizeof(value));
+    return write_format(store, txn, STORE_FORMAT_VERSION, secret);
 }
 
 static int secret_read(const struct lmdb_store *store, MDB_txn *txn, struct client_id_secret *out)
@@ -133,6 +139,31 @@ static int contents_write(struct lmdb_store *store, MDB_txn *txn, const struct s
     return store_meta_row_write(store, txn, "contents", value, sizeof(value));
 }
 
+/* Another row that older versions leave as it is. */
+static int commands_read(const struct lmdb_store *store, MDB_txn *txn, struct store_meta *meta)
+{
+    struct bytes body;
+    int rc = store_meta_row_read(store, txn, "commands", &body);
+    if (rc != 0) {
+        return rc == ERR_NOT_FOUND ? 0 : rc;
+    }
+    if (body.size != sizeof(uint32_t)) {
+        return ERR_CORRUPT;
+    }
+    meta->command_format = load_u32(body.data);
+    return 0;
+}
+
+static int commands_write(struct lmdb_store *store, MDB_txn *txn, const struct store_meta *meta)
+{
+    uint8_t value[ROW_CHECKSUM_BYTES + sizeof(uint32_t)];
+    store_u32(value + ROW_CHECKSUM_BYTES, meta->command_format);
+    int rc = store_meta_row_write(store, txn, "commands", value, sizeof(value));
+    return rc == 0 && meta->command_format > STORE_FENCE_COMMAND_FORMAT
+               ? write_format(store, txn, STORE_FORMAT_FENCED, &meta->secret)
+               : rc;
+}
+
 static int read_state(const struct lmdb_store *store, MDB_txn *txn, bool is_old,
                       struct store_state *out)
 {
@@ -161,6 +192,7 @@ static int read_state(const struct lmdb_store *store, MDB_txn *txn, bool is_old,
 int store_state_read(const struct lmdb_store *store, MDB_txn *txn, struct store_state *out)
 {
     int rc = read_state(store, txn, false, out);
+    rc = rc == 0 ? commands_read(store, txn, &out->meta) : rc;
     return rc == 0 ? secret_read(store, txn, &out->meta.secret) : rc;
 }
 
@@ -183,6 +215,7 @@ int store_state_write(struct lmdb_store *store, MDB_txn *txn, const struct store
     memcpy(next + CLUSTER_ID_BYTES, copy.meta.config, copy.meta.config_size);
     int rc = store_meta_row_write(store, txn, "state", value,
                                   ROW_CHECKSUM_BYTES + STATE_FIXED_BYTES + copy.meta.config_size);
+    rc = rc == 0 ? commands_write(store, txn, &copy.meta) : rc;
     return rc == 0 ? contents_write(store, txn, &copy.meta) : rc;
 }
 

@@ -36,6 +36,8 @@ struct store_meta {
     uint64_t channel_count;
     uint64_t message_count;
     uint64_t value_count;
+    /* The newest format of an applied command; 0 or too low if an older release has applied it. */
+    uint32_t command_format;
     uint32_t config_size; /* membership as the driver encoded it: opaque here */
     uint8_t config[STORE_CONFIG_BYTES_MAX];
 };

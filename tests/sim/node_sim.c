@@ -189,6 +189,44 @@ static void check_stickiness(struct sim *sim)
     settle(sim);
 }
 
+static struct node *find_leader(const struct sim *sim)
+{
+    for (int i = 0; i < sim->levels.node_count; i++) {
+        if (sim->nodes[i].is_up && node_leads(sim->nodes[i].node)) {
+            return sim->nodes[i].node;
+        }
+    }
+    return NULL;
+}
+
+/* After a power cut of all nodes, a bare majority must accept commands of every format. */
+static void check_majority_serves(struct sim *sim)
+{
+    const int count = sim->levels.node_count;
+    if (count < 3 || sim->levels.has_changes || !sim_one_in(sim, 2)) {
+        return;
+    }
+    run_until(sim, sim->now_ns + 2 * NS_PER_S); /* what a full disk had refused is written */
+    for (int i = 0; i < count; i++) {
+        sim_node_die(&sim->nodes[i], true, false);
+    }
+    const int first = (int)sim_below(sim, (uint64_t)count);
+    for (int i = 0; i <= count / 2; i++) {
+        sim_node_start(&sim->nodes[(first + i) % count]);
+    }
+    uint64_t deadline_ns = sim->now_ns + SETTLE_NS;
+    while (find_leader(sim) == NULL && sim->now_ns < deadline_ns) {
+        run_until(sim, sim->now_ns + 20 * MS);
+    }
+    struct node *leader = find_leader(sim);
+    if (leader == NULL || !node_members_understand(leader, COMMAND_FORMAT_VERSION)) {
+        sim_violation(sim, "liveness: a restarted majority %s",
+                      leader == NULL ? "has no leader" : "refuses the newest command format");
+    }
+    sim_faults_heal(sim);
+    settle(sim);
+}
+
 static void create(struct sim *sim, uint64_t seed)
 {
     *sim = (struct sim){.seed = seed, .is_tracing = is_trace_wanted};
@@ -241,6 +279,7 @@ static uint64_t run_seed(uint64_t seed, struct totals *totals)
     sim_clients_wind_up(&sim);
     settle(&sim);
     check_stickiness(&sim);
+    check_majority_serves(&sim);
     sim_check_equal(&sim);
     sim_clients_check_end(&sim);
     if (is_hash_wanted) {

@@ -542,6 +542,13 @@ void sim_node_start(struct sim_node *node)
     }
     sim_log_start(node);
     rc = create_node(node, error, sizeof(error));
+    if (node->is_dying || (rc == ERR_NO_SPACE && node->disk.is_limited)) {
+        node_destroy(node->node);
+        node->node = NULL;
+        boot_close(&node->boot);
+        give_up_start(node, error);
+        return;
+    }
     if (rc != 0) {
         sim_violation(sim, "%s cannot begin: %s", node->name, error);
     }

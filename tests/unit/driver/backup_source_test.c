@@ -58,8 +58,9 @@ static int set_up(void **state)
     bench = calloc(1, sizeof(*bench));
     bench->looks_left = -1;
     scratch_make_dir(bench->path, sizeof(bench->path), "backup-source");
-    assert_int_equal(
-        data_dir_open(&bench->dir, fs_posix(), bench->path, "node1", error, sizeof(error)), 0);
+    assert_int_equal(data_dir_open(&bench->dir, fs_posix(), bench->path, "node1",
+                                   COMMAND_FORMAT_VERSION, error, sizeof(error)),
+                     0);
     store_lmdb_kind_init(&bench->lmdb, UINT64_C(1) << 30);
     bench->kind = bench->lmdb.kind;
     bench->kind.stream = stream;

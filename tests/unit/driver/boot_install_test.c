@@ -164,7 +164,8 @@ static void switch_files(const char *path, uint64_t countdown)
     struct data_dir dir;
     struct wal *wal;
     struct wal_report report;
-    assert_int_equal(data_dir_open(&dir, fs, path, "node1", error, sizeof(error)), 0);
+    assert_int_equal(
+        data_dir_open(&dir, fs, path, "node1", COMMAND_FORMAT_VERSION, error, sizeof(error)), 0);
     struct wal_options options = {.fs = fs, .dir = dir.log_path};
     assert_int_equal(wal_open(&options, &wal, &report), 0);
     deadly.countdown = countdown;

@@ -12,13 +12,14 @@
 
 #include <cmocka.h>
 
+#define FORMAT_MAX 8
 #define DIR "data"
 #define IDENTITY DIR "/identity"
 
 static int open_dir(struct fs_memory *memory, const char *node_id, struct data_dir *dir,
                     char *error, size_t error_size)
 {
-    return data_dir_open(dir, fs_memory_fs(memory), DIR, node_id, error, error_size);
+    return data_dir_open(dir, fs_memory_fs(memory), DIR, node_id, FORMAT_MAX, error, error_size);
 }
 
 /* Opens and closes; what was mended comes back. */
@@ -170,6 +171,44 @@ static void test_a_newer_or_foreign_file_is_refused(void **state)
     fs_memory_destroy(memory);
 }
 
+static unsigned fence_of(struct fs_memory *memory)
+{
+    static struct data_dir dir;
+    char error[1024];
+    assert_int_equal(open_dir(memory, "node1", &dir, error, sizeof(error)), 0);
+    data_dir_close(&dir);
+    return dir.fence;
+}
+
+static void set_fence(struct fs_memory *memory, unsigned format)
+{
+    static struct data_dir dir;
+    char error[1024];
+    assert_int_equal(open_dir(memory, "node1", &dir, error, sizeof(error)), 0);
+    assert_int_equal(data_dir_set_fence(&dir, "node1", format), 0);
+    data_dir_close(&dir);
+}
+
+static void test_a_fence_survives_any_flipped_bit_and_stops_an_older_program(void **state)
+{
+    struct fs_memory *memory = make_used();
+    char text[1024];
+    const char *why;
+    assert_int_equal(fence_of(memory), 0);
+    set_fence(memory, 6);
+    size_t size = get(memory, text);
+    for (size_t bit = 0; bit < size * 8; bit++) {
+        text[bit / 8] = (char)(text[bit / 8] ^ (1 << bit % 8));
+        put(memory, IDENTITY, text, size);
+        text[bit / 8] = (char)(text[bit / 8] ^ (1 << bit % 8));
+        assert_int_equal(fence_of(memory), 6);
+    }
+    assert_int_equal(reopen(memory, "node2", &why), ERR_FOREIGN);
+    set_fence(memory, FORMAT_MAX + 1);
+    assert_int_equal(reopen(memory, "node1", &why), ERR_VERSION);
+    fs_memory_destroy(memory);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -178,6 +217,7 @@ int main(void)
         cmocka_unit_test(test_another_nodes_directory_is_refused),
         cmocka_unit_test(test_an_identity_of_the_older_format_is_taken_over),
         cmocka_unit_test(test_a_newer_or_foreign_file_is_refused),
+        cmocka_unit_test(test_a_fence_survives_any_flipped_bit_and_stops_an_older_program),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -422,7 +422,7 @@ static void test_newer_format_is_refused(void **state)
 {
     struct fixture *fixture = *state;
     make_store(fixture);
-    set_format(fixture, STORE_FORMAT_VERSION + 1);
+    set_format(fixture, STORE_FORMAT_FENCED + 1);
     assert_open_fails(fixture, ERR_VERSION, error_text(ERR_VERSION));
 }
 
