@@ -26,6 +26,7 @@
 
 #define EXIT_FAILED 1
 #define EXIT_USAGE 2
+#define EXIT_DAMAGE_SKIPPED 3
 
 struct arguments {
     const char *config_path;         /* NULL: the default one */
@@ -36,11 +37,12 @@ struct arguments {
     bool is_dev;
     bool is_check;
     bool keeps_credentials;
+    bool skips_damaged;
 };
 
 static const char usage[] =
     "Usage: raftogram [-config FILE] [-dev] [-check-config] [-restore FILE [-keep-credentials]]\n"
-    "                 [-salvage OUT] [-dump-log DIR] [-version] [-help]\n"
+    "                 [-salvage OUT [-skip-damaged]] [-dump-log DIR] [-version] [-help]\n"
     "\n"
     "One node of a raftogram cluster.\n"
     "\n"
@@ -51,6 +53,7 @@ static const char usage[] =
     "  -keep-credentials\n"
     "                  with -restore: the backup's tokens, invites and webhooks stay valid\n"
     "  -salvage OUT    write a backup from the data_dir of a stopped node and exit\n"
+    "  -skip-damaged   with -salvage: leave out what is damaged, and name it\n"
     "  -dump-log DIR   print the log in DIR (the data_dir of a stopped node) and exit\n"
     "  -version        print the version and exit\n"
     "  -help           print this and exit\n"
@@ -59,7 +62,8 @@ static const char usage[] =
     "file: RAFTOGRAM_CLUSTER__NODE_ID is cluster.node_id.\n"
     "\n"
     "Flags take one or two dashes, and -config=FILE works too.\n"
-    "Exit codes: 0 clean, 1 run-time failure, 2 usage or configuration error.\n";
+    "Exit codes: 0 clean, 1 run-time failure, 2 usage or configuration error,\n"
+    "3 -skip-damaged found damage, and the backup is written.\n";
 
 static bool is_set(const char *name)
 {
@@ -105,6 +109,10 @@ static int check_arguments(struct arguments *arguments)
         fputs("raftogram: -keep-credentials needs -restore FILE; see raftogram -help\n", stderr);
         return EXIT_USAGE;
     }
+    if (arguments->skips_damaged && out == NULL) {
+        fputs("raftogram: -skip-damaged needs -salvage OUT; see raftogram -help\n", stderr);
+        return EXIT_USAGE;
+    }
     bool is_expanded = expand_path(&arguments->dump_path, paths[0]) &&
                        expand_path(&arguments->restore_path, paths[1]) &&
                        expand_path(&arguments->salvage_path, paths[2]);
@@ -147,6 +155,8 @@ static int parse_arguments(int argc, char **argv, struct arguments *out)
         {"help", no_argument, NULL, 'h'},
         {"salvage", required_argument, NULL, 's'},
         {"keep-credentials", no_argument, NULL, 'K'},
+        {"skip-damaged", no_argument, NULL, 'S'},
+        {"s", required_argument, NULL, 's'}, /* as an abbreviation it would fit two flags */
         {NULL, 0, NULL, 0},
     };
     out->is_dev = is_set("RAFTOGRAM_DEV");
@@ -180,6 +190,9 @@ static int parse_arguments(int argc, char **argv, struct arguments *out)
             if (!take_once("salvage", &out->salvage_path)) {
                 return EXIT_USAGE;
             }
+            break;
+        case 'S':
+            out->skips_damaged = true;
             break;
         case 'v':
             printf("raftogram %s\n", RAFTOGRAM_VERSION);
@@ -286,17 +299,32 @@ static int restore(const struct config *config, const struct arguments *argument
     return rc;
 }
 
-static int salvage(const struct config *config, const char *path, char *error, size_t error_size)
+static void print_finding(const char *line)
 {
+    fprintf(stderr, "damaged: %s\n", line);
+}
+
+/* Returns an error, 0 or EXIT_DAMAGE_SKIPPED. */
+static int salvage(const struct config *config, const struct arguments *arguments, char *error,
+                   size_t error_size)
+{
+    const char *path = arguments->salvage_path;
+    struct salvage_damage damage = {.report = print_finding};
     struct backup_info info;
     log_set_level(LOG_LEVEL_ERROR); /* the other lines would describe the temporary copy */
-    int rc = daemon_salvage(&config->cluster, path, &info, error, error_size);
+    int rc = daemon_salvage(&config->cluster, path, arguments->skips_damaged ? &damage : NULL,
+                            &info, error, error_size);
     if (rc == 0) {
         printf("%s: salvaged %" PRIu64 " channels, %" PRIu64 " messages and %" PRIu64
                " keys; last index %" PRIu64 " (term %" PRIu64 ")\n"
                "Writes of the last moments may be missing, or may never have been acknowledged.\n",
                path, info.channel_count, info.message_count, info.value_count, info.index,
                info.term);
+    }
+    if (rc == 0 && damage.findings > 0) {
+        puts("The data_dir is damaged: read the lines that begin with \"damaged:\" before you "
+             "restore this backup.");
+        return EXIT_DAMAGE_SKIPPED;
     }
     return rc;
 }
@@ -312,6 +340,7 @@ static int check(const struct config *config, const char *path, char *error, siz
     return rc;
 }
 
+/* Returns an error, or the exit code. */
 static int run(const struct arguments *arguments, const struct config *config, char *error,
                size_t error_size)
 {
@@ -319,7 +348,7 @@ static int run(const struct arguments *arguments, const struct config *config, c
         return check(config, arguments->config_path, error, error_size);
     }
     if (arguments->salvage_path != NULL) {
-        return salvage(config, arguments->salvage_path, error, error_size);
+        return salvage(config, arguments, error, error_size);
     }
     log_set_level((enum log_level)config->log.level);
     return arguments->restore_path != NULL
@@ -363,9 +392,9 @@ int main(int argc, char **argv)
     }
     int rc = run(&arguments, config, error, sizeof(error));
     config_destroy(config);
-    if (rc != 0) {
+    if (rc < 0) {
         return fail(EXIT_FAILED, error);
     }
     (void)log_flush(LOG_LAST_WORDS_MS);
-    return 0;
+    return rc;
 }

@@ -1,15 +1,18 @@
 /* -salvage: starts on a copy of the data_dir as a node would, applies the rest of the log, and
  * backs the copy up. So a torn last write, an interrupted installation of a snapshot and an older
- * format are handled by the start-up code. Damage is refused, where a start would repair it. */
+ * format are handled by the start-up code. Damage is refused, where a start would repair it;
+ * with -skip-damaged the copy's store is rescued before it is opened. */
 #include "daemon/salvage.h"
 
 #include "base/container.h"
 #include "base/errors.h"
+#include "daemon/salvage_records.h"
 #include "daemon/work_copy.h"
 #include "driver/backup_source.h"
 #include "driver/boot.h"
 #include "driver/replay.h"
 #include "store/lmdb.h"
+#include "store/rescue.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -35,6 +38,10 @@ struct salvage {
     struct store_lmdb_kind lmdb; /* opens with open_checked() */
     struct store_kind plain;     /* its own functions */
     bool is_store_damaged;
+    struct salvage_damage *damage; /* NULL: it is refused */
+    struct salvage_records records;
+    bool is_store_rescued;
+    struct wal_report log;
     struct boot boot;
     struct backup_place place;
     struct backup_source source;
@@ -77,14 +84,17 @@ static int fail(const struct salvage *salvage, int rc, const char *reason)
     if (rc == ERR_NO_SPACE) {
         return fail_write(salvage, error_text(rc));
     }
-    const char *remedy =
-        rc == ERR_CORRUPT   ? "the data is damaged: salvage another node, or start this one on a "
-                              "copy of its data_dir, which repairs or quarantines the damaged part, "
-                              "and salvage that copy"
-        : rc == ERR_VERSION ? "use a newer raftogram"
-        : rc == ERR_FOREIGN ? "use that node's configuration"
-        : rc == ERR_NOMEM   ? "free some memory"
-                            : "check the disk of the backup file";
+    const char *if_damaged =
+        salvage->damage == NULL
+            ? "the data is damaged: salvage another node, or add -skip-damaged to leave out the "
+              "damaged part"
+            : "the damage cannot be skipped: salvage another node, or start this one on a copy of "
+              "its data_dir, which repairs or quarantines the damaged part, and salvage that copy";
+    const char *remedy = rc == ERR_CORRUPT   ? if_damaged
+                         : rc == ERR_VERSION ? "use a newer raftogram"
+                         : rc == ERR_FOREIGN ? "use that node's configuration"
+                         : rc == ERR_NOMEM   ? "free some memory"
+                                             : "check the disk of the backup file";
     struct buf text = {0};
     const char *end = strstr(reason, "; ");
     end = end != NULL ? end : reason + strlen(reason);
@@ -98,22 +108,98 @@ static int fail(const struct salvage *salvage, int rc, const char *reason)
     return rc;
 }
 
+/* ---- skipping damage ---- */
+
+/* Keys and names are users' text, and may be damaged too: controls must not reach a terminal. */
+static void report(void *context, struct bytes line)
+{
+    struct salvage *salvage = context;
+    struct buf text = {0};
+    while (line.size > 0) {
+        const uint8_t *at = line.data;
+        size_t size = bytes_utf8_character(line);
+        if (size == 0 || at[0] < ' ' || at[0] == 0x7f || (at[0] == 0xc2 && at[1] < 0xa0)) {
+            size = 1;
+            buf_printf(&text, "\\x%02x", at[0]);
+        } else {
+            buf_append(&text, at, size);
+        }
+        line = (struct bytes){at + size, line.size - size};
+    }
+    salvage->damage->findings++;
+    salvage->damage->report(buf_text(&text));
+    buf_finish(&text);
+}
+
+static int report_record(void *context, struct bytes key, bool is_corrected)
+{
+    struct salvage *salvage = context;
+    return salvage_records_note(&salvage->records, key, is_corrected);
+}
+
+static int rescue_store(struct salvage *salvage, const char *dir)
+{
+    const struct store_rescue rescue = {.map_bytes_max = salvage->lmdb.map_bytes_max,
+                                        .chunk_prefix = {"\0fc", 3},
+                                        .report = report,
+                                        .report_record = report_record,
+                                        .look = look_for_signal,
+                                        .context = salvage};
+    salvage->records = (struct salvage_records){.report = report, .context = salvage};
+    int rc = store_rescue(dir, &rescue);
+    salvage->is_store_rescued = salvage->damage->findings > 0;
+    return rc;
+}
+
+/* Says what the damage means for the log. An entry may revoke access, so none is skipped: the
+ * entries after a damaged one are left out too. */
+static void report_log(struct salvage *salvage)
+{
+    const struct boot *boot = &salvage->boot;
+    const struct wal_report *log = &salvage->log;
+    uint64_t stored = chat_durable_applied(boot->chat);
+    struct buf line = {0};
+    if (log->condition == WAL_DAMAGED) {
+        buf_printf(&line, "log: %s: ", log->description);
+        if (log->has_hard_state && log->damage_last <= stored) {
+            buf_append_text(&line, "the store has that part; nothing is lost");
+        } else {
+            buf_printf(&line,
+                       "all entries after %" PRIu64 " are left out; repeat the last changes, "
+                       "revocations above all",
+                       stored);
+        }
+    } else if (salvage->is_store_rescued && wal_first_index(boot->wal) == 1) {
+        buf_append_text(&line, "log: it is complete, so a start of the node can rebuild the store "
+                               "without any loss; prefer that to this backup");
+    } else if (salvage->is_store_rescued && wal_last_index(boot->wal) > stored) {
+        buf_printf(&line,
+                   "log: entries %" PRIu64 " to %" PRIu64 " are applied to the rescued store; one "
+                   "that needs a lost row has no effect",
+                   stored + 1, wal_last_index(boot->wal));
+    }
+    if (line.size > 0) {
+        report(salvage, buf_bytes(&line));
+    }
+    buf_finish(&line);
+}
+
 /* ---- opening the copy ---- */
 
-static int check_log(const struct salvage *salvage)
+static int check_log(struct salvage *salvage)
 {
     char dir[PATH_MAX + 8];
     snprintf(dir, sizeof(dir), "%s/log", salvage->copy.path);
     struct wal *wal;
-    struct wal_report report;
-    int rc = wal_open(&(struct wal_options){.fs = fs_posix(), .dir = dir}, &wal, &report);
+    struct wal_report *log = &salvage->log;
+    int rc = wal_open(&(struct wal_options){.fs = fs_posix(), .dir = dir}, &wal, log);
     if (rc == 0) {
         wal_close(wal);
-        rc = report.condition == WAL_DAMAGED ? ERR_CORRUPT : 0;
+        rc = log->condition == WAL_DAMAGED && salvage->damage == NULL ? ERR_CORRUPT : 0;
     }
-    char reason[sizeof(dir) + sizeof(report.description) + 8];
+    char reason[sizeof(dir) + sizeof(log->description) + 8];
     snprintf(reason, sizeof(reason), "%s: %s", dir,
-             report.description[0] != '\0' ? report.description : error_text(rc));
+             log->description[0] != '\0' ? log->description : error_text(rc));
     return rc == 0 ? 0 : fail(salvage, rc, reason);
 }
 
@@ -126,7 +212,20 @@ static int open_checked(struct store_kind *kind, const struct store_place *place
     struct salvage *salvage = CONTAINER_OF(kind, struct salvage, lmdb.kind);
     struct store_place checked = *place;
     checked.is_untrusted = salvage->copy.store_bytes > 0;
-    int rc = salvage->plain.open(kind, &checked, out, error, error_size);
+    int rc = salvage->damage != NULL ? rescue_store(salvage, place->dir) : 0;
+    snprintf(error, error_size, "%s: the store cannot be rescued: %s", place->dir, error_text(rc));
+    if (rc == 0) {
+        rc = salvage->plain.open(kind, &checked, out, error, error_size);
+    }
+    if (rc == 0 && salvage->is_store_rescued) {
+        rc = salvage_records_repair(&salvage->records, *out);
+        if (rc != 0) {
+            snprintf(error, error_size, "%s: the records cannot be repaired: %s", place->dir,
+                     error_text(rc));
+            (*out)->ops->close(*out);
+            *out = NULL;
+        }
+    }
     salvage->is_store_damaged = rc == ERR_CORRUPT;
     return rc == ERR_CORRUPT ? ERR_INVALID : rc;
 }
@@ -138,7 +237,8 @@ static int open_copy(struct salvage *salvage)
     const struct boot_options options = {
         .data_dir = salvage->copy.path,
         .node_id = salvage->cluster->node_id,
-        .is_alone = true, /* no other node fills in what is missing */
+        /* No other node fills in what is missing, but a damaged log may be set aside. */
+        .is_alone = salvage->log.condition != WAL_DAMAGED,
         .store_kind = &salvage->lmdb.kind,
     };
     char reason[REASON_BYTES_MAX];
@@ -158,7 +258,13 @@ static int back_up_copy(struct salvage *salvage)
         return ERR_NOT_FOUND;
     }
     char reason[PATH_MAX + 128];
+    if (salvage->damage != NULL) {
+        report_log(salvage);
+    }
     int rc = replay_whole_log(boot->wal, boot->chat, &watch);
+    if (rc == 0 && salvage->is_store_rescued) {
+        rc = salvage_records_drop_broken_files(&salvage->records, boot->store);
+    }
     if (rc != 0) {
         snprintf(reason, sizeof(reason),
                  "%s: the log cannot be applied after entry %" PRIu64 ": %s", data_dir,
@@ -190,6 +296,7 @@ static int open_source(struct salvage *salvage)
         rc = back_up_copy(salvage);
         boot_close(&salvage->boot);
     }
+    salvage_records_finish(&salvage->records);
     store_lmdb_kind_finish(&salvage->lmdb);
     return rc;
 }
@@ -274,11 +381,15 @@ static int check_destination(const struct salvage *salvage, char directory[PATH_
     return 0;
 }
 
-int daemon_salvage(const struct config_cluster *cluster, const char *path, struct backup_info *out,
-                   char *error, size_t error_size)
+int daemon_salvage(const struct config_cluster *cluster, const char *path,
+                   struct salvage_damage *damage, struct backup_info *out, char *error,
+                   size_t error_size)
 {
-    struct salvage salvage = {
-        .cluster = cluster, .path = path, .error = error, .error_size = error_size};
+    struct salvage salvage = {.cluster = cluster,
+                              .path = path,
+                              .damage = damage,
+                              .error = error,
+                              .error_size = error_size};
     char directory[PATH_MAX];
     int rc = check_destination(&salvage, directory);
     if (rc == 0) {

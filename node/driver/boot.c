@@ -79,7 +79,7 @@ static int refuse_alone(const struct boot *boot, const char *what, char *error, 
 {
     snprintf(error, error_size,
              "%s: %s; a cluster of one has no copy to recover from: restore the directory from a "
-             "backup",
+             "backup, or save what is intact with -salvage FILE -skip-damaged and restore that",
              boot->dir.path, what);
     return ERR_CORRUPT;
 }

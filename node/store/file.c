@@ -3,6 +3,7 @@
 
 #include "base/buf.h"
 #include "base/errors.h"
+#include "store/file_layout.h"
 #include "store/row.h"
 
 #include <errno.h>
@@ -15,34 +16,6 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-/* LMDB's own format, version 1, on a 64-bit little-endian machine: nothing but LMDB documents it,
- * and it has not changed since 0.9.0. */
-enum {
-    PAGE_HEADER_BYTES = 16,
-    PAGE_SIZE_MIN = 512,
-    PAGE_SIZE_MAX = 65536,
-    PAGE_BRANCH = 0x01,
-    PAGE_LEAF = 0x02,
-    PAGE_OVERFLOW = 0x04,
-    PAGE_META = 0x08,
-    PAGE_DIRTY = 0x10, /* stays set in sub-pages, where it means nothing */
-    PAGE_LEAF2 = 0x20,
-    PAGE_SUBPAGE = 0x40,
-    NODE_HEADER_BYTES = 8,
-    NODE_BIGDATA = 0x01,
-    NODE_SUBDATA = 0x02,
-    NODE_DUPDATA = 0x04,
-    TREE_BYTES = 48,
-    TREE_DEPTH_MAX = 32,
-    TREE_DUPSORT = 0x04,
-    TREE_INTEGERKEY = 0x08,
-    TREE_DUPFIXED = 0x10,
-    META_BYTES = 152,
-    META_VERSION = 1,
-};
-#define META_MAGIC 0xBEEFC0DEu
-#define PAGE_NONE UINT64_MAX
-
 /* What a page belongs to, and so what its nodes may look like. */
 enum tree_kind {
     TREE_FREE,  /* transaction -> pages that it freed */
@@ -50,21 +23,6 @@ enum tree_kind {
     TREE_PLAIN, /* key -> value */
     TREE_DUP,   /* key -> one item, a sub-page or a tree of items */
     TREE_ITEMS, /* the items of one key */
-};
-
-struct tree {
-    uint16_t pad;
-    uint16_t flags;
-    uint16_t depth;
-    uint64_t root;
-};
-
-struct meta {
-    uint64_t page_size;
-    uint64_t last_page;
-    uint64_t transaction;
-    struct tree free;
-    struct tree main;
 };
 
 struct task {
@@ -76,7 +34,7 @@ struct task {
 struct walk {
     int fd;
     uint64_t file_bytes;
-    struct meta meta;
+    struct file_meta meta;
     uint8_t *page;
     uint8_t *seen; /* a bit per page: none may be used twice, which also ends every loop */
     struct task *tasks;
@@ -118,15 +76,7 @@ static int read_at(int fd, uint64_t offset, void *out, size_t size)
 
 /* ---- meta pages ---- */
 
-static struct tree tree_load(const uint8_t *data)
-{
-    return (struct tree){.pad = (uint16_t)load_u32(data),
-                         .flags = load_u16(data + 4),
-                         .depth = load_u16(data + 6),
-                         .root = load_u64(data + 40)};
-}
-
-static int meta_parse(const uint8_t *data, struct meta *out, const char **reason)
+static int meta_parse(const uint8_t *data, struct file_meta *out, const char **reason)
 {
     if (load_u16(data + 10) != PAGE_META || load_u32(data + 16) != META_MAGIC) {
         *reason = "a meta page is no LMDB meta page";
@@ -136,11 +86,11 @@ static int meta_parse(const uint8_t *data, struct meta *out, const char **reason
         *reason = "written by another version of LMDB";
         return ERR_VERSION;
     }
-    *out = (struct meta){.page_size = load_u32(data + 40),
-                         .last_page = load_u64(data + 136),
-                         .transaction = load_u64(data + 144),
-                         .free = tree_load(data + 40),
-                         .main = tree_load(data + 88)};
+    *out = (struct file_meta){.page_size = load_u32(data + 40),
+                              .last_page = load_u64(data + 136),
+                              .transaction = load_u64(data + 144),
+                              .free = file_tree_load(data + 40),
+                              .main = file_tree_load(data + 88)};
     bool is_good = out->page_size >= PAGE_SIZE_MIN && out->page_size <= PAGE_SIZE_MAX &&
                    (out->page_size & (out->page_size - 1)) == 0 && load_u64(data + 24) == 0 &&
                    out->last_page >= 1 && out->last_page < (UINT64_C(1) << 47) / out->page_size &&
@@ -149,7 +99,7 @@ static int meta_parse(const uint8_t *data, struct meta *out, const char **reason
     return is_good ? 0 : ERR_CORRUPT;
 }
 
-static int meta_read(int fd, uint64_t offset, struct meta *out, const char **reason)
+static int meta_read(int fd, uint64_t offset, struct file_meta *out, const char **reason)
 {
     uint8_t data[META_BYTES];
     int rc = read_at(fd, offset, data, sizeof(data));
@@ -160,15 +110,14 @@ static int meta_read(int fd, uint64_t offset, struct meta *out, const char **rea
     return meta_parse(data, out, reason);
 }
 
-/* The newest of the two. */
-static int meta_pick(int fd, struct meta *out, const char **reason)
+int store_file_read_meta(int fd, struct file_meta *out, const char **reason)
 {
-    struct meta first;
+    struct file_meta first;
     int rc = meta_read(fd, 0, &first, reason);
     if (rc != 0) {
         return rc;
     }
-    struct meta second;
+    struct file_meta second;
     rc = meta_read(fd, first.page_size, &second, reason);
     if (rc != 0) {
         return rc;
@@ -227,7 +176,7 @@ static int push(struct walk *walk, uint64_t page, uint16_t depth, enum tree_kind
     return 0;
 }
 
-static int push_tree(struct walk *walk, const struct tree *tree, enum tree_kind kind)
+static int push_tree(struct walk *walk, const struct file_tree *tree, enum tree_kind kind)
 {
     if (tree->root == PAGE_NONE) {
         return tree->depth == 0 ? 0 : damaged(walk, "an empty tree has a depth");
@@ -314,7 +263,7 @@ static int check_items(struct walk *walk, const uint8_t *page, uint64_t size)
 static int check_tree_record(struct walk *walk, const uint8_t *key, uint16_t key_size,
                              const uint8_t *data, enum tree_kind in)
 {
-    struct tree tree = tree_load(data);
+    struct file_tree tree = file_tree_load(data);
     if (in == TREE_DUP) {
         if (tree.flags != TREE_DUPFIXED || !is_item_size(tree.pad)) {
             return damaged(walk, "a tree of items has wrong flags");
@@ -445,7 +394,7 @@ static int walk_pages(struct walk *walk)
     return rc;
 }
 
-static int check_deep(int fd, uint64_t file_bytes, const struct meta *meta, char *error,
+static int check_deep(int fd, uint64_t file_bytes, const struct file_meta *meta, char *error,
                       size_t error_size)
 {
     struct walk walk = {.fd = fd, .file_bytes = file_bytes, .meta = *meta};
@@ -492,9 +441,9 @@ static int check_open_file(int fd, bool is_deep, enum store_file_kind *kind, cha
         *kind = STORE_FILE_NEW;
         return 0;
     }
-    struct meta meta;
+    struct file_meta meta;
     const char *reason = NULL;
-    int rc = meta_pick(fd, &meta, &reason);
+    int rc = store_file_read_meta(fd, &meta, &reason);
     if (rc != 0) {
         return fail(error, error_size, rc, reason);
     }

@@ -86,6 +86,28 @@ int store_read_cursor(struct store_read *read, enum row_database database, MDB_c
 
 /* ---- rows by key ---- */
 
+/* Damage to a key hides its row, and a missing record may grant access: it could be the one that
+ * disables a user. A search that such a key has misled ends beside it. Returns ERR_NOT_FOUND if
+ * both neighbors of `key` are intact. */
+static int confirm_absence(struct store_read *read, enum row_database database, struct bytes key)
+{
+    MDB_cursor *cursor = NULL;
+    int rc = store_read_cursor(read, database, &cursor);
+    MDB_val found = store_val(key);
+    MDB_cursor_op op = MDB_SET_RANGE;
+    for (int side = 0; side < 2 && (rc == 0 || rc == ERR_NOT_FOUND); side++) {
+        MDB_val value = {0};
+        struct bytes body;
+        uint64_t hash;
+        rc = store_cursor_get(read->store, cursor, &found, &value, op);
+        op = rc == 0 ? MDB_PREV : MDB_LAST;
+        if (rc == 0) {
+            rc = row_open(database, store_bytes_of(found), store_bytes_of(value), &body, &hash);
+        }
+    }
+    return rc == 0 ? ERR_NOT_FOUND : rc;
+}
+
 /* Reads the body of one row. ERR_NOT_FOUND also for keys that no row can have. */
 static int get_row(struct store_read *read, enum row_database database, struct bytes key,
                    struct bytes *body)
@@ -95,6 +117,9 @@ static int get_row(struct store_read *read, enum row_database database, struct b
     }
     struct bytes value;
     int rc = store_get(read->store, read->txn, database, key, &value);
+    if (rc == ERR_NOT_FOUND && database == ROW_RECORDS) {
+        return confirm_absence(read, database, key);
+    }
     uint64_t hash;
     return rc == 0 ? row_open(database, key, value, body, &hash) : rc;
 }

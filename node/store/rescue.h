@@ -1,0 +1,33 @@
+/* Builds a sound store from what is intact in a damaged one.
+ *
+ * - A damaged message becomes an empty, deleted one, since sequences have no gaps.
+ * - Damaged values, client ids and chunks are left out.
+ * - Other rows depend on channels, records and the meta rows, so these are corrected if a change of
+ *   one byte explains their checksum. Otherwise a channel is rebuilt from its messages, and a
+ * record is left out: the caller must bring the other records in line.
+ * - Runs, sums and garbage are derived anew. */
+#ifndef RAFTOGRAM_STORE_RESCUE_H
+#define RAFTOGRAM_STORE_RESCUE_H
+
+#include "store/store.h"
+
+struct store_rescue {
+    uint64_t map_bytes_max;
+    struct bytes chunk_prefix; /* of the records that are only contents */
+    /* Takes a line about a finding. It may hold any bytes of a key. */
+    void (*report)(void *context, struct bytes line);
+    /* Takes a damaged record in place of report(). Unless it was corrected, the damage may be in
+     * the key, which lasts only for the call. */
+    int (*report_record)(void *context, struct bytes key, bool is_corrected);
+    /* Called many times a second. An error ends the work, which returns it. */
+    int (*look)(void *context);
+    void *context;
+};
+
+/* Replaces the closed store in `dir` if anything in it is damaged. Nothing else may use `dir`, and
+ * a crash may leave it unusable. Leaves a file alone whose databases cannot be found.
+ * Errors: ERR_CORRUPT (the meta rows are beyond repair), ERR_VERSION, ERR_NO_SPACE, ERR_NOMEM,
+ * ERR_IO, the callbacks'. */
+int store_rescue(const char *dir, const struct store_rescue *options);
+
+#endif
