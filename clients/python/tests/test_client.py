@@ -206,6 +206,21 @@ def test_ctrl_c_ends_a_consumer_and_keeps_its_mark(client, node):
     assert node.mark == 1
 
 
+def test_a_message_that_grpc_would_reject_fails_alone(client, node):
+    node.may_store.clear()
+    futures = [client.submit("c", "first")]
+    node.await_send()
+    too_large = [client.submit("c", bytes(17 << 20)), client.submit("c", author_id="a" * (17 << 20))]
+    for wrong in ({"payload": "\ud83c"}, {"payload": None}, {"author_id": "\udf89"}, {"target_sequence": -1}):
+        with pytest.raises((TypeError, ValueError)):
+            client.submit("c", **wrong)
+    futures.append(client.submit("c", "last", files="one-id"))
+    node.may_store.set()
+    assert [future.result(PATIENCE_S) for future in futures] == [1, 2]
+    assert [future.exception(0).reason for future in too_large] == ["PAYLOAD_TOO_LARGE"] * 2
+    assert node.await_send().messages[0].file_ids == ["one-id"]
+
+
 def test_a_certificate_must_be_pem():
     with pytest.raises(ValueError, match="not a PEM file"):
         raftogram.Client("127.0.0.1:1", tls=raftogram.TLS("/dev/null"))

@@ -8,26 +8,26 @@ import json
 import mimetypes
 import os
 import pathlib
+import weakref
 from collections.abc import AsyncGenerator, Callable, Iterable
 from typing import IO, Any, Self, cast
 
 import grpc
 from google.protobuf.message import Message as Proto
 
-from raftogram import _files
+from raftogram import _files, _process
 from raftogram._calls import MESSENGER, call
-from raftogram._cluster import Cluster, P
+from raftogram._cluster import Cluster, P, Settings
 from raftogram._consumer import AsyncConsumer, Inbox, close_timeout
 from raftogram._consumer_sources import Gap
 from raftogram._errors import Error, of_reader
 from raftogram._feed import AsyncFeed
 from raftogram._messages import Kind, Message, SearchHit, SearchPage, to_message
-from raftogram._retry import log
-from raftogram._sender import Sender
+from raftogram._session import Session
 from raftogram._stubs import StubChannel
 from raftogram._subscription import AsyncSubscription, ChannelStream
 from raftogram._tls import TLS, load_credentials
-from raftogram._token import TokenFunction
+from raftogram._token import TokenFunction, Tokens
 from raftogram.phalanx import kv_pb2
 from raftogram.v1 import cluster_pb2
 from raftogram.v1 import messaging_pb2 as pb
@@ -46,7 +46,7 @@ def _ids(ids: str | Iterable[str]) -> Iterable[str]:
 
 
 class AsyncClient:
-    """A client of one cluster, for one event loop. It connects when it is first used.
+    """A client of one cluster, for one event loop at a time. It connects when it is first used, also after fork().
 
     `addresses` are gRPC ports as `host:port`, in a list or separated by commas. `token` is a token, or a function or
     coroutine function that returns one and is called again when it is rejected. `discovery` forces the use of the
@@ -63,10 +63,10 @@ class AsyncClient:
         timeout: float = 30.0,
     ) -> None:
         credentials = load_credentials(TLS() if tls is True else tls) if tls else None
-        self._cluster = Cluster(addresses, credentials, token, discovery)
+        self._settings = Settings(addresses, credentials, token is not None, discovery)
         self._timeout = timeout
-        self._sender = Sender(self._cluster, timeout)
-        self._consumers: set[Inbox] = set()
+        self._is_closed = False
+        self._start_session(Tokens(token))
 
     async def __aenter__(self) -> Self:
         return self
@@ -76,24 +76,14 @@ class AsyncClient:
 
     async def close(self, timeout: float | None = None) -> None:
         """Waits up to `timeout` for queued messages and read marks, then ends all other calls with ClosedError."""
-        timeout = self._timeout_or_default(timeout)
-
-        async def close_consumer(inbox: Inbox) -> None:
-            try:
-                await inbox.close(timeout)
-            except Error as error:
-                log.warning("read marks were not written, so some messages will be delivered again: %s", error)
-
-        try:
-            await asyncio.gather(self._flush_within(timeout), *map(close_consumer, self._consumers))
-        finally:
-            self._sender.close()
-            await self._cluster.close()
+        session = self._session
+        self._is_closed = True
+        await session.close(self._timeout_or_default(timeout))
 
     @property
     def grpc_channel(self) -> "grpc.aio.Channel":
         """A channel for the generated stubs, with this client's failover, token and exceptions."""
-        return cast("grpc.aio.Channel", StubChannel(self._cluster, self._timeout))
+        return cast("grpc.aio.Channel", StubChannel(lambda: self._cluster, self._timeout))
 
     # Messages
 
@@ -110,10 +100,11 @@ class AsyncClient:
         timeout: float | None = None,
     ) -> int:
         """Stores a message once, and returns its sequence. Concurrent sends are batched, and keep their order."""
-        self._cluster.check_usable()
+        session = self._session
+        session.cluster.check_usable()
         loop = asyncio.get_running_loop()
         future: asyncio.Future[int] = loop.create_future()
-        self._sender.add(
+        session.sender.add(
             loop, future, channel_id, payload, author_id, client_message_id, kind, target_sequence, files, timeout
         )
         return await future
@@ -131,10 +122,11 @@ class AsyncClient:
         timeout: float | None = None,
     ) -> asyncio.Future[int]:
         """Queues a message, and returns a future of its sequence. It waits only if the queue is full."""
-        self._cluster.check_usable()
+        session = self._session
+        session.cluster.check_usable()
         loop = asyncio.get_running_loop()
         future: asyncio.Future[int] = loop.create_future()
-        if not self._sender.add(
+        if not session.sender.add(
             loop, future, channel_id, payload, author_id, client_message_id, kind, target_sequence, files, timeout
         ):
             try:
@@ -145,7 +137,7 @@ class AsyncClient:
 
     async def flush(self) -> None:
         """Waits until every message that is queued now has been stored or has failed. Their futures say which."""
-        await self._sender.flush()
+        await self._session.sender.flush()
 
     def subscribe(
         self,
@@ -174,7 +166,7 @@ class AsyncClient:
         `name` is the caller's subject by default. With `on_gap`, the consumer reports trimmed messages and lost
         channels to that function, and continues. `timeout` applies only to opening and closing.
         """
-        return AsyncConsumer(self._sender, self._inbox(channel_id, name, timeout), on_gap)
+        return AsyncConsumer(self._session.sender, self._inbox(channel_id, name, timeout), on_gap)
 
     def history(
         self,
@@ -214,7 +206,7 @@ class AsyncClient:
         async def pages() -> AsyncGenerator[list[SearchPage], None]:
             while True:
                 page = await self._call("SearchMessages", request, pb.SearchMessagesResponse, timeout)
-                hits = [SearchHit(to_message(hit.channel_id, hit.message), hit.text) for hit in page.hits]
+                hits = [SearchHit(to_message(h.channel_id, h.message), h.text, h.editor_id) for h in page.hits]
                 yield [SearchPage(hits, page.is_partial)]
                 if not page.next_page_token:
                     return
@@ -340,11 +332,35 @@ class AsyncClient:
         request = cluster_pb2.ListKeysRequest(prefix=prefix, limit=_PAGE_ITEMS)
         return self._list(path, request, cluster_pb2.ListKeysResponse, "keys", "key", timeout)
 
+    @property
+    def _session(self) -> Session:
+        if self._latest.is_over:
+            with _process.current().lock:
+                if (ended := self._latest).is_over:
+                    self._finalizer.detach()
+                    if not ended.cluster.is_inherited:
+                        ended.disconnect_if_idle()  # Only asyncio.run closes a session along with its loop.
+                    self._start_session(ended.cluster.tokens.successor())
+        return self._latest
+
+    @property
+    def _cluster(self) -> Cluster:
+        return self._session.cluster
+
+    def _start_session(self, tokens: Tokens) -> None:
+        session = Session(self._settings, tokens, self._timeout)
+        if self._is_closed:
+            session.cluster.is_closed = True
+            session.sender.close()
+        self._finalizer = weakref.finalize(self, session.cluster.abandon)
+        self._finalizer.atexit = False
+        self._latest = session
+
     def _timeout_or_default(self, timeout: float | None) -> float:
         return self._timeout if timeout is None else timeout
 
     def _inbox(self, channel_id: str | None, name: str, timeout: float | None) -> Inbox:
-        return Inbox(self._cluster, self._consumers, channel_id, name, self._timeout_or_default(timeout))
+        return Inbox(self._cluster, self._session.consumers, channel_id, name, self._timeout_or_default(timeout))
 
     async def _call(self, method: str, request: Proto, response: type[P], timeout: float | None) -> P:
         """`method` is a path, or the name of a method of Messenger."""
@@ -366,10 +382,6 @@ class AsyncClient:
                 setattr(request, f"after_{key}", items[-1] if isinstance(items[-1], str) else getattr(items[-1], key))
 
         return AsyncFeed(self._cluster, pages())
-
-    async def _flush_within(self, timeout: float) -> None:
-        with contextlib.suppress(TimeoutError):
-            await asyncio.wait_for(self._sender.flush(), timeout)
 
     async def _propose(self, command: dict[str, str], timeout: float | None) -> None:
         request = kv_pb2.ProposeRequest(data=json.dumps(command, ensure_ascii=False).encode())

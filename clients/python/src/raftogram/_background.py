@@ -2,7 +2,6 @@
 
 import asyncio
 import concurrent.futures
-import os
 import threading
 from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
@@ -12,21 +11,11 @@ T = TypeVar("T")
 
 class Background:
     def __init__(self) -> None:
-        self._loop = asyncio.new_event_loop()
-        self._pid = os.getpid()
+        self.loop = asyncio.new_event_loop()
         # A daemon thread does not keep the interpreter from exiting, and still runs during atexit.
-        self._thread = threading.Thread(target=self._loop.run_forever, name="raftogram", daemon=True)
+        self._thread = threading.Thread(target=self.loop.run_forever, name="raftogram", daemon=True)
         self._thread.start()
-
-    @property
-    def is_inherited(self) -> bool:
-        return self._pid != os.getpid()
-
-    @property
-    def loop(self) -> asyncio.AbstractEventLoop:
-        if self.is_inherited:
-            raise RuntimeError("a Client does not survive fork(): create it in the process that uses it")
-        return self._loop
+        self.run(asyncio.sleep(0))  # From here on, the loop counts as running.
 
     def check_may_block(self) -> None:
         if threading.current_thread() is self._thread:
@@ -44,18 +33,6 @@ class Background:
             return future.result()
         finally:
             future.cancel()
-
-
-_lock = threading.Lock()
-_shared: Background | None = None
-
-
-def shared() -> Background:
-    global _shared  # noqa: PLW0603 (gRPC's asyncio API works best with one loop in a process.)
-    with _lock:
-        if _shared is None or _shared.is_inherited:
-            _shared = Background()
-        return _shared
 
 
 async def in_thread(function: Callable[[], T]) -> T:

@@ -1,6 +1,5 @@
 """The blocking client: a thin layer over AsyncClient, which runs in a background thread."""
 
-import atexit
 import concurrent.futures
 import contextlib
 import functools
@@ -10,14 +9,15 @@ from typing import Any, Concatenate, Generic, ParamSpec, Self, TypeVar, cast
 
 import grpc
 
+from raftogram import _process
 from raftogram._async_client import AsyncClient
-from raftogram._background import Background, in_thread, shared
-from raftogram._consumer import INTERRUPTED_CLOSE_S, BaseDelivery, Inbox, close_timeout
+from raftogram._background import Background, in_thread
+from raftogram._consumer import BaseDelivery, Inbox, close_timeout
 from raftogram._consumer_sources import Gap
 from raftogram._errors import CursorTrimmedError
 from raftogram._feed import AsyncFeed
-from raftogram._marks import Marks
 from raftogram._messages import Kind, Message
+from raftogram._sender import Sender
 from raftogram._stubs import StubChannel
 from raftogram._subscription import AsyncSubscription
 from raftogram._tls import TLS
@@ -27,11 +27,18 @@ T = TypeVar("T")
 A = ParamSpec("A")
 
 
+def _background() -> Background:
+    return _process.current().background
+
+
+def _run(work: Coroutine[Any, Any, T]) -> T:
+    return _background().run(work)
+
+
 class _Feed(Generic[T]):
     """Takes items in the caller's thread, so that an interrupted wait loses none, and a batch costs one handover."""
 
-    def __init__(self, background: Background, feed: AsyncFeed[T]) -> None:
-        self._background = background
+    def __init__(self, feed: AsyncFeed[T]) -> None:
         self._feed = feed
 
     def __iter__(self) -> Self:
@@ -42,9 +49,10 @@ class _Feed(Generic[T]):
 
     def close(self) -> None:
         """Ends the iteration, also for a thread that is waiting for an item."""
-        self._background.run(self._feed.close())
+        _run(self._feed.close())
 
     def _next(self, timeout: float | None) -> T:
+        self._feed._cluster.check_process()
         deadline = None if timeout is None else time.monotonic() + timeout
         is_late = False
         while True:
@@ -53,7 +61,7 @@ class _Feed(Generic[T]):
             except IndexError:
                 if is_late:
                     raise TimeoutError(f"no message within {timeout} s") from None
-            self._background.run(self._feed._wait(None if deadline is None else deadline - time.monotonic()))
+            _run(self._feed._wait(None if deadline is None else deadline - time.monotonic()))
             if not self._feed._collect():
                 raise StopIteration
             is_late = deadline is not None and time.monotonic() >= deadline
@@ -91,24 +99,20 @@ class Subscription(_Feed[Message]):
 class Delivery(BaseDelivery):
     """A message from a `Consumer`."""
 
-    def __init__(self, message: Message, marks: Marks, client: "Client") -> None:
-        super().__init__(message, marks, client._core._sender)
-        self._background = client._background
-
     def reply(self, payload: str | bytes, *, files: Iterable[File | str] = (), timeout: float | None = None) -> int:
         """Sends a reply. If this message is delivered again, its nth reply is still stored only once."""
-        with _awaited(self._background) as future:
-            self._queue_reply(self._background.loop, future, payload, files, timeout)
+        with _awaited() as future:
+            self._queue_reply(_background().loop, future, payload, files, timeout)
             return future.result()
 
 
 class Consumer:
     """An iterator over unfinished messages. One thread at a time may iterate, and any may close it."""
 
-    def __init__(self, client: "Client", inbox: Inbox, on_gap: Callable[[Gap], object] | None) -> None:
-        self._client = client
+    def __init__(self, sender: Sender, inbox: Inbox, on_gap: Callable[[Gap], object] | None) -> None:
+        self._sender = sender
         self._inbox = inbox
-        self._items = _Feed(client._background, inbox)
+        self._items = _Feed(inbox)
         self._on_gap = on_gap
 
     def __iter__(self) -> Self:
@@ -119,7 +123,7 @@ class Consumer:
             self._inbox.finish()
             item = next(self._items)
             if isinstance(item, Message):
-                delivery = Delivery(item, self._inbox.marks, self._client)
+                delivery = Delivery(item, self._inbox.marks, self._sender)
                 self._inbox.hold(item)
                 return delivery
             try:
@@ -128,7 +132,7 @@ class Consumer:
                 elif isinstance(item, CursorTrimmedError):
                     raise item
             except BaseException as raised:
-                self._client._background.run(self._inbox.close_after(raised))
+                _run(self._inbox.close_after(raised))
                 raise
             self._inbox.hold(item)
 
@@ -136,14 +140,30 @@ class Consumer:
         return self
 
     def __exit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
-        self._client._background.run(self._inbox.close_after(raised))
+        _run(self._inbox.close_after(raised))
 
     def close(self, timeout: float | None = None) -> None:
         """Ends the iteration and writes the read marks. The current message stays unfinished."""
-        self._client._background.run(self._inbox.close(timeout))
+        _run(self._inbox.close(timeout))
 
 
 class _SendFuture(concurrent.futures.Future[int]):
+    def __init__(self) -> None:
+        super().__init__()
+        self._process = _process.current()
+
+    def result(self, timeout: float | None = None) -> int:
+        self._check_process()
+        return super().result(timeout)
+
+    def exception(self, timeout: float | None = None) -> BaseException | None:
+        self._check_process()
+        return super().exception(timeout)
+
+    def _check_process(self) -> None:
+        if self._process is not _process.current() and not self.done():
+            raise RuntimeError("this message was submitted before fork(): only the parent learns its result")
+
     def cancel(self) -> bool:
         """Also wakes `concurrent.futures.wait`, which otherwise is an executor's job."""
         if not self.cancelled() and super().cancel():
@@ -153,9 +173,9 @@ class _SendFuture(concurrent.futures.Future[int]):
 
 
 @contextlib.contextmanager
-def _awaited(background: Background) -> Iterator[_SendFuture]:
+def _awaited() -> Iterator[_SendFuture]:
     """The future of a send that the caller waits for. An interrupted wait stops its retries."""
-    background.check_may_block()
+    _background().check_may_block()
     future = _SendFuture()
     try:
         yield future
@@ -169,7 +189,7 @@ def _blocking(
 ) -> Callable[Concatenate["Client", A], T]:
     @functools.wraps(method)
     def wrapper(self: "Client", /, *args: A.args, **kwargs: A.kwargs) -> T:
-        return self._background.run(method(self._core, *args, **kwargs))
+        return _run(method(self._core, *args, **kwargs))
 
     return wrapper
 
@@ -179,13 +199,13 @@ def _iterating(
 ) -> Callable[Concatenate["Client", A], Iterator[T]]:
     @functools.wraps(method)
     def wrapper(self: "Client", /, *args: A.args, **kwargs: A.kwargs) -> Iterator[T]:
-        return _Feed(self._background, method(self._core, *args, **kwargs))
+        return _Feed(method(self._core, *args, **kwargs))
 
     return wrapper
 
 
 class Client:
-    """A client of one cluster, for any number of threads. It connects when it is first used.
+    """A client of one cluster, for any number of threads. It connects when it is first used, also after fork().
 
     `addresses` are gRPC ports as `host:port`, in a list or separated by commas. `token` is a token, or a function that
     returns one and is called again when it is rejected. `discovery` forces the use of the members' own addresses on or
@@ -203,8 +223,6 @@ class Client:
     ) -> None:
         source = functools.partial(in_thread, token) if callable(token) else token
         self._core = AsyncClient(addresses, tls=tls, token=source, discovery=discovery, timeout=timeout)
-        self._background = shared()
-        atexit.register(self._close_at_exit)
 
     def __enter__(self) -> Self:
         return self
@@ -214,14 +232,12 @@ class Client:
 
     def close(self, timeout: float | None = None) -> None:
         """Waits up to `timeout` for queued messages and read marks, then ends all other calls with ClosedError."""
-        self._background.run(self._core.close(timeout))
-        atexit.unregister(self._close_at_exit)
+        _run(self._core.close(timeout))
 
     @property
     def grpc_channel(self) -> grpc.Channel:
         """A channel for the generated stubs, with this client's failover, token and exceptions."""
-        iterate = functools.partial(_Feed, self._background)
-        return cast(grpc.Channel, StubChannel(self._core._cluster, self._core._timeout, self._background.run, iterate))
+        return cast(grpc.Channel, StubChannel(lambda: self._core._cluster, self._core._timeout, _run, _Feed))
 
     def send(
         self,
@@ -236,9 +252,9 @@ class Client:
         timeout: float | None = None,
     ) -> int:
         """Stores a message once, and returns its sequence. Concurrent sends are batched, and keep their order."""
-        loop = self._background.loop
-        with _awaited(self._background) as future:
-            self._core._sender.add(
+        loop = _background().loop
+        with _awaited() as future:
+            self._core._session.sender.add(
                 loop, future, channel_id, payload, author_id, client_message_id, kind, target_sequence, files, timeout
             )
             return future.result()
@@ -256,12 +272,12 @@ class Client:
         timeout: float | None = None,
     ) -> concurrent.futures.Future[int]:
         """Queues a message, and returns a future of its sequence. It waits only if the queue is full."""
-        loop, future = self._background.loop, _SendFuture()
+        loop, future = _background().loop, _SendFuture()
         try:
-            if not self._core._sender.add(
+            if not self._core._session.sender.add(
                 loop, future, channel_id, payload, author_id, client_message_id, kind, target_sequence, files, timeout
             ):
-                self._background.check_may_block()
+                _background().check_may_block()
                 future.exception()
         except BaseException:
             future.cancel()
@@ -281,7 +297,7 @@ class Client:
         subscription = self._core.subscribe(
             channel_id, after=after, live_only=live_only, cluster_id=cluster_id, timeout=timeout
         )
-        return Subscription(self._background, self._background.run(subscription.__aenter__()))
+        return Subscription(_run(subscription.__aenter__()))
 
     def consume(
         self,
@@ -296,7 +312,8 @@ class Client:
         `name` is the caller's subject by default. With `on_gap`, the consumer reports trimmed messages and lost
         channels to that function, and continues. `timeout` applies only to opening and closing.
         """
-        return Consumer(self, self._background.run(self._core._inbox(channel_id, name, timeout).__aenter__()), on_gap)
+        inbox = _run(self._core._inbox(channel_id, name, timeout).__aenter__())
+        return Consumer(self._core._session.sender, inbox, on_gap)
 
     flush = _blocking(AsyncClient.flush)
     history = _iterating(AsyncClient.history)
@@ -317,7 +334,3 @@ class Client:
     kv_set = _blocking(AsyncClient.kv_set)
     kv_delete = _blocking(AsyncClient.kv_delete)
     kv_keys = _iterating(AsyncClient.kv_keys)
-
-    def _close_at_exit(self) -> None:
-        if not self._background.is_inherited:
-            self._background.run(self._core.close(INTERRUPTED_CLOSE_S))

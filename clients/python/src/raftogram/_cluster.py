@@ -7,8 +7,9 @@ import logging
 import random
 import re
 import socket
+import threading
 import time
-from collections.abc import Awaitable, Coroutine, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping
 from types import TracebackType
 from typing import Any, Self, TypeVar
 
@@ -16,9 +17,10 @@ import grpc
 from google.protobuf.message import Message as Proto
 from grpc import StatusCode
 
+from raftogram import _process
 from raftogram._background import in_thread
 from raftogram._errors import ClosedError, Error, from_status, is_transport_failure
-from raftogram._token import Token, TokenFunction, Tokens
+from raftogram._token import Token, Tokens
 from raftogram.v1.cluster_pb2 import DiscoverRequest, DiscoverResponse
 
 T = TypeVar("T")
@@ -30,13 +32,20 @@ _DISCOVER_INTERVAL_S = 10.0
 _LEADERLESS_INTERVAL_S = 0.5
 _LIVENESS_INTERVAL_S = 1.0
 _PROBE_PATIENCE_S = 0.1
+_IDLE_CHECK_MIN_S = 0.01
+_FORK_POLL_S = 0.002
+_CANCELLATION_S = 0.005
 _RESPONSE_BYTES_MAX = 32 << 20
 
 
 def _is_not_a_lost_wake_up(record: logging.LogRecord) -> bool:
-    """All event loops of a process read gRPC's one wake-up socket. One that comes second logs a harmless error."""
-    is_blocking_error = isinstance(record.exc_info, tuple) and record.exc_info[0] is BlockingIOError
-    return not (is_blocking_error and "PollerCompletionQueue._handle_events" in str(record.msg))
+    """All event loops of a process read gRPC's one wake-up socket. One that comes second logs a harmless error.
+
+    So does one that finds the end of a cancelled call there, whose own loop has been closed.
+    """
+    error = record.exc_info[1] if isinstance(record.exc_info, tuple) else None
+    is_harmless = isinstance(error, BlockingIOError) or str(error) == "Event loop is closed"
+    return not (is_harmless and "PollerCompletionQueue._handle_events" in str(record.msg))
 
 
 def _is_loopback(address: str) -> bool:
@@ -68,6 +77,25 @@ def _parse_addresses(addresses: str | Iterable[str]) -> list[str]:
     return parsed
 
 
+class Settings:
+    """Where and how a client connects."""
+
+    def __init__(
+        self,
+        addresses: str | Iterable[str],
+        credentials: grpc.ChannelCredentials | None,
+        has_token: bool,
+        discovery: bool | None,
+    ) -> None:
+        self.addresses = _parse_addresses(addresses)
+        self.credentials = credentials
+        self.discovery = discovery
+        self.is_loopback_only = has_token and credentials is None
+        for address in self.addresses:
+            if self.is_loopback_only and not _is_loopback(address):
+                raise ValueError(f"a token is sent to {address} only over TLS: pass tls=True or tls=TLS(ca_file)")
+
+
 class Node:
     """One connection. It is replaced after a failure, because a reused gRPC channel keeps its reconnect backoff."""
 
@@ -94,7 +122,10 @@ class Node:
 
     @property
     def is_connected(self) -> bool:
-        return self.channel.get_state() is grpc.ChannelConnectivity.READY
+        return not self.is_retired and self.channel.get_state() is grpc.ChannelConnectivity.READY
+
+    async def close(self) -> None:
+        await vars(self).pop("channel").close(None)  # Even a closed channel keeps gRPC's threads alive.
 
     @property
     def is_leader(self) -> bool:
@@ -102,13 +133,19 @@ class Node:
 
 
 class Link:
-    """One gRPC call on one node. As a context manager, it ends the call and turns gRPC's errors into ours."""
+    """One gRPC call on one node. As a context manager, it ends the call and turns gRPC's errors into ours.
+
+    Nothing may refer to the call once the link has ended or was interrupted, or a fork would find gRPC in use.
+    """
 
     def __init__(self, cluster: "Cluster", node: Node, token: Token) -> None:
         self.node = node
         self.token = token
         self.call: Any = None
         self.has_moved = False  # Set by a transfer, whose progress shows that the node is alive.
+        self.is_interruptible = False  # Its owner continues on another link, and loses nothing.
+        self.is_stream = False
+        self._is_interrupted = False
         self._cluster = cluster
         node.links.add(self)
 
@@ -117,9 +154,14 @@ class Link:
 
     def __exit__(self, kind: object, raised: BaseException | None, traceback: TracebackType | None) -> None:
         self.cancel()
+        self.call = None
         self.node.links.discard(self)
+        del traceback
+        _forget_frames(raised)
         try:
             self._cluster.raise_if_closed_under(raised)
+            if self._is_interrupted and isinstance(raised, asyncio.CancelledError) and not _is_cancelling():
+                raise _interrupted() from None
             if isinstance(raised, grpc.aio.AioRpcError):
                 error = from_status(raised)
                 if is_transport_failure(error):
@@ -130,13 +172,36 @@ class Link:
             self._cluster.release(self.node)
 
     def cancel(self) -> None:
-        if self.call is not None:
-            self.call.cancel()
+        if self.call is not None and self.call.cancel():
+            self._cluster.cancelled_at = time.monotonic()
+
+    def interrupt(self) -> None:
+        """Ends the call, even if its owner is not waiting for it now."""
+        self.cancel()
+        self.call, self._is_interrupted = None, True
+        self.node.links.discard(self)
+        self._cluster.release(self.node)
+
+    async def read(self) -> Any:
+        """Returns the next response of a stream, or None at its end."""
+        response = await self._live_call().read()
+        return None if response is grpc.aio.EOF else response
+
+    async def headers(self) -> "grpc.aio.Metadata":
+        metadata: grpc.aio.Metadata = await self._live_call().initial_metadata()
+        self._live_call()  # A cancelled call has empty headers.
+        return metadata
+
+    def _live_call(self) -> Any:
+        if self._is_interrupted:
+            raise _interrupted()
+        return self.call
 
     def start(
         self, kind: str, path: str, response: type[Proto], *request: Proto, timeout: float | None = None, **headers: str
     ) -> Any:
         """Starts the call. `kind` is a method of a gRPC channel, such as "unary_stream"."""
+        self.is_stream = kind != "unary_unary"
         method = getattr(self.node.channel, kind)(path, _serialize, response.FromString)
         self.call = method(*request, timeout=timeout, metadata=(*self.token.metadata, *headers.items()))
         return self.call
@@ -174,6 +239,7 @@ class Link:
                 continue
             try:
                 with Link(self._cluster, self.node, self.token) as link:
+                    link.is_interruptible = True
                     await link.unary(DISCOVER, DiscoverRequest(), DiscoverResponse)
             except Error as error:
                 if is_transport_failure(error) and not self.has_moved:
@@ -183,6 +249,20 @@ class Link:
     def _give_up(self) -> Error:
         self._cluster.retire(self.node)
         return Error(f"{self.node.address}: no response for {SILENCE_S:g} s", StatusCode.UNAVAILABLE)
+
+
+def _interrupted() -> Error:
+    return Error("the call was interrupted by fork()", StatusCode.UNAVAILABLE, "INTERRUPTED")
+
+
+def _forget_frames(raised: BaseException | None) -> None:
+    """The frames of a call's failure refer to the call, and the caller may keep the exception."""
+    if isinstance(raised, Error):
+        raised.__traceback__ = None
+        raised = raised.__context__
+    while isinstance(raised, grpc.aio.AioRpcError | asyncio.CancelledError | TimeoutError):
+        raised.__traceback__ = None
+        raised = raised.__context__
 
 
 def _serialize(request: Proto) -> bytes:
@@ -200,42 +280,95 @@ class Cluster:
     So a node that is down costs an attempt no time, and does not make the outcome of a write unknown.
     """
 
-    def __init__(
-        self,
-        addresses: str | Iterable[str],
-        credentials: grpc.ChannelCredentials | None,
-        token: str | TokenFunction | None,
-        discovery: bool | None,
-    ) -> None:
-        self._given = _parse_addresses(addresses)
-        self._credentials = credentials
-        self._is_loopback_only = token is not None and credentials is None
-        for address in self._given:
-            if self._is_loopback_only and not _is_loopback(address):
-                raise ValueError(f"a token is sent to {address} only over TLS: pass tls=True or tls=TLS(ca_file)")
-        self.tokens = Tokens(token)
+    def __init__(self, settings: Settings, tokens: Tokens, on_first_use: Callable[[], None]) -> None:
+        self._given = settings.addresses
+        self._credentials = settings.credentials
+        self._is_loopback_only = settings.is_loopback_only
+        self._on_first_use = on_first_use
+        self._binding = threading.Lock()
+        self.process = _process.current()
+        self.loop: asyncio.AbstractEventLoop | None = None
+        self.tokens = tokens
         self.is_closed = False
+        self.cancelled_at = 0.0  # when a call was last cancelled
         self.last_failure: Error | None = None
-        self._discovery = discovery  # None until a given address turns out to be a member's
+        self._discovery = settings.discovery  # None until a given address turns out to be a member's
         self._is_behind_proxy = False
         self._members: list[str] = []
         self._nodes: dict[str, Node] = {}
         self._retired: set[Node] = set()
         self._refreshed_at = 0.0
-        self._loop: asyncio.AbstractEventLoop | None = None
+        self._is_abandoned = False
+        self._timer: asyncio.TimerHandle | None = None
         self._tasks: set[asyncio.Task[Any]] = set()
         self._closings: set[asyncio.Task[None]] = set()
 
+    @property
+    def is_inherited(self) -> bool:
+        return self.process is not _process.current()
+
+    def check_process(self) -> None:
+        if self.is_inherited:
+            raise RuntimeError("this object was opened before fork(): open another in this process")
+        self.process.check_may_use_grpc()
+
     def check_usable(self) -> None:
+        self.check_process()
+        if self.loop is not None and self.loop.is_closed():
+            raise ClosedError("the event loop in which this was opened has ended")
         if self.is_closed:
             raise ClosedError()
         loop = asyncio.get_running_loop()
-        if self._loop is None:
-            self._loop = loop
-            logging.getLogger("asyncio").addFilter(_is_not_a_lost_wake_up)
-            self.spawn(self._refresh_periodically())
-        elif self._loop is not loop:
-            raise RuntimeError("an AsyncClient works only in the event loop that used it first")
+        if self.loop is not loop:
+            self._bind(loop)
+
+    def _bind(self, loop: asyncio.AbstractEventLoop) -> None:
+        with self._binding:
+            if self.loop is not None:
+                raise RuntimeError("an AsyncClient works in one event loop at a time: give each thread its own")
+            self.loop = loop
+        logging.getLogger("asyncio").addFilter(_is_not_a_lost_wake_up)
+        self._on_first_use()
+
+    def abandon(self) -> None:
+        """The client is gone, so its connections close as soon as its messages and iterators no longer need them."""
+        self._is_abandoned = True
+        if self.loop is not None and not self.is_closed and not self.is_inherited:
+            with contextlib.suppress(RuntimeError):  # The loop has ended.
+                self.loop.call_soon_threadsafe(self._tick)
+
+    async def disconnect(self, timeout: float) -> bool:
+        """Closes all connections for a fork, which holds new attempts back. Returns False if a call is in the way."""
+        if any(link.is_stream and not link.is_interruptible for link in self._links()):
+            return False
+        deadline = time.monotonic() + timeout
+        while not all(link.is_interruptible for link in self._links()):
+            if time.monotonic() > deadline:
+                return False
+            await asyncio.sleep(_FORK_POLL_S)
+        for link in self._links():
+            link.interrupt()
+        self._retire_all()
+        if self._closings:
+            await asyncio.wait(self._closings)
+        return True
+
+    def disconnect_if_idle(self) -> bool:
+        """For a loop that cannot run now. Returns False if a call is in the way."""
+        if self._links() or self._closings:
+            return False
+        nodes, self._nodes = list(self._nodes.values()), {}
+
+        async def close() -> None:
+            for node in nodes:
+                node.is_retired = True
+                await node.close()
+
+        if nodes:
+            thread = threading.Thread(target=lambda: asyncio.run(close()), name="raftogram-worker")
+            thread.start()
+            thread.join()
+        return True
 
     def spawn(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
         """Starts a task that ends with the client."""
@@ -258,7 +391,7 @@ class Cluster:
             self.raise_if_closed_under(raised)
             raise
         self.check_usable()
-        nodes = self._nodes_up() or await self._wait_for_nodes()
+        nodes = (not self.process.is_forking and self._nodes_up()) or await self._wait_for_nodes()
 
         def cost(node: Node) -> tuple[int, bool, bool, float]:
             is_detour = prefers_leader and not node.is_leader
@@ -292,6 +425,8 @@ class Cluster:
     async def close(self) -> None:
         self.is_closed = True
         self.tokens.close()
+        if self._timer is not None:
+            self._timer.cancel()
         for task in self._tasks:
             task.cancel()
         for node in (*self._nodes.values(), *self._retired):
@@ -303,18 +438,33 @@ class Cluster:
         self._retired.clear()
         if pending := self._tasks | self._closings:
             await asyncio.wait(pending)
+        # gRPC leaks what it has kept for a cancelled call if the loop ends before it has reported the call's end.
+        await asyncio.sleep(self.cancelled_at + _CANCELLATION_S - time.monotonic())
 
     def _close_channel(self, node: Node) -> None:
-        closing = asyncio.create_task(node.channel.close(None))
+        def closed(closing: asyncio.Task[None]) -> None:
+            self._closings.discard(closing)
+            if closing.cancelled():  # with all other tasks, at the end of asyncio.run
+                self._close_channel(node)
+
+        closing = asyncio.create_task(node.close())
         self._closings.add(closing)
-        closing.add_done_callback(self._closings.discard)
+        closing.add_done_callback(closed)
 
     async def _wait_for_nodes(self) -> list[Node]:
         while True:
             self.refresh()
             probes = [node.probe for node in self._nodes.values() if node.probe]
+            if self.process.is_forking or not (probes or self._nodes):
+                await asyncio.sleep(_FORK_POLL_S)
+                self.check_usable()
+                continue
+            if not probes:  # The connection to the only proxy is still there.
+                return list(self._nodes.values())
             done, _ = await asyncio.wait(probes, timeout=_PROBE_PATIENCE_S, return_when=asyncio.FIRST_COMPLETED)
             self.check_usable()
+            if self.process.is_forking:
+                continue
             # A connection will do if its probe takes long: a proxy may have passed that to a frozen node.
             if nodes := self._nodes_up() or [node for node in self._nodes.values() if node.is_connected and not done]:
                 return nodes
@@ -328,15 +478,36 @@ class Cluster:
                 self.retire(node)
         return [node for node in self._nodes.values() if node.is_up]
 
-    async def _refresh_periodically(self) -> None:
-        while True:
-            await asyncio.sleep(_DISCOVER_INTERVAL_S)
-            self.refresh()
+    def _links(self) -> list[Link]:
+        return [link for node in (*self._nodes.values(), *self._retired) for link in node.links]
+
+    def _retire_all(self) -> None:
+        for node in list(self._nodes.values()):
+            self.retire(node)
+
+    def _tick(self, delay: float = _IDLE_CHECK_MIN_S) -> None:
+        """Runs while there are connections. A timer, unlike a task, does not mind if its loop is closed."""
+        if self._timer is not None:
+            self._timer.cancel()
+        self._timer = None
+        if self._is_abandoned and not self._tasks and not self._links():
+            self._retire_all()
+        if self._nodes:
+            if delay >= _DISCOVER_INTERVAL_S:
+                self.refresh()
+            self._plan_tick(2 * delay)
+
+    def _plan_tick(self, delay: float) -> None:
+        delay = min(delay, _DISCOVER_INTERVAL_S) if self._is_abandoned else _DISCOVER_INTERVAL_S
+        if self._timer is None:
+            self._timer = asyncio.get_running_loop().call_later(delay, self._tick, delay)
 
     def _start_probe(self, address: str) -> None:
-        if self.is_closed:
+        if self.is_closed or self.process.is_forking:
             return
         if address not in self._nodes:
+            self.process.has_used_grpc = True
+            self._plan_tick(_IDLE_CHECK_MIN_S)
             self._nodes[address] = Node(address, self._credentials)
         node = self._nodes[address]
         # With one proxy there is nothing to choose, and a probe that it passes to a frozen node costs the connection.
@@ -352,6 +523,7 @@ class Cluster:
             if node.is_retired:
                 return
             with Link(self, node, token) as link:
+                link.is_interruptible = True
                 node.view = await link.unary(DISCOVER, DiscoverRequest(), DiscoverResponse)
             node.is_up = token.was_accepted = True
             self.last_failure = None

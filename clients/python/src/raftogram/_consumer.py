@@ -15,13 +15,11 @@ from raftogram._errors import CursorTrimmedError, Error
 from raftogram._feed import AsyncFeed
 from raftogram._marks import Marks
 from raftogram._messages import Kind, Message, fields_of, mentions
+from raftogram._process import INTERRUPTED_CLOSE_S
 from raftogram._retry import log
 from raftogram._sender import Future, Sender
 from raftogram.v1.cluster_pb2 import DiscoverRequest, DiscoverResponse
 from raftogram.v1.messaging_pb2 import File
-
-# How long closing waits for the cluster if the program is being interrupted.
-INTERRUPTED_CLOSE_S = 2.0
 
 
 def close_timeout(raised: BaseException | None) -> float | None:
@@ -99,7 +97,7 @@ class Inbox(AsyncFeed[Message | Gap]):
 
     async def close(self, timeout: float | None = None) -> None:
         await super().close()
-        if self in self._opened:
+        if self in self._opened and not self._cluster.is_inherited:
             try:
                 await self.marks.close(self._timeout if timeout is None else timeout)
             finally:

@@ -72,8 +72,8 @@ class DeadlineExceededError(Error):
 class ClosedError(Error):
     """The client was closed."""
 
-    def __init__(self) -> None:
-        super().__init__("the client is closed", StatusCode.CANCELLED, "CLOSED")
+    def __init__(self, message: str = "the client is closed") -> None:
+        super().__init__(message, StatusCode.CANCELLED, "CLOSED")
 
 
 class CursorTrimmedError(Error):

@@ -60,9 +60,11 @@ class AsyncFeed(Generic[T]):
         """Ends the iteration, also for a task that is waiting for an item."""
         self._is_finished = True
         self._buffer.clear()
+        if self._cluster.is_inherited:
+            return  # The stream is the parent's.
         if (fetch := self._fetch) is not None:
-            fetch.cancel()
-            await asyncio.wait([fetch])
+            if fetch.cancel():
+                await asyncio.wait([fetch])
         with contextlib.suppress(RuntimeError):  # Another task is closing it already.
             await self._batches.aclose()
 
@@ -70,6 +72,7 @@ class AsyncFeed(Generic[T]):
         """Waits until the next batch can be collected. If the wait ends earlier, the fetch continues."""
         if self._is_finished:
             return
+        self._cluster.check_process()
         if self._fetch is None:
             self._cluster.check_usable()
             self._fetch = self._cluster.spawn(_next_batch(self._batches))

@@ -29,6 +29,7 @@ class Marks:
         self._is_closed = False
 
     def advance(self, channel_id: str, sequence: int) -> None:
+        self._cluster.check_process()
         with self._lock:
             if self._is_closed:
                 return

@@ -40,6 +40,7 @@ class Message:
     is_deleted: bool
     is_from_hook: bool
     files: tuple[pb.File, ...]
+    sender_id: str = ""  # who has written it in the name of the account `author_id`, if someone else has
 
     @property
     def text(self) -> str:
@@ -57,6 +58,7 @@ class SearchHit:
 
     message: Message
     text: str
+    editor_id: str = ""  # who has written `text`, if not the author
 
 
 @dataclasses.dataclass(slots=True)
@@ -80,6 +82,7 @@ def to_message(channel_id: str, stored: pb.StoredMessage) -> Message:
         stored.is_deleted,
         stored.is_from_hook,
         tuple(stored.files),
+        stored.sender_id,
     )
 
 

@@ -5,7 +5,7 @@ import contextlib
 import logging
 import random
 import time
-from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Iterator
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterator
 from typing import TypeVar
 
 import grpc
@@ -133,7 +133,7 @@ def _unread(link: Link) -> Iterator[None]:
         yield
     finally:
         timer.cancel()
-    if link.call.cancelled():
+    if link.call is not None and link.call.cancelled():
         raise Error("the stream was closed because it was not read", StatusCode.UNAVAILABLE, "UNREAD")
 
 
@@ -162,19 +162,19 @@ class Stream:
                     async with opening():
                         link = await retry.connect()
                     with link:
-                        call = link.start("unary_stream", path, response, request(), timeout=None, **_HEARTBEAT_HEADERS)
-                        responses: AsyncIterator[P] = aiter(call)
+                        link.start("unary_stream", path, response, request(), timeout=None, **_HEARTBEAT_HEADERS)
+                        link.is_interruptible = True
                         async with opening():
-                            item = await link.unless_silent(anext(responses, None))
+                            item: P | None = await link.unless_silent(link.read())
                         if item is not None:
                             retry.has_fresh_token = False
-                            headers = self._accept(await call.initial_metadata())
+                            headers = self._accept(await link.headers())
                             with _unread(link):
                                 yield headers
                         while item is not None:
                             with _unread(link):
                                 yield item
-                            item = await link.unless_silent(anext(responses, None))
+                            item = await link.unless_silent(link.read())
                             # Not before: a stream that fails as soon as it opens must back off.
                             retry.succeeded()
                     raise Error("the node has ended the stream", StatusCode.UNAVAILABLE)

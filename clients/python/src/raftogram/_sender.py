@@ -10,19 +10,21 @@ import math
 import secrets
 import threading
 import time
+import weakref
 from collections.abc import Iterable, Sequence
 
 from grpc import StatusCode
 
 from raftogram._calls import MESSENGER
 from raftogram._cluster import Cluster, Link
-from raftogram._errors import ClosedError, DeadlineExceededError, Error, may_be_stored
+from raftogram._errors import ClosedError, DeadlineExceededError, Error, InvalidArgumentError, may_be_stored
 from raftogram._messages import Kind
-from raftogram._retry import Retry
+from raftogram._retry import Retry, log
 from raftogram.v1 import messaging_pb2 as pb
 
 QUEUE_MESSAGES_MAX = 10_000
 QUEUE_BYTES_MAX = 32 << 20
+_MESSAGE_BYTES_MAX = 4 << 20  # more than any node accepts
 _BATCH_MESSAGES_MAX = 1000
 _BATCH_BYTES_MAX = 1 << 20
 _SLOW_BATCH_BYTES = 64 << 10  # If a smaller batch times out, its size was not the cause.
@@ -87,6 +89,9 @@ class Sender:
         cluster_id: str | None = None,
     ) -> bool:
         """Queues a message. If it returns False, the queue is over its limit and the caller must wait for `future`."""
+        self._cluster.check_process()
+        if not isinstance(payload, str | bytes):  # protobuf would take None for an empty payload.
+            raise TypeError(f"a payload must be str or bytes, not {type(payload).__name__}")
         request = pb.SendMessageRequest(
             channel_id=channel_id,
             payload=payload.encode() if isinstance(payload, str) else payload,
@@ -96,9 +101,14 @@ class Sender:
         if kind or target_sequence or files:
             request.kind = pb.MessageKind.ValueType(kind)
             request.target_sequence = target_sequence
+            files = [files] if isinstance(files, pb.File | str) else files
             request.file_ids.extend(file.file_id if isinstance(file, pb.File) else file for file in files)
         deadline = time.monotonic() + (self._timeout if timeout is None else timeout)
         pending = _Pending(request, future, deadline, cluster_id)
+        if pending.size > _MESSAGE_BYTES_MAX:  # gRPC would report it like a broken connection, which is retried.
+            message = f"a message of {pending.size} bytes is too large"
+            pending.fail(InvalidArgumentError(message, StatusCode.INVALID_ARGUMENT, "PAYLOAD_TOO_LARGE"))
+            return True
         call_soon = loop.call_soon if isinstance(future, asyncio.Future) else loop.call_soon_threadsafe
         with self._lock:
             if self._is_closed:
@@ -114,6 +124,10 @@ class Sender:
             return len(self._queue) <= QUEUE_MESSAGES_MAX and self._queue_bytes <= QUEUE_BYTES_MAX
 
     async def flush(self) -> None:
+        with self._lock:
+            if self._queue and not self._is_running:  # The program has cancelled all tasks, as asyncio.run does.
+                self._is_running = True
+                self._start()
         for pending in self._unfinished():
             while not pending.future.done():
                 self._progress.clear()
@@ -124,7 +138,10 @@ class Sender:
             self._is_closed = True
         if self._timer is not None:
             self._timer.cancel()
-        for pending in self._unfinished():
+        unfinished = [pending for pending in self._unfinished() if not pending.future.done()]
+        if unfinished:
+            log.warning("the client was closed before %d messages were acknowledged", len(unfinished))
+        for pending in unfinished:
             pending.fail(ClosedError())
         self._progress.set()
 
@@ -134,7 +151,16 @@ class Sender:
 
     def _start(self) -> None:
         if not self._is_closed:
-            self._cluster.spawn(self._run())
+            self._cluster.spawn(self._run()).add_done_callback(self._stopped)
+
+    def _stopped(self, task: asyncio.Task[None]) -> None:
+        """After a cancellation or an unexpected exception, the next message starts the task again."""
+        if task.cancelled() or task.exception():
+            if not task.cancelled():
+                log.error("sending has failed", exc_info=task.exception())
+            self._requeue()
+            with self._lock:
+                self._is_running = False
 
     async def _run(self) -> None:
         while True:
@@ -223,8 +249,11 @@ class Sender:
         is_slow = error.code is StatusCode.DEADLINE_EXCEEDED and sum(p.size for p in batch) > _SLOW_BATCH_BYTES
         if batch and (is_final or is_too_old or is_slow):
             self._batch_limit = max(1, len(batch) // 2)
+        self._requeue()
+
+    def _requeue(self) -> None:
         with self._lock:
-            self._batch = []
+            batch, self._batch = self._batch, []
             self._queue.extendleft(reversed(batch))
             self._queue_bytes += sum(pending.size for pending in batch)
 
@@ -234,7 +263,8 @@ class Sender:
             self._timer.cancel()
         if self._next_expiry < math.inf and not self._is_closed:
             delay = max(self._next_expiry - time.monotonic(), _EXPIRY_INTERVAL_S)
-            self._timer = asyncio.get_running_loop().call_later(delay, self._expire)
+            expire = weakref.WeakMethod(self._expire)  # The timer must not keep a dropped client in memory.
+            self._timer = asyncio.get_running_loop().call_later(delay, lambda: (method := expire()) and method())
 
     def _expire(self) -> None:
         now = time.monotonic()

@@ -26,11 +26,14 @@ def _unchanged(value: Any) -> Any:
 
 
 class StubChannel:
-    """`wait` and `iterate` turn a coroutine and a feed into what the caller of a stub gets."""
+    """`wait` and `iterate` turn a coroutine and a feed into what the caller of a stub gets.
+
+    `cluster` is asked for each call, because a stub may outlive a fork or an event loop.
+    """
 
     def __init__(
         self,
-        cluster: Cluster,
+        cluster: Callable[[], Cluster],
         timeout: float,
         wait: Callable[[Any], Any] = _unchanged,
         iterate: Callable[[AsyncFeed[Proto]], Any] = _unchanged,
@@ -43,14 +46,15 @@ class StubChannel:
     def unary_unary(self, path: str, *codecs: object, **options: object) -> Callable[..., Any]:
         def invoke(request: Proto, timeout: float | None = None) -> Any:
             timeout = self._timeout if timeout is None else timeout
-            return self._wait(call(self._cluster, path, request, _response_type(path, request), timeout))
+            return self._wait(call(self._cluster(), path, request, _response_type(path, request), timeout))
 
         return invoke
 
     def unary_stream(self, path: str, *codecs: object, **options: object) -> Callable[..., Any]:
         def invoke(request: Proto, timeout: float | None = None) -> Any:
-            responses = self._stream(path, request, _response_type(path, request), timeout)
-            return self._iterate(AsyncFeed(self._cluster, responses))
+            cluster = self._cluster()
+            responses = self._stream(cluster, path, request, _response_type(path, request), timeout)
+            return self._iterate(AsyncFeed(cluster, responses))
 
         return invoke
 
@@ -63,17 +67,17 @@ class StubChannel:
     stream_stream = stream_unary
 
     async def _stream(
-        self, path: str, request: Proto, response: type[Proto], timeout: float | None
+        self, cluster: Cluster, path: str, request: Proto, response: type[Proto], timeout: float | None
     ) -> AsyncGenerator[list[Proto], None]:
         """Fails over only until the first response: where to resume depends on the method."""
-        retry = Retry(self._cluster, prefers_leader=False)
+        retry = Retry(cluster, prefers_leader=False)
         deadline = time.monotonic() + (self._timeout if timeout is None else timeout)
         has_responded = False
         while True:
             try:
                 with await retry.connect() as link:
-                    responses = aiter(link.start("unary_stream", path, response, request, timeout=timeout))
-                    while (item := await link.while_alive(anext(responses, None))) is not None:
+                    link.start("unary_stream", path, response, request, timeout=timeout)
+                    while (item := await link.while_alive(link.read())) is not None:
                         has_responded = True
                         yield [item]
                 return

@@ -1,6 +1,7 @@
 """The caller's token, and its renewal."""
 
 import asyncio
+import copy
 import inspect
 import re
 from collections.abc import Awaitable, Callable
@@ -53,6 +54,12 @@ class Tokens:
         if self._function is not None and self._current is rejected:
             self._current = None
         return self._function is not None
+
+    def successor(self) -> "Tokens":
+        """Has the same token, for another event loop or process."""
+        tokens = copy.copy(self)
+        tokens._renewal = None
+        return tokens
 
     def close(self) -> None:
         if self._renewal is not None:
