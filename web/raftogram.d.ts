@@ -43,6 +43,8 @@ export interface StoredMessage {
   files?: StoredFile[];
   /** Present only if an incoming webhook has posted it. No sender can set it. */
   isFromHook?: boolean;
+  /** Who has written it in the name of the account `authorId`. Present only if that was someone else. */
+  senderId?: string;
 }
 
 export interface StoredFile {
@@ -90,6 +92,8 @@ export interface SearchHit {
   message: StoredMessage;
   /** The current text. */
   text: string;
+  /** Who has written `text`. Present only if that was not the author. */
+  editorId?: string;
 }
 
 export interface SearchPage {
@@ -102,17 +106,7 @@ export interface SearchPage {
 }
 
 /** The reads that return a page at a time, as [params, result]. */
-export interface PagedMethods {
-  SearchMessages: [SearchParams, SearchPage];
-  ReadRelated: [
-    { channelId: string; targetSequences: Array<string | number>; pageToken?: string; encoding?: string },
-    { messages: StoredMessage[]; hasMore: boolean; nextPageToken: string },
-  ];
-  ReadReplies: [
-    { channelId: string; targetSequences: Array<string | number>; afterSequence?: string | number; limit?: number; encoding?: string },
-    { messages: StoredMessage[]; hasMore: boolean; scannedSequence: string },
-  ];
-}
+export type PagedMethods = Pick<Methods, 'SearchMessages' | 'ReadRelated' | 'ReadReplies'>;
 
 export interface NewMessage {
   channelId: string;
@@ -242,21 +236,8 @@ export interface ChannelWatch {
 }
 
 /** The methods for private channels, direct channels and topics, as [params, result]. */
-export interface ConversationMethods {
-  CreatePrivateChannel: [
-    { name: string; topic?: string; memberIds?: string[]; history?: 'ALL' | 'SINCE_JOIN'; retention?: Retention },
-    { channel: Channel },
-  ];
-  OpenDirect: [{ userIds?: string[] }, { channel: Channel; created: boolean }];
-  AddChannelMembers: [{ channelId: string; userIds: string[] }, { channel: Channel }];
-  RemoveChannelMember: [{ channelId: string; userId?: string }, object];
-  ListChannelMembers: [
-    { channelId: string; afterUserId?: string; limit?: number },
-    { members: ChannelMember[]; hasMore: boolean },
-  ];
-  SetChannelOwner: [{ channelId: string; userId: string }, { channel: Channel }];
-  SetTopic: [{ channelId: string; topic: string }, { channel: Channel }];
-}
+export type ConversationMethods = Pick<Methods, 'CreatePrivateChannel' | 'OpenDirect' | 'AddChannelMembers' |
+  'RemoveChannelMember' | 'ListChannelMembers' | 'SetChannelOwner' | 'SetTopic'>;
 
 export interface Hook {
   hookId: string;
@@ -272,16 +253,8 @@ export interface Hook {
 }
 
 /** The methods of raftogram.v1.Hooks, as [params, result]. `path`, `url` and `secret` are returned only once. */
-export interface HookMethods {
-  CreateIncomingHook: [{ channelId: string; name: string }, { hookId: string; path: string; url: string }];
-  CreateOutgoingHook: [{ channelId: string; name: string; url: string; format?: Hook['format'] }, { hookId: string; secret: string }];
-  ListHooks: [{ channelId: string; afterHookId?: string; limit?: number }, { hooks: Hook[]; hasMore: boolean }];
-  DeleteHook: [{ hookId: string }, object];
-  PostToHook: [
-    { secret: string; content: string; idempotencyKey?: string; clusterId?: string },
-    { sequence: string; deduplicated: boolean },
-  ];
-}
+export type HookMethods = Pick<Methods, 'CreateIncomingHook' | 'CreateOutgoingHook' | 'ListHooks' | 'DeleteHook' |
+  'PostToHook'>;
 
 export interface User {
   userId: string;
@@ -298,6 +271,7 @@ export interface LoginResult {
   token: string;
   expiresUnixMs: string;
   user: User;
+  grpcAddrs: string[];
 }
 
 export interface Token {
@@ -312,26 +286,9 @@ export interface Token {
 }
 
 /** The methods of raftogram.v1.Accounts, as [params, result]. Login and Register need no token. */
-export interface AccountMethods {
-  Register: [{ code: string; userId?: string; password: string; displayName?: string }, LoginResult];
-  Login: [{ userId: string; password: string }, LoginResult];
-  Logout: [object, object];
-  WhoAmI: [object, { user: User }];
-  SetProfile: [{ displayName: string }, { user: User }];
-  ChangePassword: [{ oldPassword: string; newPassword: string }, object];
-  GetUsers: [{ userIds: string[] }, { users: User[] }];
-  ListUsers: [{ prefix?: string; afterUserId?: string; limit?: number }, { users: User[]; hasMore: boolean }];
-  CreateInvite: [
-    { roles?: string[]; maxUses?: number; ttlMs?: string | number; userId?: string },
-    { code: string; url: string; tokenId: string; expiresUnixMs: string },
-  ];
-  CreateBot: [{ userId: string; displayName?: string; roles?: string[] }, { user: User }];
-  SetRoles: [{ userId: string; roles: string[] }, { user: User }];
-  SetDisabled: [{ userId: string; isDisabled: boolean }, object];
-  CreateToken: [{ name?: string; ttlMs?: string | number; userId?: string }, { token: string; tokenId: string }];
-  ListTokens: [{ userId?: string }, { tokens: Token[] }];
-  RevokeToken: [{ tokenId: string }, object];
-}
+export type AccountMethods = Pick<Methods, 'Register' | 'Login' | 'Logout' | 'WhoAmI' | 'SetProfile' | 'ChangePassword'
+  | 'GetUsers' | 'ListUsers' | 'CreateInvite' | 'CreateBot' | 'SetRoles' | 'SetDisabled' | 'CreateToken' | 'ListTokens'
+  | 'RevokeToken'>;
 
 /** A string, a URL, or the location of a page. */
 export type Address = string | { href: string };
@@ -394,15 +351,15 @@ export class Client {
    * and otherwise rejects with CONNECTION_LOST. With `retry`, a read that finds damage on the disk of one node is
    * repeated once on each other node. A call that was not sent when its `signal` aborts is never sent.
    */
-  call<Method extends keyof AccountMethods>(
-    method: Method, params?: AccountMethods[Method][0], options?: CallOptions): Promise<AccountMethods[Method][1]>;
-  call<Method extends keyof ConversationMethods>(
-    method: Method, params?: ConversationMethods[Method][0], options?: CallOptions): Promise<ConversationMethods[Method][1]>;
-  call<Method extends keyof HookMethods>(
-    method: Method, params: HookMethods[Method][0], options?: CallOptions): Promise<HookMethods[Method][1]>;
-  call<Method extends keyof PagedMethods>(
-    method: Method, params: PagedMethods[Method][0], options?: CallOptions): Promise<PagedMethods[Method][1]>;
-  call<Result = Record<string, any>>(method: string, params?: object, options?: CallOptions): Promise<Result>;
+  call<Method extends keyof Methods>(
+    method: Method, params?: Methods[Method][0] & { traceparent?: string }, options?: CallOptions): Promise<Methods[Method][1]>;
+  /** Nothing is checked if the method is known only at run time. */
+  call<Method extends string>(
+    method: Method & (string extends Method ? unknown : never), params?: object, options?: CallOptions): Promise<Record<string, any>>;
+  /** With an explicit type for the result, likewise. This is for the methods of a later release. */
+  call<Result = never>(
+    method: [Result] extends [never] ? never : string, params?: object, options?: CallOptions,
+  ): Promise<[Result][Result extends unknown ? 0 : never]>;
   /** Calls Login, and uses the session from now on. */
   login(params: AccountMethods['Login'][0], options?: CallOptions): Promise<LoginResult>;
   /** Calls Register, and uses the session from now on. */
@@ -437,3 +394,108 @@ export function socketUrl(address: Address): string;
 export function newClientMessageId(): string;
 export function base64FromBytes(bytes: Uint8Array): string;
 export function payloadBytes(message: { text?: string; payload?: string }): Uint8Array;
+
+type Empty = Record<never, never>;
+
+// Generated from proto/ by ./do generate. DO NOT EDIT.
+/** Every method of `call()`, as [params, result]. */
+export interface Methods {
+  Register: [{ code?: string; userId?: string; password?: string; displayName?: string }, LoginResult];
+  Login: [{ userId?: string; password?: string }, LoginResult];
+  Logout: [Empty, Empty];
+  WhoAmI: [Empty, { user: User }];
+  SetProfile: [{ displayName?: string }, { user: User }];
+  ChangePassword: [{ oldPassword?: string; newPassword?: string }, Empty];
+  GetUsers: [{ userIds?: ReadonlyArray<string> }, { users: Array<User> }];
+  ListUsers: [{ prefix?: string; afterUserId?: string; limit?: number }, { users: Array<User>; hasMore: boolean }];
+  CreateInvite: [{ roles?: ReadonlyArray<string>; maxUses?: number; ttlMs?: string | number; userId?: string },
+    { code: string; url: string; tokenId: string; expiresUnixMs: string }];
+  CreateBot: [{ userId?: string; displayName?: string; roles?: ReadonlyArray<string> }, { user: User }];
+  SetRoles: [{ userId?: string; roles?: ReadonlyArray<string> }, { user: User }];
+  SetDisabled: [{ userId?: string; isDisabled?: boolean }, Empty];
+  CreateToken: [{ name?: string; ttlMs?: string | number; userId?: string }, { token: string; tokenId: string }];
+  ListTokens: [{ userId?: string }, { tokens: Array<Token> }];
+  RevokeToken: [{ tokenId?: string }, Empty];
+  Status: [Empty, { nodeId: string; role: string; leaderId: string; term: string; commitIndex: string;
+    appliedIndex: string; firstIndex: string; lastIndex: string; snapshotIndex: string; clusterId: string;
+    version: string; uptimeSeconds: string; hasQuorum: boolean; members: Array<{ nodeId: string; raftAddr: string;
+    grpcAddr: string; httpAddr: string; state: string; matchIndex: string; lastContactMs: string; role: string;
+    progress: number }> }];
+  TransferLeadership: [{ targetNodeId?: string }, { leaderId: string; term: string }];
+  Compact: [Empty, { damagedFolders: Array<string> }];
+  ListKeys: [{ afterKey?: string; limit?: number; prefix?: string }, { keys: Array<string>; hasMore: boolean }];
+  Verify: [Empty, { index: string; isConsistent: boolean; members: Array<{ nodeId: string; index: string;
+    stateHash: string; lastScrubUnixMs: string; error: string }> }];
+  AddMember: [{ nodeId?: string; raftAddr?: string; grpcAddr?: string; httpAddr?: string },
+    { members: Array<{ nodeId: string; raftAddr: string; grpcAddr: string; httpAddr: string; state: string;
+    matchIndex: string; lastContactMs: string; role: string; progress: number }> }];
+  RemoveMember: [{ nodeId?: string }, { members: Array<{ nodeId: string; raftAddr: string; grpcAddr: string;
+    httpAddr: string; state: string; matchIndex: string; lastContactMs: string; role: string; progress: number }> }];
+  ReplaceMember: [{ oldNodeId?: string; new?: { nodeId?: string; raftAddr?: string; grpcAddr?: string;
+    httpAddr?: string } }, { members: Array<{ nodeId: string; raftAddr: string; grpcAddr: string; httpAddr: string;
+    state: string; matchIndex: string; lastContactMs: string; role: string; progress: number }> }];
+  UpdateMember: [{ nodeId?: string; raftAddr?: string; grpcAddr?: string; httpAddr?: string },
+    { members: Array<{ nodeId: string; raftAddr: string; grpcAddr: string; httpAddr: string; state: string;
+    matchIndex: string; lastContactMs: string; role: string; progress: number }> }];
+  Discover: [Empty, { nodeId: string; leaderId: string; clusterId: string; hasQuorum: boolean;
+    nodes: Array<{ nodeId: string; grpcAddr: string; httpAddr: string }>; subject: string }];
+  CreateIncomingHook: [{ channelId?: string; name?: string }, { hookId: string; path: string; url: string }];
+  CreateOutgoingHook: [{ channelId?: string; name?: string; url?: string; format?: 'JSON' | 'SLACK' }, { hookId: string;
+    secret: string }];
+  ListHooks: [{ channelId?: string; afterHookId?: string; limit?: number; creatorId?: string }, { hooks: Array<Hook>;
+    hasMore: boolean }];
+  DeleteHook: [{ hookId?: string }, Empty];
+  PostToHook: [{ secret?: string; content?: string; idempotencyKey?: string; clusterId?: string }, { sequence: string;
+    deduplicated: boolean }];
+  CreateChannel: [{ channelId?: string; name?: string; retention?: { maxMessages?: string | number;
+    maxBytes?: string | number; maxAgeMs?: string | number; dedupeWindowMs?: string | number;
+    expireNewest?: boolean } }, { channelId: string; name: string; created: boolean }];
+  SendMessage: [{ channelId?: string; authorId?: string; payload?: string; clientMessageId?: string;
+    kind?: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT'; targetSequence?: string | number;
+    fileIds?: ReadonlyArray<string>; text?: string }, { sequence: string; deduplicated: boolean }];
+  SendMessages: [{ messages?: ReadonlyArray<{ channelId?: string; authorId?: string; payload?: string;
+    clientMessageId?: string; kind?: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
+    targetSequence?: string | number; fileIds?: ReadonlyArray<string>; text?: string }> },
+    { results: Array<{ sequence: string; deduplicated: boolean }> }];
+  ReadHistory: [{ channelId?: string; afterSequence?: string | number; limit?: number; beforeSequence?: string | number;
+    fromTimeUnixMs?: string | number; encoding?: '' | 'text' | 'base64' }, { messages: Array<StoredMessage>;
+    hasMore: boolean }];
+  ListChannels: [{ afterChannelId?: string; limit?: number; prefix?: string }, { channels: Array<Channel>;
+    hasMore: boolean }];
+  ReadRelated: [{ channelId?: string; targetSequences?: ReadonlyArray<string | number>; pageToken?: string;
+    encoding?: '' | 'text' | 'base64' }, { messages: Array<StoredMessage>; hasMore: boolean; nextPageToken: string }];
+  ReadReplies: [{ channelId?: string; targetSequences?: ReadonlyArray<string | number>; afterSequence?: string | number;
+    limit?: number; encoding?: '' | 'text' | 'base64' }, { messages: Array<StoredMessage>; hasMore: boolean;
+    scannedSequence: string }];
+  MarkRead: [{ channelId?: string; readerId?: string; sequence?: string | number }, { sequence: string }];
+  ListUnread: [{ readerId?: string; afterChannelId?: string; limit?: number }, { rows: Array<UnreadRow>;
+    hasMore: boolean }];
+  GetPresence: [{ channelId?: string }, { userIds: Array<string>; count: number }];
+  SendSignal: [{ channelId?: string; userId?: string; kind?: string; data?: string }, Empty];
+  UpdateChannel: [{ channelId?: string; name?: string; retention?: { maxMessages?: string | number;
+    maxBytes?: string | number; maxAgeMs?: string | number; dedupeWindowMs?: string | number;
+    expireNewest?: boolean } }, { channel: Channel }];
+  PurgeChannel: [{ channelId?: string; upToSequence?: string | number }, { firstSequence: string }];
+  DeleteChannel: [{ channelId?: string }, Empty];
+  CreatePrivateChannel: [{ name?: string; topic?: string; memberIds?: ReadonlyArray<string>;
+    history?: 'ALL' | 'SINCE_JOIN'; retention?: { maxMessages?: string | number; maxBytes?: string | number;
+    maxAgeMs?: string | number; dedupeWindowMs?: string | number; expireNewest?: boolean } }, { channel: Channel }];
+  OpenDirect: [{ userIds?: ReadonlyArray<string> }, { channel: Channel; created: boolean }];
+  AddChannelMembers: [{ channelId?: string; userIds?: ReadonlyArray<string> }, { channel: Channel }];
+  RemoveChannelMember: [{ channelId?: string; userId?: string }, Empty];
+  ListChannelMembers: [{ channelId?: string; afterUserId?: string; limit?: number }, { members: Array<ChannelMember>;
+    hasMore: boolean }];
+  SetChannelOwner: [{ channelId?: string; userId?: string }, { channel: Channel }];
+  SetTopic: [{ channelId?: string; topic?: string }, { channel: Channel }];
+  DiscardUpload: [{ channelId?: string; fileId?: string }, Empty];
+  ListFileUsage: [{ limit?: number }, { users: Array<{ userId: string; fileCount: string; bytes: string }>;
+    hasMore: boolean }];
+  DeleteUserFiles: [{ userId?: string; afterUnixMs?: string | number }, { fileCount: string; bytes: string }];
+  SearchMessages: [{ query?: string; channelId?: string; authorId?: string; beforeUnixMs?: string | number;
+    afterUnixMs?: string | number; limit?: number; pageToken?: string; encoding?: '' | 'text' | 'base64' },
+    { hits: Array<SearchHit>; nextPageToken: string; isPartial: boolean }];
+  Propose: [{ data?: string; op?: 'SET' | 'DELETE'; key?: string; value?: string }, { success: boolean;
+    leaderAddr: string; error: string }];
+  Read: [{ key?: string }, { value: string; found: boolean; leaderAddr: string; error: string }];
+}
+// End of the generated part.

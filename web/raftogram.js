@@ -48,8 +48,8 @@ export class RaftogramError extends Error {
 export class RpcError extends RaftogramError {}
 
 // There was no answer. The reason is TIMEOUT or CONNECTION_LOST (the outcome is unknown),
-// NOT_CONNECTED, QUEUE_FULL or FRAME_TOO_LARGE (it was never sent), CANCELLED, CLUSTER_CHANGED or
-// CLOSED.
+// NOT_CONNECTED, QUEUE_FULL, FRAME_TOO_LARGE or INVALID_FIELD (it was never sent), CANCELLED,
+// CLUSTER_CHANGED or CLOSED.
 export class ConnectionError extends RaftogramError {
   constructor(message, code, reason) {
     super(message, { code, data: { status: statusName(code), reason } });
@@ -88,6 +88,9 @@ const DEFAULTS = Object.freeze({
 const URLS_MAX = 64;
 const BATCH_MESSAGES = 1000;
 const BATCH_UNITS = 256 * 1024; // UTF-16 units of JSON
+const BATCHED_VALUES_MAX = 100; // in the JSON of one message; one that has more goes alone
+const VALUES_MAX = 2 ** 17 - 100; // of a request: what a node parses, less the frame's own
+const DEPTH_MAX = 2000; // likewise
 const UPLOAD_PIECE_BYTES = 64 * 1024;
 const BLOB_PIECE_BYTES = 4 * 1024 * 1024; // a download becomes Blobs as it arrives, which a browser can move to disk
 const OCTETS = 'application/octet-stream';
@@ -111,24 +114,75 @@ const soon = globalThis.setImmediate ?? globalThis.queueMicrotask;
 // setTimeout() takes a longer delay, such as Infinity, for none.
 const deadlineTimer = (expire, ms) => setTimeout(expire, Math.min(Math.max(0, ms), 2 ** 31 - 1));
 
+// Generated from proto/ by ./do generate. DO NOT EDIT.
 const READS = new Set([
-  'ReadHistory', 'ReadRelated', 'ListChannels', 'ListUnread', 'GetPresence', 'Status', 'Read', 'ListKeys', 'Discover',
-  'WhoAmI', 'GetUsers', 'ListUsers', 'ListTokens', 'ListChannelMembers', 'ReadReplies', 'SearchMessages', 'ListHooks',
+  'Discover', 'GetPresence', 'GetUsers', 'ListChannelMembers', 'ListChannels', 'ListFileUsage', 'ListHooks', 'ListKeys',
+  'ListTokens', 'ListUnread', 'ListUsers', 'Read', 'ReadHistory', 'ReadRelated', 'ReadReplies', 'SearchMessages',
+  'Status', 'WhoAmI',
 ]);
 const IDEMPOTENT = new Set([
-  'MarkRead', 'UpdateChannel', 'PurgeChannel', 'Login', 'Logout', 'SetProfile', 'SetRoles', 'SetDisabled',
-  'OpenDirect', 'AddChannelMembers', 'SetTopic',
+  'DiscardUpload', 'Login', 'MarkRead', 'OpenDirect',
 ]);
+// End of the generated part.
+// A late repeat of these can undo a later change, but programs rely on their being repeated.
+const ALSO_REPEATED = new Set(['PurgeChannel', 'UpdateChannel']);
 const WITHOUT_TOKEN = new Set(['Login', 'Register']);
 
 // Returns whether this call may be repeated without a visible effect.
 function isRepeatable(method, params) {
-  if (READS.has(method) || IDEMPOTENT.has(method)) return true;
+  if (READS.has(method) || IDEMPOTENT.has(method) || ALSO_REPEATED.has(method)) return true;
   if (method === 'SendMessage') return Boolean(params?.clientMessageId);
-  if (method === 'SendMessages') return Boolean(params?.messages?.every((message) => message.clientMessageId));
+  if (method === 'SendMessages') return Boolean(params?.messages?.every?.((message) => message?.clientMessageId));
   if (method === 'PostToHook') return Boolean(params?.idempotencyKey);
   if (method === 'CreateChannel') return Boolean(params?.channelId);
   return false;
+}
+
+const invalidError = (message) => new ConnectionError(message, Status.INVALID_ARGUMENT, 'INVALID_FIELD');
+
+// Destructuring finds no options in a string or a number, so the call would go ahead without them.
+function requireObject(value, usage) {
+  if (value != null && (typeof value !== 'object' || Array.isArray(value))) throw new TypeError(`expected an object, as in ${usage}`);
+}
+
+function countValues(value, depth) {
+  if (typeof value !== 'object' || value === null) return 1;
+  if (depth > DEPTH_MAX) throw invalidError(`the request is nested deeper than ${DEPTH_MAX} levels`);
+  let count = 2;
+  for (const key of Object.keys(value)) {
+    if (key.includes('\0')) throw invalidError('the name of a field has a NUL character');
+    count += countValues(value[key], depth + 1);
+  }
+  return count;
+}
+
+// Returns {json, values}. It throws for what a node cannot parse: the error that comes back has no id, so the request,
+// and the sends behind it, would wait until their deadlines.
+function encode(params) {
+  let json;
+  try {
+    json = JSON.stringify(params);
+  } catch (error) {
+    throw invalidError(`the request has no JSON form: ${error?.message}`);
+  }
+  if (json === undefined) throw invalidError('the request has no JSON form');
+  // JSON.stringify escapes a surrogate only if it is unpaired.
+  if (json.includes('\\ud') && /\\ud[89a-f]/.test(json.replaceAll('\\\\', ''))) {
+    throw invalidError('a string has half of a character (a lone surrogate), as after slice() in an emoji');
+  }
+  // Only a long text can have many values or levels.
+  const values = json.length > 2 * BATCHED_VALUES_MAX || json.includes('\\u0000') ? countValues(params, 0) : 0;
+  if (values > VALUES_MAX) throw invalidError(`the request has more than ${VALUES_MAX} values`);
+  return { json, values };
+}
+
+// JSON drops undefined and functions, and turns NaN into null, so a node would store an empty message.
+function checkContent(message) {
+  const { text, payload, kind, fileIds } = message;
+  if (text != null && typeof text !== 'string') throw invalidError(`text must be a string, not of type ${typeof text}`);
+  if (payload != null && typeof payload !== 'string') throw invalidError('payload must be a string in base64, or for send() a Uint8Array');
+  const isMissing = text == null && payload == null && ('text' in message || 'payload' in message);
+  if (isMissing && kind !== 'DELETE' && !fileIds?.length) throw invalidError("the message's text or payload is undefined or null");
 }
 
 // Here, unlike in gRPC libraries, UNAVAILABLE means that nothing was proposed: it comes from a node,
@@ -391,6 +445,7 @@ export class Client {
   #wantedUrl = ''; // where to move between two batches
 
   constructor(addresses, options = {}) {
+    requireObject(options, 'connect(address, {getToken})');
     this.#options = { ...DEFAULTS, ...options };
     this.#options.WebSocket ??= globalThis.WebSocket;
     if (!this.#options.WebSocket) {
@@ -452,9 +507,12 @@ export class Client {
     return () => this.#listeners.get(name).delete(handler);
   }
 
-  async call(method, params = {}, {
-    timeoutMs = this.#options.callTimeoutMs, retry = false, signal,
-  } = {}) {
+  async call(method, params = {}, options = {}) {
+    if (typeof method !== 'string') throw new TypeError('call() needs the name of a method');
+    requireObject(options, 'call(method, params, {timeoutMs})');
+    const { timeoutMs = this.#options.callTimeoutMs, retry = false, signal } = options;
+    const messages = method === 'SendMessages' ? params?.messages : method === 'SendMessage' && [params];
+    if (Array.isArray(messages)) messages.forEach((message) => checkContent(Object(message)));
     if (method === 'Subscribe' || method === 'Unsubscribe') {
       throw new TypeError(`use client.subscribe() in place of ${method}`);
     }
@@ -527,12 +585,17 @@ export class Client {
     }
   }
 
-  send(message, { timeoutMs = this.#options.sendTimeoutMs, signal } = {}) {
+  send(message, options = {}) {
     return new Promise((resolve, reject) => {
+      requireObject(message, 'send({channelId, text})');
+      requireObject(options, 'send(message, {timeoutMs})');
+      const { timeoutMs = this.#options.sendTimeoutMs, signal } = options;
       const params = { ...message, clientMessageId: message.clientMessageId || newClientMessageId() };
       if (params.payload instanceof Uint8Array) params.payload = base64FromBytes(params.payload);
       const { clientMessageId, channelId = params.channel_id } = params;
-      const send = { json: JSON.stringify(params), clientMessageId, channelId, signal, resolve, reject };
+      checkContent(params);
+      const { json, values } = encode(params);
+      const send = { json, isAlone: values > BATCHED_VALUES_MAX, clientMessageId, channelId, signal, resolve, reject };
       const { callsMax, queueBytesMax } = this.#options;
       if (signal?.aborted) throw this.#cancelledError();
       if (this.#state === 'closed') throw this.#closedError();
@@ -580,6 +643,7 @@ export class Client {
   }
 
   async* search(params, options) {
+    requireObject(params, 'search({query})');
     let { pageToken } = params;
     do {
       const page = await this.call('SearchMessages', { ...params, pageToken }, { retry: true, ...options });
@@ -588,15 +652,17 @@ export class Client {
     } while (pageToken);
   }
 
-  subscribe(channelId, {
-    afterSequence, liveOnly = false, encoding = '', presence = false, userId,
-  } = {}, handlers = {}) {
+  subscribe(channelId, given = {}, handlers = {}) {
+    for (const each of [given, handlers]) requireObject(each, 'subscribe(channelId, {afterSequence}, {onMessages})');
+    const { afterSequence, liveOnly = false, encoding = '', presence = false, userId } = given;
     if (this.#state === 'closed') throw this.#closedError();
     const options = { afterSequence, liveOnly, encoding, presence, userId };
     return this.#start(new Subscription(this, channelId, options, handlers));
   }
 
-  watchChannels({ readerId = '', prefix = '' } = {}, handlers = {}) {
+  watchChannels(options = {}, handlers = {}) {
+    for (const each of [options, handlers]) requireObject(each, 'watchChannels({prefix}, {onChanges})');
+    const { readerId = '', prefix = '' } = options;
     if (this.#state === 'closed') throw this.#closedError();
     return this.#start(new ChannelWatch(this, { readerId, prefix }, handlers));
   }
@@ -999,14 +1065,16 @@ export class Client {
 
   // ---- sends ------------------------------------------------------------------------------------
 
-  // A signal gets one listener, however many sends share it.
+  // A signal gets one listener, however many sends share it. That goes with the last of them, because a signal may
+  // outlive many clients.
   #sendsOf(signal) {
     if (!this.#sendsBySignal.has(signal)) {
       const sends = new Set();
-      this.#sendsBySignal.set(signal, sends);
-      signal.addEventListener('abort', () => sends.forEach((send) => this.#endSend(send, this.#cancelledError())));
+      const cancel = () => sends.forEach((send) => this.#endSend(send, this.#cancelledError()));
+      signal.addEventListener('abort', cancel);
+      this.#sendsBySignal.set(signal, { sends, cancel });
     }
-    return this.#sendsBySignal.get(signal);
+    return this.#sendsBySignal.get(signal).sends;
   }
 
   // A send ends by its own time and signal, whatever becomes of its batch.
@@ -1014,7 +1082,11 @@ export class Client {
     if (!this.#sends.delete(send)) return;
     const { clientMessageId } = send;
     this.#sendUnits -= send.json.length;
-    this.#sendsBySignal.get(send.signal)?.delete(send);
+    const shared = this.#sendsBySignal.get(send.signal);
+    if (shared?.sends.delete(send) && shared.sends.size === 0) {
+      send.signal.removeEventListener('abort', shared.cancel);
+      this.#sendsBySignal.delete(send.signal);
+    }
     clearTimeout(send.timer);
     if (error) send.reject(copyError(error, { clientMessageId, outcomeUnknown: Boolean(send.isInDoubt || send.call) }));
     else send.resolve({ ...result, clientMessageId });
@@ -1036,7 +1108,7 @@ export class Client {
     const batch = [];
     let units = 0;
     for (const send of this.#sends) {
-      units += send.json.length + 1;
+      units += send.isAlone ? Infinity : send.json.length + 1;
       if (batch.length > 0 && (!this.#canBatch || batch.length === this.#batchMax || units > unitsMax)) break;
       send.call = call;
       batch.push(send);
@@ -1203,7 +1275,12 @@ export class Client {
     call.id = this.#nextId;
     this.#nextId += 1;
     const { id, method, params, json } = call;
-    call.frame = `{"jsonrpc":"2.0","id":${id},"method":${JSON.stringify(method)},"params":${json ?? JSON.stringify(params)}}`;
+    try {
+      call.frame = `{"jsonrpc":"2.0","id":${id},"method":${encode(method).json},"params":${json ?? encode(params).json}}`;
+    } catch (error) {
+      call.reject(error);
+      return;
+    }
     const { callsMax, queueBytesMax } = this.#options;
     if (!json && (this.#calls.size >= callsMax || this.#queueBytes + call.frame.length > queueBytesMax)) {
       call.reject(this.#queueFullError());

@@ -24,30 +24,33 @@ type policy struct {
 }
 
 func policyOf(request any) policy {
-	switch request := request.(type) {
-	case *pb.MarkReadRequest, *pb.OpenDirectRequest, *pb.AddChannelMembersRequest, *pb.SetTopicRequest,
-		*pb.DiscardUploadRequest:
-		return policy{isIdempotent: true}
-	case *pb.CreateChannelRequest:
-		return policy{isIdempotent: request.GetChannelId() != ""}
-	case *pb.SendMessageRequest:
-		return policy{isIdempotent: !lacksID(request)}
-	case *pb.SendMessagesRequest:
-		return policy{isIdempotent: !slices.ContainsFunc(request.GetMessages(), lacksID)}
-	case *pb.SearchMessagesRequest, *pb.ListUnreadRequest, *pb.ReadRepliesRequest, *pb.VerifyRequest:
-		return policy{isRead: true, isSlow: true}
-	case *pb.LoginRequest, *pb.RegisterRequest:
-		return policy{isAnonymous: true}
-	case proto.Message:
-		return policy{isRead: hasNoSideEffects(request)}
+	var p policy
+	if message, ok := request.(proto.Message); ok {
+		level := idempotencyLevel(message)
+		p.isRead = level == descriptorpb.MethodOptions_NO_SIDE_EFFECTS
+		p.isIdempotent = level == descriptorpb.MethodOptions_IDEMPOTENT
 	}
-	return policy{}
+	switch request := request.(type) {
+	case *pb.CreateChannelRequest:
+		p.isIdempotent = request.GetChannelId() != ""
+	case *pb.SendMessageRequest:
+		p.isIdempotent = !lacksID(request)
+	case *pb.SendMessagesRequest:
+		p.isIdempotent = !slices.ContainsFunc(request.GetMessages(), lacksID)
+	case *pb.PostToHookRequest:
+		p.isIdempotent = request.GetIdempotencyKey() != ""
+	case *pb.SearchMessagesRequest, *pb.ListUnreadRequest, *pb.ReadRepliesRequest, *pb.VerifyRequest:
+		p.isRead, p.isSlow = true, true
+	case *pb.LoginRequest, *pb.RegisterRequest:
+		p.isAnonymous, p.isSlow = true, true
+	}
+	return p
 }
 
 func lacksID(message *pb.SendMessageRequest) bool { return message.GetClientMessageId() == "" }
 
-// hasNoSideEffects looks up the option of the method that takes this request.
-func hasNoSideEffects(request proto.Message) bool {
+// idempotencyLevel looks up the option of the method that takes this request.
+func idempotencyLevel(request proto.Message) descriptorpb.MethodOptions_IdempotencyLevel {
 	input := request.ProtoReflect().Descriptor()
 	services := input.ParentFile().Services()
 	for i := range services.Len() {
@@ -55,11 +58,11 @@ func hasNoSideEffects(request proto.Message) bool {
 		for j := range methods.Len() {
 			if method := methods.Get(j); method.Input() == input {
 				options, _ := method.Options().(*descriptorpb.MethodOptions)
-				return options.GetIdempotencyLevel() == descriptorpb.MethodOptions_NO_SIDE_EFFECTS
+				return options.GetIdempotencyLevel()
 			}
 		}
 	}
-	return false
+	return descriptorpb.MethodOptions_IDEMPOTENCY_UNKNOWN
 }
 
 // Invoke makes a unary call for a generated stub. Reads and idempotent writes are retried until the deadline. Other

@@ -43,6 +43,8 @@ type Message struct {
 	Files    []*File
 	Deleted  bool // its payload and files were erased
 	FromHook bool // an incoming webhook has posted it
+	// Sender has written it in the name of the account Author. It is empty unless that was someone else.
+	Sender string
 }
 
 // Text returns the payload as a string.
@@ -53,5 +55,6 @@ func messageOf(channel string, m *pb.StoredMessage) Message {
 		Channel: channel, Sequence: m.GetSequence(), Author: m.GetAuthorId(), Payload: m.GetPayload(),
 		ID: m.GetClientMessageId(), Time: time.UnixMilli(m.GetTimestampUnixMs()), Kind: m.GetKind(),
 		Target: m.GetTargetSequence(), Files: m.GetFiles(), Deleted: m.GetIsDeleted(), FromHook: m.GetIsFromHook(),
+		Sender: m.GetSenderId(),
 	}
 }

@@ -83,6 +83,7 @@ type Query struct {
 type Hit struct {
 	Message Message // the original, without its payload if it has been edited
 	Text    string  // the current text
+	Editor  string  // who has written Text, if not the author
 }
 
 // Search yields the matching messages that the caller may read, newest first. If the node says that hits may be
@@ -100,7 +101,7 @@ func (c *Client) Search(ctx context.Context, query Query) iter.Seq2[Hit, error] 
 				return
 			}
 			for _, hit := range page.Hits {
-				if !yield(Hit{messageOf(hit.ChannelId, hit.Message), hit.Text}, nil) {
+				if !yield(Hit{messageOf(hit.ChannelId, hit.Message), hit.Text, hit.GetEditorId()}, nil) {
 					return
 				}
 			}

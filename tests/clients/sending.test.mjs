@@ -62,6 +62,10 @@ describe('sending', () => {
       [{ channel, text: 'x', id: 'i'.repeat(5000) }, { code: 'INVALID_ARGUMENT' }],
       [{ channel, text: 'x'.repeat(70000) }, { code: 'INVALID_ARGUMENT', reason: 'PAYLOAD_TOO_LARGE' }],
       [{ channel, text: 'x'.repeat(2 << 20) }, { code: 'INVALID_ARGUMENT' }],
+      [{ channel, text: 'x'.repeat(17 << 20) }, { code: 'INVALID_ARGUMENT' }],
+      [{ channel: 'a\0b', text: 'x' }, { code: 'INVALID_ARGUMENT' }],
+      [{ channel: '', text: 'x' }, { code: 'INVALID_ARGUMENT' }],
+      [{ channel, text: 'x', files: Array(200000).fill('') }, { code: 'INVALID_ARGUMENT' }],
     ];
     const messages = invalid.flatMap(([message], i) => [message, ...numbered(10, 10 * i + 1).map((text) => ({ channel, text }))]);
     const results = await client.call('send', { messages });
@@ -143,6 +147,38 @@ describe('sending', () => {
       relay.cut();
       assertError(await call.error(), { type: 'error', unknown: true });
       assert.equal(await count(), 1);
+    });
+
+    scene.test('a lost response does not bring back a member who was removed meanwhile', async (driver) => {
+      const { client, relay } = await muted(driver);
+      const channelId = await scene.privateChannel(client.subject);
+      const isMember = async () => (await scene.call('ListChannelMembers', { channelId })).members.some(({ userId }) => userId === 'eve');
+      const call = client.start('addMembers', { channel: channelId, users: ['eve'] });
+      await until('the new member', isMember);
+      await scene.call('RemoveChannelMember', { channelId, userId: 'eve' });
+      relay.cut();
+      assertError(await call.error(), { type: 'error', unknown: true });
+      assert.equal(await isMember(), false);
+    });
+
+    scene.test('a lost response does not undo a later topic', async (driver) => {
+      const { client, channel, relay } = await muted(driver);
+      const topic = async () => (await scene.call('ListChannels', { prefix: channel })).channels[0].topic;
+      const call = client.start('rawSetTopic', { channel, topic: 'earlier' });
+      await until('the topic', topic);
+      await scene.call('SetTopic', { channelId: channel, topic: 'later' });
+      relay.cut();
+      assertError(await call.error(), { type: 'error', unknown: true });
+      assert.equal(await topic(), 'later');
+    });
+
+    scene.test('an idempotent write is repeated', async (driver) => {
+      const { client, relay } = await muted(driver, { role: 'author' });
+      const call = client.start('openDirect', { users: ['eve'] });
+      await until('the channel', async () => (await scene.call('ListUnread', { readerId: client.subject, limit: 1000 })).rows
+        .some(({ channelId }) => !channelId.startsWith('channel-')));
+      relay.cut();
+      assert.ifError((await call.ended()).error);
     });
 
     scene.test('a read is repeated', async (driver) => {

@@ -1632,10 +1632,10 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\aSESSION\x10\x01\x12\a\n" +
 	"\x03API\x10\x02\x12\n" +
 	"\n" +
-	"\x06INVITE\x10\x032\xa5\t\n" +
+	"\x06INVITE\x10\x032\xaa\t\n" +
 	"\bAccounts\x12F\n" +
-	"\bRegister\x12\x1d.raftogram.v1.RegisterRequest\x1a\x1b.raftogram.v1.LoginResponse\x12@\n" +
-	"\x05Login\x12\x1a.raftogram.v1.LoginRequest\x1a\x1b.raftogram.v1.LoginResponse\x12C\n" +
+	"\bRegister\x12\x1d.raftogram.v1.RegisterRequest\x1a\x1b.raftogram.v1.LoginResponse\x12E\n" +
+	"\x05Login\x12\x1a.raftogram.v1.LoginRequest\x1a\x1b.raftogram.v1.LoginResponse\"\x03\x90\x02\x02\x12C\n" +
 	"\x06Logout\x12\x1b.raftogram.v1.LogoutRequest\x1a\x1c.raftogram.v1.LogoutResponse\x12F\n" +
 	"\x06WhoAmI\x12\x1b.raftogram.v1.WhoAmIRequest\x1a\x1a.raftogram.v1.UserResponse\"\x03\x90\x02\x01\x12I\n" +
 	"\n" +

@@ -4375,7 +4375,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\aHistory\x12\a\n" +
 	"\x03ALL\x10\x00\x12\x0e\n" +
 	"\n" +
-	"SINCE_JOIN\x10\x012\xe6\x14\n" +
+	"SINCE_JOIN\x10\x012\xf5\x14\n" +
 	"\tMessenger\x12X\n" +
 	"\rCreateChannel\x12\".raftogram.v1.CreateChannelRequest\x1a#.raftogram.v1.CreateChannelResponse\x12R\n" +
 	"\vSendMessage\x12 .raftogram.v1.SendMessageRequest\x1a!.raftogram.v1.SendMessageResponse\x12U\n" +
@@ -4385,8 +4385,8 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\fListChannels\x12!.raftogram.v1.ListChannelsRequest\x1a\".raftogram.v1.ListChannelsResponse\"\x03\x90\x02\x01\x12K\n" +
 	"\tSubscribe\x12\x1e.raftogram.v1.SubscribeRequest\x1a\x1c.raftogram.v1.SubscribeChunk0\x01\x12W\n" +
 	"\vReadRelated\x12 .raftogram.v1.ReadRelatedRequest\x1a!.raftogram.v1.ReadRelatedResponse\"\x03\x90\x02\x01\x12W\n" +
-	"\vReadReplies\x12 .raftogram.v1.ReadRepliesRequest\x1a!.raftogram.v1.ReadRepliesResponse\"\x03\x90\x02\x01\x12I\n" +
-	"\bMarkRead\x12\x1d.raftogram.v1.MarkReadRequest\x1a\x1e.raftogram.v1.MarkReadResponse\x12T\n" +
+	"\vReadReplies\x12 .raftogram.v1.ReadRepliesRequest\x1a!.raftogram.v1.ReadRepliesResponse\"\x03\x90\x02\x01\x12N\n" +
+	"\bMarkRead\x12\x1d.raftogram.v1.MarkReadRequest\x1a\x1e.raftogram.v1.MarkReadResponse\"\x03\x90\x02\x02\x12T\n" +
 	"\n" +
 	"ListUnread\x12\x1f.raftogram.v1.ListUnreadRequest\x1a .raftogram.v1.ListUnreadResponse\"\x03\x90\x02\x01\x12W\n" +
 	"\vGetPresence\x12 .raftogram.v1.GetPresenceRequest\x1a!.raftogram.v1.GetPresenceResponse\"\x03\x90\x02\x01\x12O\n" +
@@ -4395,9 +4395,9 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\rUpdateChannel\x12\".raftogram.v1.UpdateChannelRequest\x1a#.raftogram.v1.UpdateChannelResponse\x12U\n" +
 	"\fPurgeChannel\x12!.raftogram.v1.PurgeChannelRequest\x1a\".raftogram.v1.PurgeChannelResponse\x12X\n" +
 	"\rDeleteChannel\x12\".raftogram.v1.DeleteChannelRequest\x1a#.raftogram.v1.DeleteChannelResponse\x12`\n" +
-	"\x14CreatePrivateChannel\x12).raftogram.v1.CreatePrivateChannelRequest\x1a\x1d.raftogram.v1.ChannelResponse\x12O\n" +
+	"\x14CreatePrivateChannel\x12).raftogram.v1.CreatePrivateChannelRequest\x1a\x1d.raftogram.v1.ChannelResponse\x12T\n" +
 	"\n" +
-	"OpenDirect\x12\x1f.raftogram.v1.OpenDirectRequest\x1a .raftogram.v1.OpenDirectResponse\x12Z\n" +
+	"OpenDirect\x12\x1f.raftogram.v1.OpenDirectRequest\x1a .raftogram.v1.OpenDirectResponse\"\x03\x90\x02\x02\x12Z\n" +
 	"\x11AddChannelMembers\x12&.raftogram.v1.AddChannelMembersRequest\x1a\x1d.raftogram.v1.ChannelResponse\x12j\n" +
 	"\x13RemoveChannelMember\x12(.raftogram.v1.RemoveChannelMemberRequest\x1a).raftogram.v1.RemoveChannelMemberResponse\x12l\n" +
 	"\x12ListChannelMembers\x12'.raftogram.v1.ListChannelMembersRequest\x1a(.raftogram.v1.ListChannelMembersResponse\"\x03\x90\x02\x01\x12V\n" +
@@ -4405,8 +4405,8 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\bSetTopic\x12\x1d.raftogram.v1.SetTopicRequest\x1a\x1d.raftogram.v1.ChannelResponse\x12Z\n" +
 	"\rWatchChannels\x12\".raftogram.v1.WatchChannelsRequest\x1a#.raftogram.v1.WatchChannelsResponse0\x01\x12C\n" +
 	"\n" +
-	"UploadFile\x12\x1f.raftogram.v1.UploadFileRequest\x1a\x12.raftogram.v1.File(\x01\x12X\n" +
-	"\rDiscardUpload\x12\".raftogram.v1.DiscardUploadRequest\x1a#.raftogram.v1.DiscardUploadResponse\x12W\n" +
+	"UploadFile\x12\x1f.raftogram.v1.UploadFileRequest\x1a\x12.raftogram.v1.File(\x01\x12]\n" +
+	"\rDiscardUpload\x12\".raftogram.v1.DiscardUploadRequest\x1a#.raftogram.v1.DiscardUploadResponse\"\x03\x90\x02\x02\x12W\n" +
 	"\fDownloadFile\x12!.raftogram.v1.DownloadFileRequest\x1a\".raftogram.v1.DownloadFileResponse0\x01\x12]\n" +
 	"\rListFileUsage\x12\".raftogram.v1.ListFileUsageRequest\x1a#.raftogram.v1.ListFileUsageResponse\"\x03\x90\x02\x01\x12^\n" +
 	"\x0fDeleteUserFiles\x12$.raftogram.v1.DeleteUserFilesRequest\x1a%.raftogram.v1.DeleteUserFilesResponse\x12`\n" +

@@ -56,6 +56,9 @@ const (
 // MessengerClient is the client API for Messenger service.
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// Clients repeat a write that is marked IDEMPOTENT when its outcome is unknown. So a write has that option only if a
+// late repeat cannot undo what others have done in between.
 type MessengerClient interface {
 	// Leader only (a follower forwards when asked to).
 	CreateChannel(ctx context.Context, in *CreateChannelRequest, opts ...grpc.CallOption) (*CreateChannelResponse, error)
@@ -467,6 +470,9 @@ func (c *messengerClient) SearchMessages(ctx context.Context, in *SearchMessages
 // MessengerServer is the server API for Messenger service.
 // All implementations must embed UnimplementedMessengerServer
 // for forward compatibility.
+//
+// Clients repeat a write that is marked IDEMPOTENT when its outcome is unknown. So a write has that option only if a
+// late repeat cannot undo what others have done in between.
 type MessengerServer interface {
 	// Leader only (a follower forwards when asked to).
 	CreateChannel(context.Context, *CreateChannelRequest) (*CreateChannelResponse, error)

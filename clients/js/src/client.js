@@ -1,6 +1,7 @@
 // The package's client: web/raftogram.js, plus what programs need and the web UI does not.
 import { Client as Core } from '../../../web/raftogram.js';
 import { AddressPolicy, urlOf } from './addresses.js';
+import { checked, listOf } from './arguments.js';
 import { Consumer } from './consumer.js';
 import { typed } from './errors.js';
 import { greeterWith } from './greeting.js';
@@ -98,6 +99,7 @@ export class Client extends Core {
 
   /** @param {string} method @param {any} [params] @param {CallOptions} [options] @returns {Promise<any>} */
   async call(method, params, options) {
+    checked(options, 'call(method, params, {timeoutMs})');
     if (method === 'Login' || method === 'Register') this.#policy.requireSecrecy(this.nodes.map(({ url }) => url));
     try {
       return await super.call(method, params, { ...options, retry: options?.retry ?? true });
@@ -132,23 +134,30 @@ export class Client extends Core {
    */
   subscribe(channelId, options = {}, handlers = undefined) {
     if (handlers) return super.subscribe(channelId, options, handlers);
+    checked(options, 'subscribe(channelId, {afterSequence})');
     return new MessageStream(this, channelId, options, (fail) => this.#link.afterTimeout(options.timeoutMs ?? this.#timeoutMs, fail));
   }
 
   /** @param {import('./index.js').ConsumeOptions} [options] @returns {import('./index.js').Consumer} */
   consume(options = {}) {
+    checked(options, 'consume({name, channelId})');
+    // Without a channel it reads all, so a misspelt option would mark messages as read that it was never meant to see.
+    const unknown = options.channelId === undefined && Object.keys(options).find((key) => /^channel/i.test(key) && key !== 'channelId');
+    if (unknown) throw new TypeError(`consume() has no option ${unknown}: it is called channelId`);
     return new Consumer({ client: this, subject: () => this.#subject, sha256: this.#platform.sha256, consumers: this.#consumers }, options);
   }
 
   /** @type {import('./index.js').Client['history']} */
-  history(channelId, { afterSequence, fromTimeUnixMs, encoding = 'text', ...options } = {}) {
+  history(channelId, given = {}) {
+    const { afterSequence, fromTimeUnixMs, encoding = 'text', ...options } = checked(given, 'history(channelId, {afterSequence})');
     const start = { afterSequence: afterSequence?.toString(), fromTimeUnixMs };
     return paged(this, 'ReadHistory', (page) => page.messages, { channelId, encoding, ...start },
       ({ sequence }) => ({ afterSequence: sequence, fromTimeUnixMs: undefined }), options);
   }
 
   /** @type {import('./index.js').Client['historyBefore']} */
-  historyBefore(channelId, { beforeSequence = SEQUENCE_MAX, encoding = 'text', ...options } = {}) {
+  historyBefore(channelId, given = {}) {
+    const { beforeSequence = SEQUENCE_MAX, encoding = 'text', ...options } = checked(given, 'historyBefore(channelId, {beforeSequence})');
     // To the server, 0 means that there is no such limit, and it would start at the oldest message.
     const start = String(BigInt(beforeSequence) || 1n);
     return paged(this, 'ReadHistory', (page) => page.messages.reverse(), { channelId, encoding, beforeSequence: start },
@@ -156,7 +165,8 @@ export class Client extends Core {
   }
 
   /** @type {import('./index.js').Client['channels']} */
-  channels({ prefix, ...options } = {}) {
+  channels(given = {}) {
+    const { prefix, ...options } = checked(given, 'channels({prefix})');
     return paged(this, 'ListChannels', (page) => page.channels, { prefix }, ({ channelId }) => ({ afterChannelId: channelId }), options);
   }
 
@@ -166,7 +176,8 @@ export class Client extends Core {
   }
 
   /** @type {import('./index.js').Client['createChannel']} */
-  createChannel(channelId, { name = channelId, retention, ...options } = {}) {
+  async createChannel(channelId, given = {}) {
+    const { name = channelId, retention, ...options } = checked(given, 'createChannel(channelId, {name})');
     return this.call('CreateChannel', { channelId, name, retention }, options);
   }
 
@@ -177,10 +188,10 @@ export class Client extends Core {
   async createPrivateChannel(params, options) { return (await this.call('CreatePrivateChannel', params, options)).channel; }
 
   /** @type {import('./index.js').Client['openDirect']} */
-  async openDirect(userIds, options) { return (await this.call('OpenDirect', { userIds }, options)).channel; }
+  async openDirect(userIds, options) { return (await this.call('OpenDirect', { userIds: listOf(userIds) }, options)).channel; }
 
   /** @type {import('./index.js').Client['addMembers']} */
-  async addMembers(channelId, userIds, options) { await this.call('AddChannelMembers', { channelId, userIds }, options); }
+  async addMembers(channelId, userIds, options) { await this.call('AddChannelMembers', { channelId, userIds: listOf(userIds) }, options); }
 
   /** @type {import('./index.js').Client['removeMember']} */
   async removeMember(channelId, userId, options) { await this.call('RemoveChannelMember', { channelId, userId }, options); }

@@ -17,6 +17,12 @@ import { allChannels, oneChannel } from './sources.js';
 
 const REPLY_ID_BYTES = 16;
 
+/** What is not an object counts as text, so that send() rejects it unless it is a string. @param {any} content */
+function fieldsOf(content) {
+  if (content instanceof Uint8Array) return { payload: content };
+  return typeof content === 'object' && content !== null ? content : { text: content };
+}
+
 export class Consumer {
   #host;
   #options;
@@ -136,7 +142,7 @@ export class Consumer {
         return this.#host.client.send({
           authorId: this.#options.name,
           targetSequence: kind === 'MESSAGE' ? sequence : undefined,
-          ...(typeof content === 'string' ? { text: content } : content),
+          ...fieldsOf(content),
           channelId,
           clientMessageId,
         }, options);

@@ -6,9 +6,9 @@ export {
 } from '../../../web/raftogram.js';
 export type {
   AccountMethods, Address, CallOptions, Channel, ChannelChange, ChannelMember, ChannelWatch, ChannelWatchHandlers,
-  ConversationMethods, Events, Hook, HookMethods, LoginResult, MessageKind, NewFile, NewMessage, PagedMethods, Presence,
-  Retention, SearchHit, SearchPage, SearchParams, Sent, Signal, StoredFile, StoredMessage, SubscribeOptions, Subscription,
-  SubscriptionHandlers, Token, TransferOptions, UnreadRow, User,
+  ConversationMethods, Events, Hook, HookMethods, LoginResult, MessageKind, Methods, NewFile, NewMessage, PagedMethods,
+  Presence, Retention, SearchHit, SearchPage, SearchParams, Sent, Signal, StoredFile, StoredMessage, SubscribeOptions,
+  Subscription, SubscriptionHandlers, Token, TransferOptions, UnreadRow, User,
 } from '../../../web/raftogram.js';
 
 /** Messages were removed before they were read. To continue, start after `firstSequence` minus 1. */
@@ -98,7 +98,7 @@ export interface Delivery extends core.StoredMessage {
   /** Someone else has written `@` and the consumer's name in this MESSAGE. */
   mentions: boolean;
   /** Stores the nth reply to a message only once, even if the message is delivered again. */
-  reply(content: string | Omit<core.NewMessage, 'channelId' | 'clientMessageId'>, options?: Omit<core.CallOptions, 'retry'>): Promise<core.Sent>;
+  reply(content: string | Uint8Array | Omit<core.NewMessage, 'channelId' | 'clientMessageId'>, options?: Omit<core.CallOptions, 'retry'>): Promise<core.Sent>;
   /** Needed only before leaving the loop: asking for the next message finishes this one. */
   ack(): void;
 }
@@ -140,8 +140,8 @@ export interface Client extends core.Client {
   deleteChannel(channelId: string, options?: core.CallOptions): Promise<void>;
   createPrivateChannel(params: core.ConversationMethods['CreatePrivateChannel'][0], options?: core.CallOptions): Promise<core.Channel>;
   /** Finds or creates the direct channel of the caller and these users. */
-  openDirect(userIds: string[], options?: core.CallOptions): Promise<core.Channel>;
-  addMembers(channelId: string, userIds: string[], options?: core.CallOptions): Promise<void>;
+  openDirect(userIds: string | string[], options?: core.CallOptions): Promise<core.Channel>;
+  addMembers(channelId: string, userIds: string | string[], options?: core.CallOptions): Promise<void>;
   removeMember(channelId: string, userId: string, options?: core.CallOptions): Promise<void>;
   readonly kv: KeyValue;
   /** Stores the marks of the consumers first. Sends and calls that still wait fail with CLOSED. */

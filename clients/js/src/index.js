@@ -1,4 +1,5 @@
 // The entry point for browsers and bundlers. Node.js gets node.js.
+import { checked } from './arguments.js';
 import { Client } from './client.js';
 
 export {
@@ -19,7 +20,7 @@ const BROWSER = {
 
 /** @type {typeof import('./index.js').connect} */
 export function connect(addresses = /** @type {any} */ (globalThis).location, options = {}) {
-  if (options.tls) throw new TypeError('the option tls needs Node.js: a browser uses its own certificates');
+  if (checked(options, 'connect(addresses, {token})').tls) throw new TypeError('the option tls needs Node.js: a browser uses its own certificates');
   // The pages of many users are better spread over all nodes.
   return new Client(addresses, { preferLeader: false, ...options }, BROWSER);
 }

@@ -1,5 +1,6 @@
 // The key-value service, which reports most failures in the field `error` of a successful response.
 import { RpcError, Status, base64FromBytes } from '../../../web/raftogram.js';
+import { checked } from './arguments.js';
 import { paged } from './paged.js';
 
 /** @typedef {import('./index.js').CallOptions} CallOptions */
@@ -40,8 +41,9 @@ export class KeyValue {
   /** @param {string} key @param {CallOptions} [options] */
   async delete(key, options) { await this.#propose({ op: 'DELETE', key }, options); }
 
-  /** @param {{prefix?: string} & CallOptions} [options] @returns {AsyncGenerator<string, void>} */
-  keys({ prefix, ...options } = {}) {
+  /** @param {{prefix?: string} & CallOptions} [given] @returns {AsyncGenerator<string, void>} */
+  keys(given = {}) {
+    const { prefix, ...options } = checked(given, 'kv.keys({prefix})');
     return paged(this.#client, 'ListKeys', (page) => page.keys, { prefix }, (afterKey) => ({ afterKey }), options);
   }
 

@@ -76,7 +76,7 @@ export class Watchdog {
     this.#discoveredAt = performance.now();
     if (this.#client.state !== 'open') return;
     if (this.#discoveredAt - this.#openedAt >= STABLE_MS) this.#strikes = 0;
-    if (found?.nodes?.length > 0) this.#link.learn(found?.nodes, found?.clusterId);
+    if (found?.nodes?.length) this.#link.learn(found?.nodes, found?.clusterId);
   }
 
   // The probe or its response may be stuck behind a large frame. A second connection is not.

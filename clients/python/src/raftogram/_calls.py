@@ -10,14 +10,14 @@ from raftogram._cluster import Cluster, Link, P
 from raftogram._errors import Error, InvalidArgumentError
 from raftogram._retry import Retry
 from raftogram.phalanx import kv_pb2
+from raftogram.v1 import hooks_pb2
 from raftogram.v1 import messaging_pb2 as pb
 
 MESSENGER = "/raftogram.v1.Messenger/"
 
-_IDEMPOTENT_WRITES = {MESSENGER + name for name in ("AddChannelMembers", "MarkRead", "OpenDirect", "SetTopic")}
 # These respond within milliseconds on a healthy node. Any other method may take longer than SILENCE_S.
 _QUICK = {
-    *_IDEMPOTENT_WRITES,
+    *(MESSENGER + name for name in ("AddChannelMembers", "MarkRead", "OpenDirect", "SetTopic")),
     *(MESSENGER + name for name in ("CreateChannel", "ListChannelMembers", "ListChannels", "ReadHistory")),
     *(MESSENGER + name for name in ("CreatePrivateChannel", "RemoveChannelMember", "SendMessage", "SendMessages")),
     "/phalanx.KV/Propose",
@@ -28,9 +28,9 @@ _QUICK = {
 
 
 @functools.cache
-def _is_write(path: str) -> bool:
+def _idempotency_level(path: str) -> int:
     method = descriptor_pool.Default().FindMethodByName(path[1:].replace("/", "."))
-    return bool(method.GetOptions().idempotency_level != descriptor_pb2.MethodOptions.NO_SIDE_EFFECTS)
+    return int(method.GetOptions().idempotency_level)
 
 
 def _is_idempotent(path: str, request: Proto) -> bool:
@@ -40,7 +40,9 @@ def _is_idempotent(path: str, request: Proto) -> bool:
         return bool(request.client_message_id)
     if isinstance(request, pb.SendMessagesRequest):
         return all(message.client_message_id for message in request.messages)
-    return path in _IDEMPOTENT_WRITES
+    if isinstance(request, hooks_pb2.PostToHookRequest):
+        return bool(request.idempotency_key)
+    return _idempotency_level(path) == descriptor_pb2.MethodOptions.IDEMPOTENT
 
 
 def _kv_error(text: str) -> Error:
@@ -70,5 +72,5 @@ async def call(
             raise _kv_error(result.error)
         return result
 
-    is_idempotent = _is_idempotent(path, request)
-    return await Retry(cluster).run(attempt, timeout, is_write=_is_write(path), is_idempotent=is_idempotent)
+    is_write = _idempotency_level(path) != descriptor_pb2.MethodOptions.NO_SIDE_EFFECTS
+    return await Retry(cluster).run(attempt, timeout, is_write=is_write, is_idempotent=_is_idempotent(path, request))

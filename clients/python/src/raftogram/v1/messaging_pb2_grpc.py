@@ -6,7 +6,9 @@ from raftogram.v1 import messaging_pb2 as raftogram_dot_v1_dot_messaging__pb2
 
 
 class MessengerStub(object):
-    """Missing associated documentation comment in .proto file."""
+    """Clients repeat a write that is marked IDEMPOTENT when its outcome is unknown. So a write has that option only if a
+    late repeat cannot undo what others have done in between.
+    """
 
     def __init__(self, channel):
         """Constructor.
@@ -167,7 +169,9 @@ class MessengerStub(object):
 
 
 class MessengerServicer(object):
-    """Missing associated documentation comment in .proto file."""
+    """Clients repeat a write that is marked IDEMPOTENT when its outcome is unknown. So a write has that option only if a
+    late repeat cannot undo what others have done in between.
+    """
 
     def CreateChannel(self, request, context):
         """Leader only (a follower forwards when asked to).
@@ -544,7 +548,9 @@ def add_MessengerServicer_to_server(servicer, server):
 
  # This class is part of an EXPERIMENTAL API.
 class Messenger(object):
-    """Missing associated documentation comment in .proto file."""
+    """Clients repeat a write that is marked IDEMPOTENT when its outcome is unknown. So a write has that option only if a
+    late repeat cannot undo what others have done in between.
+    """
 
     @staticmethod
     def CreateChannel(request,

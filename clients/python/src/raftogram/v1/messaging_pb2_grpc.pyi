@@ -27,6 +27,10 @@ GRPC_GENERATED_VERSION: str
 GRPC_VERSION: str
 
 class MessengerStub:
+    """Clients repeat a write that is marked IDEMPOTENT when its outcome is unknown. So a write has that option only if a
+    late repeat cannot undo what others have done in between.
+    """
+
     @_typing.overload
     def __new__(cls, channel: _grpc.Channel) -> _Self: ...
     @_typing.overload
@@ -103,6 +107,10 @@ class MessengerStub:
 
 @_typing.type_check_only
 class MessengerAsyncStub(MessengerStub):
+    """Clients repeat a write that is marked IDEMPOTENT when its outcome is unknown. So a write has that option only if a
+    late repeat cannot undo what others have done in between.
+    """
+
     def __init__(self, channel: _aio.Channel) -> None: ...
     CreateChannel: _aio.UnaryUnaryMultiCallable[_messaging_pb2.CreateChannelRequest, _messaging_pb2.CreateChannelResponse]  # type: ignore[assignment]
     """Leader only (a follower forwards when asked to)."""
@@ -175,6 +183,10 @@ class MessengerAsyncStub(MessengerStub):
     """
 
 class MessengerServicer(metaclass=_abc_1.ABCMeta):
+    """Clients repeat a write that is marked IDEMPOTENT when its outcome is unknown. So a write has that option only if a
+    late repeat cannot undo what others have done in between.
+    """
+
     @_abc_1.abstractmethod
     def CreateChannel(
         self,

@@ -1,0 +1,77 @@
+// Which writes may be repeated: proto/ says it, and the manual, the server's handlers and raftogram.js agree.
+import assert from 'node:assert/strict';
+import { readFileSync, readdirSync } from 'node:fs';
+import { test } from 'node:test';
+import { connect } from '../../../web/raftogram.js';
+
+const ROOT = new URL('../../../', import.meta.url);
+const read = (path) => readFileSync(new URL(path, ROOT), 'utf8');
+const filesBelow = (path) => readdirSync(new URL(path, ROOT), { withFileTypes: true })
+  .flatMap((entry) => (entry.isDirectory() ? filesBelow(`${path}${entry.name}/`) : [path + entry.name]));
+const captures = (text, pattern) => [...text.matchAll(pattern)].map((match) => match[1]).sort();
+
+const protos = [...filesBelow('proto/raftogram/'), 'proto/phalanx/kv.proto'].map(read).join('\n');
+const UNARY = captures(protos, /rpc (\w+)\(\w+\) returns \(\w+\)/g);
+const marked = (level) => captures(protos, new RegExp(`rpc (\\w+)[^;]*idempotency_level = ${level};`, 'g'));
+const [READS, IDEMPOTENT] = [marked('NO_SIDE_EFFECTS'), marked('IDEMPOTENT')];
+const CONDITIONAL = {
+  CreateChannel: { channelId: 'c' },
+  PostToHook: { idempotencyKey: 'k' },
+  SendMessage: { clientMessageId: 'i' },
+  SendMessages: { messages: [{ clientMessageId: 'i' }] },
+};
+
+test('docs/errors.md allows exactly the marked writes, and those that carry an id', () => {
+  const rows = read('docs/errors.md').split('retry only these calls')[1].split('\n\n')[1].split('\n');
+  const methodsOf = (isMeant) => captures(rows.filter(isMeant).map((row) => row.split('|')[1]).join(), /`(\w+)`/g);
+  assert.deepEqual(methodsOf((row) => row.includes('IDEMPOTENT')), IDEMPOTENT);
+  assert.deepEqual(methodsOf((row) => !row.includes('IDEMPOTENT')), Object.keys(CONDITIONAL));
+});
+
+test('the server proposes a command again only for these writes', () => {
+  // A node repeats its own command, with the random id or token that it has drawn. A client's repeat would draw another.
+  const ONLY_BY_A_NODE = ['CreateIncomingHook', 'CreateOutgoingHook', 'CreatePrivateChannel', 'Register'];
+  const METHODS = {
+    'handlers_files.c discard_prepare': ['DiscardUpload'],
+    'handlers_hook_posts.c post': ['PostToHook'],
+    'handlers_hooks.c prepare_creation': ['CreateIncomingHook', 'CreateOutgoingHook'],
+    'handlers_messenger.c send_message_prepare': ['SendMessage'],
+    'handlers_messenger.c send_messages_prepare': ['SendMessages'],
+    'handlers_passwords.c take_session': ['Login', 'Register'],
+    'handlers_private.c prepare_creation': ['CreatePrivateChannel', 'OpenDirect'],
+    'handlers_unread.c mark_read_prepare': ['MarkRead'],
+  };
+  const repeated = filesBelow('node/').filter((path) => /\/handlers_\w+\.c$/.test(path)).flatMap((path) => read(path).split('\n}\n')
+    .filter((body) => /may_repeat &?=/.test(body))
+    .flatMap((body) => {
+      const place = `${path.split('/').at(-1)} ${captures(body, /^\w[\w ]* \**(\w+)\([^;{]*\)\n\{/gm)}`;
+      return METHODS[place] ?? [place];
+    }));
+  const expected = [...IDEMPOTENT, ...ONLY_BY_A_NODE, ...Object.keys(CONDITIONAL).filter((name) => name !== 'CreateChannel')];
+  assert.deepEqual([...new Set(repeated)].sort(), expected.sort());
+});
+
+/** Returns whether a call succeeds on a node that loses its first response. */
+async function isRepeated(method, params) {
+  let hasLost = false;
+  class Socket {
+    constructor() { setImmediate(() => this.#write({ method: 'hello', params: { hasQuorum: true } })); }
+    #write(frame) { this.onmessage?.({ data: JSON.stringify(frame) }); }
+    send(frame) {
+      setImmediate(hasLost ? () => this.#write({ id: JSON.parse(frame).id, result: {} }) : () => this.onclose({ code: 1006 }));
+      hasLost = true;
+    }
+    close() {}
+  }
+  const client = connect('node.invalid', { WebSocket: Socket, backoffMinMs: 1 });
+  const error = await client.call(method, params, { retry: true }).then(() => null, (caught) => caught);
+  client.close();
+  if (error) assert.deepEqual([error.reason, error.outcomeUnknown], ['CONNECTION_LOST', true]);
+  return !error;
+}
+
+test('after a lost response, raftogram.js repeats only these, UpdateChannel and PurgeChannel', async () => {
+  const results = await Promise.all(UNARY.map((method) => isRepeated(method, method === 'SendMessages' ? { messages: [{}] } : {})));
+  assert.deepEqual(UNARY.filter((_, i) => results[i]), [...READS, ...IDEMPOTENT, 'PurgeChannel', 'UpdateChannel'].sort());
+  for (const [method, params] of Object.entries(CONDITIONAL)) assert.ok(await isRepeated(method, params), method);
+});
