@@ -6,15 +6,18 @@ import { EXCEPTIONS } from './exceptions.mjs';
 import { RELEASES, TODAY, createCluster, start } from './lib/builds.mjs';
 import { ReleaseClient } from './lib/client.mjs';
 import { Facts } from './lib/facts.mjs';
-import { observeCtl, observeDaemon, observeFlags, observeHttp, observeLostQuorum, observeProtos, observeScript } from './lib/observe.mjs';
+import { observeCtl, observeDaemon, observeFlags, observeHttp, observeLostQuorum, observeProtos, observeScript, subcommandsOf } from './lib/observe.mjs';
+import { observeTeam } from './lib/observe_team.mjs';
 import { runWorkload } from './lib/workload.mjs';
 
 // Every key that the release documents, apart from the section `cluster`.
 const allKeys = (release) => release.read('conf/config.yaml.dist').replace(/^cluster:\n(^( .*|#.*)?\n)*/m, '');
 
-async function observeClients(facts, release, tools, cluster) {
+// The clients of `tools`, against a cluster of `build`.
+async function observeClients(t, facts, release, tools, build, cluster) {
   await observeScript(facts, tools, cluster);
   await observeCtl(facts, release, tools, cluster);
+  if (release.has('Register')) await observeTeam(t, facts, release, tools, build);
 }
 
 // The daemon, raftogramctl and raftogram.js of one build.
@@ -23,7 +26,7 @@ async function observeBuild(t, release, build) {
   observeProtos(facts, build);
   await observeFlags(facts, release, build);
   const cluster = await start(await createCluster(t, build, { extra: allKeys(release) }));
-  await observeClients(facts, release, build, cluster);
+  await observeClients(t, facts, release, build, build, cluster);
   await cluster.leader();
   facts.addValue('gRPC', await runWorkload(new ReleaseClient(release, cluster), 'grpc', { withExpiry: false }));
   await observeHttp(facts, release, cluster);
@@ -41,6 +44,8 @@ for (const release of RELEASES) {
   test(`programs written for ${release.name}`, async (t) => {
     const then = await observeBuild(t, release, release);
     t.diagnostic(`${then.size} facts`);
+    const isUsed = (subcommand) => [...then.keys()].some((name) => new RegExp(`^raftogramctl ${subcommand}[ :]`).test(name));
+    assert.deepEqual((await subcommandsOf(release)).filter((name) => !isUsed(name)), [], 'subcommands without a step');
 
     await t.test("today's interfaces include those of the release", async () => {
       const broken = then.brokenBy(await observeBuild(t, release, TODAY));
@@ -51,7 +56,7 @@ for (const release of RELEASES) {
 
     await t.test("its raftogramctl and raftogram.js work against today's daemon", async () => {
       const now = new Facts();
-      await observeClients(now, release, release, await start(await createCluster(t, TODAY)));
+      await observeClients(t, now, release, release, TODAY, await start(await createCluster(t, TODAY)));
       const ofClients = new Facts([...then].filter(([name]) => /^raftogram\.js |^raftogramctl (?!.* without a quorum).*: /.test(name)));
       assert.deepEqual(without(ofClients.brokenBy(now), exceptions), {});
     });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { describe, test } from 'node:test';
 import { freePorts, until } from '../integration/lib/cluster.mjs';
 import { always } from '../integration/lib/faults.mjs';
 import { parseMetrics, valueOf } from '../integration/lib/prometheus.mjs';
@@ -12,7 +12,14 @@ import { writeHistory } from './lib/workload.mjs';
 
 const namesIn = (text, pattern) => [...new Set([...text.matchAll(pattern)].map(([, name]) => name.toLowerCase()))];
 
-// The kinds, fields and options that the release's source defines and that `-dump-log` does not show.
+// The operations of the commands for accounts, files and hooks, as [kind, operation].
+function operationsOf(release) {
+  const headers = release.files('node/chat', /\.h$/).map((file) => release.read(`node/chat/${file}`)).join('');
+  return [...headers.matchAll(/^enum (\w+)_operation \{[^]*?^\};/gm)].flatMap(([body, kind]) =>
+    namesIn(body, /^ +[A-Z]+_(\w+) = /gm).map((operation) => [kind, operation]));
+}
+
+// The kinds, operations, fields and options that the release's source defines and that `-dump-log` does not show.
 async function findUncovered(release, node) {
   const dump = await succeed(release.daemon, ['-dump-log', node.dataDir]);
   const source = release.read('node/chat/command.c');
@@ -23,6 +30,7 @@ async function findUncovered(release, node) {
   assert.ok(kinds.length > 0 && fields.length > 0 && (options.length > 0 || release.format === 1), 'the source is understood');
   return [
     ...kinds.filter((kind) => !dump.includes(`${kind} timestamp_ms=`)),
+    ...operationsOf(release).filter(([kind, name]) => !new RegExp(`${kind} timestamp_ms=.* operation=${name} `).test(dump)),
     ...[...fields, ...options].filter((name) => !new RegExp(` ${name}(_bytes)?=([1-9]|"[^"])`).test(dump)),
   ];
 }
@@ -53,41 +61,44 @@ async function hashesOf(cluster, nodes) {
   return Promise.all(nodes.map(async (node) => JSON.parse(await succeed(tool, [join(node.dataDir, 'store')]))));
 }
 
-for (const release of RELEASES) {
-  test(`the log of ${release.name} gives the same hashes today`, async (t) => {
-    const cluster = await createCluster(t, release);
-    const client = new ReleaseClient(release, cluster);
-    await writeHistory(client);
-    if (release.has('AddMember')) await changeMembers(client);
-    // Some commands are the leader's own, and it proposes them only every 30 s.
-    await until('a log with every kind, field and option of the release', async () => {
-      assert.deepEqual(await findUncovered(release, await cluster.leader()), []);
-      return true;
-    }, { timeout: 100000, every: 1000 });
+// They mostly wait.
+describe('replay', { concurrency: true }, () => {
+  for (const release of RELEASES) {
+    test(`the log of ${release.name} gives the same hashes today`, async (t) => {
+      const cluster = await createCluster(t, release);
+      const client = new ReleaseClient(release, cluster);
+      await writeHistory(t, client);
+      if (release.has('AddMember')) await changeMembers(client);
+      // Some commands are the leader's own, and it proposes them only every 30 s.
+      await until('a log with every kind, field and option of the release', async () => {
+        assert.deepEqual(await findUncovered(release, await cluster.leader()), []);
+        return true;
+      }, { timeout: 100000, every: 1000 });
 
-    // A node without a store replays its log from the first entry.
-    const [replaying, witness] = cluster.followersOf(await cluster.leader());
-    await cluster.stopNode(replaying.index);
-    rmSync(join(replaying.dataDir, 'store'), { recursive: true });
-    replaying.program = TODAY.daemon;
-    cluster.startNode(replaying.index);
-    await cluster.ready(replaying);
-    assert.equal((await cluster.status(replaying)).firstIndex, '1', 'it has replayed the log, not installed a snapshot');
-    if (release.has('Verify')) {
-      // Here the release computes its state hash itself.
-      const { members } = await client.call('Verify');
-      assert.deepEqual(members.map(({ error }) => error), ['', '', '']);
-      always(() => assert.equal(new Set(members.map(({ stateHash }) => stateHash)).size, 1, JSON.stringify(members)));
-    }
+      // A node without a store replays its log from the first entry.
+      const [replaying, witness] = cluster.followersOf(await cluster.leader());
+      await cluster.stopNode(replaying.index);
+      rmSync(join(replaying.dataDir, 'store'), { recursive: true });
+      replaying.program = TODAY.daemon;
+      cluster.startNode(replaying.index);
+      await cluster.ready(replaying);
+      assert.equal((await cluster.status(replaying)).firstIndex, '1', 'it has replayed the log, not installed a snapshot');
+      if (release.has('Verify')) {
+        // Here the release computes its state hash itself.
+        const { members } = await client.call('Verify');
+        assert.deepEqual(members.map(({ error }) => error), ['', '', '']);
+        always(() => assert.equal(new Set(members.map(({ stateHash }) => stateHash)).size, 1, JSON.stringify(members)));
+      }
 
-    const [now, then] = await hashesOf(cluster, [replaying, witness]);
-    assert.equal(now.appliedIndex, then.appliedIndex);
-    assert.equal(now.writesFrom, 0, 'the hash of the writes covers the whole workload');
-    always(() => {
-      assertNothingQuarantined(replaying);
-      assert.equal(now.results, then.results, 'the hash of all results');
-      assert.equal(now.state, then.state, 'the hash of the state');
-      if (release.format > 1) assert.equal(now.writes, then.writes, 'the hash of all writes');
+      const [now, then] = await hashesOf(cluster, [replaying, witness]);
+      assert.equal(now.appliedIndex, then.appliedIndex);
+      assert.equal(now.writesFrom, 0, 'the hash of the writes covers the whole workload');
+      always(() => {
+        assertNothingQuarantined(replaying);
+        assert.equal(now.results, then.results, 'the hash of all results');
+        assert.equal(now.state, then.state, 'the hash of the state');
+        if (release.format > 1) assert.equal(now.writes, then.writes, 'the hash of all writes');
+      });
     });
-  });
-}
+  }
+});

@@ -33,11 +33,12 @@ for (const release of RELEASES) {
     await compactLog(cluster);
     cluster.extra = '';
     cluster.writeConfigs();
-    await writeHistory(client);
+    const team = await writeHistory(t, client);
     await cluster.kill(0);
     cpSync(node.dataDir, saved('killed'), { recursive: true });
     await start(cluster);
     const contents = await readContents(client);
+    const [credentials, teamContents] = [await team?.useCredentials(), await team?.readContents()];
     if (cluster.token) writeFileSync(saved('token'), cluster.token, { mode: 0o600 });
     if (release.has('Backup')) await ctl(release, 'backup', 'save', saved('backup'));
     await stop(cluster);
@@ -46,7 +47,7 @@ for (const release of RELEASES) {
     const outcomes = await sendAgain(client);
     assert.equal(outcomes.repeated.deduplicated, true);
 
-    async function assertWhole(fillDataDir) {
+    async function assertWhole(name, fillDataDir, { hasCredentials = true } = {}) {
       await stop(cluster);
       rmSync(node.dataDir, { recursive: true });
       await fillDataDir();
@@ -56,16 +57,21 @@ for (const release of RELEASES) {
         assertNothingQuarantined(node);
         assert.deepEqual(await readContents(client), contents);
         assert.deepEqual(await sendAgain(client), outcomes);
+        if (hasCredentials) assert.deepEqual(await team?.useCredentials(), credentials);
+        assert.deepEqual(await team?.readContents(), teamContents);
       });
+      if (hasCredentials) await team?.awaitDeliveries(`new after ${name}`);
       // Saving a backup verifies every row.
       await ctl(TODAY, 'backup', 'save', saved('check'));
     }
 
     for (const name of ['stopped', 'killed']) {
-      await t.test(`the data directory of a ${name} node opens whole`, () => assertWhole(() => cpSync(saved(name), node.dataDir, { recursive: true })));
+      await t.test(`the data directory of a ${name} node opens whole`, () => assertWhole(name, () => cpSync(saved(name), node.dataDir, { recursive: true })));
     }
     if (!release.has('Backup')) return;
-    await t.test('its backup restores', () => assertWhole(() => succeed(TODAY.daemon, ['-config', node.configPath, '-restore', saved('backup')])));
+    const restore = (...flags) => succeed(TODAY.daemon, ['-config', node.configPath, '-restore', saved('backup'), ...flags]);
+    await t.test('its backup restores', () => assertWhole('restore', restore, { hasCredentials: false }));
+    if (team) await t.test('its backup restores with its tokens and hooks', () => assertWhole('restore', () => restore('-keep-credentials')));
     await t.test('its backup verifies, with the same state hash', async () => {
       const [then, now] = await Promise.all([release, TODAY].map((build) => ctl(build, 'backup', 'verify', saved('backup'), '-o', 'json')));
       assert.match(JSON.parse(then).stateHash, /^[0-9a-f]{16}$/);

@@ -35,7 +35,7 @@ class Build {
 
   // True if the build has this method of raftogram.v1.
   has(method) {
-    return ['Messenger', 'Cluster'].some((service) => method in this.protos.lookupService(`raftogram.v1.${service}`).methods);
+    return this.protos.lookup('raftogram.v1').nestedArray.some(({ methods }) => methods && method in methods);
   }
 
   get hasLogins() { return /^auth:/m.test(this.read('conf/config.yaml.dist')); }
@@ -79,8 +79,8 @@ export function assertNothingQuarantined(node) {
 }
 
 // Runs a program to its end. `isEnough(stdout)` ends one that would go on, with SIGINT.
-export function execute(program, args, { input = '', env = {}, cwd, isEnough } = {}) {
-  const child = spawn(program, args, { env: { PATH: process.env.PATH, ...env }, cwd, timeout: 60000 });
+export function execute(program, args, { input = '', env = {}, cwd, isEnough, timeoutMs = 60000 } = {}) {
+  const child = spawn(program, args, { env: { PATH: process.env.PATH, ...env }, cwd, timeout: timeoutMs });
   const output = { stdout: '', stderr: '' };
   for (const name of Object.keys(output)) child[name].setEncoding('utf8').on('data', (text) => { output[name] += text; });
   child.stdout.on('data', () => { if (!child.killed && isEnough?.(output.stdout)) child.kill('SIGINT'); });

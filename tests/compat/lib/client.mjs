@@ -15,12 +15,15 @@ export class ReleaseClient {
     }));
     this.release = release;
     this.cluster = cluster;
-    this.services = [raftogram.v1.Messenger, raftogram.v1.Cluster, phalanx.KV];
+    this.services = [...Object.values(raftogram.v1).filter(({ service }) => service), phalanx.KV];
   }
+
+  // The same client with another credential than the cluster's.
+  as(metadata) { return Object.assign(Object.create(this), { metadata }); }
 
   callOnce(node, method, request) {
     const { path, requestSerialize, responseDeserialize } = this.services.find(({ service }) => method in service).service[method];
-    const metadata = grpc.Metadata.fromHttp2Headers({ ...this.cluster.metadata });
+    const metadata = grpc.Metadata.fromHttp2Headers({ ...this.metadata ?? this.cluster.metadata });
     const connection = this.cluster.client(node).messenger;
     return new Promise((done, fail) => {
       connection.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, metadata,

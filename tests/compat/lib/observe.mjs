@@ -146,14 +146,16 @@ function ctlSteps(closedAddr) {
   ];
 }
 
-async function runCtl(facts, tools, cluster, line, { name = line, varies, text, savesAs, ...options } = {}) {
-  const env = { RAFTOGRAM_ADDR: cluster.nodes.map((node) => node.grpc).join(), USER: 'operator' };
+// Returns the output.
+export async function runCtl(facts, tools, cluster, line, { name = line, varies, text, savesAs, ...options } = {}) {
+  const env = { RAFTOGRAM_ADDR: cluster.nodes.map((node) => node.grpc).join(), USER: 'operator', ...options.env };
   const args = ['-timeout', '30s', ...(text ? [] : ['-o', 'json']), ...line.split(' ')];
-  const { code, stdout } = await execute(tools.ctl, args, { env, cwd: cluster.dir, ...options });
+  const { code, stdout } = await execute(tools.ctl, args, { cwd: cluster.dir, ...options, env });
   if (savesAs) writeFileSync(join(cluster.dir, savesAs), stdout, { mode: 0o600 });
   facts.set(`raftogramctl ${name}: exit code`, code);
   const output = text ? stdout : stdout.split('\n').filter(Boolean).map((json) => JSON.parse(json));
   facts[varies ? 'addShape' : 'addValue'](`raftogramctl ${name}: ${text ? 'text' : 'json'}`, output);
+  return output;
 }
 
 // Runs the raftogramctl of `tools`.
@@ -162,7 +164,6 @@ export async function observeCtl(facts, release, tools, cluster) {
   writeFileSync(join(cluster.dir, 'issuer.pem'), privateKey.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600 });
   const subcommands = await subcommandsOf(release);
   const steps = ctlSteps(`127.0.0.1:${await freePorts(1)}`).filter(([line, options]) => subcommands.includes(options?.needs ?? line.split(' ')[0]));
-  assert.deepEqual(subcommands.filter((name) => !steps.some(([line]) => line.split(' ')[0] === name)), [], 'subcommands without a step');
   for (const [line, options] of steps) await runCtl(facts, tools, cluster, line, options);
 }
 

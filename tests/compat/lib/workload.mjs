@@ -1,10 +1,13 @@
 // Writes every kind of command, with every option and outcome, that a release has. replay.test.mjs checks the kinds
 // and options against the release's source: extend the workload when a new release fails that check.
+import { DAY_MS, setClock } from '../../integration/lib/clock.mjs';
 import { until } from '../../integration/lib/cluster.mjs';
 import { Issuer, authSection } from '../../integration/lib/tokens.mjs';
 import { start, stop } from './builds.mjs';
+import { TeamWorkload } from './team.mjs';
 
 const HOUR_MS = 3600000;
+const TIME_FORMAT = 4; // has expire_newest and resets_time
 const KEYS = ['kept', 'replaced', 'deleted', 'empty', 'ключ', 'absent'];
 const READERS = ['ann', 'bob', 'nobody'];
 const ROUNDS = ['first', 'second'];
@@ -142,6 +145,7 @@ class Workload {
       tiny: { maxBytes: 1 },
       young: { maxAgeMs: HOUR_MS },
       window: { maxMessages: 2, dedupeWindowMs: HOUR_MS },
+      ...this.client.release.format >= TIME_FORMAT && { expiring: { maxAgeMs: HOUR_MS, expireNewest: true } },
     };
     for (const [channel, retention] of Object.entries(limits)) {
       await this.call('CreateChannel', channel, { retention });
@@ -186,6 +190,8 @@ class Workload {
       await client.call('SendMessage', this.message('forgetful', 'next', { clientMessageId: `id-${count}` }));
       return count > 2 && !again.deduplicated;
     }, { every: 40 });
+    // A send trims too. Of two messages with the same time, only the leader can trim the first.
+    await client.call('SendMessages', { messages: [this.message('aged', 'first'), this.message('aged', 'second')] });
     await until('the leader to trim by age', async () => (await client.history(this.id('aged'))).length === 1, { every: 100 });
   }
 }
@@ -204,14 +210,28 @@ export async function runWorkload(client, round = ROUNDS[0], { withExpiry = true
   return workload.outcomes;
 }
 
-// Starts the cluster, and runs the workload before and after a restart. The second round has logins if the release
-// does, because they add options to commands.
-export async function writeHistory(client) {
-  const { cluster, release } = client;
+// Starts the cluster, and creates a channel again whose last message is dated in the future. That resets its time.
+async function startAfterWrongClock(client) {
+  const { cluster } = client;
+  const channelId = 'future';
+  for (const node of cluster.nodes) setClock(node, DAY_MS);
   await start(cluster);
+  for (const method of ['CreateChannel', 'SendMessage', 'DeleteChannel']) await client.call(method, { channelId });
+  await stop(cluster);
+  for (const node of cluster.nodes) delete node.env;
+  await start(cluster);
+  for (const method of ['CreateChannel', 'SendMessage']) await client.call(method, { channelId });
+}
+
+// Starts the cluster, and runs the workload before and after a restart. The second round has logins if the release
+// does, because they add options to commands. Returns the TeamWorkload, if the release has accounts.
+export async function writeHistory(t, client) {
+  const { cluster, release } = client;
+  await (release.format >= TIME_FORMAT ? startAfterWrongClock(client) : start(cluster));
   await runWorkload(client, ROUNDS[0]);
   await stop(cluster);
-  if (release.hasLogins) {
+  const team = release.has('Register') ? await TeamWorkload.configure(t, client) : undefined;
+  if (release.hasLogins && !team) {
     const issuer = new Issuer(cluster.dir);
     cluster.token = issuer.token('admin', ['admin']);
     cluster.metadata = { authorization: `Bearer ${cluster.token}` };
@@ -219,7 +239,9 @@ export async function writeHistory(client) {
     cluster.writeConfigs();
   }
   await start(cluster);
+  await team?.run();
   await runWorkload(client, ROUNDS[1], { withExpiry: false });
+  return team;
 }
 
 // Everything that the release's API can read of what the workload has written.
@@ -228,7 +250,7 @@ export async function readContents(client) {
   const { channels } = await client.call('ListChannels', { limit: 1000 });
   for (const channel of channels) {
     const { channelId } = channel;
-    const messages = await client.history(channelId);
+    const messages = channel.isPrivate ? [] : await client.history(channelId); // see team.mjs
     if (channel.lastSequence === '0') delete channel.firstSequence; // see ../exceptions.mjs
     contents[channelId] = { channel, messages };
     if (client.release.has('ReadRelated') && messages.length > 0) {

@@ -1,0 +1,237 @@
+// The part of the workload that needs accounts: people, private channels, files and webhooks.
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { bearer } from '../../integration/lib/accounts.mjs';
+import { until } from '../../integration/lib/cluster.mjs';
+import { download, sha256, upload } from '../../integration/lib/files.mjs';
+import { HookReceiver } from '../../integration/lib/hook_receiver.mjs';
+import { exchange } from '../../integration/lib/http.mjs';
+import { PASSWORD, SETUP_CODE, saveSecret } from '../../integration/lib/logins.mjs';
+import { MockProvider } from '../../integration/lib/mock_provider.mjs';
+import { Issuer, inSeconds } from '../../integration/lib/tokens.mjs';
+
+const NEW_PASSWORD = 'another long password';
+const PUBLIC = 'team-public';
+const HOOKED = 'team-hooked';
+const PROXIED = { host: 'chat.example.com', 'x-forwarded-proto': 'https' };
+const LARGE = createHash('shake256', { outputLength: 600000 }).digest(); // several chunks
+
+/** @typedef {import('./client.mjs').ReleaseClient} ReleaseClient */
+
+export class TeamWorkload {
+  /** The responses, by step. */
+  outcomes = {};
+
+  /** The clients of the accounts, by name. */
+  people = {};
+
+  channels = { public: PUBLIC, hooked: HOOKED };
+
+  files = [];
+
+  /**
+   * Switches on all that the workload uses, in a cluster that does not run. The servers that the nodes call end with `t`.
+   * @param {import('node:test').TestContext} t
+   * @param {ReleaseClient} client
+   */
+  static async configure(t, client) {
+    const { cluster } = client;
+    const [receiver, provider] = await Promise.all([HookReceiver.start(), MockProvider.start()]);
+    t.after(() => {
+      receiver.close();
+      return provider.down();
+    });
+    const issuer = new Issuer(cluster.dir);
+    cluster.token = issuer.token('admin', ['admin'], { exp: inSeconds(3600) });
+    cluster.metadata = bearer(cluster.token);
+    cluster.extra += `
+http: {public_url: "https://${PROXIED.host}/", trusted_proxies: [127.0.0.1]}
+files: {quota: 16MiB}
+search: {enabled: true}
+webhooks: {allowed_hosts: ["${receiver.host}"]}
+auth:
+  mode: required
+  jwt: {keys_dir: ${issuer.dir}}
+  accounts: {enabled: true, setup_code_file: ${saveSecret(cluster.dir, 'setup-code', SETUP_CODE)}}
+  oidc: {issuer: "${provider.url}", client_id: chat}
+  roles:
+    member: {channels: {"*": [read, send]}, conversations: [create]}
+    reader: {channels: {"*": [read]}}
+    admin: {channels: {"*": [read, send, create, send_as, moderate, manage]}, kv: {"*": [read, write]},
+            cluster: [status, operate, backup, users], conversations: [create, manage]}
+`;
+    cluster.writeConfigs();
+    return Object.assign(new TeamWorkload(), { client, receiver, provider });
+  }
+
+  async run() {
+    await this.accounts();
+    await this.signOn();
+    await this.privateChannels();
+    await this.attachments();
+    await this.hooks();
+    return this.outcomes;
+  }
+
+  record(step, outcome) {
+    this.outcomes[`${Object.keys(this.outcomes).length + 1} ${step}`] = outcome;
+    return outcome;
+  }
+
+  async call(who, method, request) { return this.record(`${method} by ${who}`, await this.people[who].call(method, request)); }
+
+  /** A call that is expected to be refused. */
+  async attempt(who, method, request) { return this.record(`${method} by ${who}`, await this.people[who].attempt(method, request)); }
+
+  /** Keeps the token that a call returns, as the credential of `name`. */
+  async acquire(name, who, method, request) {
+    const response = await this.call(who, method, request);
+    this.people[name] = this.client.as(bearer(response.token));
+    return response;
+  }
+
+  say(who, channelId, text, more) { return this.call(who, 'SendMessage', { channelId, payload: Buffer.from(text), ...more }); }
+
+  async accounts() {
+    this.people = { nobody: this.client.as({}), admin: this.client };
+    const register = (userId, code) => this.acquire(userId, 'nobody', 'Register', { code, userId, password: PASSWORD, displayName: `${userId} Ü` });
+    await register('root', SETUP_CODE);
+    const { code } = await this.call('root', 'CreateInvite', { roles: ['member'], maxUses: 3 });
+    for (const userId of ['amy', 'ben', 'cat']) await register(userId, code);
+    await this.attempt('nobody', 'Register', { code, userId: 'late', password: PASSWORD });
+    await this.call('admin', 'CreateInvite', { userId: 'cat' });
+    await this.call('amy', 'SetProfile', { displayName: 'Эми' });
+    await this.call('ben', 'ChangePassword', { oldPassword: PASSWORD, newPassword: NEW_PASSWORD });
+    await this.acquire('loggedOut', 'nobody', 'Login', { userId: 'ben', password: NEW_PASSWORD });
+    await this.call('loggedOut', 'Logout');
+
+    for (const userId of ['bot', 'disabled']) {
+      await this.call('root', 'CreateBot', { userId, displayName: 'A bot', roles: ['member'] });
+      await this.acquire(userId, 'root', 'CreateToken', { userId, name: 'kept' });
+    }
+    const { tokenId } = await this.acquire('revoked', 'amy', 'CreateToken', { name: 'revoked', ttlMs: 3600000 });
+    await this.call('root', 'RevokeToken', { tokenId });
+    await this.call('root', 'SetRoles', { userId: 'bot', roles: ['reader'] });
+    for (const userId of ['disabled', 'no-account']) await this.call('root', 'SetDisabled', { userId, isDisabled: true });
+    await this.attempt('amy', 'SetRoles', { userId: 'amy', roles: ['admin'] });
+  }
+
+  // The first login through the provider creates the account.
+  async signOn() {
+    const get = (path, headers) => exchange(this.client.cluster.knownLeader, path, { headers: { ...PROXIED, ...headers } });
+    const { headers } = await until('the provider to be known', async () => {
+      const response = await get('/login/oidc');
+      return response.status === 302 && response;
+    });
+    const query = this.provider.authorize(headers.location, { claims: { sub: 'subject-1', preferred_username: 'olga', roles: ['member'] } });
+    const { status, text } = await get(`/login/callback?${new URLSearchParams(query)}`, { cookie: headers['set-cookie'][0].split(';')[0] });
+    assert.equal(status, 200, text);
+  }
+
+  async privateChannels() {
+    const create = async (name, request) => {
+      this.channels[name] = (await this.call('amy', 'CreatePrivateChannel', { name, ...request })).channel.channelId;
+      await this.say('amy', this.channels[name], `the first secret of ${name}`, { clientMessageId: 'first' });
+      return this.channels[name];
+    };
+    await this.call('root', 'CreateChannel', { channelId: PUBLIC });
+    await this.call('root', 'SetTopic', { channelId: PUBLIC, topic: 'A topic' });
+    await this.say('admin', PUBLIC, 'hello @amy', { authorId: 'no-account' });
+
+    const open = await create('open', { topic: 'Plans', memberIds: ['ben', 'cat'], retention: { maxMessages: 100 } });
+    await this.say('ben', open, 'an edit follows', { clientMessageId: 'first' });
+    await this.call('amy', 'RemoveChannelMember', { channelId: open, userId: 'cat' });
+    await this.attempt('cat', 'SendMessage', { channelId: open });
+    await this.attempt('ben', 'SetChannelOwner', { channelId: open, userId: 'ben' });
+    await this.call('amy', 'SetChannelOwner', { channelId: open, userId: 'ben' });
+    await this.call('ben', 'SetTopic', { channelId: open, topic: 'New plans' });
+    await this.call('ben', 'MarkRead', { channelId: open, sequence: 2 });
+
+    const late = await create('late', { history: 'SINCE_JOIN' });
+    await this.call('amy', 'AddChannelMembers', { channelId: late, userIds: ['ben', 'cat'] });
+    const { sequence } = await this.say('ben', late, 'a second secret');
+    await this.say('amy', late, 'edited by the owner', { kind: 'EDIT', targetSequence: sequence });
+    await this.call('cat', 'RemoveChannelMember', { channelId: late, userId: 'cat' });
+    await this.call('amy', 'DeleteChannel', { channelId: await create('deleted') });
+
+    for (const [name, userIds] of Object.entries({ direct: ['ben'], group: ['ben', 'cat'], notes: [] })) {
+      this.channels[name] = (await this.call('amy', 'OpenDirect', { userIds })).channel.channelId;
+      await this.say('amy', this.channels[name], `a ${name} secret`);
+    }
+    await this.call('ben', 'OpenDirect', { userIds: ['amy'] });
+  }
+
+  async attachments() {
+    const store = async (channelId, name, bytes) =>
+      this.record(`upload ${name}`, await upload(this.client.cluster.knownLeader, channelId, bytes, { name, headers: this.people.amy.metadata })).fileId;
+    for (const channelId of [PUBLIC, this.channels.open]) {
+      const fileIds = [await store(channelId, 'large.bin', LARGE), await store(channelId, 'заметка.txt', Buffer.from('a note'))];
+      await this.say('amy', channelId, 'two files', { fileIds });
+      this.files.push(...fileIds);
+    }
+    await this.call('amy', 'DiscardUpload', { channelId: PUBLIC, fileId: await store(PUBLIC, 'discarded', LARGE) });
+    const erased = await store(PUBLIC, 'erased', LARGE);
+    const { sequence } = await this.say('amy', PUBLIC, '', { fileIds: [erased] });
+    await this.say('amy', PUBLIC, '', { kind: 'DELETE', targetSequence: sequence });
+    this.files.push(erased);
+    await this.attempt('ben', 'SendMessage', { channelId: PUBLIC, fileIds: [this.files[0]] });
+  }
+
+  async hooks() {
+    await this.call('root', 'CreateChannel', { channelId: HOOKED });
+    const incoming = await this.call('root', 'CreateIncomingHook', { channelId: HOOKED, name: 'in' });
+    const removed = await this.call('root', 'CreateIncomingHook', { channelId: HOOKED, name: 'removed' });
+    await this.call('root', 'DeleteHook', { hookId: removed.hookId });
+    for (const format of ['JSON', 'SLACK']) {
+      await this.call('root', 'CreateOutgoingHook', { channelId: HOOKED, name: format, url: `${this.receiver.origin}/${format}`, format });
+    }
+    this.hookPosts = [incoming, removed].map(({ path }) => ({ secret: path.split('/').at(-1), content: 'from a hook', idempotencyKey: 'once' }));
+    for (const post of this.hookPosts) await this.attempt('nobody', 'PostToHook', post);
+    await this.say('amy', HOOKED, 'to the hooks');
+    for (const path of ['/JSON', '/SLACK']) this.record(`delivery to ${path}`, (await this.delivery(path, 'to the hooks')).json);
+  }
+
+  delivery(path, text) { return until(`"${text}" at ${path}`, () => this.receiver.at(path).find(({ body }) => body.includes(text))); }
+
+  /** What people can read with their passwords. */
+  async readContents() {
+    const { client, people } = this;
+    const contents = { users: await client.call('ListUsers') };
+    for (const [userId, password] of Object.entries({ ben: NEW_PASSWORD, cat: PASSWORD })) {
+      const reader = client.as(bearer((await people.nobody.call('Login', { userId, password })).token));
+      for (const [name, channelId] of Object.entries(this.channels)) {
+        for (const method of ['ReadHistory', 'ListChannelMembers']) contents[`${method} ${name} by ${userId}`] = await reader.attempt(method, { channelId });
+        contents[`ListChannels ${name} by ${userId}`] = await reader.call('ListChannels', { prefix: channelId });
+      }
+      const { rows } = await reader.call('ListUnread', { limit: 1000 });
+      for (const [name, channelId] of Object.entries(this.channels)) contents[`unread ${name} by ${userId}`] = rows.find((row) => row.channelId === channelId) ?? null;
+      const { hits } = await until('the search index', async () => {
+        const response = await reader.call('SearchMessages', { query: 'secret' });
+        return !response.isPartial && response;
+      });
+      contents[`search by ${userId}`] = hits.map(({ text }) => text).sort();
+      for (const [i, fileId] of this.files.entries()) {
+        const { status, bytes } = await download(client.cluster.knownLeader, fileId, reader.metadata);
+        contents[`file ${i} by ${userId}`] = status === 200 ? sha256(bytes) : status;
+      }
+    }
+    return contents;
+  }
+
+  /** What the tokens and hooks do. A restore keeps them only with -keep-credentials. */
+  async useCredentials() {
+    const outcomes = {};
+    for (const name of ['amy', 'bot', 'loggedOut', 'revoked', 'disabled']) outcomes[name] = await this.people[name].attempt('WhoAmI');
+    outcomes.tokens = await this.client.call('ListTokens', { userId: 'bot' });
+    outcomes.posts = await Promise.all(this.hookPosts.map((post) => this.people.nobody.attempt('PostToHook', post)));
+    const { hooks } = await this.client.call('ListHooks', { channelId: HOOKED });
+    outcomes.hooks = hooks.map((hook) => ({ ...hook, deliveredSequence: 'any', lastError: 'any' })).sort((a, b) => a.name.localeCompare(b.name));
+    return outcomes;
+  }
+
+  /** Sends a new message, and waits until the outgoing hooks have delivered it. */
+  async awaitDeliveries(text) {
+    await this.client.call('SendMessage', { channelId: HOOKED, payload: Buffer.from(text) });
+    for (const path of ['/JSON', '/SLACK']) await this.delivery(path, text);
+  }
+}
