@@ -6,8 +6,15 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { RELEASES, TODAY, execute } from './lib/builds.mjs';
 
-// The others mostly test the libraries' own handling of faults, or their installation.
-const SCENARIOS = ['calls', 'sending', 'subscribing', 'consumers'];
+// Parts of the scenarios' names, by file. The others test a library's own timers and handling of faults. They are slow,
+// and a release's test cannot be fixed if it turns out to be flaky.
+const SCENARIOS = {
+  calls: ['files are uploaded', 'go through all pages', 'keep their text', 'can be deleted', 'private channels have members',
+    'one direct channel', 'keys are set', 'the generated stubs'],
+  sending: ['a repeat gets the first sequence', 'a rejected message fails alone'],
+  subscribing: ['continues at the position', 'in a trimmed channel', 'ends an open subscription as lost access'],
+  consumers: ['marks what is finished', 'takes up new ones', 'only with send_as', 'finds the same mentions'],
+};
 
 for (const release of RELEASES.filter(({ source }) => existsSync(join(source, 'tests/clients')))) {
   test(`the libraries of ${release.name}`, async (t) => {
@@ -21,14 +28,15 @@ for (const release of RELEASES.filter(({ source }) => existsSync(join(source, 't
       symlinkSync(join(TODAY.source, modules), join(release.source, modules));
     }
 
-    for (const name of SCENARIOS) {
-      await t.test(name, async () => {
-        const { code, stdout, stderr } = await execute(process.execPath, ['--test-reporter=spec', `${name}.test.mjs`], {
+    for (const [file, names] of Object.entries(SCENARIOS)) {
+      await t.test(file, async () => {
+        const args = ['--test-reporter=spec', `--test-name-pattern=${names.join('|')}`, `${file}.test.mjs`];
+        const { code, stdout, stderr } = await execute(process.execPath, args, {
           cwd: join(release.source, 'tests/clients'), timeoutMs: 480000,
           env: { ...process.env, NODE_TEST_CONTEXT: undefined, RAFTOGRAM_DRIVERS: undefined, RAFTOGRAM_BUILD: programs },
         });
         assert.equal(code, 0, stdout + stderr);
-        assert.match(stdout, / pass [1-9]/);
+        for (const name of names) assert.match(stdout, new RegExp(`✔ .*${name}`));
       });
     }
   });

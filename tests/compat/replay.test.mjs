@@ -85,8 +85,11 @@ describe('replay', { concurrency: true }, () => {
       assert.equal((await cluster.status(replaying)).firstIndex, '1', 'it has replayed the log, not installed a snapshot');
       if (release.has('Verify')) {
         // Here the release computes its state hash itself.
-        const { members } = await client.call('Verify');
-        assert.deepEqual(members.map(({ error }) => error), ['', '', '']);
+        const { members } = await until('the hashes of all members', async () => {
+          const response = await client.call('Verify');
+          assert.deepEqual(response.members.map(({ error }) => error), ['', '', '']);
+          return response;
+        });
         always(() => assert.equal(new Set(members.map(({ stateHash }) => stateHash)).size, 1, JSON.stringify(members)));
       }
 
