@@ -1,5 +1,5 @@
 // What can be done with a message, in the timeline and in a thread: the buttons in it, a long press, and keys
-// while the message has the focus.
+// while the user has moved the focus to the message.
 import { isOfInputMethod } from './composition.js';
 import { confirmed } from './confirm.js';
 import { byId, make } from './dom.js';
@@ -10,6 +10,7 @@ import { attributedWords } from './message_view.js';
 import { nameText } from './names.js';
 import { onDemand } from './on_demand.js';
 import { authorOf } from './story.js';
+import { isShortcutAllowed, placeFocus } from './typing_focus.js';
 
 const COPIED_MS = 1500;
 const KEYS = { e: 'edit', r: 'reply', t: 'thread', u: 'unread', '+': 'react', c: 'copy', Delete: 'delete' };
@@ -90,7 +91,7 @@ export class MessageActions {
     }
     byId('timeline').addEventListener('keydown', (event) => {
       if (!isPlainKey(event)) return;
-      if (event.key === 'j') askWhereToJump(timeline);
+      if (event.key === 'j' && isShortcutAllowed(event)) askWhereToJump(timeline);
       else if (event.key === 'ArrowUp' && event.target === event.currentTarget) timeline.focusMessage();
       else return;
       event.preventDefault();
@@ -124,7 +125,7 @@ export class MessageActions {
       const next = step > 0 ? element.nextElementSibling : element.previousElementSibling;
       if (next) next.focus();
       else if (step > 0) this.#composer.focus();
-    } else if (event.target === element && KEYS[event.key]) {
+    } else if (event.target === element && KEYS[event.key] && isShortcutAllowed(event)) {
       event.preventDefault();
       const button = element.querySelector(`.actions [data-action="${KEYS[event.key]}"]`);
       if (button) this.#run(KEYS[event.key], row, button);
@@ -186,7 +187,7 @@ export class MessageActions {
     const { message } = viewOf(row);
     const isOwn = this.#rows.isByUser(row);
     const files = message.files?.length > 0 ? ', with its files' : '';
-    row.element.focus({ preventScroll: true }); // the dialog returns the focus here
+    placeFocus(row.element); // the dialog returns the focus here
     const isConfirmed = await this.#asking(row, 'confirm-dialog', confirmed({
       title: isOwn ? 'Delete your message?' : `Delete the message of ${nameText(authorOf(message))}?`,
       text: `It is deleted for everybody${files}. This cannot be undone.`,
@@ -201,7 +202,7 @@ export class MessageActions {
   async #pick(row, anchor) {
     const emoji = await this.#asking(row, 'emoji-dialog', pickEmoji(anchor));
     if (!emoji) return;
-    row.element.focus({ preventScroll: true });
+    placeFocus(row.element);
     this.#react(row, emoji);
   }
 

@@ -11,6 +11,7 @@ import { showReactions } from './reactions_view.js';
 import { EVERYONE, isAddressed, isMentioned, references } from './references.js';
 import { authorOf, isMemberChange } from './story.js';
 import { cut } from './text.js';
+import { placeFocus } from './typing_focus.js';
 
 const GROUP_MS = 5 * 60 * 1000; // consecutive messages of one author within this time are grouped
 const QUOTED_MAX = 120; // characters of a quoted message
@@ -72,7 +73,7 @@ function contentOf(message, me) {
     const more = make('button', { type: 'button', class: 'text-button' },
       `Show all of it (${byteCount(new TextEncoder().encode(text).length)})`);
     more.addEventListener('click', () => {
-      content.closest('.message')?.focus({ preventScroll: true }); // the button goes
+      placeFocus(content.closest('.message')); // the button goes
       const note = content.querySelector(':scope > .edited');
       content.replaceChildren(...textNodes(text, me), ...(note ? [' ', note] : []));
     });
@@ -231,7 +232,7 @@ export function fillMessage(element, { view, isOwn, may, me, quote, threadLink, 
     ['state', isOwn && !isDeleted, () => make('span', { class: 'message-state', title: 'Sent' }, icon('check', 'Sent'))],
     ['actions', !isDeleted && actionsKey, () => actionsOf(actionsKey, may, versions.length > 0)],
   ]);
-  if (hadFocus && !element.contains(document.activeElement)) element.focus({ preventScroll: true });
+  if (hadFocus && !element.contains(document.activeElement)) placeFocus(element);
 }
 
 const dayButton = (date) => make('button',

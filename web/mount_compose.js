@@ -3,6 +3,7 @@ import { directory } from './directory.js';
 import { part } from './dom.js';
 import { onDemand } from './on_demand.js';
 import { onPage, page } from './page.js';
+import { directTypingTo } from './typing_focus.js';
 
 const withSuggestions = onDemand(() => import('./suggestions.js'), { isOptional: true });
 
@@ -10,10 +11,12 @@ const withSuggestions = onDemand(() => import('./suggestions.js'), { isOptional:
 let suggestions;
 
 export function mountCompose() {
-  const { composer } = page;
+  const { composer, timeline } = page;
+  const field = /** @type {HTMLTextAreaElement} */ (part('composer-text'));
+  directTypingTo(field, () => timeline.isCovered() && !field.closest('.side-panel'));
   onPage('change', () => composer.refresh());
   onPage('lock', () => composer.forgetFiles(() => true));
   onPage('forget', (isLost) => composer.forgetFiles(isLost));
-  part('composer-text').addEventListener('input', () => withSuggestions(({ Suggestions }) => { suggestions ??= new Suggestions(page); }));
+  field.addEventListener('input', () => withSuggestions(({ Suggestions }) => { suggestions ??= new Suggestions(page); }));
   directory.onChange(() => composer.refresh());
 }

@@ -7,6 +7,7 @@ import { METHOD_NOT_FOUND } from './history.js';
 import { threadInAddress } from './message_rows.js';
 import { onPage, page } from './page.js';
 import { Thread } from './thread.js';
+import { placeFocus } from './typing_focus.js';
 
 const BOTTOM_PX = 48; // distance that counts as the end
 
@@ -127,7 +128,7 @@ export class ThreadPanel {
     part('timeline').append(this.#outbox);
     this.#content.replaceChildren();
     page.composer.leaveThread();
-    if (hadFocus) (first instanceof HTMLElement ? first : part('timeline')).focus({ preventScroll: true });
+    if (hadFocus) placeFocus(first instanceof HTMLElement ? first : part('timeline'));
   }
 
   #cover() { part('conversation').inert = this.#thread !== null && this.#covers.matches; }

@@ -14,6 +14,7 @@ import { Reading } from './reading.js';
 import { authorOf, hasRow, isPlain } from './story.js';
 import { TimelineBar } from './timeline_bar.js';
 import { Transcript } from './transcript.js';
+import { placeFocus } from './typing_focus.js';
 
 const PAGE = 50;
 const STEP = 20; // messages read at once while one scrolls: they are laid out in one frame
@@ -302,7 +303,7 @@ export class Timeline extends EventTarget {
   #mark(item) {
     this.#marked = item.sequence;
     for (const other of this.#items) other.element.classList.toggle('is-marked', other === item);
-    if (!threadInAddress()) item.element.focus({ preventScroll: true });
+    if (!threadInAddress()) placeFocus(item.element);
   }
 
   get #reachesEnd() { return this.#range.last >= this.#latest; }
@@ -362,7 +363,7 @@ export class Timeline extends EventTarget {
     if (item) this.#region.scrollTop += this.#offsetOf(item.element) - target.offset;
     this.#settledTop = this.#region.scrollTop;
     this.#isAtBottom = !target || (this.#distanceToBottom < BOTTOM_PX && this.#reachesEnd);
-    if (target?.takesFocus) item?.element.focus({ preventScroll: true });
+    if (target?.takesFocus) placeFocus(item?.element);
     if (!target?.isLink) return;
     if (item?.sequence === target.sequence) this.#mark(item);
     else this.#notice.show('That message is not available. It may have been removed.');
