@@ -1,4 +1,6 @@
 // The fields of the dialogs, and their validation.
+import { wellFormed } from './text.js';
+
 const encoder = new TextEncoder();
 
 // Validates a field: `required` accepts spaces, and `maxlength` does not count bytes. If it is
@@ -20,3 +22,10 @@ export function acquit(form) {
 for (const form of document.querySelectorAll('dialog form')) {
   form.addEventListener('input', () => acquit(form));
 }
+
+// Not at each input: the halves of a typed emoji may arrive one after the other.
+document.addEventListener('submit', ({ target }) => {
+  for (const field of target.querySelectorAll('input, textarea')) {
+    if (field.value !== wellFormed(field.value)) field.value = wellFormed(field.value);
+  }
+}, { capture: true });

@@ -1,14 +1,15 @@
 // The messages that are being sent. Each is kept until it is stored or its author discards it, over
 // reloads and in every tab. It keeps its client message id, so it is stored once however often it
-// is sent. Each channel sends one message at a time, in the order of writing. A message that cannot
-// be sent blocks the later ones until its author decides. Where users log in, each subject sees and
+// is sent. Each channel sends one message at a time, in the order of writing. A refused message
+// blocks its author's later ones until they decide, unless it can never be sent as it is. Where users log in, each subject sees and
 // sends only its own messages; those of others stay in the store.
 // Edits, deletions and reactions are messages too: their entries have a `kind`. One that fails blocks nothing,
 // and none waits for a failed message: their targets are stored already.
-import { isPassing, newClientMessageId } from './raftogram.js';
+import { Status, isPassing, newClientMessageId } from './raftogram.js';
 import { explain } from './format.js';
 import { OutboxStore } from './outbox_store.js';
 import { SenderLease } from './sender_lease.js';
+import { wellFormed } from './text.js';
 
 const ENTRIES_MAX = 200;
 const PAUSE_MIN_MS = 250; // between two attempts of one message
@@ -20,12 +21,20 @@ const TURN_MS = 2000; // interval of the check whether another tab has left a ch
 // Errors that go away, but only after an action of an operator.
 const LASTING = new Set(['DISK_FULL', 'PAYLOAD_TOO_LARGE', 'FRAME_TOO_LARGE']);
 
+// Errors that lie in the message itself, so the later ones need not wait for it.
+export const UNSENDABLE = ['INVALID_FIELD', 'PAYLOAD_TOO_LARGE', 'FRAME_TOO_LARGE', 'FILE_NOT_FOUND', 'TARGET_NOT_FOUND'];
+
+// An error without a status was thrown before anything was sent.
+const isInvalid = ({ code, reason }) => code === Status.INVALID_ARGUMENT || code < 0 || (code === undefined && !reason);
+
+const reasonOf = (error) => (isInvalid(error) && !UNSENDABLE.includes(error.reason) ? 'INVALID_FIELD' : error.reason);
+
 const needsWriter = (error) => (!isPassing(error) && error.reason !== 'CLOSED') || LASTING.has(error.reason);
 
 // Returns whether there is nothing left to do and no text to lose.
 const isMoot = ({ kind }, error) => (kind === 'REACTION' ? needsWriter(error) : kind === 'DELETE' && error.reason === 'TARGET_NOT_FOUND');
 
-const isFailedMessage = ({ kind, state }) => !kind && state === 'failed';
+const isBlocking = ({ kind, state, reason }) => !kind && state === 'failed' && !UNSENDABLE.includes(reason);
 
 const describe = (error) => (error.reason === 'FILE_NOT_FOUND' ? 'its files have expired, since an upload is kept for an hour' : explain(error));
 
@@ -93,12 +102,12 @@ export class Outbox {
   // Each has the fields that outbox_store.js keeps and `problem` (why the last try failed) and
   // `isHeld` (behind one that failed) and `canRetry`.
   entriesIn(channelId) {
-    let isHeld = false;
+    const blocked = new Set(); // authors
     return this.#own.filter((entry) => entry.channelId === channelId).map((entry) => {
       // In another cluster the target's sequence is that of another message.
       const canRetry = !entry.kind || entry.clusterId === this.#client.clusterId;
-      const shown = { ...entry, canRetry, isHeld: isHeld && !entry.kind && entry.state === 'sending' };
-      isHeld ||= isFailedMessage(entry);
+      const shown = { ...entry, canRetry, isHeld: blocked.has(this.#queueOf(entry)) && !entry.kind && entry.state === 'sending' };
+      if (isBlocking(entry)) blocked.add(this.#queueOf(entry));
       return shown;
     });
   }
@@ -200,6 +209,9 @@ export class Outbox {
 
   #hasOtherName({ authorId }) { return this.#memory.subject !== '' && authorId !== this.#memory.subject; }
 
+  // Without logins, each name has its own order.
+  #queueOf({ authorId }) { return this.#memory.subject || authorId; }
+
   get #unsent() { return this.#entries.filter(({ state }) => state !== 'sent'); }
 
   #find(clientMessageId) { return this.#entries.find((entry) => entry.clientMessageId === clientMessageId); }
@@ -294,7 +306,7 @@ export class Outbox {
   }
 
   #fail(entry, error) {
-    Object.assign(entry, { state: 'failed', note: `Not sent: ${describe(error)}`, reason: error.reason, problem: '' });
+    Object.assign(entry, { state: 'failed', note: `Not sent: ${describe(error)}`, reason: reasonOf(error), problem: '' });
     return this.#keep(entry, { isUpdate: entry.isKept }); // another tab may have discarded it
   }
 
@@ -309,11 +321,8 @@ export class Outbox {
 
   #next(channelId) {
     if (!this.#isLoaded || !this.#isIdentified) return undefined;
-    let isHeld = false;
-    return this.#own.filter((entry) => entry.channelId === channelId).find((entry) => {
-      isHeld ||= isFailedMessage(entry);
-      return entry.state === 'sending' && (entry.kind || !isHeld);
-    });
+    const next = this.entriesIn(channelId).find(({ state, isHeld }) => state === 'sending' && !isHeld);
+    return next && this.#find(next.clientMessageId);
   }
 
   async #flush(channelId) {
@@ -367,10 +376,11 @@ export class Outbox {
     const { channelId, authorId, kind, text, clientMessageId, targetSequence, files } = entry;
     const about = targetSequence ? { kind, targetSequence } : {};
     if (files) about.fileIds = files.map(({ fileId }) => fileId);
+    const message = { channelId, authorId: wellFormed(authorId), text: wellFormed(text), clientMessageId, ...about };
     entry.controller = new AbortController();
     const { signal } = entry.controller;
     try {
-      const { sequence } = await this.#client.send({ channelId, authorId, text, clientMessageId, ...about }, { signal });
+      const { sequence } = await this.#client.send(message, { signal });
       entry.controller = null;
       this.#stored(entry, Number(sequence));
       return true;

@@ -3,13 +3,13 @@
 import { attachmentsElement } from './attachments.js';
 import { byId } from './dom.js';
 import { outboxElement, showStatus, showTarget } from './message_view.js';
+import { UNSENDABLE } from './outbox.js';
 import { page } from './page.js';
 
 const OUTAGES = { lost: 'Waiting for a connection…', quorum: 'Waiting for a quorum… Too few servers are running right now.' };
 
 // Sending the same again cannot succeed after these, so the text goes back into the message box.
 const FINAL = ['FILE_NOT_FOUND', 'TARGET_NOT_FOUND'];
-const TOO_LONG = ['PAYLOAD_TOO_LARGE', 'FRAME_TOO_LARGE'];
 
 const hasText = ({ kind, text }) => text !== '' && kind !== 'REACTION';
 
@@ -82,7 +82,7 @@ export class OutboxView {
     const { state, note, reason, isHeld, canRetry, problem } = entry;
     if (state === 'sent') return { note: 'Sent', verbs: [] };
     if (state === 'failed') {
-      const canEdit = hasText(entry) && [...FINAL, ...TOO_LONG].includes(reason);
+      const canEdit = hasText(entry) && UNSENDABLE.includes(reason);
       return { note: `${note}.`, verbs: [canRetry && !FINAL.includes(reason) && 'Retry', canEdit && 'Edit', 'Discard'].filter(Boolean) };
     }
     const outage = OUTAGES[this.#clusterState.shown];

@@ -7,6 +7,7 @@ import { authorIdOf, channelIdOf } from './search_filters.js';
 import { phrasesOf } from './search_marks.js';
 import { parseQuery, QueryError, timeBounds } from './search_query.js';
 import { SearchResults } from './search_results.js';
+import { wellFormed } from './text.js';
 
 const QUERY_BYTES_MAX = 1024;
 const TIPS = [
@@ -118,7 +119,7 @@ export class SearchPanel {
   }
 
   async #params() {
-    const typed = parseQuery(this.#text.value);
+    const typed = parseQuery(wellFormed(this.#text.value));
     if (phrasesOf(typed.query).length === 0) throw new QueryError('Add a word to search for.');
     if (new TextEncoder().encode(typed.query).length > QUERY_BYTES_MAX) throw new QueryError('This is too long to search for. Use fewer words.');
     return {

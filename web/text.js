@@ -9,6 +9,9 @@ export function* characters(text) {
   else yield* text.match(/\P{M}\p{M}*|\p{M}+/gu) ?? [];
 }
 
+// Replaces each half of a surrogate pair that stands alone, which UTF-8 cannot carry, with U+FFFD.
+export const wellFormed = (text) => text.replace(/\p{Surrogate}/gu, '\ufffd');
+
 export function firstCharacter(text) { return characters(text).next().value ?? ''; }
 
 // Returns the beginning of a text in whole characters, limited in characters, UTF-16 units and

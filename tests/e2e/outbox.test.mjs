@@ -107,11 +107,11 @@ test('a message that cannot be sent holds up those behind it, until it is retrie
   await page.getByRole('button', { name: 'Retry' }).click();
   await waitForText(page, 'three');
   assert.deepEqual(scene.stored('general'), ['one', 'two', 'three']);
-  scene.cluster.refuseSends = { code: 3, reason: 'INVALID_FIELD' };
+  scene.cluster.refuseSends = { code: 7, reason: 'FORBIDDEN' };
   await say(page, 'bad');
   await say(page, 'good');
   await page.locator('#outbox .is-failed', { hasText: 'Not sent: ' }).waitFor();
-  assert.doesNotMatch(await page.textContent('#outbox'), /INVALID_FIELD/);
+  assert.doesNotMatch(await page.textContent('#outbox'), /FORBIDDEN/);
   scene.cluster.refuseSends = null;
   await page.getByRole('button', { name: 'Discard' }).first().click();
   await waitForText(page, 'good');
