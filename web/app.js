@@ -84,7 +84,7 @@ const timeline = new Timeline({
     const own = messages.filter((message) => memory.isOwn(message));
     const neverUnread = [...own, ...messages.filter(isMemberChange)];
     if (neverUnread.length > 0) memory.addOwn(timeline.channelId, neverUnread.map(({ sequence }) => Number(sequence)));
-    outbox.delivered(own);
+    outbox.delivered(messages.filter((message) => memory.isOfBrowser(message)));
     if (messages.length > 0) channels.saw(timeline.channelId, Number(messages.at(-1).sequence));
   },
   onEnded: (isUnreadable) => {
@@ -465,8 +465,15 @@ function changeFailed(kind, error) {
 
 // Another name reads and writes from now on.
 function personChanged() {
-  timeline.personChanged();
-  channels.refresh();
+  const { channelId } = timeline;
+  timeline.personChanged(() => {
+    if (memory.subject) return; // see identified()
+    marks.finish();
+    if (!memory.followName()) return;
+    notices?.forget(() => true);
+    composer.show(channelId);
+  });
+  channels.readerChanged();
 }
 
 function outboxChanged() {

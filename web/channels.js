@@ -175,6 +175,13 @@ export class Channels {
     return { channels: channels.map((channel) => this.#record(channel)), hasMore };
   }
 
+  // The counts were those of another reader.
+  readerChanged() {
+    for (const channel of this.#byId.values()) Object.assign(channel, { marks: null, resentMark: undefined });
+    this.#recountAll();
+    this.refresh();
+  }
+
   #startWatch() {
     this.#watch?.close();
     this.#readerId = this.#person.name;

@@ -3,7 +3,8 @@
 // (sessionStorage), so that two tabs can be in two places, and to the next new tab second.
 // Everything is bounded. What a full or forbidden storage does not take is remembered as long as
 // the page is open. What waits to be sent has a store of its own, outbox_store.js.
-// Where users log in, each subject has its own drafts, positions and muted channels.
+// Each subject, and without logins each name, has its own drafts, positions and muted channels.
+import { wellFormed } from './text.js';
 
 const PREFIX = 'raftogram.';
 const POSITIONS_MAX = 2000; // channels that were read last; the others have a baseline
@@ -21,9 +22,14 @@ let isErased = false; // nothing is stored again until the page has reloaded
 
 let subject = readKey('sessionStorage', 'subject', '');
 
-// The key of a subject's value is "@subject/name".
-const scoped = (name) => (subject ? `@${encodeURIComponent(subject)}/${name}` : name);
-const nameOf = (key) => key.replace(/^@[^/]*\//, '');
+let userName = ''; // whose values are used without a login
+let namePrefix = '';
+
+// The key of a subject's value is "@subject/name". Without a login it is "~user/name", and just "name" for the first
+// user of this browser, who keeps what they did before they chose a name.
+const ofSubject = (name) => (subject ? `@${encodeURIComponent(subject)}/${name}` : name);
+const scoped = (name) => (subject ? ofSubject(name) : namePrefix + name);
+const nameOf = (key) => key.replace(/^[@~][^/]*\//, '');
 const isDraft = (name) => name.startsWith('draft.');
 const isWork = (name) => name.startsWith('work.');
 const isUnfinished = (name) => isDraft(name) || isWork(name);
@@ -71,12 +77,12 @@ function keysIn(storage) {
 
 // Moves what was kept without a login to the subject. The subject's own values stay; two drafts are joined.
 function adopt(storage) {
-  for (const name of keysIn(storage).filter(isPersonal)) {
-    const found = readKey(storage, name);
+  for (const name of below(namePrefix, keysIn(storage)).filter(isPersonal)) {
+    const found = readKey(storage, namePrefix + name);
     if (found === undefined) continue;
     let value = read(storage, name) ?? (isDraft(name) ? read('localStorage', name, found) : found);
     if (isDraft(name) && !value.includes(found)) value += `\n${found}`;
-    if (write(storage, name, value)) writeKey(storage, name, undefined);
+    if (write(storage, name, value)) writeKey(storage, namePrefix + name, undefined);
   }
 }
 
@@ -183,11 +189,22 @@ export const memory = {
 
   set hasAccounts(has) { write('localStorage', 'hasAccounts', has || undefined); },
 
-  scoped,
+  ofSubject,
 
-  get name() { return read('localStorage', 'name', ''); },
+  get name() { return wellFormed(read('localStorage', 'name', '')); },
 
   set name(name) { write('localStorage', 'name', name); },
+
+  // Changes to the values of the name that is chosen now, perhaps in another tab. Returns whether they are others.
+  followName() {
+    const before = namePrefix;
+    userName = this.name;
+    if (userName && !read('localStorage', 'firstName', '')) write('localStorage', 'firstName', userName);
+    namePrefix = !userName || userName === read('localStorage', 'firstName', userName) ? '' : `~${encodeURIComponent(userName)}/`;
+    parsed.clear();
+    loosely.clear();
+    return namePrefix !== before;
+  },
 
   // Stored bare, for theme.js.
   set theme(theme) {
@@ -209,9 +226,11 @@ export const memory = {
     return id;
   },
 
-  isOwn({ clientMessageId = '', authorId }) {
-    return clientMessageId.startsWith(`${this.browserId}-`) && (!subject || authorId === subject);
+  isOfBrowser({ clientMessageId = '', authorId, senderId }) {
+    return clientMessageId.startsWith(`${this.browserId}-`) && (!subject || (authorId === subject && !senderId));
   },
+
+  isOwn(message) { return this.isOfBrowser(message) && message.authorId === (subject || userName); },
 
   // The tab's own first: where it was is of that one, whatever another tab has found since.
   get clusterId() { return read('sessionStorage', 'clusterId', null) ?? read('localStorage', 'clusterId', ''); },
@@ -387,3 +406,5 @@ export const memory = {
     return below('localStorage/', unstored.keys()).some((key) => isUnfinished(nameOf(key)) && readKey('localStorage', key));
   },
 };
+
+memory.followName();

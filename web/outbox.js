@@ -132,7 +132,7 @@ export class Outbox {
       state: 'sending',
       note: '',
     });
-    this.#lease.take(this.#memory.scoped(channelId)); // before other tabs see the message
+    this.#lease.take(this.#memory.ofSubject(channelId)); // before other tabs see the message
     this.#keep(entry);
     this.#flush(entry.channelId);
     this.#onChange();
@@ -328,7 +328,7 @@ export class Outbox {
   async #flush(channelId) {
     if (this.#sending.has(channelId)) return;
     this.#sending.set(channelId, null);
-    const leased = this.#memory.scoped(channelId); // a tab of another subject does not send these
+    const leased = this.#memory.ofSubject(channelId); // a tab of another subject does not send these
     for (let attempt = 0, entry; (entry = this.#next(channelId));) {
       if (!this.#lease.take(leased)) {
         this.#turnTimer ??= setTimeout(() => {
@@ -399,7 +399,7 @@ export class Outbox {
   }
 
   #stored(entry, sequence) {
-    this.#memory.addOwn(entry.channelId, [sequence]);
+    if (this.#memory.isOwn(entry)) this.#memory.addOwn(entry.channelId, [sequence]);
     const isAwaited = !entry.kind && entry.channelId === this.#channelId && !this.#isShown(entry.channelId, sequence);
     if (isAwaited && this.#entries.includes(entry)) {
       // It stays until the subscription delivers it, so that it does not flicker.

@@ -19,6 +19,7 @@ export class ReadMarks {
   #person;
   #due = new Map(); // channelId -> sequence
   #sent = new Map(); // the same, on their way
+  #readerId = ''; // of both
   #timer = null;
   #overloadedAtMs = -Infinity; // when a node last refused to count
   #isKnown = true; // nodes of older versions do not have the methods
@@ -31,25 +32,36 @@ export class ReadMarks {
 
   read(channelId, sequence) {
     if (!this.#person.name || !this.#isKnown) return;
+    this.#readerId = this.#person.name;
     this.#due.set(channelId, Math.max(sequence, this.#due.get(channelId) ?? 0));
     this.#timer ??= setTimeout(() => this.#send(), SEND_MS);
   }
 
   // Drops the marks that are not sent yet, because another user reads from now on.
-  forget() { this.#due.clear(); }
+  forget() {
+    this.#due.clear();
+    this.#sent = new Map();
+  }
+
+  // The same after a change of the name, when they can still be sent for the previous one.
+  finish() {
+    this.#send();
+    this.forget();
+  }
 
   #send() {
     clearTimeout(this.#timer);
     this.#timer = null;
+    const sent = this.#sent;
     for (const [channelId, sequence] of this.#due) {
       if (this.#sent.size >= SENT_MAX) return;
       if (this.#sent.has(channelId)) continue;
       this.#due.delete(channelId);
       this.#sent.set(channelId, sequence);
-      this.#client.call('MarkRead', { channelId, readerId: this.#person.name, sequence: String(sequence) }, { retry: true })
+      this.#client.call('MarkRead', { channelId, readerId: this.#readerId, sequence: String(sequence) }, { retry: true })
         .catch((error) => this.#failed(error)) // the next mark covers this one
         .finally(() => {
-          this.#sent.delete(channelId);
+          sent.delete(channelId);
           if (this.#due.size > 0) this.#send();
         });
     }

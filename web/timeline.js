@@ -269,10 +269,14 @@ export class Timeline extends EventTarget {
     return { sequence: item.sequence, text, hasFiles: files?.length > 0 };
   }
 
-  // After a change of the user's name: another person is here, and has other messages.
-  personChanged() {
+  // After a change of the user's name: another person is here, and has other messages. whileClosed() is called
+  // once the previous one's place is stored.
+  personChanged(whileClosed) {
+    const [channelId, linked] = [this.#channelId, this.#hasBegun ? 0 : this.#linked];
     this.rows.forgetErased(() => true);
-    if (this.#channelId !== null) this.open(this.#channelId, this.#hasBegun ? 0 : this.#linked);
+    this.close();
+    whileClosed();
+    if (channelId !== null) this.open(channelId, linked);
   }
 
   // Moves the focus from the whole region to the lowest message in view.
