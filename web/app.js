@@ -250,6 +250,20 @@ function rightsInOpenChannel() {
 
 let rights = rightsInOpenChannel(); // as last shown
 
+// A reloaded configuration is not announced. Somebody who may not write here would never find out by trying.
+const RIGHTS_POLL_MS = 5000;
+const RIGHTS_POLLS_IF_ALLOWED = 12; // only every twelfth is made then
+let rightsPolls = 0;
+
+function refreshRights() { if (!document.hidden && !byId('app').hidden) client.refreshIdentity(); }
+
+setInterval(() => {
+  rightsPolls += 1;
+  const isDenied = rights.channelId === null || !['read', 'send'].every((right) => rights.granted.includes(right));
+  if (isDenied || rightsPolls % RIGHTS_POLLS_IF_ALLOWED === 0) refreshRights();
+}, RIGHTS_POLL_MS);
+document.addEventListener('visibilitychange', refreshRights);
+
 // What no role allows is not offered.
 function loginChanged() {
   person.loginChanged();
