@@ -1,8 +1,9 @@
-// What an admin can do with one account: roles, password reset, tokens, and disabling.
+// What an admin can do with one account: roles, password reset, tokens, webhooks, and disabling.
 import { confirmed } from './confirm.js';
 import { directory } from './directory.js';
 import { make } from './dom.js';
 import { CALL_OPTIONS, form, roleChoice, secret } from './forms.js';
+import { HookList } from './hook_settings.js';
 import { inviteLink } from './invite_link.js';
 import { avatar, nameElement, nameText } from './names.js';
 import { section } from './tabbed_dialog.js';
@@ -86,5 +87,6 @@ export function accountView(admin, user, back) {
     accessSection(admin, user),
     isBot ? null : section('Sessions', '', new TokenList(client, 'SESSION', userId).element),
     hasPassword ? section('API tokens', '', new TokenList(client, 'API', userId).element) : null,
+    section('Webhooks', '', new HookList(client, { creatorId: userId }).element),
   ];
 }

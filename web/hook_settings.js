@@ -1,4 +1,4 @@
-// The webhooks in a channel's settings: lists them with their state, creates them and removes them.
+// The webhooks of a channel or of a person: lists them with their state, creates them and removes them.
 import { confirmed } from './confirm.js';
 import { make, setText } from './dom.js';
 import { plural } from './format.js';
@@ -8,7 +8,7 @@ import { CALL_OPTIONS, button, describe, field, form, input, secret } from './fo
 /** @typedef {import('./raftogram.js').Hook} Hook */
 
 const REFRESH_MS = 2000;
-const HOOKS_MAX = 1000; // of a channel, and of one response
+const HOOKS_MAX = 1000; // of a channel, and of one response; a person's further ones appear as these are removed
 const NAME_BYTES_MAX = 64;
 const URL_BYTES_MAX = 2048;
 const KINDS = { INCOMING: 'Incoming: a URL that posts here', JSON: 'Outgoing: signed JSON', SLACK: 'Outgoing: Slack’s format' };
@@ -16,22 +16,23 @@ const ONCE = 'Copy it now. It is not shown again.';
 
 /**
  * @param {Hook} hook
- * @param {number} lastSequence of its channel
+ * @param {number | undefined} lastSequence of its channel, if known
  * @returns {{label: string, look: string, detail: string}}
  */
 function stateOf({ isPaused, isIncoming, lastError, deliveredSequence }, lastSequence) {
   if (isPaused) return { label: 'Paused', look: 'is-bad', detail: 'Its creator is disabled, or lacks a permission.' };
   if (isIncoming) return { label: lastError ? 'Invalid' : 'Active', look: lastError ? 'is-bad' : 'is-good', detail: lastError };
-  const backlog = lastSequence - Number(deliveredSequence);
+  const backlog = (lastSequence ?? 0) - Number(deliveredSequence);
   const detail = [backlog > 0 ? `${plural(backlog, 'entry', 'entries')} waiting` : '', lastError].filter(Boolean).join(' · ');
   // A note about skipped messages stays after later deliveries.
   if (lastError.replace(/^skipped [^;]*/, '')) return { label: 'Failing', look: 'is-bad', detail };
+  if (lastSequence === undefined) return { label: 'Active', look: 'is-good', detail };
   return backlog > 0 ? { label: 'Behind', look: '', detail } : { label: 'Delivered', look: 'is-good', detail };
 }
 
-class HookList {
+export class HookList {
   #client;
-  #channelId;
+  #owner;
   #round = 0; // only the newest load is shown
   #timer = 0;
   /** @type {Map<string, HTMLElement>} */
@@ -40,15 +41,16 @@ class HookList {
   #status = make('p', { class: 'part-note', role: 'status' }, 'Loading…');
   #problem = make('p', { class: 'form-error', role: 'alert', hidden: '' });
   /** @type {HTMLElement} */
-  element = make('div', { id: 'hook-list', class: 'token-list', tabindex: '-1' }, this.#list, this.#status, this.#problem);
+  element = make('div', { class: 'token-list', tabindex: '-1' }, this.#list, this.#status, this.#problem);
 
   /**
    * @param {Client} client
-   * @param {string} channelId
+   * @param {{channelId?: string, creatorId?: string}} owner one of the two
    */
-  constructor(client, channelId) {
+  constructor(client, owner) {
     this.#client = client;
-    this.#channelId = channelId;
+    this.#owner = owner;
+    this.element.id = owner.channelId ? 'hook-list' : 'person-hooks';
     this.load();
   }
 
@@ -56,12 +58,12 @@ class HookList {
   async load() {
     this.#round += 1;
     const round = this.#round;
-    const channelId = this.#channelId;
+    const { channelId } = this.#owner;
     clearTimeout(this.#timer);
     try {
-      const { channels } = await this.#client.call('ListChannels', { prefix: channelId, limit: 1 }, CALL_OPTIONS);
-      const { hooks } = await this.#client.call('ListHooks', { channelId, limit: HOOKS_MAX }, CALL_OPTIONS);
-      if (round === this.#round) this.#show(hooks, channels[0]?.channelId === channelId ? Number(channels[0].lastSequence) : 0);
+      const channel = channelId ? (await this.#client.call('ListChannels', { prefix: channelId, limit: 1 }, CALL_OPTIONS)).channels[0] : undefined;
+      const { hooks } = await this.#client.call('ListHooks', { ...this.#owner, limit: HOOKS_MAX }, CALL_OPTIONS);
+      if (round === this.#round) this.#show(hooks, channel && channel.channelId === channelId ? Number(channel.lastSequence) : undefined);
     } catch (error) {
       if (round === this.#round) setText(this.#status, `The list could not be loaded. ${describe(error)}`);
     }
@@ -71,7 +73,7 @@ class HookList {
   /**
    * Rows are updated in place, so that a button keeps the focus.
    * @param {Hook[]} hooks
-   * @param {number} lastSequence
+   * @param {number | undefined} lastSequence
    */
   #show(hooks, lastSequence) {
     const ids = new Set(hooks.map(({ hookId }) => hookId));
@@ -88,7 +90,7 @@ class HookList {
       setText(tag, label);
       tag.className = `tag ${look}`;
     }
-    setText(this.#status, hooks.length === 0 ? 'This channel has none yet.' : '');
+    setText(this.#status, hooks.length > 0 ? '' : this.#owner.channelId ? 'This channel has none yet.' : 'No webhooks.');
   }
 
   /** @param {Hook} hook */
@@ -168,7 +170,7 @@ function creationForm(client, channelId, onCreated) {
  * @returns {HTMLElement}
  */
 export function hookSettings(client, channelId) {
-  const list = new HookList(client, channelId);
+  const list = new HookList(client, { channelId });
   return make('section', { class: 'settings-part', 'aria-labelledby': 'hooks-title' },
     make('h3', { id: 'hooks-title' }, 'Webhooks'), list.element, creationForm(client, channelId, () => list.load()));
 }
