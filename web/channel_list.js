@@ -1,6 +1,6 @@
 // The list of channels, with unread marks and a search field.
 import { isOfInputMethod } from './composition.js';
-import { signOf } from './channel_names.js';
+import { showTitle, signOf } from './channel_names.js';
 import { ChannelSearch } from './channel_search.js';
 import { compareChannels } from './channels.js';
 import { byId, icon, make, setText } from './dom.js';
@@ -145,11 +145,12 @@ export class ChannelList {
     this.#focus(this.#shown.findIndex((channel) => channel.channelId === channelId) + step);
   }
 
-  #fill(row, { channelId, name, unread, mentions, isPrivate, isDirect }) {
+  #fill(row, channel) {
+    const { channelId, name, unread, mentions, isPrivate, isDirect } = channel;
     const link = row.firstChild;
     const [, label, draft, mentionMark, mark] = link.children;
     const isCurrent = channelId === this.#current;
-    setText(label, name || channelId);
+    showTitle(label, channel, name || channelId, this.#memory.subject);
     showCount(mark, unread, unread > UNREAD_MAX ? `${UNREAD_MAX}+` : String(unread), plural(unread, 'unread message'));
     showCount(mentionMark, isDirect ? 0 : mentions, '@', plural(mentions, 'mention'));
     draft.hidden = isCurrent || (this.#memory.draftIn(channelId) === '' && !this.#memory.workIn(channelId));

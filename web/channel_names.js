@@ -1,7 +1,7 @@
 // How a channel is named and marked. The id of a private channel is random, and is never shown.
 import { withVisibleControls, withoutControls } from './bidi.js';
 import { icon, make } from './dom.js';
-import { avatar, nameText } from './names.js';
+import { avatar, nameElement, nameText } from './names.js';
 
 /** @typedef {Pick<import('./raftogram.js').Channel, 'name' | 'isPrivate' | 'isDirect' | 'memberIds'>} Named */
 
@@ -17,6 +17,21 @@ export function titleOf({ name, isPrivate, isDirect, memberIds }, me) {
   if (!isDirect) return withoutControls(name ?? '') || (isPrivate ? 'Unnamed channel' : '');
   const others = memberIds.filter((userId) => userId !== me);
   return others.length === 0 ? 'Notes to self' : others.map(nameText).join(', ');
+}
+
+/**
+ * Shows a channel's name. If the other person's name has to be shortened, their id stays whole.
+ * @param {HTMLElement} element
+ * @param {Pick<Named, 'isDirect' | 'memberIds'> | undefined} channel
+ * @param {string} name
+ * @param {string} me
+ */
+export function showTitle(element, channel, name, me) {
+  const others = channel?.isDirect ? channel.memberIds.filter((userId) => userId !== me) : [];
+  const shown = element.firstElementChild?.getAttribute('data-user');
+  if (others.length === 1 && shown !== others[0]) element.replaceChildren(nameElement(others[0], { withId: true }));
+  else if (others.length !== 1 && (shown || element.textContent !== name)) element.replaceChildren(name);
+  return element;
 }
 
 /**

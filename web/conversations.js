@@ -1,6 +1,7 @@
 // Private channels, direct messages and topics: what the user may do in a channel, the header of the open
 // one, and the buttons that open their dialogs.
 import { withoutControls } from './bidi.js';
+import { showTitle } from './channel_names.js';
 import { icon, part, setText } from './dom.js';
 import { plural } from './format.js';
 import { CALL_OPTIONS } from './forms.js';
@@ -94,7 +95,7 @@ export class Conversations {
     const sign = part('channel-sign');
     if (!isPrivate || channel?.isDirect) sign.replaceChildren(isPrivate || channelId === null ? '' : '# ');
     else if (!sign.firstElementChild) sign.replaceChildren(icon('lock', 'Private'));
-    setText(part('channel-title-name'), name);
+    showTitle(part('channel-title-name'), channel, name, this.#login.subject);
     const topic = withoutControls((channel?.topic ?? '').replace(/\s+/g, ' '));
     setText(part('channel-subtitle'), topic);
     part('channel-subtitle').title = topic;

@@ -1,7 +1,7 @@
 // The people that the web UI knows: their accounts by user id, loaded in batches on first use and kept fresh.
 // Without accounts, or for an id that has none, a person's name is the id. names.js renders what is here.
 import { withoutControls } from './bidi.js';
-import { idsLike, isMisleading, skeletons } from './lookalike.js';
+import { skeletons } from './lookalike.js';
 
 /** @typedef {import('./raftogram.js').Client} Client */
 /** @typedef {import('./raftogram.js').User} User */
@@ -10,7 +10,7 @@ import { idsLike, isMisleading, skeletons } from './lookalike.js';
  * @property {User | null} user null while it loads, or if the id has no account
  * @property {string} name
  * @property {string[]} skeletons of the name and the id; empty for an id that may be nobody's
- * @property {boolean} isShown false for an id that is looked up only because a name resembles it
+ * @property {boolean} isShown false for an account that only a search has returned
  * @property {number} askedAtMs
  */
 /** @typedef {{name: string, showsId: boolean, isBot: boolean, isDisabled: boolean}} Appearance */
@@ -22,9 +22,11 @@ const FRESH_MS = 3000; // somebody who writes or joins is looked up again after 
 const LOAD_MS = 3000;
 const BATCH_PAUSE_MS = 100; // between two calls, however busy a channel is
 
-// Controls and direction overrides could reorder the text around a name, and stacked marks could cover it.
+// Controls and direction overrides could reorder the text around a name, stacked marks could cover it, and blanks could
+// push it out of sight.
 /** @param {string} name */
-const printable = (name) => withoutControls(name).replace(/(\p{M}{4})\p{M}+/gu, '$1').trim();
+const printable = (name) => withoutControls(name).replace(/(\p{M}{4})\p{M}+/gu, '$1')
+  .replace(/[\s\u115f\u1160\u2800\u3164\uffa0]+/gu, ' ').trim();
 
 class Directory {
   /** @type {Client | null} */
@@ -61,8 +63,8 @@ class Directory {
     const entry = this.#use(userId);
     const { user, name } = entry;
     const isAmbiguous = entry.skeletons.some((skeleton) => (this.#owners.get(skeleton)?.size ?? 0) > 1);
-    // Without its controls, an id could pass for another one.
-    const showsId = user === null ? withoutControls(userId) !== userId : isAmbiguous || isMisleading(name);
+    // Anybody can choose any display name, and this tab does not know all the others.
+    const showsId = user === null ? withoutControls(userId) !== userId : name !== userId || isAmbiguous;
     return { name, showsId, isBot: user?.isBot ?? false, isDisabled: user?.isDisabled ?? false };
   }
 
@@ -107,7 +109,6 @@ class Directory {
       entry.user = user;
       entry.name = printable(user.displayName) || printable(user.userId);
       this.#index(user.userId, entry, [...skeletons(entry.name), ...skeletons(user.userId)]);
-      if (entry.isShown) this.#lookUpNamesakes(entry);
     }
     if (isChanged) this.#notify();
   }
@@ -121,8 +122,7 @@ class Directory {
     this.#entries.set(userId, entry);
     if (entry.isShown || !userId) return entry;
     entry.isShown = true;
-    if (entry.user) this.#lookUpNamesakes(entry);
-    else this.#request(userId);
+    if (!entry.user) this.#request(userId);
     return entry;
   }
 
@@ -154,17 +154,7 @@ class Directory {
     for (const skeleton of next) this.#owners.set(skeleton, (this.#owners.get(skeleton) ?? new Set()).add(userId));
   }
 
-  // A name may imitate the id of somebody who has never appeared here.
-  /** @param {Entry} entry */
-  #lookUpNamesakes({ name }) {
-    for (const userId of idsLike(name)) {
-      if (this.#entries.has(userId)) continue;
-      this.#add(userId);
-      this.#request(userId);
-    }
-  }
-
-  // The most recently shown people, and as many of their possible namesakes as fit.
+  // The most recently shown people, and as many others as fit.
   #pollRecent() {
     const entries = [...this.#entries].sort(([, a], [, b]) => Number(a.isShown) - Number(b.isShown));
     for (const [userId] of entries.slice(-BATCH_MAX)) this.#request(userId);

@@ -1,7 +1,7 @@
 // Finds the messages in a range of a channel. A sequence is also taken by each reaction, edit, deletion and change
 // of members, so the difference of two sequences is not a number of messages.
 import { plural } from './format.js';
-import { authorOf, isPlain } from './story.js';
+import { editorOf, isPlain } from './story.js';
 
 /** @typedef {import('./raftogram.js').StoredMessage} Message */
 /**
@@ -39,7 +39,7 @@ export async function scanHistory(client, channelId, after, last) {
       if (message.kind === 'EDIT' || message.kind === 'DELETE') changed.add(Number(message.targetSequence));
       if (!isPlain(message) || message.isDeleted || Number(message.sequence) <= after) continue;
       const newest = edits.get(message.sequence) ?? message;
-      messages.push({ ...message, text: newest.text, editorId: authorOf(newest) === authorOf(message) ? '' : newest.authorId });
+      messages.push({ ...message, text: newest.text, editorId: editorOf(newest, message) });
     }
   }
   return { messages, changed, isWhole: end <= after };

@@ -4,7 +4,6 @@ import { CONFUSABLES } from './confusables.js';
 
 const PROTOTYPES = new Map(Object.entries(CONFUSABLES)
   .flatMap(([prototype, characters]) => [...characters].map((character) => [character, prototype])));
-const USER_ID = /^[a-z][a-z0-9_-]{0,31}$/;
 
 /** @param {string} text */
 const visible = (text) => text.normalize('NFKD').replace(/[\p{M}\p{C}\p{Default_Ignorable_Code_Point}\u2800]/gu, '');
@@ -20,18 +19,6 @@ const prototypes = (text) => text.replace(/./gsu, (character) => PROTOTYPES.get(
 export function skeletons(name) {
   const text = visible(name);
   return [...new Set([text, prototypes(text)].map((form) => prototypes(form.toLowerCase()).toLowerCase().replace(/[\p{Z}\p{P}]/gu, '')))];
-}
-
-/**
- * The user ids that a name could be read as.
- * @param {string} name
- */
-export function idsLike(name) {
-  const text = visible(name).trim().replace(/^@/, '');
-  const latin = text.replace(/\P{ASCII}/gu, prototypes);
-  // The prototype of "m" is "rn".
-  const forms = [latin, prototypes(latin), prototypes(latin).replaceAll('rn', 'm')].map((form) => form.toLowerCase());
-  return [...new Set(forms.flatMap((form) => ['', '-', '_'].map((joint) => form.replace(/[\s.]+/gu, joint))))].filter((id) => USER_ID.test(id));
 }
 
 /**

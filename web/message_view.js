@@ -6,7 +6,7 @@ import { icon, make } from './dom.js';
 import { filesExcerpt } from './file_words.js';
 import { byteCount, clockTime, dayName, dayNumber, fullTime, plural } from './format.js';
 import { markedNodes, plainText } from './markdown.js';
-import { avatar, nameElement, nameText } from './names.js';
+import { avatar, nameElement, nameText, senderNote } from './names.js';
 import { showReactions } from './reactions_view.js';
 import { EVERYONE, isAddressed, isMentioned, references } from './references.js';
 import { authorOf, isMemberChange } from './story.js';
@@ -103,9 +103,10 @@ export function wordsOf(message, charactersMax = QUOTED_MAX) {
   return text === '' && message.files?.length > 0 ? withoutControls(filesExcerpt(message.files)) : excerptOf(text, charactersMax);
 }
 
-// The same for a place that names the author: it also names a moderator who has edited the text.
+// The same for a place that names the author: it also names anybody else who has sent or edited the text.
 export function attributedWords({ message, editorId }, charactersMax = QUOTED_MAX) {
-  return `${editorId ? `(edited by ${nameText(editorId)}) ` : ''}${wordsOf(message, charactersMax)}`;
+  const note = (verb, userId) => (userId ? `(${verb} by ${nameText(userId)}) ` : '');
+  return note('sent', message.senderId) + note('edited', editorId) + wordsOf(message, charactersMax);
 }
 
 // The same of a Quote of transcript.js.
@@ -121,14 +122,15 @@ function quoteOf({ link, view }, words) {
     view ? nameElement(authorOf(view.message), { className: 'quote-author' }) : null, ' ', make('bdi', {}, words));
 }
 
-export const moderatorNote = (editorId) => [' by ', nameElement(editorId), ', a moderator'];
+// `edit` is absent where only the editor is known. One who writes under the author's id need not be a moderator.
+export const editorNote = (editorId, edit) => [' by ', nameElement(editorId), edit && !edit.senderId ? ', a moderator' : ''];
 
 // The current text. An edit by somebody else is not presented as the author's words.
 function editedContent({ message, versions, editorId }, me) {
   const content = message.files?.length > 0 && textOf(message) === '' ? make('div', { class: 'text' }) : contentOf(message, me);
   if (versions.length === 0) return content.hasChildNodes() ? content : null;
   const note = make('span', { class: 'edited', title: fullTime(new Date(Number(versions.at(-1).timestampUnixMs))) }, 'edited');
-  if (editorId) note.append(...moderatorNote(editorId));
+  if (editorId) note.append(...editorNote(editorId, versions.at(-1)));
   // A line of its own is beyond the reach of the text's direction controls.
   note.classList.toggle('is-apart', editorId !== '' || hasDirectionControls(message.text ?? ''));
   content.append(' ', note);
@@ -172,7 +174,7 @@ export function messageElement(message) {
   const element = make('li', { class: 'message' },
     avatar(authorId),
     make('div', { class: 'message-body' },
-      make('div', { class: 'message-head' }, nameElement(authorId, { className: 'author' }), time)));
+      make('div', { class: 'message-head' }, nameElement(authorId, { className: 'author' }), senderNote(message), time)));
   if (message.sequence) {
     element.dataset.sequence = message.sequence;
     element.tabIndex = -1;
@@ -243,7 +245,7 @@ export function arrange(element, message, previous, { isUnreadStart = false, isI
   const date = new Date(Number(message.timestampUnixMs));
   const previousDate = previous ? new Date(Number(previous.timestampUnixMs)) : null;
   const isNewDay = !previousDate || dayNumber(date) !== dayNumber(previousDate);
-  const isContinued = !isNewDay && !isUnreadStart && authorOf(previous) === authorOf(message) &&
+  const isContinued = !isNewDay && !isUnreadStart && authorOf(previous) === authorOf(message) && !previous.senderId && !message.senderId &&
     date - previousDate < GROUP_MS && isMemberChange(previous) === isMemberChange(message);
   element.classList.toggle('is-continued', isContinued);
   for (const divider of element.querySelectorAll(':scope > .divider')) divider.remove();

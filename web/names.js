@@ -1,13 +1,14 @@
-// Renders people: name, avatar, the id where a name is ambiguous, and the labels of bots and webhooks. The elements
+// Renders people: name, avatar, the id beside a display name, and the labels of bots and webhooks. The elements
 // follow the directory for as long as they are in the document.
 import { withVisibleControls } from './bidi.js';
 import { directory } from './directory.js';
 import { icon, make, perFrame, setText } from './dom.js';
 import { initials, tintOf } from './format.js';
-import { skeletons } from './lookalike.js';
-import { HOOK_MARK } from './story.js';
+import { isMisleading, skeletons } from './lookalike.js';
+import { HOOK_MARK, authorOf } from './story.js';
 
 const NOBODY = 'Somebody'; // the author of a message without one
+const ORDINARY_NAME = /^[\p{L}\p{M}\p{N} .'’_-]{1,32}$/u;
 
 /** @param {string} userId */
 const hookNameOf = (userId = '') => (userId.startsWith(HOOK_MARK) ? withVisibleControls(userId.slice(1)) : '');
@@ -19,14 +20,31 @@ const hookNameOf = (userId = '') => (userId.startsWith(HOOK_MARK) ? withVisibleC
 const resemblesHook = (name = '') => skeletons(name).some((skeleton) => skeleton.includes('webhook'));
 
 /**
- * A person as plain text, for tooltips, notifications and screen readers.
+ * Whether a name could be read as a name with its id. An id without an account can be any text, but an email address
+ * is a common one.
+ * @param {string} userId
+ * @param {string} name
+ */
+const isImitation = (userId, name) => name !== '' && isMisleading(name) && (name !== userId || !/^[\w.+-]+@[\w.-]+$/.test(name));
+
+/**
+ * A person as plain text, for tooltips, notifications and screen readers. The id goes before a name that could imitate
+ * what follows it, or is so long that the id could be cut off.
  * @param {string} userId
  */
 export function nameText(userId) {
   if (hookNameOf(userId)) return `Webhook “${hookNameOf(userId)}”`;
   const { name, showsId, isBot } = directory.appearance(userId);
-  return `${resemblesHook(name) ? `User “${name}”` : name || NOBODY}${showsId ? ` (@${withVisibleControls(userId)})` : ''}${isBot ? ' (bot)' : ''}`;
+  const [id, bot] = [`@${withVisibleControls(userId)}`, isBot ? ' (bot)' : ''];
+  if (showsId && !ORDINARY_NAME.test(name)) return `${id}${bot} “${name}”`;
+  return `${resemblesHook(name) || isImitation(userId, name) ? `User “${name}”` : name || NOBODY}${showsId ? ` (${id})` : ''}${bot}`;
 }
+
+/**
+ * The author of a message as plain text, with whoever wrote it under that id.
+ * @param {{authorId?: string, isFromHook?: boolean, senderId?: string}} message
+ */
+export const speakerText = (message) => `${nameText(authorOf(message))}${message.senderId ? ` (sent by ${nameText(message.senderId)})` : ''}`;
 
 /** @param {HTMLElement} element */
 function fillName(element) {
@@ -34,7 +52,7 @@ function fillName(element) {
   const { name, showsId, isBot } = directory.appearance(userId);
   const hasId = showsId || (withId !== undefined && directory.account(userId) !== null);
   const [label, ...tags] = element.children;
-  setText(label, name || NOBODY);
+  setText(label, isImitation(userId, name) ? `“${name}”` : name || NOBODY);
   if (name !== userId && element.title === '') element.title = `@${withVisibleControls(userId)}`;
   const wanted = [['name-id', hasId ? `@${withVisibleControls(userId)}` : ''], ['name-bot', isBot ? 'Bot' : resemblesHook(name) ? 'User' : '']]
     .filter(([, text]) => text);
@@ -57,6 +75,13 @@ export function nameElement(userId, { className, withId = false } = {}) {
   fillName(element);
   return element;
 }
+
+/**
+ * Names whoever wrote a message under another's id.
+ * @param {{senderId?: string}} message
+ * @returns {HTMLElement | null}
+ */
+export const senderNote = ({ senderId }) => (senderId ? make('span', { class: 'sent-by' }, 'sent by ', nameElement(senderId)) : null);
 
 /** @param {HTMLElement} element */
 const fillAvatar = (element) => setText(element, initials(directory.appearance(element.dataset.avatar ?? '').name || NOBODY));

@@ -2,7 +2,7 @@
 import { withVisibleControls } from './bidi.js';
 import { directory } from './directory.js';
 import { make, perFrame, setText } from './dom.js';
-import { nameText } from './names.js';
+import { speakerText } from './names.js';
 
 /** @typedef {import('./transcript.js').View['reactions']} Reactions */
 
@@ -15,7 +15,7 @@ const reactionOf = new WeakMap();
 /** @param {Element} button */
 function label(button) {
   const { text = '', people = [] } = reactionOf.get(button) ?? {};
-  const listed = people.slice(0, NAMED_MAX).map(({ authorId }) => nameText(authorId)).join(', ') +
+  const listed = people.slice(0, NAMED_MAX).map(speakerText).join(', ') +
     (people.length > NAMED_MAX ? ` and ${people.length - NAMED_MAX} more` : '');
   button.setAttribute('aria-label', `${withVisibleControls(text)} ${people.length}: ${listed}`);
   button.setAttribute('title', listed);

@@ -1,9 +1,10 @@
-// Finds out who wrote the current text of edited hits. A hit does not say it, and a moderator's edit must not read as
-// the author's words.
+// Finds the last edit of edited hits. A hit's editorId does not say whether that was a moderator, and a node of an
+// older release leaves it out.
 import { History } from './history.js';
-import { authorOf } from './story.js';
+import { editorOf } from './story.js';
 
-/** @typedef {import('./raftogram.js').SearchHit & {editorId: string}} Hit `editorId` is empty if it was the author */
+/** @typedef {import('./raftogram.js').StoredMessage} Message */
+/** @typedef {import('./raftogram.js').SearchHit & {editorId: string, edit?: Message}} Hit `editorId` is empty if it was the author */
 
 /**
  * An edited message comes without its payload, and so does one that has only files.
@@ -18,16 +19,16 @@ const isEdited = ({ message, text }) => text !== '' && !message.payload && !mess
  */
 export async function withEditors(client, hits) {
   const edited = hits.filter(isEdited);
-  /** @type {Map<string, string>} the author of the last edit, by sequence and channel */
-  const writers = new Map();
+  /** @type {Map<string, Message>} the last one, by sequence and channel */
+  const edits = new Map();
   for (const channelId of new Set(edited.map((hit) => hit.channelId))) {
     const targets = edited.filter((hit) => hit.channelId === channelId).map(({ message }) => message.sequence);
     for await (const related of new History(client, channelId).related(targets.sort((a, b) => Number(a) - Number(b)))) {
-      for (const { kind, targetSequence, authorId } of related) if (kind === 'EDIT') writers.set(`${targetSequence} ${channelId}`, authorId);
+      for (const edit of related) if (edit.kind === 'EDIT') edits.set(`${edit.targetSequence} ${channelId}`, edit);
     }
   }
   return hits.map((hit) => {
-    const writer = writers.get(`${hit.message.sequence} ${hit.channelId}`) ?? '';
-    return { ...hit, editorId: writer === authorOf(hit.message) ? '' : writer };
+    const edit = edits.get(`${hit.message.sequence} ${hit.channelId}`);
+    return { ...hit, edit, editorId: edit ? editorOf(edit, hit.message) : (isEdited(hit) && hit.editorId) || '' };
   });
 }

@@ -2,8 +2,8 @@
 import { icon, make } from './dom.js';
 import { plainName } from './file_words.js';
 import { fullTime } from './format.js';
-import { moderatorNote } from './message_view.js';
-import { nameElement } from './names.js';
+import { editorNote } from './message_view.js';
+import { nameElement, senderNote } from './names.js';
 import { page } from './page.js';
 import { matchesIn } from './search_marks.js';
 import { authorOf } from './story.js';
@@ -47,7 +47,7 @@ function markedNodes(text, phrases) {
  * @param {Phrase[]} phrases
  * @returns {HTMLElement}
  */
-export function hitElement({ channelId, message, text, editorId }, phrases) {
+export function hitElement({ channelId, message, text, editorId, edit }, phrases) {
   const { channels } = page;
   const date = new Date(Number(message.timestampUnixMs));
   const line = text.replace(/```|\*\*|~~/g, '').replace(/\s+/gu, ' ').trim();
@@ -57,7 +57,7 @@ export function hitElement({ channelId, message, text, editorId }, phrases) {
   return make('li', {}, make('a', { class: 'hit', href: `#${encodeURIComponent(channelId)}/${message.sequence}` },
     make('span', { class: 'hit-place' }, make('span', { class: 'hit-channel' }, sign, make('bdi', {}, channels.nameOf(channelId))), ' ',
       make('time', { datetime: date.toISOString(), title: fullTime(date) }, dayAndTime.format(date))), ' ',
-    nameElement(authorOf(message), { className: 'hit-author' }), ' ',
-    editorId ? make('span', { class: 'edited' }, 'edited', ...moderatorNote(editorId)) : null,
+    nameElement(authorOf(message), { className: 'hit-author' }), ' ', senderNote(message), ' ',
+    editorId ? make('span', { class: 'edited' }, 'edited', ...editorNote(editorId, edit)) : null,
     line ? make('span', { class: 'hit-text', dir: 'auto' }, ...markedNodes(line, phrases)) : null, ...files));
 }

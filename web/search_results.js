@@ -168,7 +168,10 @@ export class SearchResults {
     const current = new Map(found.hits.map((hit) => [keyOf(hit), hit]));
     const coveredMs = found.nextPageToken ? Math.min(...found.hits.map(timeOf)) : 0;
     this.#remove((hit) => shown.has(hit) && !current.has(keyOf(hit)) && timeOf(hit) > coveredMs);
-    const reworded = found.hits.filter((hit) => this.#rows.has(keyOf(hit)) && hit.text !== this.#rows.get(keyOf(hit))?.hit.text);
+    const reworded = found.hits.filter((hit) => {
+      const before = this.#rows.get(keyOf(hit))?.hit;
+      return before && (hit.text !== before.text || (hit.editorId ?? '') !== before.editorId);
+    });
     const hits = await withEditors(page.client, reworded).catch(() => null);
     if (hits) this.#checked = state;
     for (const hit of hits ?? []) {

@@ -20,6 +20,12 @@ export const HOOK_MARK = '\udc00';
 // Who wrote a message: a user's id, or a key that no user can have. names.js shows both.
 export const authorOf = ({ authorId = '', isFromHook = false }) => (isFromHook ? authorId.replace(/^(hook:)?/, HOOK_MARK) : authorId);
 
+// Who wrote an edit, if that was not the author of the message.
+export function editorOf(edit, message) {
+  const writer = edit.senderId || authorOf(edit);
+  return edit === message || writer === authorOf(message) ? '' : writer;
+}
+
 export const isMemberChange = ({ kind }) => kind === 'JOINED' || kind === 'LEFT';
 
 export const hasRow = (message) => isPlain(message) || isMemberChange(message);
@@ -113,16 +119,16 @@ export class Story {
     const edits = isDeleted ? [] : [...about?.edits.values() ?? []].sort((a, b) => a.sequence - b.sequence);
     const reactions = new Map();
     const all = isDeleted ? [] : [...about?.reactions ?? []].sort(([a], [b]) => a - b);
-    for (const [sequence, { text = '', authorId }] of all) {
+    for (const [sequence, { text = '', authorId, senderId }] of all) {
       if (!reactions.has(text)) reactions.set(text, []);
-      reactions.get(text).push({ authorId, sequence });
+      reactions.get(text).push({ authorId, senderId, sequence });
     }
     const last = edits.at(-1);
     const changes = isDeleted ? { text: '', payload: undefined, files: [] } : last && { text: last.text, payload: last.payload };
     return {
       message: changes ? { ...message, ...changes } : message,
       versions: edits.length > 0 ? [message, ...edits] : [],
-      editorId: last && last.authorId !== authorOf(message) ? last.authorId : '',
+      editorId: editorOf(last ?? message, message),
       isDeleted,
       reactions: [...reactions].map(([text, people]) => ({ text, people })),
       replies: repliesOf(about),

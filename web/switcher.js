@@ -1,5 +1,5 @@
 // The quick switcher (Ctrl+K): one field that leads to a channel, a person or a search.
-import { signOf } from './channel_names.js';
+import { showTitle, signOf } from './channel_names.js';
 import { ChannelSearch } from './channel_search.js';
 import { isOfInputMethod } from './composition.js';
 import { directory } from './directory.js';
@@ -28,7 +28,8 @@ function channelChoice(channel) {
     key: `#${channelId}`,
     names: [name || channelId, ...(isPrivate ? memberIds : [channelId])],
     weight: channelId === page.timeline.channelId ? -1 : Math.sign(unread) + Math.sign(mentions),
-    content: () => [signOf(channel, page.person.name), make('span', { class: 'row-name', dir: 'auto' }, name || channelId), hint(topic),
+    content: () => [signOf(channel, page.person.name),
+      showTitle(make('span', { class: 'row-name', dir: 'auto' }), channel, name || channelId, page.person.name), hint(topic),
       unread > 0 ? make('span', { class: mentions > 0 ? 'count is-urgent' : 'count' }, `${unread > 99 ? '99+' : unread} new`) : null],
     choose: () => page.goTo(channelId),
   };

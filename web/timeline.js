@@ -8,7 +8,7 @@ import { isPrivateId } from './channel_names.js';
 import { byId, make, perFrame, setText } from './dom.js';
 import { dayNumber, explain, plural } from './format.js';
 import { MessageRows, threadInAddress } from './message_rows.js';
-import { arrange, wordsOf } from './message_view.js';
+import { arrange, attributedWords } from './message_view.js';
 import { nameText } from './names.js';
 import { Reading } from './reading.js';
 import { authorOf, hasRow, isPlain } from './story.js';
@@ -445,7 +445,7 @@ export class Timeline extends EventTarget {
 
   #announce(messages) {
     for (const message of messages.slice(-ANNOUNCED_MAX)) {
-      const line = make('p', {}, make('bdi', {}, nameText(authorOf(message))), ': ', make('bdi', {}, wordsOf(message, Infinity)));
+      const line = make('p', {}, make('bdi', {}, nameText(authorOf(message))), ': ', make('bdi', {}, attributedWords({ message }, Infinity)));
       this.#announcer.append(line);
       setTimeout(() => line.remove(), ANNOUNCED_MS); // a screen reader has it by then
     }

@@ -10,7 +10,7 @@ import { Story, isPlain } from './story.js';
  * @property {StoredMessage[]} versions the original and its edits; empty if there are no edits
  * @property {string} editorId who wrote the current text, if not the author
  * @property {boolean} isDeleted
- * @property {Array<{text: string, people: Array<{authorId: string, sequence: number}>}>} reactions
+ * @property {Array<{text: string, people: Array<{authorId: string, senderId?: string, sequence: number}>}>} reactions
  * @property {{count: number, hasMore: boolean, authorIds: string[], lastUnixMs: number}} replies
  */
 /** @typedef {{view?: View, isGone: boolean}} Quote neither is set while the message loads */

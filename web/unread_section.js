@@ -1,6 +1,6 @@
 // The sidebar's summary of what is unread: direct messages and mentions first. The lists below it keep their order.
 // Its height moves them, so only its counts change while somebody points at a list.
-import { signOf } from './channel_names.js';
+import { showTitle, signOf } from './channel_names.js';
 import { make, part, setText } from './dom.js';
 import { plural } from './format.js';
 import { memory } from './memory.js';
@@ -71,10 +71,11 @@ export class UnreadSection {
  * @param {Element} row
  * @param {Listed} channel
  */
-function fill(row, { channelId, name, unread, mentions, isDirect }) {
+function fill(row, channel) {
+  const { channelId, name, unread, mentions, isDirect } = channel;
   const [, label, count, words] = row.children[0].children;
   const isMentioned = mentions > 0 && !isDirect;
-  setText(label, name || channelId);
+  showTitle(/** @type {HTMLElement} */ (label), channel, name || channelId, memory.subject);
   setText(count, `${isMentioned ? '@ ' : ''}${unread > 99 ? '99+' : unread}`);
   count.className = mentions > 0 ? 'count is-urgent' : 'count';
   count.toggleAttribute('hidden', unread === 0);

@@ -1,9 +1,24 @@
 // The edit history of a message. It follows further edits, and closes when the message goes.
 import { byId, make } from './dom.js';
 import { fullTime } from './format.js';
-import { textNodes } from './message_view.js';
-import { nameElement } from './names.js';
-import { authorOf } from './story.js';
+import { editorNote, textNodes } from './message_view.js';
+import { senderNote } from './names.js';
+import { editorOf } from './story.js';
+
+/** @typedef {import('./raftogram.js').StoredMessage} Message */
+
+/**
+ * @param {Message} version
+ * @param {Message} original
+ */
+function versionElement(version, original) {
+  const editorId = editorOf(version, original);
+  return make('li', {},
+    make('time', {}, fullTime(new Date(Number(version.timestampUnixMs)))), ' ',
+    version === original ? senderNote(original) : null,
+    editorId ? make('span', { class: 'edited' }, ' · edited', ...editorNote(editorId, version)) : null,
+    make('div', { class: 'text', dir: 'auto' }, ...textNodes(version.text ?? '', '')));
+}
 
 export class VersionsDialog {
   #timeline;
@@ -38,9 +53,6 @@ export class VersionsDialog {
     const newest = view?.versions.at(-1)?.sequence ?? '';
     if (!view || newest === this.#newest) return;
     this.#newest = newest;
-    this.#list.replaceChildren(...view.versions.map(({ authorId, isFromHook, timestampUnixMs, text }) => make('li', {},
-      make('time', {}, fullTime(new Date(Number(timestampUnixMs)))),
-      authorOf({ authorId, isFromHook }) === authorOf(view.message) ? null : make('span', { class: 'edited' }, ' · edited by ', nameElement(authorId), ', a moderator'),
-      make('div', { class: 'text', dir: 'auto' }, ...textNodes(text ?? '', '')))));
+    this.#list.replaceChildren(...view.versions.map((version) => versionElement(version, view.versions[0])));
   }
 }

@@ -90,7 +90,7 @@ test('a direct message starts from a search, is named after the other person, an
   await row(bob, 'Ann Archer').getByLabel('1 unread message').waitFor();
   assert.match(await bob.title(), /^\(1\) @1 /);
   await bob.waitForFunction(() => window.told.length > 0);
-  assert.deepEqual(await bob.evaluate(() => window.told), ['Ann Archer writes to you | Ann Archer: lunch?']);
+  assert.deepEqual(await bob.evaluate(() => window.told), ['Ann Archer (@ann) writes to you | Ann Archer (@ann): lunch?']);
   await click(ann, '2 members');
   await see(ann, '.members li', 'Bob Baker');
   assert.deepEqual(await ann.locator('#members-dialog button:visible').allTextContents(), [''], 'only Close');
@@ -145,14 +145,14 @@ test('a member adds people, which is a quiet line and not unread; only the owner
   await bob.locator('#add-members-dialog .row-button', { hasText: 'Cat Cole' }).click();
   await click(bob, 'Add');
   await see(bob, '.members li', 'Cat Cole');
-  await see(bob, '.member-change', 'Bob Baker added Cat Cole');
+  await see(bob, '.member-change', 'Bob Baker @bob added Cat Cole @cat');
   await clients.cat.send({ channelId, text: 'hello' });
   await row(ann, NAME).getByLabel('1 unread message').click();
 
   await click(ann, '3 members');
-  await click(ann, 'Make owner: Bob Baker');
+  await click(ann, 'Make owner: Bob Baker (@bob)');
   await click(ann, 'Make owner');
-  await bob.getByRole('button', { name: 'Remove: Ann Archer' }).waitFor();
+  await bob.getByRole('button', { name: 'Remove: Ann Archer (@ann)' }).waitFor();
   await bob.locator('#settings-button').waitFor();
   await ann.locator('#settings-button').waitFor({ state: 'hidden' });
   assert.deepEqual(await findings(bob, '#members-dialog'), []);
@@ -165,7 +165,7 @@ test('a removed member keeps no text of the channel, and gets it back when added
   await say(ann, 'unsent words');
   await ann.fill('#composer-text', 'drafted words');
   await until('the stored outbox', async () => /"text":"unsent words"/.test(await traces(ann)));
-  await click(bob, 'Remove: Ann Archer');
+  await click(bob, 'Remove: Ann Archer (@ann)');
   await click(bob, 'Remove');
   await see(ann, '#timeline-edge', 'not a member');
   assert.equal(await ann.locator('#composer-text').isDisabled(), true);
@@ -173,7 +173,7 @@ test('a removed member keeps no text of the channel, and gets it back when added
 
   await clients.cat.call('AddChannelMembers', { channelId, userIds: ['ann'] }, RETRY);
   await waitForText(ann, 'hello');
-  await see(ann, '.member-change', 'Bob Baker removed Ann Archer');
+  await see(ann, '.member-change', 'Bob Baker @bob removed Ann Archer @ann');
 });
 
 test('a member leaves', async () => {
@@ -181,7 +181,7 @@ test('a member leaves', async () => {
   await click(bob, 'Leave');
   await see(bob, '#channel-title', 'general');
   assert.equal(await row(bob, NAME).count(), 0);
-  await see(ann, '.member-change', 'Bob Baker left');
+  await see(ann, '.member-change', 'Bob Baker @bob left');
 });
 
 test('a subscription of a removed member ends for good', async () => {
@@ -247,7 +247,7 @@ test('after a failover a watch replaces its list, and reports what it lost meanw
   assert.deepEqual(gone, [channelId]);
   assert.deepEqual([...watch.channels.values()].map(({ channel }) => channel.memberCount).sort(), [0, 2, 3]);
 
-  await row(ann, 'Bob Baker, Cat Cole').waitFor();
+  await row(ann, 'Bob Baker (@bob), Cat Cole (@cat)').waitFor();
   assert.deepEqual([await row(ann, NAME).count(), await texts(ann)], [0, []]);
   [ann, bob].forEach(assertNoComplaints);
 });

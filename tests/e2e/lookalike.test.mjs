@@ -1,7 +1,7 @@
 // Which display names count as alike.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { idsLike, isMisleading, skeletons } from '../../web/lookalike.js';
+import { isMisleading, skeletons } from '../../web/lookalike.js';
 
 const areAlike = (a, b) => skeletons(a).some((skeleton) => skeletons(b).includes(skeleton));
 
@@ -14,13 +14,6 @@ test('names that differ in case, accents, spacing, invisible or confusable chara
 
 test('different names are not alike', () => {
   for (const [a, b] of [['Alice', 'Alicia'], ['Ann 1', 'Ann 2'], ['李明', '李朋'], ['🦊', '🐺']]) assert.ok(!areAlike(a, b), b);
-});
-
-test('a name leads to the ids that it could be read as', () => {
-  for (const [name, id] of [['Аdmin', 'admin'], ['Ann Lee', 'ann-lee'], ['BiII', 'bill'], ['adrnin', 'admin'], ['@b\u200bob', 'bob'], ['Тоm1', 'tom1']]) {
-    assert.ok(idsLike(name).includes(id), name);
-  }
-  assert.deepEqual(idsLike('李明'), []);
 });
 
 test('a blank name, or one that imitates a shown id, is misleading', () => {
