@@ -30,6 +30,11 @@ int net_descriptor(const struct net_connection *connection)
     return connection->watcher.fd;
 }
 
+void net_set_owner(struct net_connection *connection, uint32_t owner)
+{
+    connection->owner = owner;
+}
+
 bool net_is_closed(const struct net_connection *connection)
 {
     return connection->is_closed;

@@ -9,6 +9,11 @@
 
 /* At a time: in the reserve, while input waits, and while memory is short. */
 #define SMALL_READ_BYTES 4096
+/* A connection is costly for a while after input that took long, or that filled a read: the end of
+ * a large request may follow. All costly ones share one slice of each iteration. */
+#define COSTLY_NS FAIR_TURN_NS
+#define COSTLY_FOR_NS (10 * NS_PER_S)
+#define COSTLY_SLICE_NS (4 * NS_PER_MS)
 
 void net_drop_input(struct net_connection *connection)
 {
@@ -28,7 +33,7 @@ static void keep(struct net_connection *connection, const uint8_t *data, size_t 
 }
 
 /* Returns how many bytes are consumed. */
-static size_t offer(struct net_connection *connection, const uint8_t *data, size_t size)
+static size_t offer_all(struct net_connection *connection, const uint8_t *data, size_t size)
 {
     size_t taken = 0;
     while (taken < size && !connection->is_closed && !connection->is_finishing) {
@@ -42,6 +47,17 @@ static size_t offer(struct net_connection *connection, const uint8_t *data, size
         }
     }
     return size;
+}
+
+static size_t offer(struct net_connection *connection, const uint8_t *data, size_t size)
+{
+    bool is_full = !connection->is_finishing && size >= connection->protocol->read_bytes;
+    uint64_t begin_ns = clock_monotonic_ns(clock_system());
+    size_t taken = offer_all(connection, data, size);
+    if (is_full || clock_monotonic_ns(clock_system()) - begin_ns >= COSTLY_NS) {
+        connection->costly_until_ns = begin_ns + COSTLY_FOR_NS;
+    }
+    return taken;
 }
 
 static void offer_kept(struct net_connection *connection)
@@ -125,9 +141,9 @@ static void tell_end(struct net_connection *connection)
     }
 }
 
-void net_read(struct net_connection *connection)
+static void read_now(struct list *unread_link, void *context)
 {
-    list_remove(&connection->unread_link);
+    struct net_connection *connection = LIST_ENTRY(unread_link, struct net_connection, unread_link);
     if (connection->input.size > 0 && !connection->is_paused) {
         offer_kept(connection);
     }
@@ -138,4 +154,21 @@ void net_read(struct net_connection *connection)
         tell_end(connection);
     }
     net_watch(connection);
+}
+
+void net_read(struct net_connection *connection)
+{
+    struct net_loop *loop = connection->loop;
+    if (loop->now_ns >= connection->costly_until_ns || connection->is_closed) {
+        list_remove(&connection->unread_link);
+        read_now(&connection->unread_link, NULL);
+    } else if (list_is_empty(&connection->unread_link)) {
+        uint32_t owner = connection->owner != 0 ? connection->owner : connection->address_hash;
+        fair_queue_push(&loop->costly, owner, &connection->unread_link);
+    }
+}
+
+void net_read_costly(struct net_loop *loop)
+{
+    fair_queue_serve(&loop->costly, COSTLY_SLICE_NS, read_now, NULL);
 }

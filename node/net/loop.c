@@ -15,7 +15,8 @@
 static bool has_work(const struct net_loop *loop)
 {
     return !list_is_empty(&loop->tasks) || !list_is_empty(&loop->dirty) ||
-           !list_is_empty(&loop->unread) || !list_is_empty(&loop->doomed);
+           !list_is_empty(&loop->unread) || !list_is_empty(&loop->doomed) ||
+           !fair_queue_is_empty(&loop->costly);
 }
 
 static void run_and_flush(struct net_loop *loop, bool is_own_thread)
@@ -68,8 +69,9 @@ static void handle_events(struct net_loop *loop)
     tell_round(loop->port, true);
     ev_invoke_pending(loop->ev);
     while (!list_is_empty(&unread)) {
-        net_read(LIST_ENTRY(unread.next, struct net_connection, unread_link));
+        net_read(LIST_ENTRY(list_pop_front(&unread), struct net_connection, unread_link));
     }
+    net_read_costly(loop);
     tell_round(loop->port, false);
 }
 
@@ -157,6 +159,7 @@ int net_loop_init(struct net_loop *loop, struct net_port *port)
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
         list_init(lists[i]);
     }
+    fair_queue_init(&loop->costly);
     loop->port = port;
     loop->now_ns = clock_monotonic_ns(clock_system());
     loop->settle_task.run = run_settle;
@@ -188,6 +191,7 @@ void net_loop_finish(struct net_loop *loop)
         ev_loop_destroy(loop->ev);
     }
     mailbox_finish(&loop->mailbox);
+    fair_queue_finish(&loop->costly);
     tls_port_destroy(loop->tls);
     free(loop->spare);
     free(loop->scratch);

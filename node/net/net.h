@@ -141,6 +141,9 @@ void net_finish(struct net_connection *connection);
 /* Lets net_finish() discard input for up to `ms` from now, as long as it keeps coming: many clients
  * read nothing before they have sent all of a large request. */
 void net_extend_linger(struct net_connection *connection, uint32_t ms);
+/* Connections that take much of the loop's time are read in turns, by owner: a hash that names the
+ * client. At first that is its address. */
+void net_set_owner(struct net_connection *connection, uint32_t owner);
 bool net_is_closed(const struct net_connection *connection);
 
 /* ---- admission: crowd.c ---- */

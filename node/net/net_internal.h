@@ -2,6 +2,7 @@
 #ifndef RAFTOGRAM_NET_NET_INTERNAL_H
 #define RAFTOGRAM_NET_NET_INTERNAL_H
 
+#include "base/fair_queue.h"
 #include "base/mailbox.h"
 #include "net/net.h"
 
@@ -36,7 +37,7 @@ struct net_connection {
     struct tls_connection *tls; /* NULL: plain */
     struct list link;           /* in the loop's `arrivals`, then in its `connections` */
     struct list dirty_link;     /* in its `dirty` or `doomed` */
-    struct list unread_link;
+    struct list unread_link;    /* in its `unread` or `costly` */
     struct list blocked_link;
     struct net_peer peer;
     bool is_paused; /* `input` waits for net_resume() */
@@ -49,9 +50,11 @@ struct net_connection {
     struct net_chunk *first;
     struct net_chunk *last;
     size_t unsent_bytes;
-    size_t queued_bytes;    /* since the queue was empty: what was lent is held until then */
-    uint64_t progress_ns;   /* when the socket last took bytes, or began to refuse them */
-    uint64_t linger_end_ns; /* see net_extend_linger() */
+    size_t queued_bytes;      /* since the queue was empty: what was lent is held until then */
+    uint64_t progress_ns;     /* when the socket last took bytes, or began to refuse them */
+    uint64_t linger_end_ns;   /* see net_extend_linger() */
+    uint64_t costly_until_ns; /* its reads wait for their turn until then */
+    uint32_t owner;           /* 0: its address */
     /* Set on arrival. */
     uint64_t born_ns;
     uint32_t address_hash;
@@ -91,6 +94,7 @@ struct net_loop {
     struct list unread;  /* have input for which the socket does not become readable */
     struct list blocked; /* their sockets are full */
     struct list doomed;
+    struct fair_queue costly;             /* have input, and wait for their turn */
     const struct net_connection *writing; /* whose `writable` runs */
     struct net_chunk *spare;              /* a free one of the largest size */
     uint8_t *scratch;                     /* NET_READ_BYTES_MAX */
@@ -165,7 +169,10 @@ void net_close_stalled(struct net_loop *loop);
 
 /* ---- input.c ---- */
 
+/* Reads now, unless the connection has to wait for its turn. */
 void net_read(struct net_connection *connection);
+/* Reads those that wait, for a limited time. */
+void net_read_costly(struct net_loop *loop);
 void net_drop_input(struct net_connection *connection);
 
 /* ---- life.c ---- */

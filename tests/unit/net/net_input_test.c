@@ -163,6 +163,40 @@ static void test_a_connection_without_a_protocol_is_closed(void **state)
     assert_int_equal(net_port_connections(bench.port), 0);
 }
 
+static size_t slow_reads;        /* the loop's */
+static size_t slow_reads_before; /* that of a "!" */
+
+/* Each read takes 10 ms of the test's clock. */
+static size_t take_slowly(void *state, struct bytes bytes)
+{
+    bench.frozen_ns += 10 * NS_PER_MS;
+    slow_reads_before = *(const char *)bytes.data == '!' ? slow_reads : slow_reads_before;
+    slow_reads++;
+    return record_data(state, bytes);
+}
+
+static void test_costly_connections_take_turns_by_owner(void **state)
+{
+    enum { FLOOD = 20, ANN = FLOOD / 2 };
+    bench.protocol.data = take_slowly;
+    start_port();
+    for (int i = 0; i <= FLOOD; i++) {
+        struct peer *peer = connect_peer();
+        ON_LOOP(peer, net_set_owner(peer->net, i == ANN ? 1 : 2));
+        send_text(peer, "a");
+        AWAIT(has_taken(peer, "a"));
+    }
+    settle();
+    enter_loop(net_port_loop(bench.port, 0));
+    slow_reads = 0;
+    for (int i = 0; i <= FLOOD; i++) {
+        send_text(&bench.peers[i], i == ANN ? "!" : "b");
+    }
+    leave_loop();
+    AWAIT(slow_reads == FLOOD + 1);
+    assert_in_range(slow_reads_before, 0, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -171,6 +205,7 @@ int main(void)
         PLAIN_AND_TLS(test_a_paused_connection_holds_one_read_and_loses_nothing),
         PLAIN_AND_TLS(test_a_client_that_has_closed_its_side_still_gets_output),
         PLAIN_AND_TLS(test_without_ended_the_connection_closes_after_its_input),
+        PLAIN(test_costly_connections_take_turns_by_owner),
         PLAIN(test_a_reset_closes_a_paused_connection),
         PLAIN_AND_TLS(test_an_upgrade_hands_over_the_remaining_input),
         PLAIN(test_a_connection_without_a_protocol_is_closed),
