@@ -1,6 +1,7 @@
 /* Register, Login and ChangePassword. Each catches up with the leader, hashes on the password
  * thread, and only then proposes its command: a refusal writes no log entry. */
 #include "base/errors.h"
+#include "base/table_hash.h"
 #include "base/text_file.h"
 #include "base/unconst.h"
 #include "dispatch/dispatch_internal.h"
@@ -66,6 +67,7 @@ static void queue_password(struct account_work *task)
 {
     struct work *work = task->work;
     task->job.address = work->call->caller.address;
+    task->job.user = table_hash(task->change.user_id.data, task->change.user_id.size);
     if (!passwords_submit(work->dispatch->passwords, &task->job, &work->call->status)) {
         end(work);
     }

@@ -24,19 +24,42 @@ struct passwords {
     uint64_t turn;       /* of the job that was taken last */
 };
 
+static bool are_neighbors(const struct password_job *a, const struct password_job *b)
+{
+    return memcmp(&a->network, &b->network, sizeof(a->network)) == 0;
+}
+
+/* The first job says whose network's turn it is. If another job of that network goes first, the
+ * two change places. */
+static struct password_job *dequeue(struct passwords *passwords)
+{
+    struct password_job *first =
+        LIST_ENTRY(list_pop_front(&passwords->waiting), struct password_job, link);
+    struct password_job *job = first;
+    passwords->turn = first->turn;
+    LIST_FOR_EACH (link, &passwords->waiting) {
+        struct password_job *other = LIST_ENTRY(link, struct password_job, link);
+        job = are_neighbors(other, job) && other->user_turn < job->user_turn ? other : job;
+    }
+    if (job != first) {
+        first->turn = job->turn;
+        list_insert_after(&first->link, &job->link);
+        list_remove(&job->link);
+    }
+    return job;
+}
+
 static void *run_passwords(void *context)
 {
     struct passwords *passwords = context;
     (void)setpriority(PRIO_PROCESS, (id_t)gettid(), NICENESS);
     pthread_mutex_lock(&passwords->lock);
     while (!passwords->is_ending || !list_is_empty(&passwords->waiting)) {
-        struct list *first = list_pop_front(&passwords->waiting);
-        if (first == NULL) {
+        if (list_is_empty(&passwords->waiting)) {
             pthread_cond_wait(&passwords->changed, &passwords->lock);
             continue;
         }
-        struct password_job *job = LIST_ENTRY(first, struct password_job, link);
-        passwords->turn = job->turn;
+        struct password_job *job = dequeue(passwords);
         passwords->count--;
         LIST_FOR_EACH (link, &job->equals) {
             passwords->count--;
@@ -69,7 +92,11 @@ static bool enqueue(struct passwords *passwords, struct password_job *job)
 {
     size_t all = 0;
     size_t of_network = 0;
+    size_t of_user = 0;
+    uint64_t first_turn = UINT64_MAX; /* the earliest and the latest user_turn in the network */
+    uint64_t last_turn = 0;
     job->turn = passwords->turn + 1;
+    job->user_turn = 0;
     LIST_FOR_EACH (link, &passwords->waiting) {
         struct password_job *other = LIST_ENTRY(link, struct password_job, link);
         if (are_equal(job, other)) {
@@ -80,14 +107,27 @@ static bool enqueue(struct passwords *passwords, struct password_job *job)
             return has_room;
         }
         all++;
-        if (memcmp(&other->network, &job->network, sizeof(job->network)) == 0) {
-            of_network++;
-            job->turn = other->turn + 1;
+        if (!are_neighbors(job, other)) {
+            continue;
+        }
+        of_network++;
+        job->turn = other->turn + 1;
+        first_turn = other->user_turn < first_turn ? other->user_turn : first_turn;
+        last_turn = other->user_turn > last_turn ? other->user_turn : last_turn;
+        if (other->user == job->user) {
+            of_user++;
+            job->user_turn =
+                other->user_turn < job->user_turn ? job->user_turn : other->user_turn + 1;
         }
     }
+    if (of_user == 0 && of_network > 0) {
+        job->user_turn = first_turn + 1;
+    }
+    bool has_spare =
+        of_user == 0 && last_turn >= job->user_turn + DISPATCH_LOGINS_OF_ADDRESS_MAX / 2;
     /* The second half of the queue is for networks that have nothing in it. */
     if (all >= (of_network == 0 ? DISPATCH_LOGINS_MAX : DISPATCH_LOGINS_MAX / 2) ||
-        of_network >= DISPATCH_LOGINS_OF_ADDRESS_MAX) {
+        of_network >= DISPATCH_LOGINS_OF_ADDRESS_MAX + (has_spare ? PASSWORDS_SPARE_PLACES : 0)) {
         return false;
     }
     struct list *before = passwords->waiting.prev;

@@ -18,6 +18,7 @@ struct job {
 static struct passwords *passwords;
 static struct job jobs[JOBS_MAX];
 static size_t job_count;
+static uint32_t next_user; /* of the jobs that are submitted */
 static struct {
     size_t permits; /* how many jobs may end */
     size_t started;
@@ -46,8 +47,8 @@ static bool submit(const char *address, const char *key)
     CHECK(job_count < JOBS_MAX);
     struct job *job = &jobs[job_count];
     (void)snprintf(job->address, sizeof(job->address), "%s", address);
-    job->job =
-        (struct password_job){.address = job->address, .key = bytes_of_text(key), .run = run};
+    job->job = (struct password_job){
+        .address = job->address, .user = next_user, .key = bytes_of_text(key), .run = run};
     bool is_queued = passwords_submit(passwords, &job->job, &status);
     assert_int_equal(status.code, is_queued ? DISPATCH_OK : DISPATCH_RESOURCE_EXHAUSTED);
     job_count += is_queued;
@@ -87,6 +88,7 @@ static int set_up(void **state)
 {
     memset(&shared, 0, sizeof(shared));
     job_count = 0;
+    next_user = 0;
     assert_int_equal(passwords_create(&passwords), 0);
     assert_true(submit("198.51.100.1", ""));
     AWAIT(shared.started == 1);
@@ -151,12 +153,23 @@ static void test_equal_passwords_of_one_address_share_a_hash(void **state)
     assert_order("abca");
 }
 
+static void test_a_user_passes_the_flood_of_another_at_the_same_address(void **state)
+{
+    while (submit("192.0.2.0", "")) {
+    }
+    next_user = 1;
+    assert_true(submit("192.0.2.0", ""));
+    drain();
+    assert_true(shared.order[2] == &jobs[job_count - 1] || shared.order[3] == &jobs[job_count - 1]);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(test_addresses_take_turns),
         TEST(test_a_latecomer_waits_for_one_hash_of_a_flood),
+        TEST(test_a_user_passes_the_flood_of_another_at_the_same_address),
         TEST(test_a_network_has_a_limit_of_its_own),
         TEST(test_half_of_the_queue_is_kept_for_networks_that_are_not_in_it),
         TEST(test_equal_passwords_of_one_address_share_a_hash),
