@@ -71,7 +71,8 @@ struct client_call *client_call_create(struct client_session *session,
                                        ProtobufCMessage *request, bool is_probe)
 {
     /* Most of a request is in strings and bytes. */
-    size_t bytes = kind->pool->size + 2 * protobuf_c_message_get_packed_size(request);
+    size_t bytes =
+        kind->pool->size + (request != NULL ? 2 * protobuf_c_message_get_packed_size(request) : 0);
     struct client_call *call = pool_take(kind->pool);
     if (call == NULL || !take_room(session->host, bytes, is_probe)) {
         pool_give(kind->pool, call);

@@ -87,6 +87,9 @@ struct client_call_kind {
     void (*encode)(struct client_call *call);
     /* Sends what was encoded. The call is freed afterwards. */
     void (*finish)(struct client_call *call);
+    /* For client_call_parse(): sets or completes dispatch.request. False: dispatch.status says why
+     * not. On the loop or on the parser's thread. */
+    bool (*parse)(struct client_call *call, struct bytes body);
 };
 
 struct client_call {
@@ -99,13 +102,26 @@ struct client_call {
     char address[CLIENT_ADDRESS_BYTES_MAX];
 };
 
-/* Takes ownership of `request`. The caller fills in the rest of `dispatch`, and submits it. Returns
- * NULL beyond limits.max_calls or limits.memory, where only a probe has room. */
+/* Takes ownership of `request`, which may be NULL before client_call_parse(). The caller fills in
+ * the rest of `dispatch`, and submits it. Returns NULL beyond limits.max_calls or limits.memory,
+ * where only a probe has room. */
 struct client_call *client_call_create(struct client_session *session,
                                        const struct client_call_kind *kind,
                                        const struct dispatch_method *method,
                                        ProtobufCMessage *request, bool is_probe);
 /* In `encode`: appends the response as JSON. */
 void client_call_append_json(const struct client_call *call, struct buf *out);
+
+/* ---- large requests: parsing.c ---- */
+
+struct client_body {
+    struct buf content;
+    size_t arriving_bytes; /* its charge, as NET_BODIES */
+    uint32_t owner;        /* in whose turn it is parsed */
+    bool is_large;         /* it would hold the loop up */
+};
+
+/* Takes ownership of the body, has kind->parse() read it, and submits the call or ends it. */
+void client_call_parse(struct client_call *call, struct client_body body);
 
 #endif

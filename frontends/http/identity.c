@@ -73,6 +73,7 @@ bool identity_of_handshake(struct session *session, struct dispatch_status *stat
     if (status->code == DISPATCH_OK) {
         (void)dispatch_take_seat(session->frontend->dispatch, &client->caller, &client->seat,
                                  status);
+        net_set_owner(session->http.net, dispatch_owner_of(&client->caller));
     }
     return true;
 }

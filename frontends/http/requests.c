@@ -217,6 +217,9 @@ static bool serve_path(const struct request *request, const struct dispatch_stat
         refuse_caller(request, &status, answer);
         return false;
     }
+    if (session->client.caller.principal != NULL) {
+        net_set_owner(session->http.net, dispatch_owner_of(&session->client.caller));
+    }
     return serve_request(session, request, answer);
 }
 

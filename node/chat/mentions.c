@@ -5,9 +5,11 @@
 #include "base/text.h"
 
 #include <string.h>
+#include <strings.h>
 
 #define NAME_BYTES_MAX 256
 #define TAGS_A_SIGN 12u /* for names of several words */
+#define TAGS_A_SIGN_MIN (MENTION_TAGS_MAX / MENTION_NAMES_MAX)
 
 /* Punctuation, symbols and signs outside ASCII, roughly as Unicode has them. */
 static const struct {
@@ -136,9 +138,58 @@ size_t mentions_find(struct bytes text, uint32_t tags[MENTION_TAGS_MAX])
     return count;
 }
 
+size_t mentions_find_first(struct bytes text, uint32_t tags[MENTION_NAMES_MAX])
+{
+    size_t starts[MENTION_NAMES_MAX];
+    size_t name_count = find_starts(text, starts);
+    size_t count = 0;
+    for (size_t i = 0; i < name_count; i++) {
+        const struct bytes rest = {(const uint8_t *)text.data + starts[i], text.size - starts[i]};
+        count += find_names(rest, tags + count, 1);
+    }
+    return count;
+}
+
 struct mention_reader mention_reader_of(struct bytes reader_id)
 {
-    return (struct mention_reader){.own = mention_tag(reader_id),
-                                   .here = mention_tag(bytes_of_text("here")),
-                                   .channel = mention_tag(bytes_of_text("channel"))};
+    struct mention_reader reader = {.id = reader_id,
+                                    .own = mention_tag(reader_id),
+                                    .here = mention_tag(bytes_of_text("here")),
+                                    .channel = mention_tag(bytes_of_text("channel"))};
+    if (reader_id.size > 0) {
+        (void)find_names(reader_id, &reader.first, 1);
+    }
+    return reader;
+}
+
+static bool has_tag(const uint32_t *tags, size_t count, uint32_t tag)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (tags[i] == tag) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool mentions_name(struct bytes text, const struct mention_reader *reader)
+{
+    size_t starts[MENTION_NAMES_MAX];
+    uint32_t tags[MENTION_TAGS_MAX];
+    size_t name_count = reader->id.size > 0 ? find_starts(text, starts) : 0;
+    bool may_be_later = false;
+    for (size_t i = 0; i < name_count; i++) {
+        const struct bytes rest = {(const uint8_t *)text.data + starts[i], text.size - starts[i]};
+        if (rest.size < reader->id.size ||
+            strncasecmp(rest.data, reader->id.data, reader->id.size) != 0) {
+            continue;
+        }
+        size_t count = find_names(rest, tags, reader->first == reader->own ? 1 : TAGS_A_SIGN_MIN);
+        if (has_tag(tags, count, reader->own)) {
+            return true;
+        }
+        may_be_later |= count == TAGS_A_SIGN_MIN;
+    }
+    /* Whether a name gets more tags depends on the other names. */
+    return may_be_later && has_tag(tags, mentions_find(text, tags), reader->own);
 }

@@ -16,15 +16,21 @@
 
 /* Writes the tags of a text. Returns their number. */
 size_t mentions_find(struct bytes text, uint32_t tags[MENTION_TAGS_MAX]);
+/* The same, but only the shortest tag of each name, which is much less work. */
+size_t mentions_find_first(struct bytes text, uint32_t tags[MENTION_NAMES_MAX]);
 uint32_t mention_tag(struct bytes reader_id);
 
 /* The tags that mention a reader. */
 struct mention_reader {
+    struct bytes id; /* the caller's */
     uint32_t own;
+    uint32_t first; /* what mentions_find_first() has for a text that names the reader */
     uint32_t here;
     uint32_t channel;
 };
 struct mention_reader mention_reader_of(struct bytes reader_id);
+/* True if mentions_find() has the reader's own tag. */
+bool mentions_name(struct bytes text, const struct mention_reader *reader);
 
 static inline bool mention_is_of(const struct mention_reader *reader, uint32_t tag)
 {

@@ -1,37 +1,51 @@
 /* Counts messages after a position: without those that are deleted, that are no messages to read
  * (edits, reactions), and that are by one author.
  *
- * A node counts for itself, from what it has stored: writing costs nothing. It remembers whose each
- * message is, in blocks, so that a message is read once, however often and by whomever it is
- * counted. Deletions are taken from chat.c's log of them. Any thread. */
+ * A node counts for itself, from what it has stored: writing costs nothing. A cache
+ * (unread_blocks.h) remembers whose each message is, so that a message is read once, however often
+ * and by whomever it is counted. A count goes on in slices and keeps its own progress, so it ends
+ * whatever the cache evicts meanwhile. Any thread. */
 #ifndef RAFTOGRAM_CHAT_UNREAD_H
 #define RAFTOGRAM_CHAT_UNREAD_H
 
 #include "chat/chat.h"
 
-#define UNREAD_BYTES_MAX (68u << 20) /* of all blocks: about 200 each, and 4 a message */
-/* In all blocks; 8 bytes each, and an edit counts as two. */
-#define UNREAD_MENTIONS_MAX (1u << 22)
+#define UNREAD_BYTES_MAX (100u << 20) /* of the cache */
 
-/* The cost of reading a full page. A smaller page costs its share by messages or by bytes,
- * whichever is larger. Each page costs 1 more. */
-#define UNREAD_PAGE_COST 32
+/* A budget for a few milliseconds. Its unit is the cost of reading one short message. */
+#define UNREAD_SLICE_COST ((size_t)6 * PAGE_MESSAGES_MAX)
 
 struct unread_counts {
     uint64_t messages;
-    uint64_t mentions; /* those among them whose latest text mentions the reader: mentions.h */
+    uint64_t mentions;      /* those among them whose latest text mentions the reader: mentions.h */
+    uint64_t last_sequence; /* of the channel when the count began */
 };
+
+/* One reader's count between its slices, from the newest message back. Zeroed: none has begun. */
+struct unread_progress {
+    uint64_t life;  /* of the channel */
+    uint64_t first; /* the first sequence that was to be counted */
+    uint64_t next;  /* the sequences from here on are counted; 0: not begun */
+    uint64_t after_sequence;
+    struct unread_counts counts;
+    uint8_t *edited; /* two bits for each sequence; NULL until an edit is met */
+};
+void unread_progress_finish(struct unread_progress *progress);
 
 struct unread;
 
 /* Errors: ERR_NOMEM. */
-int unread_create(struct chat *chat, struct unread **out);
+int unread_create(struct chat *chat, size_t bytes_max, struct unread **out);
 void unread_destroy(struct unread *unread); /* accepts NULL */
+/* Takes over the latest deletions. Without regular calls, many of them empty the cache. */
+void unread_refresh(struct unread *unread);
 
-/* Counts the channel's messages with a sequence > `after_sequence` that are not by `reader_id`.
- * Reads pages of messages that it has not seen yet while `budget` lasts, and subtracts their cost.
- * Errors: ERR_BUSY (`budget` is spent: the next call goes on), and those of chat_read_page(). */
+/* Counts the channel's messages with a sequence > `after_sequence` that are not by `reader_id`,
+ * while `budget` lasts, and subtracts the cost. It goes on with `progress` if that is of the same
+ * channel and position, and finishes it on success.
+ * Errors: ERR_BUSY (`budget` is spent), and those of chat_read_page(). */
 int unread_count(struct unread *unread, const struct channel_info *channel, uint64_t after_sequence,
-                 struct bytes reader_id, size_t *budget, struct unread_counts *out);
+                 struct bytes reader_id, struct unread_progress *progress, size_t *budget,
+                 struct unread_counts *out);
 
 #endif

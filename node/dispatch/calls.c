@@ -24,8 +24,7 @@ static void run_read(struct reader_job *job, struct reader *reader)
 
 static void read_later(struct work *work)
 {
-    work->job.run = run_read;
-    reader_post(reader_pick_idle(work->dispatch), &work->job);
+    work_post(work, run_read);
 }
 
 /* Copies the items of a result. A batch has room: a message's command is larger than its item. */
@@ -103,8 +102,7 @@ static void request_done(struct node_request *request)
     }
     if (request->kind == NODE_REQUEST_READ && request->outcome == NODE_OK &&
         standing_is_outdated(work->dispatch, work->call->caller.principal)) {
-        work->job.run = run_confirmation;
-        reader_post(reader_pick_idle(work->dispatch), &work->job);
+        work_post(work, run_confirmation);
         return;
     }
     if (handler->read != NULL && request->outcome == NODE_OK) {

@@ -160,13 +160,13 @@ static int follow_trim(struct chat *chat, struct channel_info *info)
 }
 
 int unread_row_load(struct dispatch *dispatch, struct channel_info *info, struct bytes reader_id,
-                    size_t *budget, Raftogram__V1__UnreadRow *out)
+                    struct unread_progress *progress, size_t *budget, Raftogram__V1__UnreadRow *out)
 {
     uint64_t mark;
-    struct unread_counts unread = {0};
+    struct unread_counts unread = {.last_sequence = info->last_sequence};
     int rc = read_mark(dispatch->chat, info, reader_id, &mark);
     while (rc == 0 && budget != NULL) {
-        rc = unread_count(dispatch->unread, info, mark, reader_id, budget, &unread);
+        rc = unread_count(dispatch->unread, info, mark, reader_id, progress, budget, &unread);
         if (rc != ERR_TRIMMED) {
             break;
         }
@@ -178,7 +178,7 @@ int unread_row_load(struct dispatch *dispatch, struct channel_info *info, struct
     raftogram__v1__unread_row__init(out);
     out->channel_id = unconst(channel_plain_id(info));
     out->read_sequence = mark;
-    out->last_sequence = info->last_sequence;
+    out->last_sequence = unread.last_sequence;
     out->unread = unread.messages;
     out->mentions = info->is_direct ? unread.messages : unread.mentions;
     if (out->mentions > 0) {

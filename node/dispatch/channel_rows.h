@@ -3,7 +3,7 @@
 #ifndef RAFTOGRAM_DISPATCH_CHANNEL_ROWS_H
 #define RAFTOGRAM_DISPATCH_CHANNEL_ROWS_H
 
-#include "chat/chat.h"
+#include "chat/unread.h"
 #include "raftogram/v1/messaging.pb-c.h"
 
 struct dispatch;
@@ -26,9 +26,11 @@ void channel_row_finish(struct channel_row *row);
 /* For `applied`: fills in the channel of a command's result. False: the call has been ended. */
 bool channel_row_of_result(struct work *work, struct channel_info *info, struct channel_row *out);
 
-/* `budget` is that of unread_count(); NULL: nothing is counted.
+/* `progress` and `budget` are those of unread_count(); without a budget nothing is counted. After
+ * several slices, the row has the last sequence that the channel had at the first.
  * Errors: ERR_NOT_FOUND as above, ERR_BUSY (the budget is spent), those of the store. */
 int unread_row_load(struct dispatch *dispatch, struct channel_info *info, struct bytes reader_id,
-                    size_t *budget, Raftogram__V1__UnreadRow *out);
+                    struct unread_progress *progress, size_t *budget,
+                    Raftogram__V1__UnreadRow *out);
 
 #endif

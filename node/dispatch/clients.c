@@ -223,7 +223,8 @@ bool clients_enter(struct clients *clients, const struct dispatch_caller *caller
                    enum client_share share, struct client **out, struct dispatch_status *status)
 {
     *out = NULL;
-    if (is_fixed(share) ? caller->principal == NULL : !clients->is_counting) {
+    if (is_fixed(share) ? share == CLIENT_UPLOAD && caller->principal == NULL
+                        : !clients->is_counting) {
         return true;
     }
     uint64_t now_ns = clock_monotonic_ns(clock_system());
@@ -282,4 +283,16 @@ bool clients_request(struct clients *clients, const struct dispatch_caller *call
         refuse_rate(clients, status);
     }
     return is_allowed;
+}
+
+bool clients_may_request(struct clients *clients, const struct dispatch_caller *caller)
+{
+    char key[KEY_BYTES_MAX + 1];
+    size_t size = write_key(caller, key);
+    struct client *client;
+    pthread_mutex_lock(&clients->lock);
+    HASH_FIND(by_key, clients->table, key, size, client);
+    struct client copy = client != NULL ? *client : (struct client){0};
+    pthread_mutex_unlock(&clients->lock);
+    return client == NULL || take_request(clients, &copy, clock_monotonic_ns(clock_system()));
 }

@@ -20,8 +20,8 @@ enum client_share {
     CLIENT_CONNECTION,
     CLIENT_CALL,
     CLIENT_SUBSCRIPTION,
-    /* A node has few places for these calls, so their limits are fixed. They apply only to
-     * subjects, since an address may be a proxy's. */
+    /* A node has few places for these calls, so their limits are fixed. That of uploads applies
+     * only to subjects, since an address may be a proxy's. */
     CLIENT_SEARCH,
     CLIENT_UPLOAD,
     CLIENT_SHARES,
@@ -39,5 +39,7 @@ void clients_leave(struct clients *clients, struct client *client, enum client_s
 /* Counts a request that belongs to a call which is counted already: a frame of a stream. */
 bool clients_request(struct clients *clients, const struct dispatch_caller *caller,
                      struct dispatch_status *status);
+/* True if clients_request() would succeed now. Counts nothing. */
+bool clients_may_request(struct clients *clients, const struct dispatch_caller *caller);
 
 #endif

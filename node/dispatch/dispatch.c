@@ -31,7 +31,7 @@ int dispatch_create(const struct dispatch_options *options, struct dispatch **ou
         return ERR_NOMEM;
     }
     CHECK(options->reader_count > 0);
-    CHECK(options->reader_count < READERS_MAX);
+    CHECK(options->reader_count + 2 <= READERS_MAX);
     dispatch->options = *options;
     dispatch->chat = options->chat;
     dispatch->started_ns = clock_monotonic_ns(clock_system());
@@ -46,7 +46,7 @@ int dispatch_create(const struct dispatch_options *options, struct dispatch **ou
     if (rc != 0) {
         goto free_dispatch;
     }
-    rc = unread_create(options->chat, &dispatch->unread);
+    rc = unread_create(options->chat, UNREAD_BYTES_MAX, &dispatch->unread);
     if (rc != 0) {
         goto destroy_clients;
     }

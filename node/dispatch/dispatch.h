@@ -199,6 +199,10 @@ struct dispatch_caller {
     bool is_private;     /* as in struct dispatch_credential: a request may hold a password */
 };
 
+/* Names the caller where callers take turns: a hash of its subject, or else of its address (IPv6:
+ * of the /64). */
+uint32_t dispatch_owner_of(const struct dispatch_caller *caller);
+
 /* Decides whether the caller may use the method on `target`: a channel's id or a key, unused for
  * rights on the cluster. False: `status` says why, UNAUTHENTICATED, PERMISSION_DENIED, or NOT_FOUND
  * for a channel on which the caller has no right. Unary calls, subscriptions and publishes ask by
@@ -251,8 +255,16 @@ void dispatch_get_cluster_id(const struct dispatch *dispatch, char out[CLUSTER_I
 
 /* Begins the client message id of a post to a hook that names the cluster it comes from. */
 #define DISPATCH_RELAYED_PREFIX "relayed-"
-/* True if an incoming hook has the secret, as far as this node has applied the log. Any thread. */
-bool dispatch_knows_hook(struct dispatch *dispatch, const char *secret);
+enum dispatch_hook_state {
+    DISPATCH_HOOK_READY,
+    DISPATCH_HOOK_RATE_LIMITED,
+    DISPATCH_HOOK_REFUSED, /* unknown or paused, unless this node lags: PostToHook decides */
+};
+/* Tells how a post with this secret would fare now, as far as this node has applied the log.
+ * `*owner` becomes that of the hook's creator, if it has one. A post over the rate limit is
+ * counted as a call that ended with `status`, unless that is NULL. Any thread. */
+enum dispatch_hook_state dispatch_check_hook(struct dispatch *dispatch, const char *secret,
+                                             uint32_t *owner, struct dispatch_status *status);
 
 /* Submits a call. Calls that one thread submits one after the other are proposed in that order. */
 void dispatch_submit(struct dispatch *dispatch, struct dispatch_call *call);

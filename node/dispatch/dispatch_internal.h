@@ -2,6 +2,7 @@
 #ifndef RAFTOGRAM_DISPATCH_INTERNAL_H
 #define RAFTOGRAM_DISPATCH_INTERNAL_H
 
+#include "base/fair_queue.h"
 #include "base/mailbox.h"
 #include "base/pool.h"
 #include "chat/ordered.h"
@@ -10,6 +11,7 @@
 #include "dispatch/accounts.h"
 #include "dispatch/clients.h"
 #include "dispatch/dispatch.h"
+#include "dispatch/jobs.h"
 #include "dispatch/login.h"
 #include "dispatch/reach.h"
 #include "dispatch/service.h"
@@ -23,7 +25,8 @@
 #include <stdatomic.h>
 
 #define READERS_MAX 8
-#define READER_BATCH_MAX 64 /* subscriptions served or checked before the next unary reads */
+#define READER_BATCH_MAX 64       /* subscriptions served or checked before the next unary reads */
+#define READER_SLICE_NS NS_PER_MS /* of one kind of work, before the next kind */
 /* Shared read barriers of one reader in the node. Further subscriptions wait for one to end. */
 #define READER_BARRIERS_MAX 32
 /* Reads queued for one reader before the next reader is used. */
@@ -44,7 +47,11 @@ struct reader {
     pthread_t thread;
     struct mailbox mailbox; /* of reader_job.link */
     struct hub_listener listener;
-    /* Its own thread only. The lists are of dispatch_subscription.link. */
+    /* Its own thread only. */
+    struct fair_queue queued;   /* of reader_job.link */
+    struct fair_queue ready;    /* of hub.ready_link: subscriptions that have asked for a page */
+    struct fair_queue listings; /* the same, of watchers whose page is part of a listing */
+    /* The lists are of dispatch_subscription.link. */
     struct list opening;       /* wait for the next shared barrier */
     struct list unchecked;     /* open; their permission is to be checked */
     struct list subscriptions; /* the other open ones */
@@ -56,12 +63,6 @@ struct reader {
     atomic_uint jobs; /* posted and not finished */
     /* Largest lag of its subscriptions, in messages, as last measured. */
     atomic_uint_fast64_t lag_max;
-};
-
-/* One task for a reader, such as a unary read. Part of a larger object. */
-struct reader_job {
-    struct list link;
-    void (*run)(struct reader_job *job, struct reader *reader);
 };
 
 /* Presence and signals (presence.c). */
@@ -119,7 +120,7 @@ struct dispatch {
     struct chat *chat;
     uint64_t started_ns;
     struct reader readers[READERS_MAX];
-    size_t reader_count; /* the one after them serves WatchChannels */
+    size_t reader_count; /* two more follow: for WatchChannels, and for parsing */
     size_t thread_count; /* readers that run */
     struct watches *watches;
     atomic_uint next_reader;
@@ -173,7 +174,7 @@ struct work {
     bool is_denied;     /* the caller is not known, or has no right to call */
     bool is_privileged; /* it uses `manage` or `access` of `conversations`, and is audited */
     bool is_stranger;   /* reach_is_stranger(): its roles decide about every channel */
-    uint64_t until_ns;  /* a read in several steps gives up then; 0: not begun */
+    void *progress;     /* of a read in several slices, which frees it; NULL: not begun */
     bool has_item;      /* a refusal is about one message of a batch, */
     uint32_t item;      /* at this position */
     uint64_t begin_ns;  /* slow.c's */
@@ -431,6 +432,8 @@ struct reader *reader_pick(struct dispatch *dispatch);
 struct reader *reader_pick_idle(struct dispatch *dispatch);
 /* Queues the job. The frontends' limits on calls and subscriptions bound the queue. */
 void reader_post(struct reader *reader, struct reader_job *job);
+/* Has a reader run this for the call, in its caller's turn. */
+void work_post(struct work *work, void (*run)(struct reader_job *job, struct reader *reader));
 
 /* ---- call_status.c ---- */
 
@@ -449,8 +452,8 @@ void dispatch_status_of_login(enum auth_result result, const char *reason,
 
 /* ---- readers.c: the reader threads ---- */
 
-/* Starts `count` reader threads and the one of watchers. Each one runs its jobs, serves ready
- * subscriptions in batches of READER_BATCH_MAX, and sweeps its subscriptions every READER_TICK_NS.
+/* Starts `count` reader threads, the one of watchers, and the parser. Each one alternates between
+ * slices of jobs and of ready subscriptions, and sweeps its subscriptions every READER_TICK_NS.
  * dispatch->chat must be set. On error no thread runs.
  * Errors: ERR_NOMEM, ERR_IO. */
 int readers_start(struct dispatch *dispatch, size_t count);

@@ -16,18 +16,20 @@ static void refuse_paused(struct work *work)
     dispatch_finish_work(work, NULL);
 }
 
-static bool is_within_rate(struct work *work, const uint8_t id[HOOK_ID_BYTES])
+/* `is_counted`: the post uses up a part of the rate. */
+static bool check_rate(struct dispatch *dispatch, const uint8_t id[HOOK_ID_BYTES], bool is_counted,
+                       struct dispatch_status *status)
 {
     char name[FILE_ID_HEX_BYTES + 1];
     file_to_hex((struct bytes){id, HOOK_ID_BYTES}, name);
-    if (clients_request(work->dispatch->hook_rates, &(struct dispatch_caller){.address = name},
-                        &work->call->status)) {
+    const struct dispatch_caller hook = {.address = name};
+    if (is_counted ? clients_request(dispatch->hook_rates, &hook, status)
+                   : clients_may_request(dispatch->hook_rates, &hook)) {
         return true;
     }
-    dispatch_status_set(&work->call->status, DISPATCH_RESOURCE_EXHAUSTED, "RATE_LIMITED",
+    dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, "RATE_LIMITED",
                         "this hook has had too many posts (webhooks.posts_per_second): try again "
                         "in a second");
-    dispatch_finish_work(work, NULL);
     return false;
 }
 
@@ -80,7 +82,9 @@ static void post(struct work *work, const uint8_t id[HOOK_ID_BYTES],
         dispatch_finish_work(work, &response.base);
     } else if (request->content[0] == '\0') {
         (void)work_refuse_field(work, "INVALID_FIELD", "the post has no text");
-    } else if (is_within_rate(work, id)) {
+    } else if (!check_rate(work->dispatch, id, true, &work->call->status)) {
+        dispatch_finish_work(work, NULL);
+    } else {
         char key[KEY_BYTES_MAX] = "";
         if (request->idempotency_key[0] != '\0') {
             make_key(id, request, key);
@@ -92,35 +96,56 @@ static void post(struct work *work, const uint8_t id[HOOK_ID_BYTES],
     }
 }
 
-static int find_id(struct dispatch *dispatch, const char *secret, uint8_t out[HOOK_ID_BYTES])
+/* Errors: as hook_check(). */
+static int find_hook(struct dispatch *dispatch, const char *secret, uint8_t id[HOOK_ID_BYTES],
+                     struct channel_info *channel, struct principal **creator)
 {
     uint8_t hash[AUTH_DIGEST_BYTES];
+    struct buf memory = {0};
+    struct hook hook;
     auth_digest(bytes_of_text(secret), hash);
-    return chat_find_hook_id(dispatch->chat, hash, out);
+    int rc = chat_find_hook_id(dispatch->chat, hash, id);
+    if (rc == 0) {
+        rc = chat_find_hook(dispatch->chat, id, &memory, &hook);
+    }
+    if (rc == 0) {
+        rc = hook_check(dispatch, &hook, channel, creator);
+    }
+    buf_finish(&memory);
+    return rc;
 }
 
-bool dispatch_knows_hook(struct dispatch *dispatch, const char *secret)
+enum dispatch_hook_state dispatch_check_hook(struct dispatch *dispatch, const char *secret,
+                                             uint32_t *owner, struct dispatch_status *status)
 {
     uint8_t id[HOOK_ID_BYTES];
-    return find_id(dispatch, secret, id) == 0;
+    struct channel_info channel;
+    struct dispatch_caller creator = {0};
+    if (find_hook(dispatch, secret, id, &channel, &creator.principal) != 0) {
+        return DISPATCH_HOOK_REFUSED;
+    }
+    if (creator.principal != NULL) {
+        *owner = dispatch_owner_of(&creator);
+        principal_drop(creator.principal);
+    }
+    struct dispatch_status refusal;
+    if (check_rate(dispatch, id, false, &refusal)) {
+        return DISPATCH_HOOK_READY;
+    }
+    if (status != NULL) {
+        *status = refusal;
+        dispatch_count_call(dispatch, DISPATCH_POST_TO_HOOK, status->code);
+    }
+    return DISPATCH_HOOK_RATE_LIMITED;
 }
 
 static void post_start(struct work *work)
 {
     const Raftogram__V1__PostToHookRequest *request = (const void *)work->call->request;
-    struct dispatch *dispatch = work->dispatch;
     uint8_t id[HOOK_ID_BYTES];
-    struct buf memory = {0};
-    struct hook hook;
     struct channel_info channel;
-    int rc = find_id(dispatch, request->secret, id);
-    if (rc == 0) {
-        rc = chat_find_hook(dispatch->chat, id, &memory, &hook);
-    }
-    if (rc == 0) {
-        rc = hook_check(dispatch, &hook, &channel, &work->call->caller.principal);
-    }
-    buf_finish(&memory);
+    int rc =
+        find_hook(work->dispatch, request->secret, id, &channel, &work->call->caller.principal);
     if (rc == 0) {
         post(work, id, &channel);
     } else if (hook_call_look_again(work, rc)) {

@@ -35,8 +35,7 @@ static void run_on_reader(struct work *work,
         return;
     }
     work->is_local = false;
-    work->job.run = run;
-    reader_post(reader_pick_idle(work->dispatch), &work->job);
+    work_post(work, run);
 }
 
 /* Returns true, or ends the call. */

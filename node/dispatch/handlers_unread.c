@@ -6,10 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Full pages of messages that one step may read to count them; other reads then have their turn. */
-#define PAGES_A_STEP 32
-static_assert(PAGES_A_STEP * UNREAD_PAGE_COST >= PAGE_LIMIT_MAX,
-              "one step counts a whole answer of short channels");
+#define LISTED_AT_ONCE 128 /* channels, in one slice */
+/* Of one call: it then responds with the rows that it has, and if it has none, in the end fails. */
+#define COUNTING_NS (2 * NS_PER_S)
 #define COUNTING_NS_MAX (9 * NS_PER_S)
 
 /* ---- MarkRead ---- */
@@ -54,57 +53,68 @@ static bool list_unread_prepare(struct work *work)
     return true;
 }
 
+/* A response between its slices. */
 struct unread_rows {
-    struct channel_info infos[PAGE_LIMIT_MAX];
-    Raftogram__V1__UnreadRow rows[PAGE_LIMIT_MAX];
-    Raftogram__V1__UnreadRow *list[PAGE_LIMIT_MAX];
+    uint64_t begin_ns;
+    struct unread_progress progress;
+    char after[COMMAND_ID_BYTES_MAX + 1]; /* the last channel that is done */
     size_t count;
-    size_t budget; /* for unread_count() */
+    Raftogram__V1__UnreadRow *list[PAGE_LIMIT_MAX]; /* each is followed by its channel's id */
 };
 
-/* Adds rows up to the limit. ERR_BUSY: too many messages are still to be counted. */
-static int fill_rows(struct work *work, struct unread_rows *rows, bool *has_more)
+static int add_row(struct work *work, struct channel_info *info, size_t *budget)
 {
     const Raftogram__V1__ListUnreadRequest *request = (const void *)work->call->request;
-    struct reach_lister lister;
-    size_t count = 0;
-    reach_open_lister(work->dispatch, &work->call->caller, request->reader_id, &lister);
-    work->is_privileged = lister.is_privileged;
-    int rc = reach_list(work->dispatch->chat, &lister, bytes_of_text(request->after_channel_id),
-                        (struct bytes){0}, work_clamp_limit(request->limit), rows->infos, &count,
-                        has_more);
-    reach_close_lister(&lister);
-    for (size_t i = 0; i < count && rc == 0; i++) {
-        Raftogram__V1__UnreadRow *row = &rows->rows[rows->count];
-        rc = unread_row_load(work->dispatch, &rows->infos[i], bytes_of_text(request->reader_id),
-                             &rows->budget, row);
-        if (rc == 0) {
-            rows->list[rows->count++] = row;
-        }
-        rc = rc == ERR_NOT_FOUND ? 0 : rc; /* deleted since the list was read */
+    struct unread_rows *rows = work->progress;
+    Raftogram__V1__UnreadRow row;
+    int rc = unread_row_load(work->dispatch, info, bytes_of_text(request->reader_id),
+                             &rows->progress, budget, &row);
+    if (rc != 0 && rc != ERR_NOT_FOUND) {
+        return rc;
     }
-    /* An empty page has no id to go on from. */
-    return rc == 0 && rows->count == 0 && *has_more ? ERR_BUSY : rc;
+    size_t size = strlen(channel_plain_id(info)) + 1;
+    memcpy(rows->after, channel_plain_id(info), size);
+    if (rc == ERR_NOT_FOUND) {
+        return 0; /* deleted since the list was read */
+    }
+    Raftogram__V1__UnreadRow *copy = malloc(sizeof(*copy) + size);
+    if (copy == NULL) {
+        return ERR_NOMEM;
+    }
+    *copy = row;
+    copy->channel_id = memcpy(copy + 1, rows->after, size);
+    rows->list[rows->count++] = copy;
+    return 0;
 }
 
-static void list_unread_read(struct work *work)
+/* Adds the rows of one slice. ERR_BUSY: another one must follow. */
+static int add_rows(struct work *work, bool *has_more)
 {
-    struct unread_rows *rows = malloc(sizeof(*rows));
-    if (rows == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
+    const Raftogram__V1__ListUnreadRequest *request = (const void *)work->call->request;
+    const struct unread_rows *rows = work->progress;
+    const size_t limit = work_clamp_limit(request->limit);
+    size_t count = limit - rows->count < LISTED_AT_ONCE ? limit - rows->count : LISTED_AT_ONCE;
+    struct channel_info *infos = malloc(count * sizeof(*infos));
+    if (infos == NULL) {
+        return ERR_NOMEM;
     }
-    uint64_t now_ns = clock_monotonic_ns(clock_system());
-    work->until_ns = work->until_ns == 0 ? now_ns + COUNTING_NS_MAX : work->until_ns;
-    rows->count = 0;
-    rows->budget = PAGES_A_STEP * UNREAD_PAGE_COST;
-    bool has_more;
-    int rc = fill_rows(work, rows, &has_more);
-    if (rc == ERR_BUSY && rows->count == 0 && now_ns < work->until_ns) {
-        free(rows);
-        reader_post(reader_pick_idle(work->dispatch), &work->job);
-        return;
+    struct reach_lister lister;
+    reach_open_lister(work->dispatch, &work->call->caller, request->reader_id, &lister);
+    work->is_privileged = lister.is_privileged;
+    int rc = reach_list(work->dispatch->chat, &lister, bytes_of_text(rows->after),
+                        (struct bytes){0}, count, infos, &count, has_more);
+    reach_close_lister(&lister);
+    size_t budget = UNREAD_SLICE_COST;
+    for (size_t i = 0; rc == 0 && i < count; i++) {
+        rc = add_row(work, &infos[i], &budget);
     }
+    free(infos);
+    return rc == 0 && *has_more && rows->count < limit ? ERR_BUSY : rc;
+}
+
+static void respond(struct work *work, int rc, bool has_more)
+{
+    struct unread_rows *rows = work->progress;
     if (rc == ERR_BUSY && rows->count == 0) {
         dispatch_status_set(&work->call->status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
                             "a long channel is still being counted: ask again");
@@ -118,7 +128,38 @@ static void list_unread_read(struct work *work)
         response.has_more = has_more || rc == ERR_BUSY;
         dispatch_finish_work(work, &response.base);
     }
+    for (size_t i = 0; i < rows->count; i++) {
+        free(rows->list[i]);
+    }
+    unread_progress_finish(&rows->progress);
     free(rows);
+}
+
+static void run_slice(struct reader_job *job, struct reader *reader)
+{
+    struct work *work = CONTAINER_OF(job, struct work, job);
+    const struct unread_rows *rows = work->progress;
+    bool has_more = false;
+    int rc = add_rows(work, &has_more);
+    uint64_t taken_ns = clock_monotonic_ns(clock_system()) - rows->begin_ns;
+    if (rc == ERR_BUSY && taken_ns < (rows->count > 0 ? COUNTING_NS : COUNTING_NS_MAX)) {
+        work_post(work, run_slice);
+    } else {
+        respond(work, rc, has_more);
+    }
+}
+
+static void list_unread_read(struct work *work)
+{
+    const Raftogram__V1__ListUnreadRequest *request = (const void *)work->call->request;
+    struct unread_rows *rows = work->progress = calloc(1, sizeof(*rows));
+    if (rows == NULL) {
+        work_finish_with_error(work, ERR_NOMEM);
+        return;
+    }
+    rows->begin_ns = clock_monotonic_ns(clock_system());
+    memcpy(rows->after, request->after_channel_id, strlen(request->after_channel_id));
+    run_slice(&work->job, NULL);
 }
 
 const struct method_handler dispatch_handle_mark_read = {mark_read_prepare, mark_read_applied,

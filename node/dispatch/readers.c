@@ -13,17 +13,50 @@ static void wake_reader(struct hub_listener *listener)
     mailbox_wake(&reader->mailbox);
 }
 
+static struct reader *parser_of(struct dispatch *dispatch)
+{
+    return reader_of_watchers(dispatch) + 1;
+}
+
+void dispatch_post_parsing(struct dispatch *dispatch, struct reader_job *job)
+{
+    reader_post(parser_of(dispatch), job);
+}
+
+static void run_job(struct list *link, void *context)
+{
+    struct reader *reader = context;
+    struct reader_job *job = LIST_ENTRY(link, struct reader_job, link);
+    job->run(job, reader);
+    atomic_fetch_sub(&reader->jobs, 1);
+}
+
+/* Returns true if some are left. */
+static bool run_jobs(struct reader *reader)
+{
+    struct list jobs;
+    list_init(&jobs);
+    (void)mailbox_drain(&reader->mailbox, &jobs);
+    struct list *link;
+    while ((link = list_pop_front(&jobs)) != NULL) {
+        fair_queue_push(&reader->queued, LIST_ENTRY(link, struct reader_job, link)->owner, link);
+    }
+    fair_queue_serve(&reader->queued, READER_SLICE_NS, run_job, reader);
+    return !fair_queue_is_empty(&reader->queued);
+}
+
 static void *run_reader(void *context)
 {
     struct reader *reader = context;
     uint64_t sweep_ns = 0;
     bool has_more = false;
-    while (!atomic_load(&reader->is_stopping)) {
+    while (!atomic_load(&reader->is_stopping) || !fair_queue_is_empty(&reader->queued)) {
         uint64_t now_ns = clock_monotonic_ns(clock_system());
         if (now_ns >= sweep_ns) {
             subscriptions_sweep(reader, now_ns);
             if (reader == reader_of_watchers(reader->dispatch)) {
                 watches_sweep(reader, now_ns);
+                unread_refresh(reader->dispatch->unread);
             } else {
                 /* Watchers have no lag, and this would visit all of them, idle or not. */
                 atomic_store_explicit(&reader->lag_max, hub_lag_max(&reader->listener),
@@ -34,18 +67,10 @@ static void *run_reader(void *context)
         if (!has_more && list_is_empty(&reader->unchecked)) {
             mailbox_wait(&reader->mailbox, sweep_ns - now_ns);
         }
-        struct list jobs;
-        list_init(&jobs);
-        (void)mailbox_drain(&reader->mailbox, &jobs);
-        struct list *link;
-        while ((link = list_pop_front(&jobs)) != NULL) {
-            struct reader_job *job = LIST_ENTRY(link, struct reader_job, link);
-            job->run(job, reader);
-            atomic_fetch_sub(&reader->jobs, 1);
-        }
+        has_more = run_jobs(reader);
         subscriptions_open(reader);
         subscriptions_check(reader);
-        has_more = subscriptions_serve(reader);
+        has_more |= subscriptions_serve(reader);
     }
     return NULL;
 }
@@ -56,9 +81,12 @@ int readers_start(struct dispatch *dispatch, size_t count)
     if (watches_create(&dispatch->watches) != 0) {
         return ERR_NOMEM;
     }
-    for (size_t i = 0; i <= count; i++) {
+    for (size_t i = 0; i < count + 2; i++) {
         struct reader *reader = &dispatch->readers[i];
         reader->dispatch = dispatch;
+        fair_queue_init(&reader->queued);
+        fair_queue_init(&reader->ready);
+        fair_queue_init(&reader->listings);
         list_init(&reader->opening);
         list_init(&reader->unchecked);
         list_init(&reader->subscriptions);
@@ -75,7 +103,9 @@ int readers_start(struct dispatch *dispatch, size_t count)
         }
         char name[THREAD_NAME_BYTES_MAX + 1];
         snprintf(name, sizeof(name), "reader%zu", i);
-        (void)pthread_setname_np(reader->thread, i < count ? name : "watcher");
+        (void)pthread_setname_np(reader->thread, i < count    ? name
+                                                 : i == count ? "watcher"
+                                                              : "parser");
         dispatch->thread_count++;
     }
     return 0;
@@ -91,6 +121,9 @@ void readers_stop(struct dispatch *dispatch)
         CHECK(list_is_empty(&reader->unchecked));
         CHECK(list_is_empty(&reader->subscriptions));
         mailbox_finish(&reader->mailbox);
+        fair_queue_finish(&reader->queued);
+        fair_queue_finish(&reader->ready);
+        fair_queue_finish(&reader->listings);
     }
     dispatch->thread_count = 0;
     watches_destroy(dispatch->watches);

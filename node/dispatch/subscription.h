@@ -20,20 +20,23 @@ struct dispatch_subscription {
     struct kept_caller caller;
     bool is_open; /* in the hub */
     /* Messages may be stored after the cursor that the hub does not know of. */
-    bool is_behind;
-    bool is_asked;  /* a watcher waits for changes */
-    bool is_posted; /* `job` is queued */
-    bool is_close_wanted;
+    bool is_behind : 1;
+    bool is_asked : 1;  /* a watcher waits for changes */
+    bool is_posted : 1; /* `job` is queued */
+    bool is_close_wanted : 1;
+
+    /* Of WatchChannels: `channel_id` is the reader's id, then the prefix. It never changes, and
+     * keeps the bits of the lock apart from those of the thread. */
+    bool is_watcher;
 
     /* The fields below belong to the reader's thread. */
     bool is_begun : 1;  /* `job` has run */
     bool is_opened : 1; /* `opened` was called */
     bool is_closing : 1;
-    bool is_live_only;
-    bool is_at_oldest; /* the first page begins at the channel's oldest message */
-    bool is_watcher;   /* of WatchChannels: `channel_id` is the reader's id, then the prefix */
-    bool is_private;
-    bool is_member; /* it lasts until the first LEFT of `member` after `joined_sequence` */
+    bool is_live_only : 1;
+    bool is_at_oldest : 1; /* the first page begins at the channel's oldest message */
+    bool is_private : 1;
+    bool is_member : 1; /* it lasts until the first LEFT of `member` after `joined_sequence` */
     uint8_t member[ACCOUNT_KEY_BYTES];
     uint64_t joined_sequence;
     uint64_t floor; /* as in struct channel_info */
@@ -92,9 +95,10 @@ void subscriptions_open(struct reader *reader);
 
 /* ---- subscriptions.c ---- */
 
-/* Serves up to READER_BATCH_MAX subscriptions that the hub has made ready. For each it reads and
- * encodes one page, moves the cursor behind it, and calls `page`; `idle` if there is no message,
- * and `ended` if the read fails. Returns true if more may be ready. */
+/* Serves up to READER_BATCH_MAX subscriptions that the hub has made ready, whose owners take
+ * turns, and then one that lists channels. For each it reads and encodes one page, moves the cursor
+ * behind it, and calls `page`; `idle` if there is no message, and `ended` if the read fails.
+ * Returns true if more are ready. */
 bool subscriptions_serve(struct reader *reader);
 /* Takes it out of the hub, so that no commit wakes it, and out of the reader's lists. */
 void subscription_leave(struct dispatch_subscription *subscription);

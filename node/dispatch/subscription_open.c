@@ -325,6 +325,7 @@ int dispatch_subscribe(struct dispatch *dispatch, const struct dispatch_caller *
         return ERR_NOMEM;
     }
     subscription->job.run = run_job;
+    subscription->job.owner = dispatch_owner_of(caller);
     subscription->is_posted = true;
     subscription->is_watcher = is_watcher;
     subscription->reader = is_watcher ? reader_of_watchers(dispatch) : reader_pick(dispatch);

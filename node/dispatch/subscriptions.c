@@ -63,7 +63,8 @@ struct last_read {
     struct message_page *page; /* NULL: none */
     uint64_t channel_number;
     uint64_t created_index;
-    bool is_plain; /* known to have no LEFT and no EDIT */
+    bool is_plain;  /* known to have no LEFT and no EDIT */
+    bool is_reused; /* the latest subscription has got it as it was */
 };
 
 static void end_removed(struct dispatch_subscription *subscription)
@@ -143,13 +144,15 @@ static int read_page(struct dispatch_subscription *subscription, struct last_rea
     if (last->page != NULL && last->page->after_sequence == hub->after_sequence &&
         last->channel_number == hub->channel_number &&
         last->created_index == subscription->created_index && !subscription->is_at_oldest) {
+        last->is_reused = !subscription->is_member || last->is_plain;
         return 0;
     }
     /* The read may wait for the disk: what was delivered so far does not wait with it. */
     mailbox_end_burst();
     mailbox_begin_burst();
     page_unref(last->page);
-    *last = (struct last_read){NULL, hub->channel_number, subscription->created_index, false};
+    *last = (struct last_read){.channel_number = hub->channel_number,
+                               .created_index = subscription->created_index};
     struct private_id memory;
     struct channel_key key = {.number = hub->channel_number,
                               .created_index = subscription->created_index,
@@ -283,20 +286,54 @@ static void serve(struct dispatch_subscription *subscription, struct last_read *
     }
 }
 
-bool subscriptions_serve(struct reader *reader)
+static struct dispatch_subscription *subscription_of(struct list *ready_link)
+{
+    return LIST_ENTRY(ready_link, struct dispatch_subscription, hub.ready_link);
+}
+
+static void queue_ready(struct reader *reader)
 {
     struct list ready;
     list_init(&ready);
-    size_t count = hub_take_ready(&reader->listener, &ready, READER_BATCH_MAX);
-    struct last_read last = {0};
+    (void)hub_take_ready(&reader->listener, &ready, SIZE_MAX);
     struct list *link;
-    mailbox_begin_burst(); /* a frontend is woken once for all subscribers of a page */
     while ((link = list_pop_front(&ready)) != NULL) {
-        serve(LIST_ENTRY(link, struct dispatch_subscription, hub.ready_link), &last);
+        const struct dispatch_subscription *subscription = subscription_of(link);
+        bool is_listing = subscription->is_watcher && subscription->watch->phase != WATCH_CHANGES;
+        fair_queue_push(is_listing ? &reader->listings : &reader->ready, subscription->job.owner,
+                        link);
     }
-    mailbox_end_burst();
+}
+
+/* Handing out a page that is already there costs little, so only further pages end a batch early.
+ */
+static void serve_batch(struct fair_queue *queue, size_t count_max)
+{
+    struct last_read last = {0};
+    struct list *link = fair_queue_pop(queue);
+    uint64_t begin_ns = link != NULL ? clock_monotonic_ns(clock_system()) : 0;
+    uint64_t before_ns = begin_ns;
+    for (size_t count = 1; link != NULL; count++) {
+        last.is_reused = false;
+        serve(subscription_of(link), &last);
+        uint64_t now_ns = clock_monotonic_ns(clock_system());
+        fair_queue_charge(queue, now_ns - before_ns);
+        before_ns = now_ns;
+        bool is_late = count > 1 && !last.is_reused && now_ns - begin_ns >= READER_SLICE_NS;
+        link = count < count_max && !is_late ? fair_queue_pop(queue) : NULL;
+    }
     page_unref(last.page);
-    return count == READER_BATCH_MAX;
+}
+
+bool subscriptions_serve(struct reader *reader)
+{
+    queue_ready(reader);
+    mailbox_begin_burst(); /* a frontend is woken once for all subscribers of a page */
+    serve_batch(&reader->ready, READER_BATCH_MAX);
+    mailbox_end_burst();
+    /* Changes go first, but a flood of them must not keep a new watcher from its list. */
+    serve_batch(&reader->listings, 1);
+    return !fair_queue_is_empty(&reader->ready) || !fair_queue_is_empty(&reader->listings);
 }
 
 void dispatch_end_streams(struct dispatch *dispatch)

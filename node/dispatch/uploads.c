@@ -308,6 +308,26 @@ static struct upload_step *next_step_of(struct dispatch_upload *upload, uint64_t
                                                         : NULL;
 }
 
+/* Owners take turns, however many uploads each has: all of this one's go to the end, itself last.
+ */
+static void end_turn(struct uploads *uploads, struct dispatch_upload *served)
+{
+    uint32_t owner = dispatch_owner_of(&served->caller.caller);
+    struct list own;
+    list_init(&own);
+    list_remove(&served->link);
+    for (struct list *link = uploads->all.next; link != &uploads->all;) {
+        struct dispatch_upload *upload = LIST_ENTRY(link, struct dispatch_upload, link);
+        link = link->next;
+        if (dispatch_owner_of(&upload->caller.caller) == owner) {
+            list_remove(&upload->link);
+            list_push_back(&own, &upload->link);
+        }
+    }
+    list_push_back(&own, &served->link);
+    list_splice_back(&uploads->all, &own);
+}
+
 /* Also frees the uploads that have nothing left to do. */
 static struct upload_step *next_step(struct uploads *uploads, uint64_t now_ns)
 {
@@ -326,8 +346,7 @@ static struct upload_step *next_step(struct uploads *uploads, uint64_t now_ns)
         if (step != NULL) {
             upload->running++;
             upload->alive_ns = now_ns;
-            list_remove(&upload->link);
-            list_push_back(&uploads->all, &upload->link);
+            end_turn(uploads, upload);
             return step;
         }
         if (upload->is_closed && upload->running == 0) {

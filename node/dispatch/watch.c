@@ -127,6 +127,9 @@ static bool may_know(const struct reach_lister *lister, struct bytes stored_id)
 static void note(struct watch *watch, const struct channel_news_item *item)
 {
     const struct bytes id = conversation_plain_id(item->stored_id);
+    if (watch->must_list && !item->may_be_gone) {
+        return; /* the listing finds it */
+    }
     if (watch->has_failed || !bytes_has_prefix(id, bytes_of_text(watch_prefix(watch)))) {
         return;
     }
@@ -147,6 +150,11 @@ static void note(struct watch *watch, const struct channel_news_item *item)
         shrink(watch);
     }
     make_due(watch);
+}
+
+void watch_repeat(struct watch *watch, struct bytes stored_id)
+{
+    note(watch, &(struct channel_news_item){.stored_id = stored_id});
 }
 
 /* ---- news ---- */
@@ -330,6 +338,7 @@ void watch_close(struct watch *watch)
     reach_close_lister(&watch->former);
     buf_finish(&watch->cursor);
     buf_finish(&watch->changed);
+    unread_progress_finish(&watch->progress);
     watch->subscription->watch = NULL;
     free(watch);
 }

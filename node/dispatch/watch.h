@@ -10,8 +10,8 @@
 /* Of the ids that one watcher holds. Beyond it, all its channels are sent again. */
 #define WATCH_CHANGED_BYTES_MAX (32u << 10)
 #define WATCH_INTERVAL_NS (NS_PER_S / 4) /* at least, between two pages of changes */
-/* Of counting one channel's unread messages; it is then sent without them. A range that does not
- * fit the cache would never be counted. */
+/* Of counting one channel's unread messages; it is then sent without them, so that it holds up
+ * the watcher's other channels no longer. */
 #define WATCH_COUNTING_NS_MAX (2 * NS_PER_S)
 
 enum watch_phase {
@@ -36,8 +36,9 @@ struct watch {
     struct buf changed;
     size_t merged_bytes; /* its size when duplicates were last removed */
     uint64_t sent_ns;
+    struct unread_progress progress;
     uint64_t counted_life; /* of the last channel whose count took more than one turn */
-    uint64_t counting_ns;  /* spent on it in vain so far */
+    uint64_t counting_ns;  /* spent on it so far */
     bool is_counting;      /* the first of `changed` waits for its count */
     bool must_list;        /* changes were dropped: a listing follows the next page of changes */
     bool is_complete;      /* the client was told so */
@@ -71,6 +72,8 @@ void watch_renew(struct watch *watch, const struct dispatch_caller *caller);
 void watch_close(struct watch *watch);
 /* Takes the news, and makes the watchers ready whose turn has come. */
 void watches_sweep(struct reader *reader, uint64_t now_ns);
+/* Has the channel sent once more. */
+void watch_repeat(struct watch *watch, struct bytes stored_id);
 /* Sorts `changed`, and keeps each id once. With `must_list`, only those that may be gone. */
 void watch_merge(struct watch *watch);
 

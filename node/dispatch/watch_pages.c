@@ -12,8 +12,6 @@
 #define CHANGES_MAX 1000
 #define CHANGES_BYTES_MAX (160u << 10) /* so that even escaped JSON stays within a page */
 #define LISTED_AT_ONCE 64
-/* 32 pages of messages for one response; other watchers then have their turn. */
-#define COUNTING_BUDGET ((size_t)32 * UNREAD_PAGE_COST)
 
 struct change {
     Raftogram__V1__ChannelChange message;
@@ -73,10 +71,11 @@ static int count_unread(struct draft *draft, struct change *change)
 {
     struct watch *watch = draft->watch;
     uint64_t life = channel_info_life(&change->info);
-    bool has_whole_turn = draft->budget == COUNTING_BUDGET;
+    bool has_whole_turn = draft->budget == UNREAD_SLICE_COST;
     uint64_t begin_ns = clock_monotonic_ns(clock_system());
     int rc = unread_row_load(draft->dispatch, &change->info, bytes_of_text(watch_reader_id(watch)),
-                             watch->lister.is_personal ? NULL : &draft->budget, &change->unread);
+                             &watch->progress, watch->lister.is_personal ? NULL : &draft->budget,
+                             &change->unread);
     if (rc == 0) {
         change->message.unread = &change->unread;
         watch->counting_ns = life == watch->counted_life ? 0 : watch->counting_ns;
@@ -245,7 +244,7 @@ int watch_read(struct watch *watch, enum dispatch_page_format format, struct mes
     struct draft draft;
     draft.watch = watch;
     draft.dispatch = watch->subscription->reader->dispatch;
-    draft.budget = COUNTING_BUDGET;
+    draft.budget = UNREAD_SLICE_COST;
     draft.bytes = draft.count = 0;
     bool was_listing = watch->phase != WATCH_CHANGES;
     int rc = was_listing ? add_listing(&draft) : add_changes(&draft);
@@ -264,6 +263,11 @@ int watch_read(struct watch *watch, enum dispatch_page_format format, struct mes
     }
     for (size_t i = 0; i < draft.count; i++) {
         struct change *change = CONTAINER_OF(draft.changes[i], struct change, message);
+        /* Messages that came during its count may have lost their note as a duplicate. */
+        if (change->message.unread != NULL &&
+            change->unread.last_sequence != change->info.last_sequence) {
+            watch_repeat(watch, bytes_of_text(change->info.id));
+        }
         channel_row_finish(&change->row);
         free(change);
     }

@@ -85,6 +85,8 @@ struct http1_response {
 void http1_open(struct http1 *http, const struct http1_server *server, struct net_connection *net);
 /* Frees the body of the request early. */
 void http1_drop_body(struct http1 *http);
+/* Hands the body over instead, with its charge, which is for net_give_arriving(NET_BODIES). */
+struct buf http1_take_body(struct http1 *http, size_t *charged_bytes);
 /* Leaves the request to `responder`, which has until `due_ns`. May be repeated with a new time. */
 void http1_defer(struct http1 *http, struct http1_responder *responder, uint64_t due_ns);
 /* As http1_defer() without a deadline, and passes a streamed body to the responder. `body_end` may

@@ -38,6 +38,15 @@ void http1_drop_body(struct http1 *http)
     http->body_bytes = 0;
 }
 
+struct buf http1_take_body(struct http1 *http, size_t *charged_bytes)
+{
+    struct buf body = http->filter.content;
+    http->filter.content = (struct buf){0};
+    *charged_bytes = http->body_bytes;
+    http->body_bytes = 0;
+    return body;
+}
+
 static void drop_charges(struct http1 *http)
 {
     http1_drop_body(http);

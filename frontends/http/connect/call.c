@@ -2,6 +2,7 @@
 #include "base/base64.h"
 #include "base/clock.h"
 #include "base/errors.h"
+#include "common/errand.h"
 #include "connect.h"
 #include "json/json.h"
 
@@ -65,9 +66,16 @@ static void answer_late(struct http1_responder *responder)
     session_answer(CONTAINER_OF(responder, struct connect_work, responder)->session, &answer);
 }
 
+static bool parse_body(struct client_call *call, struct bytes body)
+{
+    struct connect_work *work = CONTAINER_OF(call, struct connect_work, call);
+    return connect_decode(work->session, &work->request, body, &call->dispatch.request,
+                          &call->is_text, &call->dispatch.status) == 0;
+}
+
 static struct pool works = POOL(struct connect_work);
 static const struct client_call_kind call_kind = {
-    .pool = &works, .encode = encode_answer, .finish = send_answer};
+    .pool = &works, .encode = encode_answer, .finish = send_answer, .parse = parse_body};
 
 /* ---- requests ---- */
 
@@ -105,13 +113,17 @@ bool connect_call(const struct request *request, const struct connect_request *c
                   struct answer *answer)
 {
     struct session *session = request->session;
-    ProtobufCMessage *message;
+    ProtobufCMessage *message = NULL;
     struct dispatch_status status;
     bool is_text = false;
-    int rc = call->is_get ? decode_argument(request, call, &message, &is_text, &status)
-                          : connect_decode(session, call, buf_bytes(&session->http.filter.content),
-                                           &message, &is_text, &status);
-    http1_drop_body(&session->http);
+    const struct bytes content = buf_bytes(&session->http.filter.content);
+    bool is_large = !call->is_get && (call->is_packed || content.size >= ERRAND_TEXT_BYTES_MIN);
+    int rc = 0;
+    if (!is_large) {
+        rc = call->is_get ? decode_argument(request, call, &message, &is_text, &status)
+                          : connect_decode(session, call, content, &message, &is_text, &status);
+        http1_drop_body(&session->http);
+    }
     if (rc == 0 && call->has_timeout && call->timeout_ms == 0) {
         protobuf_c_message_free_unpacked(message, NULL);
         dispatch_status_set(&status, DISPATCH_DEADLINE_EXCEEDED, NULL, "the deadline passed");
@@ -139,6 +151,13 @@ bool connect_call(const struct request *request, const struct connect_request *c
     base->dispatch.deadline_ns = session_now_ns(session) + timeout_ms * NS_PER_MS;
     dispatch_call_set_trace(&base->dispatch, request->head->traceparent);
     http1_defer(&session->http, &work->responder, base->dispatch.deadline_ns + LATE_NS);
-    dispatch_submit(session->frontend->dispatch, &base->dispatch);
+    if (is_large) {
+        struct client_body body = {.owner = dispatch_owner_of(&base->dispatch.caller),
+                                   .is_large = true};
+        body.content = http1_take_body(&session->http, &body.arriving_bytes);
+        client_call_parse(base, body);
+    } else {
+        dispatch_submit(session->frontend->dispatch, &base->dispatch);
+    }
     return true;
 }

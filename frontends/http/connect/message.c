@@ -37,11 +37,13 @@ int connect_decode(const struct session *session, const struct connect_request *
                    struct dispatch_status *status)
 {
     struct buf plain = {0};
+    bool is_health = call->method == &connect_health_method; /* anybody may ask, on the loop */
     int rc = 0;
     dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
                         "this node has no memory left for the call: try again later");
     if (call->is_packed && body.size > 0) { /* the protocol never decompresses an empty one */
-        buf_init(&plain, session->frontend->options.max_frame_bytes);
+        buf_init(&plain,
+                 is_health ? DISPATCH_OPEN_BYTES_MAX : session->frontend->options.max_frame_bytes);
         rc = gzip_inflate(body, &plain);
         body = buf_bytes(&plain);
     }
@@ -49,9 +51,9 @@ int connect_decode(const struct session *session, const struct connect_request *
         dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",
                             "the message cannot be decompressed");
     } else if (rc == ERR_FULL) {
-        dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, NULL,
-                            "when decompressed, the message is %s",
-                            session->frontend->host.too_large_text);
+        dispatch_status_set(
+            status, DISPATCH_RESOURCE_EXHAUSTED, NULL, "when decompressed, the message is %s",
+            is_health ? "too large for a health check" : session->frontend->host.too_large_text);
     } else if (rc == 0 && call->is_json) {
         rc = decode_json(session->frontend, call->method, body, out, is_text, status);
     } else if (rc == 0) {

@@ -9,13 +9,16 @@
 #include <stdlib.h>
 
 #define LATE_NS (2 * NS_PER_S) /* after the deadline of the call: the node's thread may hang */
+#define NO_MEMORY "this node has no memory left for the post: try again later"
 
 struct hook_work {
     struct client_call call; /* first */
     struct http1_responder responder;
     struct session *session;
     const char *refusal; /* of the body; reported only if the hook exists */
-    bool is_unread;      /* the body was ignored, because the hook was unknown */
+    bool is_unread;      /* the body was ignored, because the hook was unknown or paused */
+    bool is_large;
+    bool has_no_memory;
     struct answer answer;
 };
 
@@ -49,6 +52,10 @@ static void encode_answer(struct client_call *call)
 {
     struct hook_work *work = CONTAINER_OF(call, struct hook_work, call);
     struct dispatch_status *status = &call->dispatch.status;
+    if (work->has_no_memory) {
+        refuse_overloaded(NO_MEMORY, &work->answer);
+        return;
+    }
     if (status->code == DISPATCH_INVALID_ARGUMENT && work->is_unread) {
         refuse_overloaded("this node has only just learned of the hook: try again", &work->answer);
         return;
@@ -86,28 +93,27 @@ static void answer_late(struct http1_responder *responder)
     session_answer(CONTAINER_OF(responder, struct hook_work, responder)->session, &answer);
 }
 
-static struct pool works = POOL(struct hook_work);
-static const struct client_call_kind call_kind = {
-    .pool = &works, .encode = encode_answer, .finish = send_answer};
-
 /* ---- bodies ---- */
 
-static bool is_known(const struct request *request)
+static enum dispatch_hook_state check_hook(const struct request *request, uint32_t *owner,
+                                           struct dispatch_status *status)
 {
-    return dispatch_knows_hook(request->session->frontend->dispatch,
-                               request->path + strlen(HOOKS_PATH));
+    return dispatch_check_hook(request->session->frontend->dispatch,
+                               request->path + strlen(HOOKS_PATH), owner, status);
 }
 
-/* A sender without a secret gets no more memory than one who logs in. A few are exempt, because a
- * follower may not have learned of a new hook yet. */
+/* A sender without the secret of a working hook gets no more memory than one who logs in. A few are
+ * exempt, because a follower may not have learned of a new hook yet. */
 size_t hooks_accept_body(const struct request *request)
 {
     struct session *session = request->session;
     const struct http_head *head = request->head;
+    uint32_t owner;
     if (request->is_over) {
         return 0;
     }
-    if ((!head->is_chunked && head->body_size <= DISPATCH_OPEN_BYTES_MAX) || is_known(request)) {
+    if ((!head->is_chunked && head->body_size <= DISPATCH_OPEN_BYTES_MAX) ||
+        check_hook(request, &owner, NULL) != DISPATCH_HOOK_REFUSED) {
         return HOOK_BODY_BYTES_MAX;
     }
     session->has_unknown_hook = true;
@@ -127,14 +133,6 @@ void hooks_end_request(struct session *session)
     }
 }
 
-/* Parsing a large body holds the loop up, so it takes a secret too. */
-static bool may_convert(const struct request *request)
-{
-    const struct http_filter *filter = &request->session->http.filter;
-    return filter->is_gathered &&
-           (filter->content.size <= DISPATCH_OPEN_BYTES_MAX || is_known(request));
-}
-
 /* ---- requests ---- */
 
 static struct bytes find_idempotency_key(const struct http_head *head)
@@ -150,23 +148,6 @@ static struct bytes find_idempotency_key(const struct http_head *head)
     return (struct bytes){0};
 }
 
-static int convert_body(struct session *session, struct hook_post *out)
-{
-    struct client_host *host = &session->frontend->host;
-    struct bytes body = buf_bytes(&session->http.filter.content);
-    size_t bytes = client_tree_bytes(host, body.size);
-    if (!budget_take(host->memory, bytes)) {
-        return ERR_NOMEM;
-    }
-    int rc = hook_convert(body, session->frontend->options.max_payload_bytes, out);
-    budget_give(host->memory, bytes);
-    /* A copy is dropped like this cluster's own message, so that no set of mirrors can loop. */
-    if (out->is_copy) {
-        dispatch_get_cluster_id(session->frontend->dispatch, out->cluster_id);
-    }
-    return rc;
-}
-
 /* An empty text leaves the field's default. */
 static bool set_field(char **field, struct bytes text)
 {
@@ -176,8 +157,54 @@ static bool set_field(char **field, struct bytes text)
     return *field != NULL;
 }
 
+static int convert_body(struct http_frontend *frontend, struct bytes body, struct hook_post *out)
+{
+    size_t bytes = client_tree_bytes(&frontend->host, body.size);
+    if (!budget_take(frontend->host.memory, bytes)) {
+        return ERR_NOMEM;
+    }
+    int rc = hook_convert(body, frontend->options.max_payload_bytes, out);
+    budget_give(frontend->host.memory, bytes);
+    /* A copy is dropped like this cluster's own message, so that no set of mirrors can loop. */
+    if (out->is_copy) {
+        dispatch_get_cluster_id(frontend->dispatch, out->cluster_id);
+    }
+    return rc;
+}
+
+/* A post that is refused is submitted without a text, so that an unknown path is 404 first. */
+static bool parse_body(struct client_call *call, struct bytes body)
+{
+    struct hook_work *work = CONTAINER_OF(call, struct hook_work, call);
+    struct http_frontend *frontend = work->session->frontend;
+    Raftogram__V1__PostToHookRequest *message = (void *)call->dispatch.request;
+    if (work->is_large && !work->is_unread) { /* it has waited for its turn */
+        uint32_t owner;
+        enum dispatch_hook_state state = dispatch_check_hook(frontend->dispatch, message->secret,
+                                                             &owner, &call->dispatch.status);
+        if (state == DISPATCH_HOOK_RATE_LIMITED) {
+            return false;
+        }
+        work->is_unread = state == DISPATCH_HOOK_REFUSED;
+    }
+    if (work->is_unread) {
+        return true;
+    }
+    struct hook_post post = {0};
+    work->has_no_memory = convert_body(frontend, body, &post) != 0 ||
+                          !set_field(&message->content, buf_bytes(&post.text)) ||
+                          !set_field(&message->cluster_id, bytes_of_text(post.cluster_id));
+    work->refusal = post.refusal;
+    buf_finish(&post.text);
+    return !work->has_no_memory;
+}
+
+static struct pool works = POOL(struct hook_work);
+static const struct client_call_kind call_kind = {
+    .pool = &works, .encode = encode_answer, .finish = send_answer, .parse = parse_body};
+
 /* Returns NULL without memory. */
-static ProtobufCMessage *make_message(const struct request *request, const struct hook_post *post)
+static ProtobufCMessage *make_message(const struct request *request)
 {
     Raftogram__V1__PostToHookRequest *message = malloc(sizeof(*message));
     if (message == NULL) {
@@ -185,28 +212,29 @@ static ProtobufCMessage *make_message(const struct request *request, const struc
     }
     raftogram__v1__post_to_hook_request__init(message);
     if (set_field(&message->secret, bytes_of_text(request->path + strlen(HOOKS_PATH))) &&
-        set_field(&message->content, buf_bytes(&post->text)) &&
-        set_field(&message->idempotency_key, find_idempotency_key(request->head)) &&
-        set_field(&message->cluster_id, bytes_of_text(post->cluster_id))) {
+        set_field(&message->idempotency_key, find_idempotency_key(request->head))) {
         return &message->base;
     }
     protobuf_c_message_free_unpacked(&message->base, NULL);
     return NULL;
 }
 
-/* A body that is refused is submitted without a text, so that an unknown path is 404 first. */
 static bool submit(const struct request *request, struct answer *answer)
 {
     struct session *session = request->session;
-    struct hook_post post = {0};
-    bool is_unread = !may_convert(request);
-    ProtobufCMessage *message =
-        is_unread || convert_body(session, &post) == 0 ? make_message(request, &post) : NULL;
-    buf_finish(&post.text);
-    http1_drop_body(&session->http);
+    const struct http_filter *filter = &session->http.filter;
+    struct dispatch_status status;
+    struct client_body body = {
+        .owner = dispatch_owner_of(&(struct dispatch_caller){.address = session->client.address})};
+    enum dispatch_hook_state state = check_hook(request, &body.owner, &status);
     hooks_end_request(session);
+    if (state == DISPATCH_HOOK_RATE_LIMITED) {
+        refuse(&status, answer);
+        return false;
+    }
+    ProtobufCMessage *message = make_message(request);
     if (message == NULL) {
-        refuse_overloaded("this node has no memory left for the post: try again later", answer);
+        refuse_overloaded(NO_MEMORY, answer);
         return false;
     }
     struct client_call *call = client_call_create(
@@ -217,13 +245,17 @@ static bool submit(const struct request *request, struct answer *answer)
     }
     struct hook_work *work = CONTAINER_OF(call, struct hook_work, call);
     work->session = session;
-    work->refusal = post.refusal;
-    work->is_unread = is_unread;
+    work->is_large = filter->content.size > DISPATCH_OPEN_BYTES_MAX;
+    /* A small body is converted all the same: a node that lags may yet learn that its hook works.
+     */
+    work->is_unread = !filter->is_gathered || (work->is_large && state == DISPATCH_HOOK_REFUSED);
     work->responder.late = answer_late;
     call->dispatch.deadline_ns = session_now_ns(session) + DISPATCH_DEADLINE_MAX_MS * NS_PER_MS;
     dispatch_call_set_trace(&call->dispatch, request->head->traceparent);
     http1_defer(&session->http, &work->responder, call->dispatch.deadline_ns + LATE_NS);
-    dispatch_submit(session->frontend->dispatch, &call->dispatch);
+    body.content = http1_take_body(&session->http, &body.arriving_bytes);
+    body.is_large = work->is_large && !work->is_unread;
+    client_call_parse(call, body);
     return true;
 }
 

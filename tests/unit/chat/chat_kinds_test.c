@@ -59,8 +59,9 @@ static struct unread_counts counts_of(struct fixture *fixture, struct unread *un
     struct channel_info info = find_channel(fixture, "room");
     size_t budget = SIZE_MAX;
     struct unread_counts counts;
-    assert_int_equal(unread_count(unread, &info, after, bytes_of_text(reader), &budget, &counts),
-                     0);
+    struct unread_progress progress = {0};
+    assert_int_equal(
+        unread_count(unread, &info, after, bytes_of_text(reader), &progress, &budget, &counts), 0);
     return counts;
 }
 
@@ -285,7 +286,7 @@ static void test_unread_counts_are_right_after_edits_reactions_and_deletions(voi
     struct fixture fixture;
     struct unread *unread;
     open_room(&fixture);
-    assert_int_equal(unread_create(fixture.chat, &unread), 0);
+    assert_int_equal(unread_create(fixture.chat, UNREAD_BYTES_MAX, &unread), 0);
     assert_int_equal(unread_of(&fixture, unread, 0, "ann"), 1);
     assert_int_equal(unread_of(&fixture, unread, 0, "bo"), 1);
     assert_int_equal(unread_of(&fixture, unread, 0, "cat"), 2);
@@ -307,7 +308,7 @@ static void test_mentions_are_counted_while_they_are_unread(void **state)
     struct fixture fixture;
     struct unread *unread;
     open_room(&fixture);
-    assert_int_equal(unread_create(fixture.chat, &unread), 0);
+    assert_int_equal(unread_create(fixture.chat, UNREAD_BYTES_MAX, &unread), 0);
     assert_int_equal(counts_of(&fixture, unread, 0, "cat").mentions, 0);
     uint64_t first = expect_stored(&fixture, say("ann", "@cat, @cat: look, @bo"));
     uint64_t second = expect_stored(&fixture, say("bo", "hello @Cat"));
@@ -332,7 +333,7 @@ static void test_every_name_in_a_sentence_counts(void **state)
     struct fixture fixture;
     struct unread *unread;
     open_room(&fixture);
-    assert_int_equal(unread_create(fixture.chat, &unread), 0);
+    assert_int_equal(unread_create(fixture.chat, UNREAD_BYTES_MAX, &unread), 0);
     (void)expect_stored(&fixture, say("ann", "@a @b @c @d @e @f @g @h could you all have a look at "
                                              "this before we meet on Monday?"));
     assert_int_equal(counts_of(&fixture, unread, 0, "g").mentions, 1);
@@ -350,7 +351,7 @@ static void test_mentions_follow_the_latest_edit(void **state)
     struct fixture fixture;
     struct unread *unread;
     open_room(&fixture);
-    assert_int_equal(unread_create(fixture.chat, &unread), 0);
+    assert_int_equal(unread_create(fixture.chat, UNREAD_BYTES_MAX, &unread), 0);
     uint64_t target = expect_stored(&fixture, say("ann", "@bo"));
     assert_int_equal(counts_of(&fixture, unread, 0, "bo").mentions, 1);
     (void)expect_stored(&fixture, about("ann", MESSAGE_EDIT, target, "@cat"));
@@ -372,7 +373,7 @@ static void test_mentions_follow_edits_whose_target_is_not_cached(void **state)
     struct fixture fixture;
     struct unread *unread;
     open_room(&fixture);
-    assert_int_equal(unread_create(fixture.chat, &unread), 0);
+    assert_int_equal(unread_create(fixture.chat, UNREAD_BYTES_MAX, &unread), 0);
     uint64_t target = expect_stored(&fixture, say("ann", "@bo"));
     (void)expect_stored(&fixture, about("ann", MESSAGE_EDIT, target, "@dan"));
     uint64_t last = 0;
@@ -402,7 +403,7 @@ static void test_unread_counts_of_a_long_channel_are_exact(void **state)
     struct unread *unread;
     fixture_open(&fixture);
     (void)apply(&fixture, create_command("room", ""));
-    assert_int_equal(unread_create(fixture.chat, &unread), 0);
+    assert_int_equal(unread_create(fixture.chat, UNREAD_BYTES_MAX, &unread), 0);
     for (uint64_t i = 1; i <= COUNT; i++) {
         assert_int_equal(expect_stored(&fixture, say(names[i % 3], "x")), i);
         is_live[i] = true;

@@ -1,11 +1,11 @@
-/* WatchChannels for a client that takes its pages late, and for a count that cannot succeed. */
+/* WatchChannels for a client that takes its pages late, and for a count in many slices. */
 #include "dispatch_testing.h"
 
 #include "auth/auth.h"
 #include "chat/mentions.h"
-#include "chat/unread.h"
 
 #define LONG_LIST 2500 /* channels: three pages */
+#define FLOOD 11500    /* messages */
 
 /* Under the watch, from the reader's thread. */
 struct watcher {
@@ -142,25 +142,23 @@ static int teardown(void **state)
     return 0;
 }
 
-static void test_a_channel_that_cannot_be_counted_comes_without_unread(void **state)
+static void test_a_channel_full_of_names_comes_with_its_count(void **state)
 {
     struct testing *testing = *state;
     struct watcher watcher;
     struct buf text = {0};
-    for (size_t i = 0; i < MENTION_TAGS_MAX; i++) {
+    for (size_t i = 0; i < MENTION_NAMES_MAX; i++) {
         buf_printf(&text, "@n%zu ", i);
     }
     buf_append_byte(&text, 0);
-    for (size_t i = 0; i < UNREAD_MENTIONS_MAX / MENTION_TAGS_MAX + 4096; i++) {
+    for (size_t i = 0; i < FLOOD; i++) {
         apply(&testing->chat, send_command("a", "", (const char *)text.data));
     }
     buf_finish(&text);
     open_watcher(testing, &watcher, "{}");
     const Raftogram__V1__WatchChannelsResponse *page = watcher.page;
-    assert_true(page->is_complete);
-    assert_int_equal(page->n_changes, 2);
-    assert_null(page->changes[0]->unread);
-    assert_non_null(page->changes[1]->unread);
+    assert_non_null(page->changes[0]->unread);
+    assert_int_equal(page->changes[0]->unread->unread, FLOOD);
     close_watcher(&watcher);
 }
 
@@ -262,7 +260,7 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(test_a_channel_that_cannot_be_counted_comes_without_unread),
+        TEST(test_a_channel_full_of_names_comes_with_its_count),
         TEST(test_a_personal_watcher_hears_of_a_topic_but_not_of_public_messages),
         TEST(test_a_listing_ends_although_too_many_channels_change),
         TEST(test_a_channel_created_after_a_right_was_lost_is_not_named),
