@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/references.h"
+#include "common/errand.h"
 #include "dispatch/login.h"
 #include "forwarded.h"
 #include "grpc_internal.h"
@@ -264,11 +265,81 @@ static void fail_internally(struct call *call, const char *reason)
     call_fail(call, &status);
 }
 
+/* `request` is NULL if it does not decode. */
+static void take_request(struct call *call, ProtobufCMessage *request,
+                         const struct dispatch_status *status)
+{
+    if (request == NULL) {
+        (call->kind->refused != NULL ? call->kind->refused : call_fail)(call, status);
+        return;
+    }
+    if (call->kind->is_unary) {
+        call->request = request;
+    } else {
+        call->kind->run(call, request);
+    }
+    if (!call->kind->has_many_requests) {
+        h2_call_receive(call->stream); /* the half-close */
+    }
+}
+
+/* A large request in JSON. Its call receives nothing else meanwhile. */
+struct decoding {
+    struct errand errand;
+    struct call *call;
+    ProtobufCMessage *request;
+    struct dispatch_status status;
+    size_t size;
+    uint8_t text[];
+};
+
+static void run_decoding(struct errand *errand)
+{
+    struct decoding *decoding = CONTAINER_OF(errand, struct decoding, errand);
+    (void)dispatch_decode(decoding->call->method, (struct bytes){decoding->text, decoding->size},
+                          &decoding->request, &decoding->status);
+}
+
+static void end_decoding(struct errand *errand)
+{
+    struct decoding *decoding = CONTAINER_OF(errand, struct decoding, errand);
+    struct call *call = decoding->call;
+    net_give_arriving(h2_server_net(call->frontend->server), NET_MESSAGES, decoding->size);
+    if (call->is_over || !h2_call_continue(call->stream)) {
+        protobuf_c_message_free_unpacked(decoding->request, NULL);
+    } else {
+        take_request(call, decoding->request, &decoding->status);
+    }
+    free(decoding);
+    call_unref(call);
+}
+
+static void decode_later(struct call *call, struct bytes text)
+{
+    struct net_port *port = h2_server_net(call->frontend->server);
+    struct decoding *decoding = malloc(sizeof(*decoding) + text.size);
+    if (decoding == NULL || !net_take_arriving(port, NET_MESSAGES, 0, text.size)) {
+        struct dispatch_status status;
+        dispatch_status_set(&status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
+                            "this node has no memory left for the request: try again later");
+        free(decoding);
+        take_request(call, NULL, &status);
+        return;
+    }
+    *decoding = (struct decoding){
+        .errand = {.run = run_decoding, .done = end_decoding}, .call = call, .size = text.size};
+    memcpy(decoding->text, text.data, text.size);
+    call_ref(call);
+    h2_call_postpone(call->stream);
+    errand_start(&decoding->errand, call->frontend->dispatch, net_port_loop(port, 0),
+                 dispatch_owner_of(&call->caller));
+}
+
 static void on_message(struct h2_call *stream, struct bytes message, void *context)
 {
     struct call *call = context;
     struct dispatch_status status;
-    ProtobufCMessage *request;
+    ProtobufCMessage *request = NULL;
     if (call->has_request && !call->kind->has_many_requests) {
         fail_internally(call, "a second request on a call that takes one");
         return;
@@ -290,22 +361,12 @@ static void on_message(struct h2_call *stream, struct bytes message, void *conte
     }
     call->is_json = json_is_body(call->method->input, message);
     call->request_bytes = message.size;
-    if (dispatch_decode(call->method, message, &request, &status) != 0) {
-        if (call->kind->refused != NULL) {
-            call->kind->refused(call, &status);
-        } else {
-            call_fail(call, &status);
-        }
+    if (call->is_json && message.size >= ERRAND_TEXT_BYTES_MIN) {
+        decode_later(call, message);
         return;
     }
-    if (call->kind->is_unary) {
-        call->request = request;
-    } else {
-        call->kind->run(call, request);
-    }
-    if (!call->kind->has_many_requests) {
-        h2_call_receive(stream); /* the half-close */
-    }
+    (void)dispatch_decode(call->method, message, &request, &status);
+    take_request(call, request, &status);
 }
 
 static void on_half_close(struct h2_call *stream, void *context)
@@ -358,6 +419,9 @@ static void begin(struct call *call)
     struct dispatch_status status;
     if (call->is_over) {
         return;
+    }
+    if (call->caller.principal != NULL) {
+        h2_call_set_owner(call->stream, dispatch_owner_of(&call->caller));
     }
     if (!caller_take_seat(call, &status)) {
         call_fail(call, &status);

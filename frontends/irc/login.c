@@ -55,6 +55,8 @@ static bool take_seat(struct irc_client *client)
     struct dispatch_status status;
     if (!dispatch_take_seat(session->host->dispatch, &session->caller, &session->seat, &status)) {
         irc_close(client, status.message);
+    } else if (client->net != NULL) {
+        net_set_owner(client->net, dispatch_owner_of(&session->caller));
     }
     return !client->is_closing;
 }

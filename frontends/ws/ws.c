@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "base/log.h"
+#include "common/errand.h"
 
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -108,9 +109,10 @@ void ws_regulate(struct ws *ws)
         return;
     }
     bool was_paused = ws->is_paused;
-    ws->is_paused = ws->close_code == 0 &&
-                    (ws->session.login != NULL || ws->calls >= WS_CALLS_PAUSE ||
-                     ws->large_calls >= WS_LARGE_CALLS_PAUSE || ws_backlog(ws) >= WS_BACKLOG_PAUSE);
+    ws->is_paused =
+        ws->close_code == 0 &&
+        (ws->session.login != NULL || ws->pause != NULL || ws->calls >= WS_CALLS_PAUSE ||
+         ws->large_calls >= WS_LARGE_CALLS_PAUSE || ws_backlog(ws) >= WS_BACKLOG_PAUSE);
     if (was_paused && !ws->is_paused) {
         note_heard(ws); /* reading was paused here; the client was not silent */
         ws->message_progress_ns = ws->last_received_ns;
@@ -130,7 +132,11 @@ static void take_message(struct ws *ws, struct bytes text)
     }
     ws->service->frames_received_total++;
     ws_write_pongs(ws);
-    ws_serve_message(ws, text);
+    if (ws->message.size >= ERRAND_TEXT_BYTES_MIN && ws->pause == NULL) {
+        ws_serve_large_message(ws);
+    } else {
+        ws_serve_message(ws, text);
+    }
     ws_regulate(ws);
 }
 
@@ -167,6 +173,7 @@ static void on_fragment(struct ws_engine *engine, struct bytes fragment, size_t 
 {
     struct ws *ws = CONTAINER_OF(engine, struct ws, engine);
     const struct client_host *host = ws->session.host;
+    ws->frame_left = left;
     if (ws->close_code != 0) {
         return; /* later bytes are discarded, so that the close code arrives */
     }
@@ -192,8 +199,11 @@ static size_t on_data(void *state, struct bytes bytes)
     size_t taken = 0;
     note_heard(ws);
     while (taken < bytes.size && !ws->is_paused && !ws->is_close_received) {
-        taken += ws_engine_read(
-            &ws->engine, (struct bytes){(const char *)bytes.data + taken, bytes.size - taken});
+        /* What follows a large message, even a close frame, must wait until that is parsed. */
+        size_t size = bytes.size - taken;
+        size = ws->frame_left > 0 && ws->frame_left < size ? ws->frame_left : size;
+        taken +=
+            ws_engine_read(&ws->engine, (struct bytes){(const char *)bytes.data + taken, size});
     }
     if (ws->engine.frames.ping_count > 0) {
         net_wake(ws->net);

@@ -1,6 +1,7 @@
 /* Requests and their answers. */
 #include "base/check.h"
 #include "base/errors.h"
+#include "common/errand.h"
 #include "common/params.h"
 #include "ws_internal.h"
 #include "json/json.h"
@@ -347,6 +348,55 @@ static void serve_request(struct ws *ws, struct ws_batch *batch,
     }
 }
 
+/* A large message. Freeing its tree takes long too, so that is a second errand. */
+struct large_message {
+    struct errand errand;
+    struct ws *ws;
+    struct buf text;
+    size_t arriving_bytes; /* the charge of the text */
+    size_t bytes;          /* that of the tree */
+    int rc;
+    struct jsonrpc_message message;
+    struct jsonrpc_fault fault;
+};
+
+static void free_tree(struct errand *errand)
+{
+    struct large_message *large = CONTAINER_OF(errand, struct large_message, errand);
+    jsonrpc_finish(&large->message);
+    budget_give(large->ws->session.host->memory, large->bytes);
+}
+
+static void end_large(struct errand *errand)
+{
+    struct large_message *large = CONTAINER_OF(errand, struct large_message, errand);
+    client_session_unref(&large->ws->session);
+    free(large);
+}
+
+static void start_errand(struct large_message *large, uint32_t owner)
+{
+    struct client_session *session = &large->ws->session;
+    client_session_ref(session);
+    errand_start(&large->errand, session->host->dispatch, session->loop, owner);
+}
+
+static void finish_message(struct ws *ws, struct jsonrpc_message *message, size_t bytes)
+{
+    bool is_large = bytes >= client_tree_bytes(ws->session.host, ERRAND_TEXT_BYTES_MIN);
+    struct large_message *large = is_large ? malloc(sizeof(*large)) : NULL;
+    if (large == NULL) {
+        jsonrpc_finish(message);
+        budget_give(ws->session.host->memory, bytes);
+        return;
+    }
+    *large = (struct large_message){.errand = {.run = free_tree, .done = end_large},
+                                    .ws = ws,
+                                    .bytes = bytes,
+                                    .message = *message};
+    start_errand(large, 0); /* not behind its owner's other messages: it frees memory */
+}
+
 /* Serves the requests of a message from `first` on. Takes ownership of the message, the batch, and
  * the charge of `bytes`. */
 static void serve_requests(struct ws *ws, struct jsonrpc_message *message, struct ws_batch *batch,
@@ -362,19 +412,16 @@ static void serve_requests(struct ws *ws, struct jsonrpc_message *message, struc
         }
     }
     ws_batch_release(batch);
-    jsonrpc_finish(message);
-    budget_give(ws->session.host->memory, bytes);
+    finish_message(ws, message, bytes);
 }
 
-/* False: the charge is still the caller's. */
-static bool serve_text(struct ws *ws, struct bytes text, size_t bytes)
+/* `rc` is that of jsonrpc_parse(). False: the charge is still the caller's. */
+static bool serve_parsed(struct ws *ws, int rc, struct jsonrpc_message message,
+                         const struct jsonrpc_fault *fault, size_t bytes)
 {
-    struct jsonrpc_message message;
-    struct jsonrpc_fault fault;
-    int rc = jsonrpc_parse(text, &message, &fault);
     if (rc == ERR_INVALID) {
         struct ws_reply reply = {.ws = ws, .id = strdup("null")};
-        ws_reply_error(&reply, fault.code, fault.message, NULL);
+        ws_reply_error(&reply, fault->code, fault->message, NULL);
         return false;
     }
     struct ws_batch *batch = rc == 0 && message.is_batch ? create_batch(ws) : NULL;
@@ -390,6 +437,14 @@ static bool serve_text(struct ws *ws, struct bytes text, size_t bytes)
     return true;
 }
 
+static bool serve_text(struct ws *ws, struct bytes text, size_t bytes)
+{
+    struct jsonrpc_message message = {0};
+    struct jsonrpc_fault fault;
+    int rc = jsonrpc_parse(text, &message, &fault);
+    return serve_parsed(ws, rc, message, &fault, bytes);
+}
+
 void ws_serve_message(struct ws *ws, struct bytes text)
 {
     size_t bytes = client_tree_bytes(ws->session.host, text.size);
@@ -403,14 +458,19 @@ void ws_serve_message(struct ws *ws, struct bytes text)
     }
 }
 
-void ws_end_pause(struct ws *ws)
+static struct ws_pause *take_pause(struct ws *ws)
 {
     struct ws_pause *pause = ws->pause;
     ws->pause = NULL;
     if (buf_failed(&pause->later)) {
         ws_close(ws, WS_CLOSE_OVERLOADED, "out of memory", true);
     }
-    serve_requests(ws, &pause->message, pause->reply.batch, pause->next, pause->bytes);
+    return pause;
+}
+
+/* Frees the pause. */
+static void serve_later(struct ws *ws, struct ws_pause *pause)
+{
     for (size_t at = 0; at < pause->later.size && ws->net != NULL && ws->close_code == 0;) {
         const struct bytes text = {pause->later.data + at + sizeof(uint32_t),
                                    load_u32(pause->later.data + at)};
@@ -419,4 +479,59 @@ void ws_end_pause(struct ws *ws)
     }
     buf_finish(&pause->later);
     free(pause);
+}
+
+void ws_end_pause(struct ws *ws)
+{
+    struct ws_pause *pause = take_pause(ws);
+    serve_requests(ws, &pause->message, pause->reply.batch, pause->next, pause->bytes);
+    serve_later(ws, pause);
+}
+
+static void parse_large(struct errand *errand)
+{
+    struct large_message *large = CONTAINER_OF(errand, struct large_message, errand);
+    const struct client_host *host = large->ws->session.host;
+    size_t bytes = client_tree_bytes(host, large->text.size);
+    large->rc = ERR_NOMEM;
+    if (budget_take(host->memory, bytes)) {
+        large->bytes = bytes;
+        large->rc = jsonrpc_parse(buf_bytes(&large->text), &large->message, &large->fault);
+    }
+    buf_finish(&large->text);
+    net_give_arriving(host->port, NET_MESSAGES, large->arriving_bytes);
+}
+
+/* After a close frame of ours, no response could say what became of the message. */
+static void serve_large(struct errand *errand)
+{
+    struct large_message *large = CONTAINER_OF(errand, struct large_message, errand);
+    struct ws *ws = large->ws;
+    struct ws_pause *pause = take_pause(ws);
+    if (ws->is_close_sent && large->rc == 0) {
+        finish_message(ws, &large->message, large->bytes);
+    } else if (!serve_parsed(ws, large->rc, large->message, &large->fault, large->bytes)) {
+        budget_give(ws->session.host->memory, large->bytes);
+    }
+    serve_later(ws, pause);
+    ws_regulate(ws);
+    end_large(errand);
+}
+
+void ws_serve_large_message(struct ws *ws)
+{
+    struct large_message *large = malloc(sizeof(*large));
+    ws->pause = large != NULL ? calloc(1, sizeof(*ws->pause)) : NULL;
+    if (ws->pause == NULL) {
+        free(large);
+        ws_close(ws, WS_CLOSE_OVERLOADED, "out of memory", true);
+        return;
+    }
+    *large = (struct large_message){.errand = {.run = parse_large, .done = serve_large},
+                                    .ws = ws,
+                                    .text = ws->message,
+                                    .arriving_bytes = ws->message_bytes};
+    ws->message = (struct buf){.max_bytes = large->text.max_bytes};
+    ws->message_bytes = 0;
+    start_errand(large, dispatch_owner_of(&ws->session.caller));
 }

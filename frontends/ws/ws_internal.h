@@ -59,7 +59,8 @@ struct ws {
     struct ws_service *service;
     struct net_connection *net; /* NULL once the connection is gone */
     struct ws_engine engine;
-    struct ws_pause *pause; /* while the token of an Authenticate is checked; else NULL */
+    size_t frame_left;      /* bytes of the frame that is arriving */
+    struct ws_pause *pause; /* while a token is checked or a large message is parsed; else NULL */
     unsigned failed_logins;
     bool is_expiring_told;        /* the client knows that its credential ends soon */
     uint64_t login_until_ns;      /* the client must have logged in by then */
@@ -149,7 +150,7 @@ struct ws_reply {
     struct ws_batch *batch;
     char *id; /* owned */
 };
-/* What has arrived and waits for the result of an Authenticate. */
+/* What has arrived and waits for the result of an Authenticate, or for a large message. */
 struct ws_pause {
     struct ws_reply reply;          /* of the Authenticate */
     struct principal *earlier;      /* counts again if the token is refused */
@@ -158,6 +159,8 @@ struct ws_pause {
     size_t bytes;                   /* taken from the budget */
     struct buf later;               /* whole messages of the same read, each after its size */
 };
+/* Takes ws->message with its charge, parses it away from the loop, and then serves it. */
+void ws_serve_large_message(struct ws *ws);
 /* Serves all that, after `reply` was sent. */
 void ws_end_pause(struct ws *ws);
 

@@ -205,6 +205,7 @@ static void end_authenticate(struct ws_reply *reply, const struct dispatch_statu
     dispatch_drop_principal(earlier);
     ws->is_expiring_told = false;
     if (ws->net != NULL) {
+        net_set_owner(ws->net, dispatch_owner_of(&session->caller));
         renew_subscriptions(ws);
     }
     struct buf result = {0};

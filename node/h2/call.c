@@ -549,6 +549,19 @@ void h2_call_receive(struct h2_call *call)
 
 /* ---- properties ---- */
 
+void h2_call_postpone(struct h2_call *call)
+{
+    h2_call_stop_waiting(call);
+}
+
+bool h2_call_continue(struct h2_call *call)
+{
+    if (!is_over(call) && call->events.ends_with_half_close) {
+        start_waiting(call);
+    }
+    return !is_over(call);
+}
+
 const char *h2_call_path(const struct h2_call *call)
 {
     return call->path;

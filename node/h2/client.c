@@ -22,6 +22,11 @@ void **h2_call_luggage(struct h2_call *call)
     return &call->connection->luggage;
 }
 
+void h2_call_set_owner(struct h2_call *call, uint32_t owner)
+{
+    net_set_owner(call->connection->net, owner);
+}
+
 bool h2_call_is_local(const struct h2_call *call)
 {
     return call->connection->peer.is_local;

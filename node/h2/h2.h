@@ -160,6 +160,8 @@ bool h2_call_is_encrypted(const struct h2_call *call);
 const struct tls_client *h2_call_client(const struct h2_call *call);
 /* The TLS of its connection; NULL: it is not encrypted. Valid as the above. */
 const struct tls_connection *h2_call_tls(const struct h2_call *call);
+/* As net_set_owner(), for the call's connection. Server's thread, before the call is closed. */
+void h2_call_set_owner(struct h2_call *call, uint32_t owner);
 /* Writes the client's address and port as gRPC does: "ipv4:HOST:PORT" or "ipv6:[HOST]:PORT".
  * While the call is open. Server's thread. */
 #define H2_ENDPOINT_BYTES_MAX (CLIENT_ADDRESS_BYTES_MAX + 16)
@@ -188,6 +190,10 @@ void h2_call_accept(struct h2_call *call, const struct h2_call_events *events);
  * connection, also beyond connections_max, until the call is finished. The handler bounds the
  * number of such calls. While the call is open. Server's thread. */
 void h2_call_trust(struct h2_call *call);
+/* For a message that is handled after on_message: the time between these two does not count as a
+ * wait for the client. False: the call is finished or closed by now. Server's thread. */
+void h2_call_postpone(struct h2_call *call);
+bool h2_call_continue(struct h2_call *call);
 /* Reads one more message. At most one receive is outstanding (CHECKed). Server's thread. */
 void h2_call_receive(struct h2_call *call);
 /* Drops the rest of the input, and ends the call with `status`: see settles_first. Server's thread.
