@@ -37,6 +37,12 @@ for (const release of RELEASES.filter((build) => build.hasLogins && build.format
     await cluster.client(await cluster.leader()).createChannel({ channelId: 'a' });
     const [store, earlyStore] = [join(old.dataDir, 'store'), join(cluster.dir, 'early-store')];
     let file;
+    const assertReleaseRefuses = async () => {
+      install(cluster, old, release);
+      const { code, stderr } = await execute(release.daemon, ['-config', old.configPath]);
+      assert.equal(code, 1);
+      assert.match(stderr, new RegExp(`written by a newer raftogram \\(format ${FILE_FORMAT},`));
+    };
     const assertUpgradeServes = async () => {
       install(cluster, old, TODAY);
       cluster.startNode(old.index);
@@ -81,10 +87,7 @@ for (const release of RELEASES.filter((build) => build.hasLogins && build.format
     await t.test('it refuses a log with files, and the export of a backup with them', async () => {
       await cluster.stopNode(old.index);
       cpSync(earlyStore, store, { recursive: true }); // as if it had not been flushed since
-      install(cluster, old, release);
-      const daemon = await execute(release.daemon, ['-config', old.configPath]);
-      assert.equal(daemon.code, 1);
-      assert.match(daemon.stderr, /^raftogram: .*entry \d+ cannot be applied: written by a newer version$/m);
+      await assertReleaseRefuses();
       await assertUpgradeServes();
 
       const backup = join(cluster.dir, 'with-files.backup');
@@ -94,14 +97,10 @@ for (const release of RELEASES.filter((build) => build.hasLogins && build.format
       assert.match(exported.stderr, /written by a newer version/);
     });
 
-    await t.test('on a store with files it fails their messages, and takes nothing for damage', async () => {
+    await t.test('it refuses a store with files, and takes nothing for damage', async () => {
       await succeed(TODAY.ctl, ['compact', '-addr', cluster.nodes.map((node) => node.grpc).join()]);
       await cluster.stopNode(old.index);
-      install(cluster, old, release);
-      cluster.startNode(old.index);
-      await cluster.ready(old);
-      await assert.rejects(cluster.client(old).all('a'), /written by a newer version/);
-      assert.equal((await cluster.stopNode(old.index)).code, 0);
+      await assertReleaseRefuses();
       await assertUpgradeServes();
     });
 
