@@ -457,23 +457,9 @@ static bool list_prepare(struct work *work)
     return fault == NULL || work_refuse_field(work, "INVALID_FIELD", fault);
 }
 
-/* The method is a listing, so the roles have not been asked about the channel yet. */
-static bool may_list(struct work *work)
-{
-    struct dispatch_call *call = work->call;
-    const Raftogram__V1__ListHooksRequest *request = (const void *)call->request;
-    const struct bytes id = bytes_of_text(request->channel_id);
-    return id.size == 0 || access_is_deferred(call->method, id) ||
-           dispatch_authorize(work->dispatch, &call->caller, call->method, id, &call->status);
-}
-
 static void list_read(struct work *work)
 {
     const Raftogram__V1__ListHooksRequest *request = (const void *)work->call->request;
-    if (!may_list(work)) {
-        work_finish_denied(work);
-        return;
-    }
     Raftogram__V1__ListHooksResponse response = RAFTOGRAM__V1__LIST_HOOKS_RESPONSE__INIT;
     Raftogram__V1__Hook *list[PAGE_LIMIT_MAX];
     size_t limit = work_clamp_limit(request->limit);

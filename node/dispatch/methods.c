@@ -100,7 +100,7 @@ static void make_methods(void)
         {DISPATCH_DOWNLOAD_FILE, messenger, "DownloadFile", ANSWERS, false, AUTH_READ | LISTING},
         {DISPATCH_CREATE_INCOMING_HOOK, hooks, "CreateIncomingHook", UNARY, true, AUTH_MANAGE},
         {DISPATCH_CREATE_OUTGOING_HOOK, hooks, "CreateOutgoingHook", UNARY, true, AUTH_MANAGE},
-        {DISPATCH_LIST_HOOKS, hooks, "ListHooks", UNARY, false, AUTH_MANAGE | LISTING},
+        {DISPATCH_LIST_HOOKS, hooks, "ListHooks", UNARY, false, AUTH_MANAGE},
         {DISPATCH_DELETE_HOOK, hooks, "DeleteHook", UNARY, true, AUTH_MANAGE | LISTING},
         {DISPATCH_POST_TO_HOOK, hooks, "PostToHook", UNARY, true, OPEN},
         {DISPATCH_DISCOVER, cluster, "Discover", UNARY, false, ANY},
