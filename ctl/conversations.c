@@ -180,8 +180,8 @@ int conversation_set_topic(struct cluster *cluster, const struct arguments *argu
     Raftogram__V1__SetTopicRequest request = RAFTOGRAM__V1__SET_TOPIC_REQUEST__INIT;
     request.channel_id = arguments->operands[1];
     request.topic = arguments->operands[2];
-    return change_channel(cluster, arguments, CALL_REPEATABLE, SERVICE "SetTopic",
-                          request.channel_id, &request.base,
+    return change_channel(cluster, arguments, CALL_ONCE, SERVICE "SetTopic", request.channel_id,
+                          &request.base,
                           request.topic[0] == '\0' ? "has no topic" : "has the new topic");
 }
 
@@ -219,7 +219,7 @@ int conversation_add_members(struct cluster *cluster, const struct arguments *ar
     if (code == 0) {
         struct buf outcome = {0};
         describe_addition(&users, was_member, &outcome);
-        code = change_channel(cluster, arguments, CALL_REPEATABLE, SERVICE "AddChannelMembers",
+        code = change_channel(cluster, arguments, CALL_ONCE, SERVICE "AddChannelMembers",
                               request.channel_id, &request.base, buf_text(&outcome));
         buf_finish(&outcome);
     }

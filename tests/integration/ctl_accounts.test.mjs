@@ -235,7 +235,7 @@ describe('against a server that records calls', () => {
     server = new grpc.Server();
     const same = (bytes) => bytes;
     const user = field(1, Buffer.concat([field(1, 'mal'), field(2, 'a\x1b[2J\u009b\nb')]));
-    for (const method of ['Cluster/Status', ...['WhoAmI', 'Login', 'Register', 'CreateInvite', 'CreateToken', 'CreateBot', 'ChangePassword'].map((name) => `Accounts/${name}`)]) {
+    for (const method of ['Cluster/Status', 'Messenger/AddChannelMembers', 'Messenger/SetTopic', ...['WhoAmI', 'Login', 'Register', 'CreateInvite', 'CreateToken', 'CreateBot', 'ChangePassword'].map((name) => `Accounts/${name}`)]) {
       server.register(`/raftogram.v1.${method}`, (call, respond) => {
         calls.push({ method, authorization: call.metadata.get('authorization')[0], request: call.request });
         if (method === 'Cluster/Status') respond(null, Buffer.alloc(0));
@@ -279,7 +279,8 @@ describe('against a server that records calls', () => {
     const changes = () => calls.splice(0).filter((call) => call.method !== 'Cluster/Status').length;
     changes();
     for (const [args, input] of [[['invite']], [['token', 'create', 'a']], [['user', 'bot', 'a']], [['login', 'a'], PASSWORD],
-      [['login', 'a', '-invite', 'code'], PASSWORD], [['user', 'password'], `${PASSWORD}\n${PASSWORD}`]]) {
+      [['login', 'a', '-invite', 'code'], PASSWORD], [['user', 'password'], `${PASSWORD}\n${PASSWORD}`],
+      [['channel', 'add', 'c', 'a', '-o', 'json']], [['channel', 'topic', 'c', 'text']]]) {
       errors = [aborted('LEADERSHIP_LOST')];
       assert.match(await person.fails(3, args, { input }), /outcome unknown/);
       assert.equal(changes(), 1, args.join(' '));
