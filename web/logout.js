@@ -29,7 +29,15 @@ function revoke(client, token) {
         return token;
       },
     });
-    revoker.call('Logout', {}, { retry: true, timeoutMs: REVOKE_MS }).then(() => finish(true), () => finish(false));
+    const deadline = performance.now() + REVOKE_MS;
+    // The client does not repeat Logout, which could then end a newer session. This one has only the one token.
+    const attempt = () => {
+      revoker.call('Logout', {}, { retry: true, timeoutMs: deadline - performance.now() }).then(() => finish(true), (error) => {
+        if (error.status === 'ABORTED' && performance.now() < deadline) attempt();
+        else finish(false);
+      });
+    };
+    attempt();
   });
 }
 

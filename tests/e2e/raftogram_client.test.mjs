@@ -847,7 +847,7 @@ test('the queue of sends is bounded', async () => {
 
 for (const [method, write] of [
   ['SendMessage', (client) => client.send({ channelId: 'general', text: 'x' })],
-  ['SetTopic', (client) => client.call('SetTopic', { channelId: 'general' }, { retry: true })],
+  ['MarkRead', (client) => client.call('MarkRead', { channelId: 'general' }, { retry: true })],
 ]) {
   test(`the outcome of ${method} is unknown if any attempt may have been stored`, async () => {
     for (const [fail, outcomeUnknown] of [
