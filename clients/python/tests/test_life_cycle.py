@@ -154,6 +154,16 @@ def test_a_coroutine_starts_a_process_that_ends_without_atexit(node):
     assert node.payloads == [b"before", b"child", b"after"]
 
 
+@pytest.mark.parametrize("client", [BLOCKING, ASYNC], ids=["blocking", "async"])
+def test_greenlets_in_place_of_threads_are_an_error(node, client):
+    run(node, client, """
+        import _thread
+        _thread.start_new_thread = lambda *arguments: None
+        _thread.start_new_thread.__module__ = "gevent.thread"
+        fails(send, RuntimeError, "gevent")
+    """)
+
+
 def test_a_client_outlives_its_event_loops_and_keeps_its_token(node):
     run(node, """
         tokens = iter(["once"])

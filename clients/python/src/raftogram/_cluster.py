@@ -323,6 +323,7 @@ class Cluster:
             self._bind(loop)
 
     def _bind(self, loop: asyncio.AbstractEventLoop) -> None:
+        _process.check_real_threads()
         with self._binding:
             if self.loop is not None:
                 raise RuntimeError("an AsyncClient works in one event loop at a time: give each thread its own")

@@ -4,6 +4,7 @@ gRPC's asyncio API has one polling thread, which a child does not inherit, and w
 call. So the parent closes its connections before it forks, and opens them again when it needs them.
 """
 
+import _thread
 import asyncio
 import atexit
 import concurrent.futures
@@ -36,6 +37,13 @@ class Member(Protocol):
     def disconnect_if_idle(self) -> bool: ...
     async def flush_within(self, timeout: float) -> None: ...
     async def close(self, timeout: float) -> None: ...
+
+
+def check_real_threads() -> None:
+    """As a greenlet, gRPC's polling thread would block the whole process."""
+    patcher = str(_thread.start_new_thread.__module__).partition(".")[0]
+    if patcher in ("gevent", "eventlet"):
+        raise RuntimeError(f"gRPC's asyncio API needs real threads, and {patcher} has replaced them")
 
 
 def _is_grpc_polling() -> bool:
@@ -86,6 +94,7 @@ class Process:
         if self._background is None:
             with self.lock:
                 if self._background is None:
+                    check_real_threads()
                     self._background = Background()
                     if multiprocessing.parent_process() is not None:  # Its children end without atexit.
                         multiprocessing.util.Finalize(None, self._flush_blocking_clients, exitpriority=0)
