@@ -2,7 +2,7 @@
 import { isOfInputMethod } from './composition.js';
 import { icon, make, setText } from './dom.js';
 import { button, field, input } from './forms.js';
-import { nameElement, nameText } from './names.js';
+import { nameElement } from './names.js';
 import { PeopleSearch } from './people_search.js';
 
 export class PeoplePicker {
@@ -82,8 +82,7 @@ export class PeoplePicker {
     this.#chips.hidden = this.#chosen.size === 0;
     this.#chips.replaceChildren(...[...this.#chosen].map((userId) => {
       const chip = button('', () => this.#toggle(userId), 'chip');
-      chip.setAttribute('aria-label', `Remove ${nameText(userId)}`);
-      chip.append(nameElement(userId), icon('close'));
+      chip.append(make('span', { class: 'visually-hidden' }, 'Remove '), nameElement(userId), icon('close'));
       return make('li', {}, chip);
     }));
   }
