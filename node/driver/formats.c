@@ -139,13 +139,9 @@ static int note_used(struct node *node, unsigned format)
     return rc;
 }
 
-bool node_note_format(struct node *node, struct bytes command)
+int node_note_format(struct node *node, struct bytes command)
 {
-    int rc = command_is_of_newer_version(command) ? 0 : note_used(node, command_format(command));
-    if (rc != 0) {
-        node_set_fatal(node, "the identity cannot be written: %s", error_text(rc));
-    }
-    return rc == 0;
+    return command_is_of_newer_version(command) ? 0 : note_used(node, command_format(command));
 }
 
 int node_note_snapshot_format(struct node *node, struct store *snapshot)

@@ -29,9 +29,9 @@ void node_note_member_format(struct node *node, raft_member member, uint32_t for
 void node_forget_member_format(struct node *node, raft_member member);
 /* Returns the newest format that the member has last announced, also before a restart; 0: none. */
 uint32_t node_member_format(const struct node *node, raft_member member);
-/* Notes that the log has this command, or is about to: all members understand its format. Returns
- * false if the data_dir cannot be fenced, which is fatal. */
-bool node_note_format(struct node *node, struct bytes command);
+/* Notes that the log has this command, or is about to: all members understand its format. Errors:
+ * those of fs; the command must then not be stored. */
+int node_note_format(struct node *node, struct bytes command);
 /* The same for a snapshot that is about to be installed. Errors: ERR_VERSION, those of the store
  * and of fs. */
 int node_note_snapshot_format(struct node *node, struct store *snapshot);

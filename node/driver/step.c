@@ -72,10 +72,10 @@ static void stage_entries(struct node *node, const struct raft_effects *effects)
             node_change_encode(node, from->change, &node->encode_scratch);
             entry.data = buf_bytes(&node->encode_scratch);
         }
-        if (from->type == RAFT_ENTRY_COMMAND && !node_note_format(node, entry.data)) {
-            return;
+        int rc = from->type == RAFT_ENTRY_COMMAND ? node_note_format(node, entry.data) : 0;
+        if (rc == 0) {
+            rc = wal_stage_entry(node->wal, &entry);
         }
-        int rc = wal_stage_entry(node->wal, &entry);
         if (rc != 0) {
             node_set_fatal(node, "cannot stage log entry %llu: %s", (unsigned long long)entry.index,
                            error_text(rc));

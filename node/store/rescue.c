@@ -1,216 +1,14 @@
-/* Reads the rows of a damaged store, and writes the new one. */
+/* The course of a rescue, and its meta rows, values and records. */
 #include "store/rescue_internal.h"
 
 #include "base/errors.h"
 
-#include <inttypes.h>
 #include <limits.h>
-#include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-enum {
-    SLICE_BYTES = 16 << 20, /* of one transaction */
-    LOOK_ROWS = 4096,
-    /* Each guess hashes the row, and is wrongly accepted once in 2^32 times. */
-    ANY_BYTE_ROW_BYTES_MAX = 2048,
-    ANY_BIT_ROW_BYTES_MAX = 16384,
-};
-
-static const char *const contents[ROW_DATABASES] = {
-    [ROW_META] = "meta rows",
-    [ROW_CHANNELS] = "channels",
-    [ROW_MESSAGES] = "messages",
-    [ROW_VALUES] = "keys",
-    [ROW_RECENT] = "client message ids (a retry may be stored twice)",
-    [ROW_RUNS] = "index of messages (rebuilt; nothing is lost)",
-    [ROW_IDS] = "client message ids (a retry may be stored twice)",
-    [ROW_DELETED] = "deleted channels",
-    [ROW_RECORDS] = "records (check accounts, disabled users, tokens and channel members)",
-    [ROW_SUMS] = "sizes of channels (rebuilt; nothing is lost)",
-    [ROW_GARBAGE] = "notes on purged rows (nothing is lost)",
-};
-
-void rescue_report(struct rescue *rescue, const char *format, ...)
-{
-    char line[1024];
-    va_list arguments;
-    va_start(arguments, format);
-    (void)vsnprintf(line, sizeof(line), format, arguments);
-    va_end(arguments);
-    rescue->findings++;
-    rescue->options->report(rescue->options->context, bytes_of_text(line));
-}
-
-/* ---- reading ---- */
-
-struct reading {
-    struct rescue *rescue;
-    enum row_database database;
-    rescue_row_fn each;
-    store_scan_fn lost;
-    void *context;
-    struct store_totals seen;
-    uint64_t lost_rows;
-    uint8_t corrected[ANY_BIT_ROW_BYTES_MAX]; /* key and value */
-};
-
-static bool is_worth_correcting(const struct reading *reading, struct bytes key)
-{
-    enum row_database database = reading->database;
-    return database == ROW_RECORDS
-               ? !bytes_has_prefix(key, reading->rescue->options->chunk_prefix)
-               : database == ROW_META || database == ROW_CHANNELS || database == ROW_DELETED;
-}
-
-/* Tries every change of one byte, or of one bit in a large row. On success `key` and `body` are
- * views of the corrected row. */
-static bool correct(struct reading *reading, struct bytes *key, struct bytes value,
-                    struct bytes *body, uint64_t *hash)
-{
-    uint8_t *row = reading->corrected;
-    size_t size = key->size + value.size;
-    if (size > sizeof(reading->corrected) || !is_worth_correcting(reading, *key)) {
-        return false;
-    }
-    const struct bytes new_key = {memcpy(row, key->data, key->size), key->size};
-    const struct bytes new_value = {memcpy(row + key->size, value.data, value.size), value.size};
-    for (size_t at = 0; at < size; at++) {
-        for (unsigned flip = 1; flip <= UINT8_MAX;
-             flip = size <= ANY_BYTE_ROW_BYTES_MAX ? flip + 1 : flip * 2) {
-            row[at] ^= (uint8_t)flip;
-            if (row_open(reading->database, new_key, new_value, body, hash) == 0) {
-                *key = new_key;
-                return true;
-            }
-            row[at] ^= (uint8_t)flip;
-        }
-    }
-    return false;
-}
-
-static int report_correction(const struct reading *reading, struct bytes key)
-{
-    struct rescue *rescue = reading->rescue;
-    if (reading->database == ROW_RECORDS) {
-        rescue->findings++;
-        return rescue->options->report_record(rescue->options->context, key, true);
-    }
-    rescue_report(rescue, "%s \"%.*s\": one byte is corrected; nothing is lost",
-                  reading->database == ROW_META ? "meta row" : "channel", (int)key.size,
-                  (const char *)key.data);
-    return 0;
-}
-
-static int read_row(void *context, struct bytes key, struct bytes value)
-{
-    struct reading *reading = context;
-    const struct store_rescue *options = reading->rescue->options;
-    enum row_database database = reading->database;
-    struct row_key whole;
-    struct bytes body = {0};
-    uint64_t hash;
-    int rc = store_has_items(database)
-                 ? row_item_open(database, key, value, &whole, &hash)
-                 : row_open(database == ROW_RECENT ? ROW_IDS : database, key, value, &body, &hash);
-    bool is_intact = rc == 0;
-    rc = !is_intact || reading->seen.rows % LOOK_ROWS == 0 ? options->look(options->context) : 0;
-    if (rc != 0) {
-        return rc;
-    }
-    if (!is_intact && !correct(reading, &key, value, &body, &hash)) {
-        reading->lost_rows++;
-        reading->rescue->findings++;
-        key.size = key.size < ROW_KEY_BYTES_MAX ? key.size : ROW_KEY_BYTES_MAX;
-        return reading->lost != NULL ? reading->lost(reading->context, key, value) : 0;
-    }
-    rc = is_intact ? 0 : report_correction(reading, key);
-    reading->seen.rows++;
-    reading->seen.hash += hash;
-    key = store_has_items(database) ? row_key_bytes(&whole) : key;
-    return rc == 0 && reading->each != NULL ? reading->each(reading->context, key, body) : rc;
-}
-
-int rescue_read(struct rescue *rescue, enum row_database database, rescue_row_fn each,
-                store_scan_fn lost, void *context)
-{
-    struct reading reading = {
-        .rescue = rescue, .database = database, .each = each, .lost = lost, .context = context};
-    int rc = store_scan_rows(&rescue->scan, database, read_row, &reading);
-    if (rc != 0 || database == ROW_META) {
-        return rc;
-    }
-    const struct store_totals *expected = &rescue->expected[database];
-    uint64_t named = reading.seen.rows + (lost != NULL ? reading.lost_rows : 0);
-    if (named < expected->rows) {
-        rescue_report(rescue, "%s: %" PRIu64 " of %" PRIu64 " rows cannot be read",
-                      contents[database], expected->rows - named, expected->rows);
-    } else if (reading.seen.hash != expected->hash &&
-               (reading.lost_rows == 0 || reading.seen.rows >= expected->rows)) {
-        rescue_report(rescue, "%s: some rows are missing or outdated", contents[database]);
-    } else if (lost == NULL && reading.lost_rows > 0) {
-        rescue_report(rescue, "%s: a page is damaged", contents[database]);
-    }
-    return 0;
-}
-
-/* ---- writing ---- */
-
-static int commit_slice(struct rescue *rescue)
-{
-    struct store_writer *writer = &rescue->writer;
-    rescue->uncommitted_bytes = 0;
-    memset((void *)rescue->cursors, 0, sizeof(rescue->cursors));
-    int rc = store_writer_end(writer, 0);
-    writer->txn = NULL;
-    return rc == 0 ? store_writer_begin(writer, writer->store) : rc;
-}
-
-static int find_cursor(struct rescue *rescue, enum row_database database, size_t bytes)
-{
-    rescue->uncommitted_bytes += bytes;
-    int rc = rescue->uncommitted_bytes >= SLICE_BYTES ? commit_slice(rescue) : 0;
-    return rc == 0 && rescue->cursors[database] == NULL
-               ? store_writer_cursor(&rescue->writer, database, &rescue->cursors[database])
-               : rc;
-}
-
-static bool has_row(MDB_cursor *cursor, struct bytes key)
-{
-    MDB_val wanted = store_val(key);
-    MDB_val value;
-    return mdb_cursor_get(cursor, &wanted, &value, MDB_SET) == 0;
-}
-
-int rescue_put_row(struct rescue *rescue, enum row_database database, struct bytes key,
-                   struct bytes body)
-{
-    int rc = find_cursor(rescue, database, key.size + body.size);
-    if (rc != 0 || (database != ROW_MESSAGES && has_row(rescue->cursors[database], key))) {
-        return rc;
-    }
-    return store_put_row(&rescue->writer, rescue->cursors[database], database, key, body,
-                         database == ROW_MESSAGES ? MDB_APPEND : 0);
-}
-
-int rescue_put_item(struct rescue *rescue, enum row_database database, const struct row_key *key)
-{
-    int rc = find_cursor(rescue, database, key->size);
-    if (rc != 0) {
-        return rc;
-    }
-    uint8_t item[ROW_SEALED_BYTES_MAX];
-    size_t size = row_item_size(database);
-    (void)row_item_seal(database, key, item);
-    MDB_val channel = store_val((struct bytes){key->data, key->size - size});
-    MDB_val sealed = {.mv_size = size + ROW_CHECKSUM_BYTES, .mv_data = item};
-    MDB_cursor *cursor = rescue->cursors[database];
-    return mdb_cursor_get(cursor, &channel, &sealed, MDB_GET_BOTH) == 0
-               ? 0
-               : store_put_item(&rescue->writer, cursor, database, key, MDB_NODUPDATA);
-}
+enum { SCRUB_ROWS = 4096 };
 
 /* ---- meta rows, values and records ---- */
 
@@ -232,7 +30,7 @@ static int rescue_meta(struct rescue *rescue)
     uint32_t version;
     int rc = store_error_of(mdb_drop(writer->txn, writer->store->databases[ROW_META], 0));
     rc = rc == 0 ? rescue_read(rescue, ROW_META, copy_meta_row, lose_meta_row, rescue) : rc;
-    rc = rc == 0 ? commit_slice(rescue) : rc; /* reads accept only rows inside the map */
+    rc = rc == 0 ? rescue_commit(rescue) : rc; /* reads accept only rows inside the map */
     rc = rc == 0 ? store_format_read(writer->store, writer->txn, &version) : rc;
     rc = rc == 0 ? store_state_read(writer->store, writer->txn, &writer->state) : rc;
     memcpy(rescue->expected, writer->state.totals, sizeof(rescue->expected));
@@ -304,7 +102,7 @@ static bool is_sound(const char *dir, uint64_t map_bytes_max)
         return false;
     }
     for (bool is_done = false; rc == 0 && !is_done;) {
-        rc = store_lmdb_scrub(store, LOOK_ROWS, &is_done);
+        rc = store_lmdb_scrub(store, SCRUB_ROWS, &is_done);
     }
     store->ops->close(store);
     return rc == 0;

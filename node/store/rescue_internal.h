@@ -28,6 +28,8 @@ int rescue_read(struct rescue *rescue, enum row_database database, rescue_row_fn
 int rescue_put_row(struct rescue *rescue, enum row_database database, struct bytes key,
                    struct bytes body);
 int rescue_put_item(struct rescue *rescue, enum row_database database, const struct row_key *key);
+/* Commits what is written, and begins the next transaction. */
+int rescue_commit(struct rescue *rescue);
 void rescue_report(struct rescue *rescue, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
