@@ -215,7 +215,7 @@ static int run_file(struct cluster *cluster, const struct arguments *arguments)
 
 const struct verb verb_file = {
     .name = "file",
-    .synopsis = "get ID [PATH|-] [-force] | info ID | usage | purge USER",
+    .synopsis = "get ID [PATH|-] [-force] | info ID | usage [-limit N] | purge USER [-since T]",
     .summary = "Downloads or describes a file, or frees the quota",
     .help = "  get ID      saves the file under its own name in the current directory\n"
             "  PATH        another directory, or the name to save it under; - writes to stdout\n"
