@@ -184,6 +184,9 @@ static int refuse_syntax(const yaml_parser_t *parser, struct bytes text,
     if (is_indented_with_tab(line_at(text, line))) {
         return refuse(error, line, NOT_VALID, "is indented with a tab; indent with spaces");
     }
+    if (bytes_has_prefix(line_at(text, line), bytes_of_text("```"))) {
+        return refuse(error, line, NOT_VALID, "is a Markdown code fence; remove this line");
+    }
     const size_t suspects[] = {parser->context != NULL ? parser->context_mark.line : line, line};
     for (size_t i = 0; i < sizeof(suspects) / sizeof(suspects[0]); i++) {
         const char *lookalike = text_find_lookalike(line_at(text, suspects[i]));

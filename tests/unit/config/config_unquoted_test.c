@@ -69,6 +69,7 @@ static void test_other_slips_name_their_cause(void **state)
     expect_cause("audit:\n  file: a\n  other:b\nraft: {}", 13, "KEY: VALUE");
     expect_cause("search:\n  channels: [a, b\nraft: {}", 13, "list that begins on line 12");
     expect_cause("audit:\n  file: a\n    other: b", 13, "indentation");
+    expect_cause("```", 11, "Markdown code fence");
     expect_cause("irc: {bind_addr: h:1 other: 2}", 11, "commas");
 }
 
