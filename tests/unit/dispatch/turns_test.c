@@ -3,6 +3,7 @@
 #include "dispatch_testing.h"
 
 #include "dispatch/subscription.h"
+#include "dispatch/upload.h"
 
 #define FLOOD 24 /* fewer than READER_QUEUE_MAX, so that one reader gets all calls */
 
@@ -191,6 +192,77 @@ static void test_changes_go_before_first_listings_even_of_the_same_caller(void *
     expect_anns_page_early();
 }
 
+/* ---- uploads: the bytes of ann's are 1, and those of eve's 0 ---- */
+
+static void on_upload_changed(void *context)
+{
+    CHANGE((void)context);
+}
+
+/* Applies the commands before the next one of this kind. FILE_WRITE: one with a chunk. */
+static struct node_request *take_step(enum file_operation operation, bool *is_ann)
+{
+    for (;;) {
+        struct node_request *request = take_request(&testing);
+        struct command command;
+        struct file_change change;
+        command_stamp_quota(request->command, request->command_size, UINT32_MAX);
+        assert_int_equal(
+            command_decode((struct bytes){request->command, request->command_size}, &command), 0);
+        assert_int_equal(file_change_decode(command.value, &change), 0);
+        if (change.operation == operation &&
+            (operation != FILE_WRITE || command.payload.size > 0)) {
+            *is_ann = command.payload.size > 0 && *(const uint8_t *)command.payload.data == 1;
+            return request;
+        }
+        apply_request(&testing, request);
+    }
+}
+
+static void test_one_upload_gets_as_many_turns_as_another_callers_many(void **state)
+{
+    enum { EVES = UPLOAD_WINDOW_CHUNKS };
+    static uint8_t contents[2 * FILE_CHUNK_BYTES + 1];
+    const struct bytes data = {contents, sizeof(contents)};
+    const struct dispatch_upload_events events = {.changed = on_upload_changed};
+    const struct dispatch_upload_head head = {
+        .channel_id = bytes_of_text("a"), .name = bytes_of_text("f"), .size = sizeof(contents)};
+    struct dispatch_upload *uploads[EVES + 1];
+    struct node_request *window[UPLOAD_WINDOW_CHUNKS];
+    struct dispatch_status status;
+    bool is_ann;
+    for (int i = 0; i <= EVES; i++) {
+        assert_int_equal(dispatch_upload_open(testing.dispatch, i < EVES ? &eve : &ann, &head,
+                                              &events, &uploads[i], &status),
+                         0);
+        apply_request(&testing, take_step(FILE_BEGIN, &is_ann));
+    }
+    for (int i = 0; i < EVES; i++) {
+        assert_int_equal(dispatch_upload_write(uploads[i], data), data.size);
+    }
+    for (int i = 0; i < UPLOAD_WINDOW_CHUNKS; i++) {
+        window[i] = take_step(FILE_WRITE, &is_ann);
+    }
+    memset(contents, 1, sizeof(contents));
+    assert_int_equal(dispatch_upload_write(uploads[EVES], data), data.size);
+    int anns_chunks = 0;
+    for (int i = 0; i < 6; i++) {
+        apply_request(&testing, window[i]);
+        window[i] = take_step(FILE_WRITE, &is_ann);
+        anns_chunks += is_ann;
+    }
+    for (int i = 0; i <= EVES; i++) {
+        dispatch_upload_close(uploads[i]);
+    }
+    for (int i = 0; i < UPLOAD_WINDOW_CHUNKS; i++) {
+        apply_request(&testing, window[i]);
+    }
+    for (int i = 0; i <= EVES; i++) {
+        apply_request(&testing, take_step(FILE_ABORT, &is_ann));
+    }
+    assert_int_equal(anns_chunks, 2);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -198,6 +270,7 @@ int main(void)
         TEST(test_a_read_runs_before_the_reads_of_a_flood_are_drained),
         TEST(test_a_body_is_parsed_before_those_of_a_flood),
         TEST(test_a_delivery_goes_before_the_pages_of_a_flood),
+        TEST(test_one_upload_gets_as_many_turns_as_another_callers_many),
         TEST(test_a_listing_goes_before_those_of_a_flood),
         TEST(test_changes_go_before_first_listings_even_of_the_same_caller),
     };
