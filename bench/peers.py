@@ -37,11 +37,11 @@ def build_release(build: pathlib.Path, name: str, say: Callable[[str], None]) ->
     program = release_path(build, name)
     if not program.exists():
         say(f"building {RELEASES[name]}")
-        go, folder = find_tool("go"), program.parent
+        go, folder = ["env", "GOTOOLCHAIN=auto", find_tool("go")], program.parent  # a peer may need a newer Go
         folder.mkdir(parents=True, exist_ok=True)
         (folder / "go.mod").write_text("module peer\n")
-        run([go, "get", RELEASES[name]], folder)
-        run([go, "build", "-buildvcs=false", "-o", program, RELEASES[name].partition("@")[0]], folder)
+        run([*go, "get", RELEASES[name]], folder)
+        run([*go, "build", "-buildvcs=false", "-o", program, RELEASES[name].partition("@")[0]], folder)
     return str(program)
 
 

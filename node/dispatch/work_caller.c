@@ -90,11 +90,45 @@ static bool add_guard(struct work *work)
     return work_prepare_encoded(work);
 }
 
+/* Estimates what applying the command costs, in small messages. */
+static uint32_t weight_of(const struct work *work)
+{
+    enum { MESSAGE_BYTES = 256, RECORD_WEIGHT = 16 };
+    uint32_t size = work->request.command_size;
+    switch (work->call->method->id) {
+    case DISPATCH_SEND_MESSAGES:
+    case DISPATCH_PUBLISH: {
+        const Raftogram__V1__SendMessagesRequest *request = (const void *)work->call->request;
+        return (uint32_t)request->n_messages + size / MESSAGE_BYTES;
+    }
+    case DISPATCH_SEND_MESSAGE:
+    case DISPATCH_PROPOSE:
+        return 1 + size / MESSAGE_BYTES;
+    case DISPATCH_CREATE_PRIVATE_CHANNEL:
+    case DISPATCH_OPEN_DIRECT:
+    case DISPATCH_ADD_CHANNEL_MEMBERS:
+        return RECORD_WEIGHT + 2 * size; /* each member is a few bytes, and several records */
+    default:
+        return RECORD_WEIGHT + size / MESSAGE_BYTES;
+    }
+}
+
+static void choose_window(struct work *work)
+{
+    uint32_t owner = dispatch_owner_of(&work->call->caller);
+    /* Whoever has a hook's URL must not hold up its creator. */
+    work->request.owner = work->call->method->id == DISPATCH_POST_TO_HOOK ? ~owner : owner;
+    work->request.weight = weight_of(work);
+}
+
 void work_submit(struct work *work)
 {
     bool may_forward = work->request.may_forward && work->call->method->is_mutation;
     if (!add_guard(work) || (may_forward && !tell_leader(work))) {
         return;
+    }
+    if (work->request.kind == NODE_REQUEST_COMMAND) {
+        choose_window(work);
     }
     int rc = node_submit(work->dispatch->node, &work->request);
     if (rc != 0) {

@@ -78,6 +78,22 @@ bool node_stop_in_chain(struct node *node, struct node_request *request)
     return node_chain_hold(request);
 }
 
+static void admit_through_window(struct node *node, struct node_request *request)
+{
+    switch (node_window_enter(node, request)) {
+    case NODE_WINDOW_GO:
+        node_admit_command(node, request);
+        break;
+    case NODE_WINDOW_HELD:
+        request->expires_ns = wait_until(node, request, NODE_LEADER_WAIT_NS);
+        node_note_expiry(node, request->expires_ns);
+        break;
+    case NODE_WINDOW_FULL:
+        node_finish_request(node, request, NODE_OVERLOADED);
+        break;
+    }
+}
+
 static void admit_read(struct node *node, struct node_request *request)
 {
     request->was_leader = node_leads(node);
@@ -124,6 +140,8 @@ void node_admit(struct node *node, struct node_request *request)
     request->order = node_take_order(node);
     request->submitted_ns = node->now_ns;
     request->is_unsure = false;
+    request->window = NULL;
+    request->is_outside_window = false;
     request->has_caller_deadline = request->deadline_ns != UINT64_MAX;
     if (request->deadline_ns > node->now_ns + NODE_REQUEST_MAX_NS) {
         request->deadline_ns = node->now_ns + NODE_REQUEST_MAX_NS;
@@ -140,7 +158,7 @@ void node_admit(struct node *node, struct node_request *request)
         node->counters.proposals_total++;
         node->counters.proposals_pending++;
         node_chain_note_admitted(node, request);
-        node_admit_command(node, request);
+        admit_through_window(node, request);
         break;
     case NODE_REQUEST_READ:
         admit_read(node, request);

@@ -20,6 +20,7 @@ void node_requests_finish(struct node *node)
     CHECK(list_is_empty(&node->requests.pending));
     CHECK(list_is_empty(&node->requests.waiting));
     CHECK(list_is_empty(&node->requests.released));
+    CHECK(node->windows == NULL);
 }
 
 void node_begin_completions(struct node *node)
@@ -61,6 +62,7 @@ void node_finish_request(struct node *node, struct node_request *request, enum n
     request->outcome = is_unknown ? NODE_COMMIT_UNKNOWN : outcome;
     request->leader = node->leadership.leader;
     node_chain_note_finished(node, request);
+    node_window_leave(node, request);
     node_unwatch_forward(node, request);
     if (request->kind == NODE_REQUEST_COMMAND) {
         node->counters.proposals_pending--;

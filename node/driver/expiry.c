@@ -29,6 +29,9 @@ void node_expire(struct node *node)
     if (node->space.is_holding && (node->space.is_full || node->space.is_refusing)) {
         waiting = NODE_DISK_FULL;
     }
+    for (struct node_window *window = node->windows; window != NULL; window = window->hh.next) {
+        expire_list(node, &window->held, waiting);
+    }
     expire_list(node, &node->requests.waiting, waiting);
     expire_list(node, &node->requests.pending, NODE_COMMIT_UNKNOWN);
     expire_list(node, &node->requests.forwarded, NODE_COMMIT_UNKNOWN);
@@ -60,6 +63,9 @@ void node_fail_all(struct node *node)
     close_inbox(node);
     node_fail_erasures(node);
     node_take_ready_reads(node);
+    for (struct node_window *window = node->windows; window != NULL; window = window->hh.next) {
+        node_finish_requests(node, &window->held, NODE_DRAINING);
+    }
     node_finish_requests(node, &node->requests.waiting, NODE_DRAINING);
     node_finish_requests(node, &node->requests.pending, NODE_COMMIT_UNKNOWN);
     node_finish_requests(node, &node->requests.forwarded, NODE_COMMIT_UNKNOWN);

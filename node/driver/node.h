@@ -109,6 +109,9 @@ struct node_request {
      * outlive the request */
     struct bytes caller;
     struct node_chain *chain; /* COMMAND: NULL, or refused with NODE_NOT_LEADER once it is broken */
+    /* COMMAND: a hash of the client, for its window (windows.h); 0: it has none */
+    uint32_t owner;
+    uint32_t weight; /* with an owner: what applying it costs, in small messages; at least 1 */
     raft_member transfer_target;
     struct node_change change;
     /* Runs exactly once on the node's thread, never inside node_submit(). Views in `result` are
@@ -126,6 +129,8 @@ struct node_request {
     /* Private to the driver. */
     struct list link;
     uint64_t order; /* order of arrival */
+    struct node_window *window;
+    bool is_outside_window;
     uint64_t submitted_ns;
     uint64_t expires_ns;
     raft_index index;

@@ -38,6 +38,7 @@
 #include "driver/step.h"
 #include "driver/turn.h"
 #include "driver/watch.h"
+#include "driver/windows.h"
 
 /* Counters, increased where the event happens and published by status.c. */
 struct node_counters {
@@ -71,6 +72,7 @@ struct node {
     struct node_directory directory;
     struct node_inbox inbox;
     struct node_requests requests;
+    struct node_window *windows; /* by owner */
     struct node_proposals proposals;
     struct node_deletions deletions;
     struct node_forwarding forwarding;
