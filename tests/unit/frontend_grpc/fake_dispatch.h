@@ -9,6 +9,7 @@
 #include "base/errors.h"
 #include "dispatch/dispatch.h"
 #include "dispatch/files.h"
+#include "dispatch/jobs.h"
 #include "dispatch/login.h"
 #include "lib/await.h"
 #include "phalanx/kv.pb-c.h"
@@ -164,6 +165,16 @@ static inline void fake_refuse(struct dispatch_call *call)
     call->response = NULL;
     protobuf_c_message_free_unpacked(call->request, NULL);
     call->done(call);
+}
+
+uint32_t dispatch_owner_of(const struct dispatch_caller *caller)
+{
+    return 1;
+}
+
+void dispatch_post_parsing(struct dispatch *dispatch, struct reader_job *job)
+{
+    job->run(job, NULL);
 }
 
 void dispatch_begin_burst(void)
