@@ -8,10 +8,7 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
-#include <unistd.h>
 
-#define NICENESS 5 /* clients that have logged in come first */
 
 struct passwords {
     pthread_mutex_t lock;
@@ -52,7 +49,6 @@ static struct password_job *dequeue(struct passwords *passwords)
 static void *run_passwords(void *context)
 {
     struct passwords *passwords = context;
-    (void)setpriority(PRIO_PROCESS, (id_t)gettid(), NICENESS);
     pthread_mutex_lock(&passwords->lock);
     while (!passwords->is_ending || !list_is_empty(&passwords->waiting)) {
         if (list_is_empty(&passwords->waiting)) {

@@ -4,6 +4,10 @@
 #include "dispatch/watch.h"
 
 #include <stdio.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#define PARSER_NICENESS 5 /* a flood of large requests must not take a core from the small ones */
 
 #define THREAD_NAME_BYTES_MAX 15 /* pthread_setname_np() refuses more */
 
@@ -50,6 +54,9 @@ static void *run_reader(void *context)
     struct reader *reader = context;
     uint64_t sweep_ns = 0;
     bool has_more = false;
+    if (reader == parser_of(reader->dispatch)) {
+        (void)setpriority(PRIO_PROCESS, (id_t)gettid(), PARSER_NICENESS);
+    }
     while (!atomic_load(&reader->is_stopping) || !fair_queue_is_empty(&reader->queued)) {
         uint64_t now_ns = clock_monotonic_ns(clock_system());
         if (now_ns >= sweep_ns) {

@@ -93,7 +93,7 @@ static bool add_guard(struct work *work)
 /* Estimates what applying the command costs, in small messages. */
 static uint32_t weight_of(const struct work *work)
 {
-    enum { MESSAGE_BYTES = 256, RECORD_WEIGHT = 16 };
+    enum { MESSAGE_BYTES = 256, RECORD_WEIGHT = 16, CHANNEL_WEIGHT = 256 };
     uint32_t size = work->request.command_size;
     switch (work->call->method->id) {
     case DISPATCH_SEND_MESSAGES:
@@ -104,10 +104,12 @@ static uint32_t weight_of(const struct work *work)
     case DISPATCH_SEND_MESSAGE:
     case DISPATCH_PROPOSE:
         return 1 + size / MESSAGE_BYTES;
+    case DISPATCH_CREATE_CHANNEL:
+        return CHANNEL_WEIGHT;
     case DISPATCH_CREATE_PRIVATE_CHANNEL:
     case DISPATCH_OPEN_DIRECT:
     case DISPATCH_ADD_CHANNEL_MEMBERS:
-        return RECORD_WEIGHT + 2 * size; /* each member is a few bytes, and several records */
+        return CHANNEL_WEIGHT + 4 * size; /* each member is a few bytes, and several records */
     default:
         return RECORD_WEIGHT + size / MESSAGE_BYTES;
     }

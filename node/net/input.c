@@ -13,7 +13,7 @@
  * a large request may follow. All costly ones share one slice of each iteration. */
 #define COSTLY_NS FAIR_TURN_NS
 #define COSTLY_FOR_NS (10 * NS_PER_S)
-#define COSTLY_SLICE_NS (4 * NS_PER_MS)
+#define COSTLY_SLICE_NS NS_PER_MS
 
 void net_drop_input(struct net_connection *connection)
 {
