@@ -256,7 +256,7 @@ class Figures:
         version = {name: re.search(r"\d[\d.]+", text).group() for name, text in self.document["versions"].items()}
         peers = {"etcd": f"etcd {version['etcd']}", "nats-sync-always": f"NATS {version['nats']}, syncing",
                  "nats": "NATS, not syncing"}
-        loads = [("sends, 256 in flight", "write", 256, 1), ("streamed sends, one a frame", "publish", 256, 1),
+        loads = [("unary sends, 256 in flight", "write", 256, 1), ("streamed sends, one a frame", "publish", 256, 1),
                  ("streamed sends, 64 a frame", "publish", 16, 64), ("linearizable reads, 64 in flight", "read", 64, 1)]
         rows = []
         for name, work, in_flight, messages in loads:
