@@ -64,7 +64,10 @@ void node_admit_released(struct node *node)
         if (!request->has_caller_deadline) {
             request->deadline_ns = node->now_ns + NODE_REQUEST_MAX_NS;
         }
-        request->may_forward = request->may_forward && !node->drain.is_active;
+        /* A chain is forwarded one command at a time, which would hold up the drain. */
+        if (request->chain != NULL && node->drain.is_active) {
+            request->may_forward = false;
+        }
         node_admit_command(node, request);
     }
 }

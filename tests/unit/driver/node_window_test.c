@@ -87,6 +87,24 @@ static void test_held_commands_end_with_the_node(void **state)
     net_destroy(net);
 }
 
+static void test_a_draining_node_still_forwards_held_commands(void **state)
+{
+    for (int offset = 0; offset < 2; offset++) {
+        struct net *net = net_create();
+        struct net_call calls[FLOOD];
+        struct node *node = net->nodes[flood(net, offset, calls)].node;
+        node_drain(node);
+        net_run(net, NS_PER_S);
+        for (int i = 0; i < FLOOD; i++) {
+            assert_int_equal(calls[i].request.outcome, NODE_OK);
+            assert_int_equal(calls[i].request.result.sequence, i + 1);
+            net_finish_call(&calls[i]);
+        }
+        assert_true(node_is_drained(node));
+        net_destroy(net);
+    }
+}
+
 static void test_a_deadline_ends_the_later_commands_of_its_chain(void **state)
 {
     enum { FAILING = 4 };
@@ -114,6 +132,7 @@ int main(void)
         cmocka_unit_test(test_another_client_waits_only_for_the_window),
         cmocka_unit_test(test_held_commands_end_in_time_without_a_leader),
         cmocka_unit_test(test_held_commands_end_with_the_node),
+        cmocka_unit_test(test_a_draining_node_still_forwards_held_commands),
         cmocka_unit_test(test_a_deadline_ends_the_later_commands_of_its_chain),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
