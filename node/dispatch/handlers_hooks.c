@@ -395,15 +395,66 @@ static int list_page(struct work *work, struct bytes ids, struct hook_row *rows,
     return rc;
 }
 
-static int append_ids(struct chat *chat, struct account_key prefix, struct buf *out)
+static void respond_with_page(struct work *work, int rc, struct bytes ids)
 {
-    struct id_page page = {0};
-    int rc;
-    do {
-        rc = chat_turn_id_page(chat, prefix, &page);
-        buf_append(out, page.ids, page.count * HOOK_ID_BYTES);
-    } while (rc == 0 && page.count > 0);
-    return rc == 0 && buf_failed(out) ? ERR_NOMEM : rc;
+    const Raftogram__V1__ListHooksRequest *request = (const void *)work->call->request;
+    Raftogram__V1__ListHooksResponse response = RAFTOGRAM__V1__LIST_HOOKS_RESPONSE__INIT;
+    Raftogram__V1__Hook *list[PAGE_LIMIT_MAX];
+    size_t limit = work_clamp_limit(request->limit);
+    struct hook_row *rows = malloc((limit + 1) * sizeof(*rows)); /* the last shows has_more */
+    response.hooks = list;
+    if (rc == 0) {
+        rc = rows != NULL ? list_page(work, ids, rows, limit, &response) : ERR_NOMEM;
+    }
+    if (rc == 0) {
+        dispatch_finish_work(work, &response.base);
+    } else {
+        refuse(work, rc, request->channel_id);
+    }
+    free(rows);
+}
+
+static void list_by_channel(struct work *work)
+{
+    const Raftogram__V1__ListHooksRequest *request = (const void *)work->call->request;
+    struct channel_info channel;
+    struct buf ids = {0};
+    int rc = find_channel(work, request->channel_id, 0, &channel);
+    if (rc == 0) {
+        work->is_privileged |= channel_is_private(&channel) && !channel.is_member;
+        rc = chat_list_hooks(work->dispatch->chat, &channel, &ids);
+    }
+    respond_with_page(work, rc, buf_bytes(&ids));
+    buf_finish(&ids);
+}
+
+/* A search for one creator's hooks, between its slices. Without a census it visits all hooks. */
+struct hook_search {
+    struct account_key prefixes[2]; /* of the records that are left to visit, the last one first */
+    size_t prefix_count;
+    struct id_page page;
+    struct buf ids;
+};
+
+static int search_page(struct work *work, struct hook_search *search)
+{
+    const Raftogram__V1__ListHooksRequest *request = (const void *)work->call->request;
+    struct chat *chat = work->dispatch->chat;
+    struct id_page *page = &search->page;
+    int rc = chat_turn_id_page(chat, search->prefixes[search->prefix_count - 1], page);
+    for (size_t i = 0; rc == 0 && i < page->count; i++) {
+        struct hook hook;
+        rc = chat_find_hook(chat, page->ids[i], &work->command, &hook);
+        if (rc == 0 && bytes_equal(hook.creator, bytes_of_text(request->creator_id))) {
+            buf_append(&search->ids, page->ids[i], HOOK_ID_BYTES);
+        }
+        rc = rc == ERR_NOT_FOUND ? 0 : rc;
+    }
+    if (page->count < SHARE_STEP_IDS) {
+        page->count = 0;
+        search->prefix_count--;
+    }
+    return rc == 0 && buf_failed(&search->ids) ? ERR_NOMEM : rc;
 }
 
 static int compare_ids(const void *a, const void *b)
@@ -411,36 +462,41 @@ static int compare_ids(const void *a, const void *b)
     return memcmp(a, b, HOOK_ID_BYTES);
 }
 
-/* Appends ids, ascending, among which are all of this creator's. */
-static int list_candidates(struct chat *chat, const char *creator, struct buf *out)
+static void run_search(struct reader_job *job, struct reader *reader)
 {
-    if (!chat_has_holdings(chat)) {
-        return append_ids(chat, hook_key(NULL), out);
+    struct work *work = CONTAINER_OF(job, struct work, job);
+    struct hook_search *search = work->progress;
+    int rc = search_page(work, search);
+    if (rc == 0 && search->prefix_count > 0) {
+        work_post(work, run_search);
+        return;
     }
-    struct share share = {.kind = SHARE_INCOMING_HOOKS};
-    account_subject_key(bytes_of_text(creator), share.holder);
-    int rc = append_ids(chat, share_key_of_item(&share, NULL), out);
-    share.kind = SHARE_OUTGOING_HOOKS;
-    rc = rc == 0 ? append_ids(chat, share_key_of_item(&share, NULL), out) : rc;
-    if (rc == 0 && out->size > 0) {
-        qsort(out->data, out->size / HOOK_ID_BYTES, HOOK_ID_BYTES, compare_ids);
+    if (search->ids.size > 0) {
+        qsort(search->ids.data, search->ids.size / HOOK_ID_BYTES, HOOK_ID_BYTES, compare_ids);
     }
-    return rc;
+    respond_with_page(work, rc, buf_bytes(&search->ids));
+    buf_finish(&search->ids);
+    free(search);
 }
 
-static int list_ids(struct work *work, struct buf *out)
+static void list_by_creator(struct work *work)
 {
     const Raftogram__V1__ListHooksRequest *request = (const void *)work->call->request;
-    struct channel_info channel;
-    if (request->channel_id[0] == '\0') {
-        return list_candidates(work->dispatch->chat, request->creator_id, out);
+    struct hook_search *search = work->progress = calloc(1, sizeof(*search));
+    if (search == NULL) {
+        work_finish_with_error(work, ERR_NOMEM);
+        return;
     }
-    int rc = find_channel(work, request->channel_id, 0, &channel);
-    if (rc != 0) {
-        return rc;
+    if (chat_has_holdings(work->dispatch->chat)) {
+        struct share share = {.kind = SHARE_INCOMING_HOOKS};
+        account_subject_key(bytes_of_text(request->creator_id), share.holder);
+        search->prefixes[search->prefix_count++] = share_key_of_item(&share, NULL);
+        share.kind = SHARE_OUTGOING_HOOKS;
+        search->prefixes[search->prefix_count++] = share_key_of_item(&share, NULL);
+    } else {
+        search->prefixes[search->prefix_count++] = hook_key(NULL);
     }
-    work->is_privileged |= channel_is_private(&channel) && !channel.is_member;
-    return chat_list_hooks(work->dispatch->chat, &channel, out);
+    run_search(&work->job, NULL);
 }
 
 static bool list_prepare(struct work *work)
@@ -460,23 +516,11 @@ static bool list_prepare(struct work *work)
 static void list_read(struct work *work)
 {
     const Raftogram__V1__ListHooksRequest *request = (const void *)work->call->request;
-    Raftogram__V1__ListHooksResponse response = RAFTOGRAM__V1__LIST_HOOKS_RESPONSE__INIT;
-    Raftogram__V1__Hook *list[PAGE_LIMIT_MAX];
-    size_t limit = work_clamp_limit(request->limit);
-    struct hook_row *rows = malloc((limit + 1) * sizeof(*rows)); /* the last shows has_more */
-    struct buf ids = {0};
-    response.hooks = list;
-    int rc = rows != NULL ? list_ids(work, &ids) : ERR_NOMEM;
-    if (rc == 0) {
-        rc = list_page(work, buf_bytes(&ids), rows, limit, &response);
-    }
-    if (rc == 0) {
-        dispatch_finish_work(work, &response.base);
+    if (request->channel_id[0] == '\0') {
+        list_by_creator(work);
     } else {
-        refuse(work, rc, request->channel_id);
+        list_by_channel(work);
     }
-    buf_finish(&ids);
-    free(rows);
 }
 
 const struct method_handler dispatch_handle_create_incoming_hook = {incoming_prepare,

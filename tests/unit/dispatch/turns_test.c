@@ -2,8 +2,11 @@
  * each item of a flood lasts until its owner's turn is used up. */
 #include "dispatch_testing.h"
 
+#include "chat/hook.h"
+#include "chat/shares.h"
 #include "dispatch/subscription.h"
 #include "dispatch/upload.h"
+#include "raftogram/v1/hooks.pb-c.h"
 
 #define FLOOD 24 /* fewer than READER_QUEUE_MAX, so that one reader gets all calls */
 
@@ -87,6 +90,52 @@ static void test_a_read_runs_before_the_reads_of_a_flood_are_drained(void **stat
         end_request(take_request(&testing), NODE_OK);
     }
     expect_ann_early();
+}
+
+static void create_hook(unsigned number, const char *creator)
+{
+    const uint8_t id[HOOK_SECRET_BYTES] = {(uint8_t)(number >> 8), (uint8_t)number};
+    struct buf data = {0};
+    struct buf value = {0};
+    hook_encode(&(struct hook){.kind = HOOK_INCOMING,
+                               .name = bytes_of_text("ci"),
+                               .secret = {id, sizeof(id)},
+                               .creator = bytes_of_text(creator)},
+                &data);
+    hook_change_encode(&(struct hook_change){HOOK_CREATE, {id, HOOK_ID_BYTES}, buf_bytes(&data)},
+                       &value);
+    const struct command command = {
+        .kind = COMMAND_HOOK, .value = buf_bytes(&value), .channel_id = bytes_of_text("a")};
+    assert_int_equal(apply(&testing.chat, command).outcome, COMMAND_OK);
+    buf_finish(&data);
+    buf_finish(&value);
+}
+
+static void note_then_answer(struct dispatch_call *call)
+{
+    note_served(call->method->id != DISPATCH_LIST_HOOKS);
+    answered_done(call);
+}
+
+static void test_a_read_runs_between_the_slices_of_a_search_for_hooks(void **state)
+{
+    static struct answered calls[2];
+    for (unsigned i = 0; i < 2 * SHARE_STEP_IDS; i++) {
+        create_hook(i, i % SHARE_STEP_IDS == 0 ? "bo" : "cy");
+    }
+    hold_threads();
+    submit_as(&testing, &eve, &calls[0], DISPATCH_LIST_HOOKS, "{\"creatorId\": \"bo\"}", false);
+    submit_as(&testing, &eve, &calls[1], DISPATCH_LIST_UNREAD, "{\"readerId\": \"r\"}", false);
+    for (int i = 0; i < 2; i++) {
+        calls[i].call.done = note_then_answer;
+        end_request(take_request(&testing), NODE_OK);
+    }
+    CHANGE(seen.is_holding = false);
+    Raftogram__V1__ListHooksResponse *listed = assert_ok(&calls[0]);
+    assert_int_equal(listed->n_hooks, 2);
+    free_message(listed);
+    free_message(assert_ok(&calls[1]));
+    assert_int_equal(seen.floods_before, 0);
 }
 
 static void run_parsing(struct reader_job *job, struct reader *reader)
@@ -268,6 +317,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(test_a_read_runs_before_the_reads_of_a_flood_are_drained),
+        TEST(test_a_read_runs_between_the_slices_of_a_search_for_hooks),
         TEST(test_a_body_is_parsed_before_those_of_a_flood),
         TEST(test_a_delivery_goes_before_the_pages_of_a_flood),
         TEST(test_one_upload_gets_as_many_turns_as_another_callers_many),
