@@ -1,12 +1,14 @@
 /* A series of commands about files, applied by two state machines. One keeps everything in memory,
  * and the other restarts from its store before each entry. Their results must be equal, the usage
  * must be the sum of the files, a complete file must be readable, and nothing else may be stored.
+ * A holding must be the sum of its files once a census has named them all.
  *
  * An entry takes 4 bytes, which choose from small sets so that entries meet. Unlike the simulator's
  * clients, it may send chunks and sizes that contradict each other. */
 #include "base/check.h"
 #include "base/errors.h"
 #include "chat/file_queries.h"
+#include "chat/share_queries.h"
 #include "input.h"
 #include "lib/store_memory.h"
 
@@ -26,9 +28,9 @@ static const uint32_t chunk_sizes[] = {0, 1, FILE_CHUNK_BYTES, FILE_CHUNK_BYTES 
 static const int64_t pauses_ms[] = {0, 1, FILE_SILENT_MS, FILE_UNATTACHED_MS};
 /* The first five are the operations of a FILE. */
 static const enum command_kind kinds[] = {
-    COMMAND_FILE,           COMMAND_FILE,          COMMAND_FILE,          COMMAND_FILE,
-    COMMAND_FILE,           COMMAND_SEND_MESSAGE,  COMMAND_SEND_MESSAGES, COMMAND_CREATE_CHANNEL,
-    COMMAND_UPDATE_CHANNEL, COMMAND_PURGE_CHANNEL, COMMAND_DELETE_CHANNEL};
+    COMMAND_FILE,           COMMAND_FILE,          COMMAND_FILE,           COMMAND_FILE,
+    COMMAND_FILE,           COMMAND_SEND_MESSAGE,  COMMAND_SEND_MESSAGES,  COMMAND_CREATE_CHANNEL,
+    COMMAND_UPDATE_CHANNEL, COMMAND_PURGE_CHANNEL, COMMAND_DELETE_CHANNEL, COMMAND_SHARES};
 
 static void encode_change(struct command *command, uint8_t what, struct bytes files, uint8_t detail,
                           struct buf *out)
@@ -49,6 +51,23 @@ static void encode_change(struct command *command, uint8_t what, struct bytes fi
         command->payload = (struct bytes){zeros, PICK(chunk_sizes, detail / 4)};
     }
     file_change_encode(&change, &value);
+    command->value = buf_bytes(&value);
+    command_encode(command, out);
+    buf_finish(&value);
+}
+
+/* Unlike a real census, one step names all files, so that its result is known. */
+static void encode_shares(struct command *command, struct bytes files, uint8_t detail,
+                          struct buf *out)
+{
+    static const enum share_operation operations[] = {SHARE_BEGIN_CENSUS, SHARE_COUNT_FILES,
+                                                      SHARE_DELETE_FILES};
+    struct buf value = {0};
+    struct share_change change = {PICK(operations, detail), files};
+    if (change.operation == SHARE_COUNT_FILES) {
+        change.ids = (struct bytes){ids, sizeof(ids)};
+    }
+    share_change_encode(&change, &value);
     command->value = buf_bytes(&value);
     command_encode(command, out);
     buf_finish(&value);
@@ -90,7 +109,10 @@ static void take_entry(struct input *input, int64_t *now_ms, struct buf *out)
         .guard.subject = {who % 2},
     };
     if (command.kind == COMMAND_FILE) {
+        command.share = who >= 128 ? QUOTA_BYTES / 2 : 0;
         encode_change(&command, what, files, detail, out);
+    } else if (command.kind == COMMAND_SHARES) {
+        encode_shares(&command, files, detail, out);
     } else if (command.kind == COMMAND_SEND_MESSAGE || command.kind == COMMAND_SEND_MESSAGES) {
         command.file_ids = files;
         encode_messages(&command, detail, out);
@@ -153,6 +175,36 @@ static void check_files(struct chat *chat)
     CHECK(count_records(chat, account_key_bytes(&index)) == count);
 }
 
+static bool is_counting(struct chat *chat, struct bytes entry)
+{
+    const struct account_key census = share_key_of_census();
+    struct command command;
+    struct share_change change;
+    struct buf value = {0};
+    bool has_begun = chat_get_value(chat, account_key_bytes(&census), &value) == 0;
+    buf_finish(&value);
+    return has_begun && command_decode(entry, &command) == 0 && command.kind == COMMAND_SHARES &&
+           share_change_decode(command.value, &change) == 0 &&
+           change.operation == SHARE_COUNT_FILES;
+}
+
+static void check_holdings(struct chat *chat)
+{
+    struct buf list = {0};
+    struct file_usage usage;
+    CHECK(chat_get_file_usage(chat, &usage) == 0);
+    CHECK(chat_list_file_holders(chat, &list) == 0);
+    const struct held_files *held = (const void *)list.data;
+    for (size_t i = 0; i < list.size / sizeof(*held); i++) {
+        const struct account_key items = share_key_of_item(&held[i].share, NULL);
+        CHECK(count_records(chat, account_key_bytes(&items)) == held[i].holding.count);
+        usage.count -= held[i].holding.count;
+        usage.bytes -= held[i].holding.bytes;
+    }
+    CHECK(usage.count == 0 && usage.bytes == 0);
+    buf_finish(&list);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct input input = {data, size};
@@ -160,6 +212,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct chat *chats[2];
     struct buf entry = {0};
     int64_t now_ms = 1;
+    bool is_counted = false;
     for (int i = 0; i < 2; i++) {
         CHECK(store_memory_create(&stores[i]) == 0);
         CHECK(chat_create(stores[i], &chats[i]) == 0);
@@ -175,6 +228,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             chat_apply_end(chats[i]);
             chat_get_meta(chats[i], &metas[i]);
             check_files(chats[i]);
+        }
+        is_counted = is_counted || is_counting(chats[0], buf_bytes(&entry));
+        if (is_counted) {
+            check_holdings(chats[0]);
         }
         CHECK(metas[0].result_hash == metas[1].result_hash);
         CHECK(metas[0].content_hash == metas[1].content_hash);

@@ -208,6 +208,18 @@ test('lost accounts, blocks, members, tokens, hooks and channel rows never widen
   await assertWorks();
 });
 
+test('shares are counted again, without the files that were left out', async () => {
+  const usage = async () => (await call('root', 'ListFileUsage')).users;
+  await serve();
+  assert.deepEqual(await usage(), [{ userId: 'ann', fileCount: '2', bytes: '220000' }]);
+  await call('root', 'Compact');
+  await team.cluster.stopNode(0);
+  damage(BROKEN.subarray(70000, 70032));
+  await salvage();
+  await restore();
+  assert.deepEqual(await usage(), [{ userId: 'ann', fileCount: '1', bytes: '70000' }]);
+});
+
 test('a blank page costs the messages on it', async () => {
   editStore((bytes) => {
     const page = bytes.indexOf('text 500;') & -PAGE_BYTES;

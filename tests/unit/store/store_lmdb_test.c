@@ -597,6 +597,46 @@ static void test_exchanged_row_is_found_by_the_scrub(void **state)
 
 /* ---- damage ---- */
 
+static int look_up(struct store *store, struct bytes key)
+{
+    struct store_read *read;
+    struct bytes value;
+    assert_int_equal(store->ops->read_begin(store, &read), 0);
+    int rc = store->ops->get_value(read, key, &value);
+    store->ops->read_end(read);
+    return rc;
+}
+
+static void test_record_with_a_damaged_key_does_not_pass_for_absent(void **state)
+{
+    struct fixture *fixture = *state;
+    const struct store_value records[] = {{.key = {"\0record-2", 9}, .value = {"1", 1}},
+                                          {.key = {"\0record-5", 9}, .value = {"1", 1}},
+                                          {.key = {"\0record-8", 9}, .value = {"1", 1}}};
+    const struct store_meta meta = {.applied_index = 1};
+    const struct store_batch batch = {.values = records, .value_count = 3, .meta = &meta};
+    struct store *store = must_open(fixture->dir);
+    assert_int_equal(look_up(store, records[0].key), ERR_NOT_FOUND);
+    assert_int_equal(commit(store, &batch), 0);
+    assert_int_equal(look_up(store, (struct bytes){"\0record-4", 9}), ERR_NOT_FOUND);
+    store->ops->close(store);
+    size_t size;
+    uint8_t *file = read_whole(fixture->file, &size);
+    for (size_t i = 0; i < 3; i++) {
+        uint8_t *key = memmem(file, size, records[i].key.data, records[i].key.size);
+        assert_non_null(key);
+        for (unsigned bit = 0; bit < 8; bit++) {
+            key[8] ^= (uint8_t)(1u << bit);
+            write_whole(fixture->file, file, size);
+            key[8] ^= (uint8_t)(1u << bit);
+            store = must_open(fixture->dir);
+            assert_int_equal(look_up(store, records[i].key), ERR_CORRUPT);
+            store->ops->close(store);
+        }
+    }
+    free(file);
+}
+
 /* In a child: cmocka's handlers would carry on with its tests there. */
 static void be_a_child(void)
 {
@@ -987,6 +1027,7 @@ int main(void)
         TEST(test_missing_row_is_noticed_at_open),
         TEST(test_row_lost_while_running_is_found_by_the_scrub),
         TEST(test_exchanged_row_is_found_by_the_scrub),
+        TEST(test_record_with_a_damaged_key_does_not_pass_for_absent),
         TEST(test_flipped_bits_are_noticed_or_harmless),
         TEST(test_value_with_spare_pages_is_no_damage),
         TEST(test_private_mapping_is_not_taken_for_the_store),
