@@ -275,6 +275,9 @@ static void take_change(struct irc_client *client, const Raftogram__V1__ChannelC
     if (channel == NULL) {
         return;
     }
+    if (described->is_private && !described->is_direct) {
+        channel->likeness = irc_name_likeness(described->name);
+    }
     bool has_grown = described->last_sequence > channel->last;
     bool is_first_news = channel->is_direct ? has_grown && channel->last == 0 : is_new;
     channel->last = irc_max(channel->last, described->last_sequence);

@@ -138,6 +138,7 @@ struct irc_channel {
     uint64_t mark;      /* the read mark */
     uint64_t told_mark;
     uint32_t topic_hash;
+    uint32_t likeness; /* of the name of a private channel that is not direct; else 0 */
     bool is_private;
     bool is_direct;
     bool is_joining; /* a JOIN is running, and gets the subscription's error */

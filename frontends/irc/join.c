@@ -115,11 +115,27 @@ static void refuse(struct irc_request *request)
     give_up(request);
 }
 
+/* Anybody can create a public channel with the name of somebody's private one. */
+static void warn_of_namesake(struct irc_request *request, const struct irc_channel *joined)
+{
+    uint32_t likeness = joined->is_private ? 0 : irc_name_likeness(joined->id);
+    LIST_FOR_EACH (link, &request->client->channels) {
+        const struct irc_channel *own = LIST_ENTRY(link, struct irc_channel, link);
+        if (likeness != 0 && own->likeness == likeness) {
+            irc_reply(request,
+                      "NOTICE %s :This channel is public. Your private channel of this name is %s",
+                      request->target, IRC_CHANNEL(own->id));
+            return;
+        }
+    }
+}
+
 static void start_replay(struct irc_request *request)
 {
     const struct joining *joining = request->state;
     struct irc_channel *channel = channel_of(request);
     irc_room_names(request, channel);
+    warn_of_namesake(request, channel);
     if (joining->skipped > 0) {
         irc_reply(request, "NOTICE %s :Up to %llu earlier unread messages are not shown",
                   request->target, (unsigned long long)joining->skipped);
@@ -194,11 +210,12 @@ static void find_namesake(struct irc_request *request)
 {
     struct joining *joining = request->state;
     const Raftogram__V1__ListChannelsResponse *list = request->response;
+    uint32_t likeness = irc_name_likeness(request->channel_id);
     for (size_t i = 0; i < list->n_channels; i++) {
         const Raftogram__V1__Channel *listed = list->channels[i];
         snprintf(joining->namesake, sizeof(joining->namesake), "%s", listed->channel_id);
         if (listed->is_private && !listed->is_direct &&
-            irc_name_resembles(listed->name, request->channel_id)) {
+            irc_name_likeness(listed->name) == likeness) {
             irc_look_up_mark(request, joining->namesake, on_namesake_mark, refuse);
             return;
         }

@@ -4,6 +4,7 @@
 #include "base/checksum.h"
 #include "base/errors.h"
 #include "base/sha256.h"
+#include "base/table_hash.h"
 #include "base/text.h"
 
 #include <inttypes.h>
@@ -165,23 +166,17 @@ bool irc_name_equal(const char *a, const char *b)
     return strcasecmp(a, b) == 0; /* the locale is always C */
 }
 
-bool irc_name_resembles(const char *a, const char *b)
+uint32_t irc_name_likeness(const char *name)
 {
-    static const char ignored[] = " -_#";
-    char *folded_a = (char *)utf8proc_NFKC_Casefold((const uint8_t *)a);
-    char *folded_b = (char *)utf8proc_NFKC_Casefold((const uint8_t *)b);
-    bool is_equal = true;
-    for (a = folded_a, b = folded_b; a != NULL && b != NULL && is_equal; a++, b++) {
-        a += strspn(a, ignored);
-        b += strspn(b, ignored);
-        is_equal = *a == *b;
-        if (*a == '\0') {
-            break;
-        }
+    char *folded = (char *)utf8proc_NFKC_Casefold((const uint8_t *)name);
+    size_t size = 0;
+    for (const char *at = folded; at != NULL && *at != '\0'; at++) {
+        folded[size] = *at;
+        size += strchr(" -_#", *at) == NULL;
     }
-    free(folded_a);
-    free(folded_b);
-    return is_equal;
+    uint32_t hash = size > 0 ? table_hash(folded, size) : 0;
+    free(folded);
+    return hash;
 }
 
 /* Only the latest "*" is ever tried again, so the time is at most quadratic. */

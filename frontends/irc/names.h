@@ -30,9 +30,9 @@ int irc_name_to_user(const char *nick, char out[IRC_ID_SIZE]);
 /* True if the two are equal but for the case of ASCII letters. */
 bool irc_name_equal(const char *a, const char *b);
 
-/* True if the two UTF-8 texts are equal but for case, normal form, and spaces, "-", "_" and "#".
- * Also true without memory. */
-bool irc_name_resembles(const char *a, const char *b);
+/* A hash of a UTF-8 text that ignores case, normal form, spaces, "-", "_" and "#". 0: nothing else
+ * is left, or there is no memory. */
+uint32_t irc_name_likeness(const char *name);
 
 /* Matches a name against a mask with "*" and "?", without regard to ASCII case. */
 bool irc_mask_matches(struct bytes mask, const char *name);

@@ -65,6 +65,15 @@ test('JOIN creates no channel that is named like a private one of the user, and 
   assert.deepEqual(commandsOf(await client.ask('JOIN #incident,#incident2')).filter((command) => /403|JOIN/.test(command)), ['403', 'JOIN']);
 });
 
+test('JOIN warns of a public channel that is named like a private one', async () => {
+  const own = await createPrivate('ann', 'Pay Roll', 'bo');
+  await call('eve', 'CreateChannel', { channelId: 'payroll' });
+  const warnings = async (user) => (await (await open(user)).ask('JOIN #payroll'))
+    .filter(({ command }) => command === 'NOTICE').map(({ text }) => text);
+  assert.deepEqual(await warnings('bo'), [`This channel is public. Your private channel of this name is #${own}`]);
+  assert.deepEqual([await warnings('eve'), await warnings('boss')], [[], []]);
+});
+
 test('the private channels of others do not affect JOIN, also for somebody who manages them', async () => {
   for (const user of ['eve', 'boss']) {
     await createPrivate('ann', `about-${user}`);
