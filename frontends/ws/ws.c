@@ -277,6 +277,15 @@ static void on_goodbye(void *state, enum net_goodbye why)
     ws_close(state, WS_CLOSE_GOING_AWAY, "shutting down", false);
 }
 
+/* A message that arrived before the end is served first. */
+static void on_ended(void *state, bool has_input)
+{
+    struct ws *ws = state;
+    if (!has_input && ws->pause == NULL) {
+        net_close(ws->net);
+    }
+}
+
 static void on_closed(void *state)
 {
     struct ws *ws = state;
@@ -298,6 +307,7 @@ static void destroy(struct client_session *session)
 
 static const struct net_protocol protocol = {
     .data = on_data,
+    .ended = on_ended,
     .writable = ws_on_writable,
     .timeout = on_timeout,
     .goodbye = on_goodbye,
