@@ -5,6 +5,11 @@
 
 #include <stdlib.h>
 
+/* A compressed body is small and outlasts its connection, so nothing else keeps one owner's bodies
+ * from taking all of limits.max_calls. */
+#define WAITING_PART 32
+#define WAITING_MIN 8
+
 struct parsing {
     struct reader_job job;
     struct client_call *call;
@@ -19,23 +24,43 @@ static size_t request_bytes(const struct client_call *call)
     return request != NULL ? 2 * protobuf_c_message_get_packed_size(request) : 0;
 }
 
-static void parse_and_submit(struct parsing *parsing)
+static atomic_uint *waiting_of(const struct parsing *parsing)
+{
+    struct client_host *host = parsing->call->session->host;
+    return &host->parsing[parsing->job.owner % (sizeof(host->parsing) / sizeof(host->parsing[0]))];
+}
+
+/* False: the call's status says why not. */
+static bool parse(struct client_call *call, struct bytes body)
+{
+    size_t before_bytes = request_bytes(call);
+    if (!call->kind->parse(call, body)) {
+        return false;
+    }
+    size_t bytes = request_bytes(call) - before_bytes;
+    if (!budget_take(call->session->host->memory, bytes)) {
+        client_set_overloaded(&call->dispatch.status,
+                              "this node has no memory left for the call: try again later");
+        return false;
+    }
+    call->bytes += bytes;
+    return true;
+}
+
+/* `refusal` ends the call unparsed; may be NULL. */
+static void submit(struct parsing *parsing, const char *refusal)
 {
     struct client_call *call = parsing->call;
     struct client_host *host = call->session->host;
-    size_t before_bytes = request_bytes(call);
-    bool is_parsed = call->kind->parse(call, buf_bytes(&parsing->body));
+    bool is_parsed = refusal == NULL && parse(call, buf_bytes(&parsing->body));
+    if (refusal != NULL) {
+        client_set_overloaded(&call->dispatch.status, refusal);
+    }
     buf_finish(&parsing->body);
     net_give_arriving(host->port, NET_BODIES, parsing->arriving_bytes);
-    size_t bytes = request_bytes(call) - before_bytes;
-    if (is_parsed && budget_take(host->memory, bytes)) {
-        call->bytes += bytes;
+    if (is_parsed) {
         dispatch_submit(host->dispatch, &call->dispatch);
     } else {
-        if (is_parsed) {
-            client_set_overloaded(&call->dispatch.status,
-                                  "this node has no memory left for the call: try again later");
-        }
         protobuf_c_message_free_unpacked(call->dispatch.request, NULL);
         call->dispatch.request = NULL;
         call->dispatch.done(&call->dispatch);
@@ -46,12 +71,15 @@ static void parse_and_submit(struct parsing *parsing)
 static void run_job(struct reader_job *job, struct reader *reader)
 {
     struct parsing *parsing = CONTAINER_OF(job, struct parsing, job);
-    parse_and_submit(parsing);
+    bool is_stopping = net_port_is_stopping(parsing->call->session->host->port);
+    atomic_fetch_sub(waiting_of(parsing), 1);
+    submit(parsing, is_stopping ? "this node is shutting down: use another" : NULL);
     free(parsing);
 }
 
 void client_call_parse(struct client_call *call, struct client_body body)
 {
+    struct client_host *host = call->session->host;
     struct parsing here = {
         .job = {.run = run_job, .owner = body.owner},
         .call = call,
@@ -60,11 +88,18 @@ void client_call_parse(struct client_call *call, struct client_body body)
         .principal = call->dispatch.caller.principal,
     };
     dispatch_keep_principal(here.principal);
+    unsigned waiting = body.is_large ? atomic_load(waiting_of(&here)) : 0;
+    if (waiting >= WAITING_MIN && waiting >= host->options->max_calls / WAITING_PART) {
+        submit(&here, "too many large or compressed requests of this client are waiting: try again "
+                      "later");
+        return;
+    }
     struct parsing *parsing = body.is_large ? malloc(sizeof(*parsing)) : NULL;
     if (parsing == NULL) {
-        parse_and_submit(&here);
+        submit(&here, NULL);
         return;
     }
     *parsing = here;
-    dispatch_post_parsing(call->session->host->dispatch, &parsing->job);
+    atomic_fetch_add(waiting_of(parsing), 1);
+    dispatch_post_parsing(host->dispatch, &parsing->job);
 }

@@ -18,6 +18,8 @@ struct client_host {
     struct budget *memory;
     atomic_size_t calls;      /* in flight */
     char too_large_text[124]; /* the error for input over limits.max_frame_bytes */
+    /* Calls that wait to be parsed, by a hash of their owner. */
+    atomic_uint parsing[1024];
 };
 
 void client_host_init(struct client_host *host, const struct frontend_options *options,
@@ -121,7 +123,8 @@ struct client_body {
     bool is_large;         /* it would hold the loop up */
 };
 
-/* Takes ownership of the body, has kind->parse() read it, and submits the call or ends it. */
+/* Takes ownership of the body, has kind->parse() read it, and submits the call or ends it. An owner
+ * who has many large bodies waiting gets OVERLOADED. */
 void client_call_parse(struct client_call *call, struct client_body body);
 
 #endif

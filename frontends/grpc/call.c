@@ -296,6 +296,11 @@ struct decoding {
 static void run_decoding(struct errand *errand)
 {
     struct decoding *decoding = CONTAINER_OF(errand, struct decoding, errand);
+    if (net_port_is_stopping(h2_server_net(decoding->call->frontend->server))) {
+        dispatch_status_set(&decoding->status, DISPATCH_UNAVAILABLE, "DRAINING",
+                            "this node is shutting down: use another");
+        return;
+    }
     (void)dispatch_decode(decoding->call->method, (struct bytes){decoding->text, decoding->size},
                           &decoding->request, &decoding->status);
 }

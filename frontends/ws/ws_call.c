@@ -494,7 +494,7 @@ static void parse_large(struct errand *errand)
     const struct client_host *host = large->ws->session.host;
     size_t bytes = client_tree_bytes(host, large->text.size);
     large->rc = ERR_NOMEM;
-    if (budget_take(host->memory, bytes)) {
+    if (!net_port_is_stopping(host->port) && budget_take(host->memory, bytes)) {
         large->bytes = bytes;
         large->rc = jsonrpc_parse(buf_bytes(&large->text), &large->message, &large->fault);
     }

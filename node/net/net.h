@@ -221,6 +221,8 @@ void net_port_hang_up(struct net_port *port);
 /* Closes the port, waits up to grace_ms for connections that are not idle, closes all, and waits
  * for the holds. Tasks still run afterwards. Not on one of its loops. */
 void net_port_stop(struct net_port *port, uint32_t grace_ms);
+/* True once that grace is over: no response reaches a client any more. Any thread. */
+bool net_port_is_stopping(const struct net_port *port);
 /* After net_port_stop() and the last post, or if it was not started. Accepts NULL. */
 void net_port_destroy(struct net_port *port);
 

@@ -161,6 +161,11 @@ void net_port_stop(struct net_port *port, uint32_t grace_ms)
     pthread_mutex_unlock(&port->lock);
 }
 
+bool net_port_is_stopping(const struct net_port *port)
+{
+    return atomic_load(&port->is_stopping);
+}
+
 void net_port_destroy(struct net_port *port)
 {
     if (port == NULL) {

@@ -79,13 +79,12 @@ static const struct client_call_kind call_kind = {
 
 /* ---- requests ---- */
 
-/* The message of a GET is an argument, in base64 or as it is. */
-static int decode_argument(const struct request *request, const struct connect_request *call,
-                           ProtobufCMessage **out, bool *is_text, struct dispatch_status *status)
+/* The message of a GET is an argument, in base64 or as it is. Errors: ERR_INVALID. */
+static int read_argument(const struct request *request, struct buf *out,
+                         struct dispatch_status *status)
 {
     struct bytes value;
     struct buf text = {0};
-    struct buf message = {0};
     char base64[4] = "";
     if (!http_find_argument(request->head->query, "message", &value)) {
         dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",
@@ -94,19 +93,14 @@ static int decode_argument(const struct request *request, const struct connect_r
     }
     (void)request_argument(request, "base64", base64, sizeof(base64));
     bool is_base64 = strcmp(base64, "1") == 0;
-    bool is_valid = http_decode_value(value, &text) &&
-                    (!is_base64 || base64_parse(buf_bytes(&text), BASE64_ANY, &message) == 0);
-    int rc = ERR_INVALID;
-    if (is_valid) {
-        rc = connect_decode(request->session, call, buf_bytes(is_base64 ? &message : &text), out,
-                            is_text, status);
-    } else {
+    bool is_valid = http_decode_value(value, is_base64 ? &text : out) &&
+                    (!is_base64 || base64_parse(buf_bytes(&text), BASE64_ANY, out) == 0);
+    buf_finish(&text);
+    if (!is_valid) {
         dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",
                             "the argument message is not encoded well");
     }
-    buf_finish(&text);
-    buf_finish(&message);
-    return rc;
+    return is_valid ? 0 : ERR_INVALID;
 }
 
 bool connect_call(const struct request *request, const struct connect_request *call,
@@ -116,12 +110,15 @@ bool connect_call(const struct request *request, const struct connect_request *c
     ProtobufCMessage *message = NULL;
     struct dispatch_status status;
     bool is_text = false;
-    const struct bytes content = buf_bytes(&session->http.filter.content);
-    bool is_large = !call->is_get && (call->is_packed || content.size >= ERRAND_TEXT_BYTES_MIN);
-    int rc = 0;
-    if (!is_large) {
-        rc = call->is_get ? decode_argument(request, call, &message, &is_text, &status)
-                          : connect_decode(session, call, content, &message, &is_text, &status);
+    struct buf argument = {0};
+    int rc = call->is_get ? read_argument(request, &argument, &status) : 0;
+    const struct bytes content =
+        buf_bytes(call->is_get ? &argument : &session->http.filter.content);
+    bool is_large = rc == 0 && (call->is_packed || content.size >= ERRAND_TEXT_BYTES_MIN);
+    if (rc == 0 && !is_large) {
+        rc = connect_decode(session, call, content, &message, &is_text, &status);
+    }
+    if (!is_large || call->is_get) {
         http1_drop_body(&session->http);
     }
     if (rc == 0 && call->has_timeout && call->timeout_ms == 0) {
@@ -130,6 +127,7 @@ bool connect_call(const struct request *request, const struct connect_request *c
         rc = ERR_INVALID;
     }
     if (rc != 0) {
+        buf_finish(&argument);
         connect_answer_status(&status, answer);
         return false;
     }
@@ -137,6 +135,7 @@ bool connect_call(const struct request *request, const struct connect_request *c
     struct client_call *base = client_call_create(&session->client, &call_kind, call->method,
                                                   message, call->method->id == DISPATCH_STATUS);
     if (base == NULL) {
+        buf_finish(&argument);
         client_set_overloaded(&status, "too many calls are in flight: try again later");
         connect_answer_status(&status, answer);
         return false;
@@ -154,9 +153,11 @@ bool connect_call(const struct request *request, const struct connect_request *c
     if (is_large) {
         struct client_body body = {.owner = dispatch_owner_of(&base->dispatch.caller),
                                    .is_large = true};
-        body.content = http1_take_body(&session->http, &body.arriving_bytes);
+        body.content =
+            call->is_get ? argument : http1_take_body(&session->http, &body.arriving_bytes);
         client_call_parse(base, body);
     } else {
+        buf_finish(&argument);
         dispatch_submit(session->frontend->dispatch, &base->dispatch);
     }
     return true;

@@ -246,8 +246,7 @@ static bool submit(const struct request *request, struct answer *answer)
     struct hook_work *work = CONTAINER_OF(call, struct hook_work, call);
     work->session = session;
     work->is_large = filter->content.size > DISPATCH_OPEN_BYTES_MAX;
-    /* A small body is converted all the same: a node that lags may yet learn that its hook works.
-     */
+    /* A small body is converted anyway: a node that lags may yet learn that its hook works. */
     work->is_unread = !filter->is_gathered || (work->is_large && state == DISPATCH_HOOK_REFUSED);
     work->responder.late = answer_late;
     call->dispatch.deadline_ns = session_now_ns(session) + DISPATCH_DEADLINE_MAX_MS * NS_PER_MS;
@@ -255,6 +254,7 @@ static bool submit(const struct request *request, struct answer *answer)
     http1_defer(&session->http, &work->responder, call->dispatch.deadline_ns + LATE_NS);
     body.content = http1_take_body(&session->http, &body.arriving_bytes);
     body.is_large = work->is_large && !work->is_unread;
+    body.owner = ~body.owner; /* whoever has a hook's URL must not hold up its creator */
     client_call_parse(call, body);
     return true;
 }
