@@ -6,6 +6,8 @@ import threading
 
 import grpc
 import pytest
+from google.protobuf import any_pb2
+from google.rpc import error_details_pb2, status_pb2
 
 import raftogram
 from raftogram.v1 import cluster_pb2, cluster_pb2_grpc, messaging_pb2_grpc
@@ -20,6 +22,7 @@ class Node(messaging_pb2_grpc.MessengerServicer, cluster_pb2_grpc.ClusterService
     def __init__(self):
         self.payloads = []
         self.mark = 0
+        self.is_upgraded = True  # If not, it refuses batches and replies.
         self.may_store = threading.Event()
         self.may_store.set()
         self.may_discover = threading.Event()
@@ -44,6 +47,11 @@ class Node(messaging_pb2_grpc.MessengerServicer, cluster_pb2_grpc.ClusterService
 
     def SendMessages(self, request, context):
         self.arrivals.put(request)
+        if not self.is_upgraded and (len(request.messages) > 1 or request.messages[0].target_sequence):
+            status = status_pb2.Status(details=[any_pb2.Any()])
+            status.details[0].Pack(error_details_pb2.ErrorInfo(domain="raftogram", reason="MEMBER_TOO_OLD"))
+            context.set_trailing_metadata([("grpc-status-details-bin", status.SerializeToString())])
+            context.abort(grpc.StatusCode.UNAVAILABLE, "too old")
         self.may_store.wait()
         with self._changed:
             for message in request.messages:

@@ -45,6 +45,10 @@ class _Pending:
         self.size = request.ByteSize() + _FRAMING_BYTES
         self.unknown_count = 0  # attempts that may have been stored, including one in flight
 
+    @property
+    def is_plain(self) -> bool:
+        return not (self.request.kind or self.request.target_sequence or self.request.file_ids)
+
     def fail(self, error: Error) -> None:
         if not self.future.done():
             own = copy.copy(error)
@@ -90,8 +94,8 @@ class Sender:
     ) -> bool:
         """Queues a message. If it returns False, the queue is over its limit and the caller must wait for `future`."""
         self._cluster.check_process()
-        if not isinstance(payload, str | bytes):  # protobuf would take None for an empty payload.
-            raise TypeError(f"a payload must be str or bytes, not {type(payload).__name__}")
+        if payload is None and kind != Kind.DELETE and not files:  # protobuf would take it for an empty payload.
+            raise TypeError("a payload must be str or bytes, not None")
         request = pb.SendMessageRequest(
             channel_id=channel_id,
             payload=payload.encode() if isinstance(payload, str) else payload,
@@ -230,8 +234,8 @@ class Sender:
             for pending in batch:
                 pending.unknown_count -= 1
         item = int(error.metadata.get("item", -1))
-        is_too_old = error.reason == "MEMBER_TOO_OLD" and len(batch) > 1
-        is_final = not is_too_old and not await self._retry.recover(error)
+        is_in_the_way = error.reason == "MEMBER_TOO_OLD" and (len(batch) > 1 or any(map(self._holds_back, batch)))
+        is_final = is_in_the_way or not await self._retry.recover(error)
         if is_final:
             self._retry.succeeded()
             if not batch or error.code is StatusCode.UNAUTHENTICATED:
@@ -247,9 +251,13 @@ class Sender:
                 pending.fail(error)
         # A smaller batch isolates a rejected message, and gets over a slow link in time.
         is_slow = error.code is StatusCode.DEADLINE_EXCEEDED and sum(p.size for p in batch) > _SLOW_BATCH_BYTES
-        if batch and (is_final or is_too_old or is_slow):
+        if batch and (is_final or is_slow):
             self._batch_limit = max(1, len(batch) // 2)
         self._requeue()
+
+    def _holds_back(self, refused: _Pending) -> bool:
+        """Whether a message that waits for an upgrade delays one that may not need it."""
+        return not refused.is_plain and any(each.is_plain and not each.future.done() for each in self._unfinished())
 
     def _requeue(self) -> None:
         with self._lock:
