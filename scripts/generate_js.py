@@ -26,7 +26,7 @@ NAMED = {
     "StoredMessage": "StoredMessage", "Token": "Token", "UnreadRow": "UnreadRow", "User": "User",
 }
 # What the JSON form adds to a request (docs/http-api.md).
-ENCODING = ["encoding?: '' | 'text' | 'base64'"]
+ENCODING = ["encoding?: string"]
 EXTENSIONS = {
     "ProposeRequest": ["op?: 'SET' | 'DELETE'", "key?: string", "value?: string"],
     "ReadHistoryRequest": ENCODING, "ReadRelatedRequest": ENCODING, "ReadRepliesRequest": ENCODING,

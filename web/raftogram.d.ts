@@ -458,15 +458,13 @@ export interface Methods {
     targetSequence?: string | number; fileIds?: ReadonlyArray<string>; text?: string }> },
     { results: Array<{ sequence: string; deduplicated: boolean }> }];
   ReadHistory: [{ channelId?: string; afterSequence?: string | number; limit?: number; beforeSequence?: string | number;
-    fromTimeUnixMs?: string | number; encoding?: '' | 'text' | 'base64' }, { messages: Array<StoredMessage>;
-    hasMore: boolean }];
+    fromTimeUnixMs?: string | number; encoding?: string }, { messages: Array<StoredMessage>; hasMore: boolean }];
   ListChannels: [{ afterChannelId?: string; limit?: number; prefix?: string }, { channels: Array<Channel>;
     hasMore: boolean }];
   ReadRelated: [{ channelId?: string; targetSequences?: ReadonlyArray<string | number>; pageToken?: string;
-    encoding?: '' | 'text' | 'base64' }, { messages: Array<StoredMessage>; hasMore: boolean; nextPageToken: string }];
+    encoding?: string }, { messages: Array<StoredMessage>; hasMore: boolean; nextPageToken: string }];
   ReadReplies: [{ channelId?: string; targetSequences?: ReadonlyArray<string | number>; afterSequence?: string | number;
-    limit?: number; encoding?: '' | 'text' | 'base64' }, { messages: Array<StoredMessage>; hasMore: boolean;
-    scannedSequence: string }];
+    limit?: number; encoding?: string }, { messages: Array<StoredMessage>; hasMore: boolean; scannedSequence: string }];
   MarkRead: [{ channelId?: string; readerId?: string; sequence?: string | number }, { sequence: string }];
   ListUnread: [{ readerId?: string; afterChannelId?: string; limit?: number }, { rows: Array<UnreadRow>;
     hasMore: boolean }];
@@ -492,8 +490,8 @@ export interface Methods {
     hasMore: boolean }];
   DeleteUserFiles: [{ userId?: string; afterUnixMs?: string | number }, { fileCount: string; bytes: string }];
   SearchMessages: [{ query?: string; channelId?: string; authorId?: string; beforeUnixMs?: string | number;
-    afterUnixMs?: string | number; limit?: number; pageToken?: string; encoding?: '' | 'text' | 'base64' },
-    { hits: Array<SearchHit>; nextPageToken: string; isPartial: boolean }];
+    afterUnixMs?: string | number; limit?: number; pageToken?: string; encoding?: string }, { hits: Array<SearchHit>;
+    nextPageToken: string; isPartial: boolean }];
   Propose: [{ data?: string; op?: 'SET' | 'DELETE'; key?: string; value?: string }, { success: boolean;
     leaderAddr: string; error: string }];
   Read: [{ key?: string }, { value: string; found: boolean; leaderAddr: string; error: string }];

@@ -140,9 +140,11 @@ function isRepeatable(method, params) {
 
 const invalidError = (message) => new ConnectionError(message, Status.INVALID_ARGUMENT, 'INVALID_FIELD');
 
-// Destructuring finds no options in a string or a number, so the call would go ahead without them.
+// Destructuring finds no options in a string or a number, so the call would go ahead without them. `false`, as
+// from `isUrgent && {timeoutMs}`, means none.
 function requireObject(value, usage) {
-  if (value != null && (typeof value !== 'object' || Array.isArray(value))) throw new TypeError(`expected an object, as in ${usage}`);
+  if (value == null || value === false || (typeof value === 'object' && !Array.isArray(value))) return;
+  throw new TypeError(`expected an object, as in ${usage}`);
 }
 
 function countValues(value, depth) {
@@ -179,7 +181,7 @@ function encode(params) {
 // JSON drops undefined and functions, and turns NaN into null, so a node would store an empty message.
 function checkContent(message) {
   const { text, payload, kind, fileIds } = message;
-  if (text != null && typeof text !== 'string') throw invalidError(`text must be a string, not of type ${typeof text}`);
+  if (text != null && typeof (text.toJSON?.() ?? text) !== 'string') throw invalidError(`text must be a string, not of type ${typeof text}`);
   if (payload != null && typeof payload !== 'string') throw invalidError('payload must be a string in base64, or for send() a Uint8Array');
   const isMissing = text == null && payload == null && ('text' in message || 'payload' in message);
   if (isMissing && kind !== 'DELETE' && !fileIds?.length) throw invalidError("the message's text or payload is undefined or null");

@@ -4,7 +4,8 @@
 export async function check(client) {
   /** @type {string | undefined} */
   const sender = (await client.call('ReadHistory', { channelId: 'c', encoding: 'text' })).messages[0].senderId;
-  /** @type {{later: boolean}} */
+  const request = { channelId: 'c', encoding: 'text' }; // Its fields have the type string.
+  await client.call('ReadHistory', request);
   // @ts-expect-error: there is no such method
   const result = await client.call('SetTopics', {});
   // @ts-expect-error: there is no such field

@@ -65,6 +65,13 @@ describe('JavaScript', () => {
       await client.send({ channelId, kind: 'DELETE', targetSequence: 1, text: undefined });
     });
 
+    test(`${name}: a URL is a text, and false stands for no options`, async (t) => {
+      const { client, channelId, stored } = await open(t, connectTo);
+      await client.send({ channelId, text: new URL('https://example.com/') }, false);
+      await client.call('Status', {}, false);
+      assert.deepEqual(await stored(), ['https://example.com/']);
+    });
+
     test(`${name}: a call or a subscription that a node cannot parse fails at once`, async (t) => {
       const { client, channelId, stored } = await open(t, connectTo);
       const invalid = { reason: 'INVALID_FIELD', outcomeUnknown: false };
