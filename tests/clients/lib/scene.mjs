@@ -14,7 +14,7 @@ import { Relay } from './relay.mjs';
 
 const ROLES = `  roles:
     operator: {channels: {"*": [read, send, create, send_as, moderate, manage]}, kv: {"*": [read, write]},
-               cluster: [status, operate, backup], conversations: [create, manage, access]}
+               cluster: [status, operate, backup, users], conversations: [create, manage, access]}
     member: {channels: {"*": [read, send]}}
     sender: {channels: {"*": [send]}}
     reader: {channels: {"*": [read]}}

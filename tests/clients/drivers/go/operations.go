@@ -72,7 +72,7 @@ func (r *request) run(ctx context.Context, c *raftogram.Client) (any, error) {
 		return nil, err
 	case "search":
 		hits, err := collect(c.Search(ctx, raftogram.Query{Text: r.Query, Channel: r.Channel}), func(hit raftogram.Hit) object {
-			return object{"channel": hit.Message.Channel, "sequence": hit.Message.Sequence, "text": hit.Text}
+			return object{"channel": hit.Message.Channel, "sequence": hit.Message.Sequence, "text": hit.Text, "editor": hit.Editor}
 		})
 		if errors.Is(err, raftogram.ErrPartialSearch) {
 			return hits, nil

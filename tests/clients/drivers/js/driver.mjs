@@ -29,6 +29,7 @@ const messageOf = (channel, message) => ({
   channel,
   sequence: Number(message.sequence),
   author: message.authorId,
+  sender: message.senderId,
   text: message.text ?? '',
   id: message.clientMessageId,
   kind: message.kind,
@@ -128,7 +129,7 @@ const OPS = {
     writeFileSync(path, new Uint8Array(await (await client.download(file, options)).arrayBuffer()));
   },
   search: async (client, { query, channel }, options) => (await list(client.search({ query, channelId: channel }, options), ({ hits }) => hits))
-    .flat().map(({ channelId, message, text }) => ({ channel: channelId, sequence: Number(message.sequence), text })),
+    .flat().map(({ channelId, message, text, editorId }) => ({ channel: channelId, sequence: Number(message.sequence), text, editor: editorId })),
   kvSet: (client, { key, value }, options) => client.kv.set(key, value, options),
   kvDelete: (client, { key }, options) => client.kv.delete(key, options),
   async kvGet(client, { key }, options) {

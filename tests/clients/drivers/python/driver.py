@@ -70,6 +70,7 @@ def describe(message: raftogram.Message) -> Json:
         "channel": message.channel_id,
         "sequence": message.sequence,
         "author": message.author_id,
+        "sender": message.sender_id,
         "text": message.text,
         "id": message.client_message_id,
         "kind": message.kind.name,
@@ -228,7 +229,10 @@ async def perform(request: Json) -> object:
         case "search":
             pages = await collect(client.search(request["query"], channel_id=channel, timeout=timeout))
             hits = [hit for page in pages for hit in page.hits]
-            return [{"channel": h.message.channel_id, "sequence": h.message.sequence, "text": h.text} for h in hits]
+            return [
+                {"channel": h.message.channel_id, "sequence": h.message.sequence, "text": h.text, "editor": h.editor_id}
+                for h in hits
+            ]
         case "kvSet":
             await call(client.kv_set, request["key"], request.get("value", ""))
         case "kvDelete":
