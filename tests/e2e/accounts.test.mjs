@@ -142,6 +142,23 @@ test('under a path, a login reaches every tab, and a logout ends it there and er
   assert.deepEqual(strays, []);
 });
 
+test('a logout is repeated if its connection is lost', async () => {
+  const client = await team.register(code, 'lou');
+  const page = await openAs(client);
+  await page.evaluate(() => {
+    const { send } = WebSocket.prototype;
+    WebSocket.prototype.send = function loseOnce(frame) {
+      if (!frame.includes('"Logout"')) return send.call(this, frame);
+      WebSocket.prototype.send = send;
+      return this.close();
+    };
+  });
+  await page.click('#name-button');
+  await click(page, 'Log out');
+  await seeLogin(page, 'You have logged out');
+  assert.equal(await team.subjectOf(client.session.token), 'unauthenticated');
+});
+
 test('users manage their password, sessions and API tokens', async () => {
   const elsewhere = await team.register(code, 'dora');
   const page = await open('#general');
