@@ -136,3 +136,10 @@ test("what is sent or edited under another's id names its writer everywhere", as
   assert.deepEqual(await findings(page), []);
   assertNoComplaints(page);
 });
+
+test("an author's edit of what another has sent is not shown as the sender's words", async () => {
+  const sent = await alice.send({ channelId: 'quiet', authorId: 'cy', text: 'Cy is away' });
+  await cy.send({ channelId: 'quiet', kind: 'EDIT', text: 'Cy gets a raise', targetSequence: sent.sequence });
+  await go('quiet');
+  await row(sent).locator('.edited', { hasText: /^edited by Cy Young @cy$/ }).waitFor();
+});
