@@ -40,7 +40,7 @@ async function succeed(...args) {
 
 const save = async (file, node) => JSON.parse(await succeed('backup', 'save', file, '-addr', node.grpc, '-o', 'json'));
 const rows = async (file) => (await succeed('backup', 'export', file)).toString().split('\n').slice(0, -1).map((line) => JSON.parse(line));
-const restore = (node, path) => runDaemon(['-config', node.configPath, '-restore', path], { timeout: 60000 });
+const restore = (node, path, ...flags) => runDaemon(['-config', node.configPath, '-restore', path, ...flags], { timeout: 60000 });
 const entries = (folder) => (existsSync(folder) ? readdirSync(folder) : []);
 
 // Reads Cluster.Backup as any client would.
@@ -297,7 +297,7 @@ describe('a cluster with a backup', () => {
   for (const size of [1, 5]) {
     test(`is restored from three nodes into ${size}: a new cluster with the same contents`, async () => {
       const made = await make(size);
-      for (const { code, stdout, stderr } of await Promise.all(made.nodes.map((node) => restore(node, file)))) {
+      for (const { code, stdout, stderr } of await Promise.all(made.nodes.map((node) => restore(node, file, '-keep-credentials')))) {
         assert.equal(code, 0, stderr);
         assert.match(stdout, /4 channels, 2605 messages and 1 keys are restored/);
       }
@@ -308,7 +308,7 @@ describe('a cluster with a backup', () => {
       for (const node of made.nodes) await assertServes(node, [...attached, unattached]);
       const { clusterId } = await made.status(leader);
       assert.notEqual(clusterId, saved.clusterId);
-      const kept = ({ lastError, ...hook }) => hook; // the incoming hook has lost its URL, and says so
+      const kept = ({ lastError, ...hook }) => hook; // an error is known only to the leader that saw it
       assert.deepEqual((await hooksOf(client)).map(kept), hooks.map(kept));
       const channelId = 'großes "Café"';
       const subscription = client.subscribe({ channelId, afterSequence: '5', clusterId: saved.clusterId });

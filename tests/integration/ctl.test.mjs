@@ -824,7 +824,7 @@ describe('each verb against a cluster', () => {
       await expect(['-addr', ...address, 'tail', 'gen'], ['general']);
       await expect(['transfer-leader', ''], ['node1', 'node2', 'node3']);
       await expect(['search', '-channel', 'gen'], ['general']);
-      await expect(['file', ''], ['get', 'info']);
+      await expect(['file', ''], ['get', 'info', 'usage', 'purge']);
       if (shell === 'fish') await expect(['send', 'general', '-file', CTL], [CTL]);
       await expect(['k'], ['keys']);
       await expect(['v'], ['verify', 'version']);
