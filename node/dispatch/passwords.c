@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-
 struct passwords {
     pthread_mutex_t lock;
     pthread_cond_t changed;

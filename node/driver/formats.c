@@ -17,7 +17,9 @@
 
 static unsigned format_of(const struct node_request *request)
 {
-    return command_format((struct bytes){request->command, request->command_size});
+    return request->kind == NODE_REQUEST_READ
+               ? request->needed_format
+               : command_format((struct bytes){request->command, request->command_size});
 }
 
 /* ---- what the members have announced ---- */

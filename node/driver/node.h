@@ -102,6 +102,7 @@ struct node_request {
     bool may_repeat;      /* COMMAND: applying it twice is harmless (it has a client message id) */
     /* READ: a follower answers NODE_NOT_LEADER; a failure is NODE_NO_QUORUM at once */
     bool is_leader_only;
+    uint8_t needed_format; /* READ: a command format that all members must understand; 0: none */
     /* COMMAND: encoded; the leader stamps it in place; must outlive the request */
     uint8_t *command;
     uint32_t command_size;

@@ -19,10 +19,12 @@ for (const release of RELEASES.filter((build) => build.has('UploadFile') && !bui
       appendFileSync(node.configPath, `files: {quota: 16MiB${build === TODAY ? `, quota_per_user: ${SHARE}` : ''}}\n`);
     };
     const tryUpload = async (size = SHARE) => verdictOf(await post(upgraded, 'a', Buffer.alloc(size)));
-    const listUsage = async () => {
-      const url = `http://${upgraded.http}/raftogram.v1.Messenger/ListFileUsage`;
-      return (await fetch(url, { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{}' })).text();
+    const call = async (/** @type {string} */ method, body = '{}') => {
+      const url = `http://${upgraded.http}/raftogram.v1.${method}`;
+      return (await fetch(url, { method: 'POST', headers: { 'content-type': 'application/json' }, body })).text();
     };
+    const listUsage = () => call('Messenger/ListFileUsage');
+    const listHooks = () => call('Hooks/ListHooks', '{"creatorId":"ann"}');
     for (const node of cluster.nodes) install(node, node === old ? release : TODAY);
     await start(cluster);
     await cluster.client(await cluster.leader()).createChannel({ channelId: 'a' });
@@ -35,6 +37,7 @@ for (const release of RELEASES.filter((build) => build.has('UploadFile') && !bui
       assert.equal(await tryUpload(), '200', `${leader.id} leads`);
       assert.equal(verdictOf(await post(old, 'a', Buffer.alloc(SHARE))), '200', `${leader.id} leads`);
       assert.match(await listUsage(), /MEMBER_TOO_OLD/, `${leader.id} leads`);
+      assert.match(await listHooks(), /MEMBER_TOO_OLD/, `${leader.id} leads`);
     }
 
     await cluster.stopNode(old.index);
@@ -42,5 +45,6 @@ for (const release of RELEASES.filter((build) => build.has('UploadFile') && !bui
     cluster.startNode(old.index);
     await until('the census', async () => (await listUsage()).includes(`"bytes":"${6 * SHARE}"`));
     assert.equal(await tryUpload(1), '429 FILE_QUOTA');
+    assert.deepEqual(JSON.parse(await listHooks()).hooks, []);
   });
 }
