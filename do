@@ -48,7 +48,7 @@ usage: ./do COMMAND [ARGUMENT...]
                    archives, client libraries, changes, SBOM (SPDX), checksums
   release VERSION  gives the unreleased changes a version, in CMakeLists.txt, CHANGELOG.md and the
                    libraries' manifests
-  generate [--check]  write the Go and Python stubs in clients/ from proto/, and carry a changed module path
+  generate [--check]  write the stubs and the generated parts of raftogram.js from proto/, and carry a changed module path
                    in clients/go/go.mod into all files; with --check only list what is out of date
   lint [FILE...]   linters and type checkers, on all files or the named ones, except those listed in
                    scripts/lint/exempt.txt
