@@ -587,10 +587,11 @@ export class Client {
     }
   }
 
-  send(message, options = {}) {
+  // As the callback of map(), it gets an index and the array.
+  send(message, options = {}, mapped = undefined) {
     return new Promise((resolve, reject) => {
       requireObject(message, 'send({channelId, text})');
-      requireObject(options, 'send(message, {timeoutMs})');
+      if (!Array.isArray(mapped)) requireObject(options, 'send(message, {timeoutMs})');
       const { timeoutMs = this.#options.sendTimeoutMs, signal } = options;
       const params = { ...message, clientMessageId: message.clientMessageId || newClientMessageId() };
       if (params.payload instanceof Uint8Array) params.payload = base64FromBytes(params.payload);

@@ -101,6 +101,13 @@ describe('JavaScript', () => {
     ]) await assert.rejects(async () => misuse(), { name: 'TypeError', message: /as in|channelId/ }, String(misuse));
   });
 
+  test('send() and createChannel() may be the callback of map()', async (t) => {
+    const { client, channelId, stored } = await open(t);
+    await Promise.all([channelId].map(client.createChannel, client));
+    await Promise.all(['a', 'b'].map((text) => ({ channelId, text })).map(client.send, client));
+    assert.deepEqual(await stored(), ['a', 'b']);
+  });
+
   test('a reply without content is rejected', async (t) => {
     const { client, channelId, stored } = await open(t);
     await client.send({ channelId, text: 'question' });

@@ -109,9 +109,9 @@ export class Client extends Core {
   }
 
   /** @type {Core['send']} */
-  send(message, options) {
+  send(message, ...rest) {
     if (this.#transfers === 0) this.#seeker?.consider(); // a move would restart them
-    return super.send(message, options).catch(throwTyped);
+    return super.send(message, ...rest).catch(throwTyped);
   }
 
   /** @type {Core['upload']} */
@@ -176,8 +176,8 @@ export class Client extends Core {
   }
 
   /** @type {import('./index.js').Client['createChannel']} */
-  async createChannel(channelId, given = {}) {
-    const { name = channelId, retention, ...options } = checked(given, 'createChannel(channelId, {name})');
+  async createChannel(channelId, given = {}, mapped = undefined) {
+    const { name = channelId, retention, ...options } = checked(Array.isArray(mapped) ? {} : given, 'createChannel(channelId, {name})');
     return this.call('CreateChannel', { channelId, name, retention }, options);
   }
 
