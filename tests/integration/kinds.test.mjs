@@ -173,7 +173,7 @@ describe('kinds of messages', () => {
     assert.ok(next.rows[0].channelId > first.rows[0].channelId);
   });
 
-  test('one answer counts hundreds of short channels, and only a part of what is large', async () => {
+  test('one answer counts hundreds of short channels, and the pages of large ones add up', async () => {
     const fill = (prefix, channels, text, messages) => Promise.all(Array.from({ length: channels }, async (_, i) => {
       const id = `${prefix}${i}`;
       await client.createChannel({ channelId: id }, FORWARD);
@@ -183,8 +183,13 @@ describe('kinds of messages', () => {
     await fill('short-', 200, 'x', 1);
     assert.deepEqual((await list('short-', 200)).rows.map(({ unread }) => unread), Array(200).fill('1'));
     await fill('wide-', 40, 'x'.repeat(64000), 15);
-    const { rows, hasMore } = await list('wide-', 40);
-    assert.ok(hasMore && rows.length < 40, `${rows.length} rows`);
+    const rows = [];
+    while (rows.length < 40) {
+      const page = await list(rows.at(-1)?.channelId ?? 'wide-', 40 - rows.length);
+      assert.ok(page.rows.length > 0);
+      rows.push(...page.rows);
+    }
+    assert.deepEqual(rows.map(({ channelId: id, unread }) => [id.slice(0, 5), unread]), Array(40).fill(['wide-', '15']));
   });
 
   const sendAll = (messages) => call('SendMessages', { messages: messages.map((rest) => ({ channelId, payload: Buffer.from('x'), ...rest })) }, FORWARD);
