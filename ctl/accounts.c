@@ -2,6 +2,7 @@
 #include "accounts.h"
 
 #include "complain.h"
+#include "field.h"
 #include "text.h"
 #include "verbs.h"
 
@@ -51,6 +52,31 @@ int accounts_ask_who(struct cluster *cluster, Raftogram__V1__UserResponse **out)
         .response = &raftogram__v1__user_response__descriptor,
     };
     return cluster_call(cluster, &call, (ProtobufCMessage **)out);
+}
+
+void accounts_warn_if_unknown(struct cluster *cluster, const struct arguments *arguments,
+                              const char *user_id)
+{
+    char *id = field_of_text(user_id);
+    Raftogram__V1__GetUsersRequest request = RAFTOGRAM__V1__GET_USERS_REQUEST__INIT;
+    request.user_ids = &id;
+    request.n_user_ids = 1;
+    const struct cluster_call call = {
+        .path = ACCOUNTS_PATH("GetUsers"),
+        .request = &request.base,
+        .response = &raftogram__v1__get_users_response__descriptor,
+    };
+    struct answer answer;
+    Raftogram__V1__GetUsersResponse *found = (void *)cluster_call_at(
+        cluster, cluster_current(cluster), &call, arguments->timeout_ms, &answer);
+    if (found != NULL && found->n_users == 0) {
+        (void)fflush(stdout);
+        accounts_say(
+            stderr,
+            "Nothing was found, and no account has the id \"%.256s\". Check its spelling and case.",
+            user_id);
+    }
+    raftogram__v1__get_users_response__free_unpacked(found, NULL);
 }
 
 /* ---- output ---- */

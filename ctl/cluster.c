@@ -192,6 +192,11 @@ size_t cluster_current(const struct cluster *cluster)
     return cluster->current;
 }
 
+bool cluster_uses_tls(const struct cluster *cluster)
+{
+    return credentials_tls(cluster->credentials) != NULL;
+}
+
 static bool is_known(const struct endpoint *endpoint)
 {
     char target[RPC_TARGET_BYTES_MAX];

@@ -69,6 +69,8 @@ void cluster_set_forwarding(struct cluster *cluster, bool is_forwarding);
 /* Reads the files of the credentials again, for later calls. Returns whether they have changed.
  * cluster_call(), cluster_call_at() and cluster_ask_all() do this themselves. */
 bool cluster_renew_credentials(struct cluster *cluster);
+/* Whether the nodes are called with TLS, by a flag or by the stored login. */
+bool cluster_uses_tls(const struct cluster *cluster);
 
 /* Makes later calls carry this token. */
 void cluster_set_token(struct cluster *cluster, const char *token);

@@ -5,7 +5,8 @@
 #include "base/buf.h"
 #include "raftogram/v1/messaging.pb-c.h"
 
-/* Appends an id, in quotes if it could pass for a label, or for the end of its column. */
+/* Appends an id, in quotes if it could pass for a label, for another id, or for the end of its
+ * column. Invisible characters are escaped. */
 void speaker_append_id(struct buf *out, struct bytes id);
 /* Appends the labels of a message and its author, as in `[sent by root] bo`. `editor_id` is that of
  * a search hit, or NULL. */

@@ -65,7 +65,7 @@ static void append_origin(struct cluster *cluster, const struct arguments *argum
             address = member->http_addr;
         }
     }
-    buf_printf(out, "%s://%s", arguments->ca != NULL ? "https" : "http", address);
+    buf_printf(out, "%s://%s", cluster_uses_tls(cluster) ? "https" : "http", address);
     raftogram__v1__status_response__free_unpacked(status, NULL);
 }
 
@@ -211,6 +211,9 @@ static int run_list(struct cluster *cluster, const struct arguments *arguments)
                 add_row(&table, list->hooks[i]);
             }
             table_print(&table);
+        }
+        if (list->n_hooks == 0 && after[0] == '\0' && arguments->creator != NULL) {
+            accounts_warn_if_unknown(cluster, arguments, arguments->creator);
         }
         has_more = list->has_more && list->n_hooks > 0;
         if (has_more) {

@@ -11,7 +11,7 @@ let relay;
 let flags;
 
 before(async () => {
-  team = await Team.create({ size: 1, auth: '    bridge: {channels: {"*": [read, send, send_as]}}\n', extra: 'search: {enabled: true}' });
+  team = await Team.create({ size: 1, auth: '    bridge: {channels: {"*": [read, send, send_as]}}\n', extra: 'search: {enabled: true}\nfiles: {quota: 1MiB}' });
   await team.start();
   await team.join('bo');
   relay = bearer(team.issuer.token('relay', ['bridge']));
@@ -69,4 +69,19 @@ test('neither a name nor a text passes for a label, a column or a line', async (
 test('a public channel does not pass for a direct one', async () => {
   await run('create', 'c', '-name', 'bo, root (direct)');
   assert.match(await run('channels', '-prefix', 'c'), / "bo, root \(direct\)"/);
+});
+
+test('an id with invisible characters or mixed alphabets does not pass for another', async () => {
+  await run('create', 'd');
+  const ids = [['b\u200bo', '"b\\u200bo"'], ['bo\ufe0f', '"bo\\ufe0f"'], ['b\u00ado', '"b\\u00ado"'], ['bo\u{e0041}', '"bo\\U000e0041"'],
+    ['b\u043e', '"b\u043e"'], ['Борис', 'Борис'], ['Zoe\u0308', 'Zoe\u0308']];
+  for (const [authorId] of ids) await send(relay, 'd', 'x', { authorId });
+  assert.deepEqual((await run('history', 'd')).trimEnd().split('\n').slice(1).map((line) => line.split(/ +/)[2]), ids.map(([, shown]) => shown));
+});
+
+test('file purge and hook list say so if they find nothing for an id that is no account', async () => {
+  for (const args of [['file', 'purge'], ['hook', 'list', '-creator'], ['hook', 'list', '-o', 'json', '-creator']]) {
+    assert.match((await ctl([...flags, ...args, 'Bo'])).stderr, /no account has the id "Bo"/);
+    assert.equal((await ctl([...flags, ...args, 'bo'])).stderr, '');
+  }
 });

@@ -10,6 +10,7 @@ import { BUILD, ROOT, runDaemon, until } from './lib/cluster.mjs';
 import { ctl } from './lib/ctl.mjs';
 import { InitCluster, hasIpv6, operands } from './lib/init.mjs';
 import { IrcClient } from './lib/irc.mjs';
+import { Person } from './lib/logins.mjs';
 import { needs, runs } from './lib/needs.mjs';
 import { WsClient } from './lib/websocket.mjs';
 
@@ -68,6 +69,13 @@ describe('a cluster from init', () => {
     }
     assert.match((await asAdmin('history', 'general')).stdout, /bob +at node1[^]*bob +at node2[^]*bob +at node3/);
     assert.equal((await cluster.call(cluster.nodes[0], 'Accounts/CreateInvite', { roles: ['admin'] }, token)).status, 403);
+  });
+
+  test('hook add prints an https URL with the stored login', async () => {
+    const alice = new Person(scratch);
+    await alice.run(['login', 'alice', '-addr', cluster.nodes[0].grpcAddr, '-ca', cluster.caPath], { input: 'long enough' });
+    await alice.run(['create', 'hooked']);
+    assert.match((await alice.run(['hook', 'add', 'hooked', 'CI'])).stdout, /^https:\/\/\S+\/hooks\//);
   });
 
   test('an IRC client logs in over TLS', async () => {
