@@ -4,17 +4,19 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #define LISTED_AT_ONCE 1000
-#define PRIVATE_PREFIX "pv"
-#define PRIVATE_DIGITS_MIN 16 /* half of a private id, so that a mistyped one counts too */
+#define NAMESAKES_MAX 10 /* that one JOIN names */
 
 struct joining {
     const char *rest; /* of the list */
     bool has_created;
     uint64_t skipped;           /* unread entries that the replay leaves out */
     char namesake[IRC_ID_SIZE]; /* the id of a private channel that is named like a missing one */
+    unsigned namesake_count;
+    char first_namesake[IRC_ID_SIZE];
+    char first_owner[IRC_NAME_SIZE];
+    bool is_public;
 };
 
 static irc_step join_next, subscribe, find_namesake;
@@ -115,18 +117,35 @@ static void refuse(struct irc_request *request)
     give_up(request);
 }
 
-/* Anybody can create a public channel with the name of somebody's private one. */
-static void warn_of_namesake(struct irc_request *request, const struct irc_channel *joined)
+/* Anybody can create a public channel with the name of somebody's private one, or with such an id.
+ */
+static void warn_if_public(struct irc_request *request, const struct irc_channel *joined)
 {
-    uint32_t likeness = joined->is_private ? 0 : irc_name_likeness(joined->id);
+    if (!((const struct joining *)request->state)->is_public) {
+        return;
+    }
+    uint32_t likeness = irc_name_likeness(joined->id);
+    const struct irc_channel *namesake = NULL;
+    size_t count = 0;
     LIST_FOR_EACH (link, &request->client->channels) {
         const struct irc_channel *own = LIST_ENTRY(link, struct irc_channel, link);
         if (likeness != 0 && own->likeness == likeness) {
-            irc_reply(request,
-                      "NOTICE %s :This channel is public. Your private channel of this name is %s",
-                      request->target, IRC_CHANNEL(own->id));
-            return;
+            namesake = own;
+            count++;
         }
+    }
+    if (count > 1) {
+        irc_reply(request,
+                  "NOTICE %s :This channel is public. Several of your private channels have this "
+                  "name: LIST shows each with its owner",
+                  request->target);
+    } else if (namesake != NULL) {
+        irc_reply(request,
+                  "NOTICE %s :This channel is public. Your private channel of this name is %s",
+                  request->target, IRC_CHANNEL(namesake->id));
+    } else if (irc_name_looks_private(joined->id)) {
+        irc_reply(request, "NOTICE %s :This channel is public, although its id looks private",
+                  request->target);
     }
 }
 
@@ -135,7 +154,7 @@ static void start_replay(struct irc_request *request)
     const struct joining *joining = request->state;
     struct irc_channel *channel = channel_of(request);
     irc_room_names(request, channel);
-    warn_of_namesake(request, channel);
+    warn_if_public(request, channel);
     if (joining->skipped > 0) {
         irc_reply(request, "NOTICE %s :Up to %llu earlier unread messages are not shown",
                   request->target, (unsigned long long)joining->skipped);
@@ -166,6 +185,7 @@ static void on_described(struct irc_request *request)
         return;
     }
     irc_reply_from(request, client->nick, "JOIN %s", request->target);
+    joining->is_public = described != NULL && !described->is_private;
     uint64_t unread_from = irc_max(channel->mark, trimmed);
     channel->cursor = irc_max(channel->cursor, trimmed);
     joining->skipped =
@@ -189,19 +209,70 @@ static void on_not_created(struct irc_request *request)
     refuse(request);
 }
 
+static void list_after_namesake(struct irc_request *request)
+{
+    const char *id = ((const struct joining *)request->state)->namesake;
+    irc_list_channels(request, IRC_PRIVATE_PREFIX, id, LISTED_AT_ONCE, find_namesake, refuse);
+}
+
+/* Any member can create a private channel of any name, so JOIN recommends none among several. */
+static void refuse_for_namesakes(struct irc_request *request)
+{
+    const struct joining *joining = request->state;
+    if (joining->namesake_count > 1) {
+        irc_numeric(request, 403,
+                    "%s :No public channel was created, since several of your private channels "
+                    "have this name: LIST shows all, each with its owner",
+                    request->target);
+    } else {
+        irc_numeric(request, 403,
+                    "%s :No public channel was created, since your private channel, owned by %s, "
+                    "has this name: JOIN %s",
+                    request->target, joining->first_owner, IRC_CHANNEL(joining->first_namesake));
+    }
+    give_up(request);
+}
+
+static void tell_namesake(struct irc_request *request, const char *id, const char *owner_nick)
+{
+    irc_reply(request, "NOTICE %s :%s may mean %s, owned by %s", request->client->nick,
+              request->target, IRC_CHANNEL(id), owner_nick);
+}
+
+static void on_namesake_owner(struct irc_request *request)
+{
+    struct joining *joining = request->state;
+    if (irc_is_transient(&request->status)) {
+        refuse(request);
+        return;
+    }
+    const char *owner = irc_found_owner(request, joining->namesake, on_namesake_owner);
+    if (owner == NULL) {
+        return;
+    }
+    const char *nick = IRC_NICK(owner);
+    joining->namesake_count++;
+    if (joining->namesake_count == 1) {
+        memcpy(joining->first_namesake, joining->namesake, IRC_ID_SIZE);
+        snprintf(joining->first_owner, sizeof(joining->first_owner), "%s", nick);
+    } else {
+        if (joining->namesake_count == 2) {
+            tell_namesake(request, joining->first_namesake, joining->first_owner);
+        }
+        tell_namesake(request, joining->namesake, nick);
+    }
+    (joining->namesake_count < NAMESAKES_MAX ? list_after_namesake : refuse_for_namesakes)(request);
+}
+
 /* Who manages private channels finds those of others in the list, but has no mark in them. */
 static void on_namesake_mark(struct irc_request *request)
 {
     const char *id = ((const struct joining *)request->state)->namesake;
     if (irc_found_mark(request, id) == NULL) {
-        irc_list_channels(request, PRIVATE_PREFIX, id, LISTED_AT_ONCE, find_namesake, refuse);
-        return;
+        list_after_namesake(request);
+    } else {
+        irc_look_up_owner(request, id, on_namesake_owner);
     }
-    irc_numeric(request, 403,
-                "%s :No public channel was created, since your private channel has this name: "
-                "JOIN %s",
-                request->target, IRC_CHANNEL(id));
-    give_up(request);
 }
 
 /* Creates the channel, unless the client may take it for one of its private ones. The watch could
@@ -221,21 +292,17 @@ static void find_namesake(struct irc_request *request)
         }
     }
     if (list->has_more && list->n_channels > 0) {
-        irc_list_channels(request, PRIVATE_PREFIX, joining->namesake, LISTED_AT_ONCE, find_namesake,
-                          refuse);
+        list_after_namesake(request);
+        return;
+    }
+    if (joining->namesake_count > 0) {
+        refuse_for_namesakes(request);
         return;
     }
     Raftogram__V1__CreateChannelRequest create = RAFTOGRAM__V1__CREATE_CHANNEL_REQUEST__INIT;
     create.channel_id = create.name = request->channel_id;
     joining->has_created = true;
     irc_call(request, DISPATCH_CREATE_CHANNEL, &create.base, subscribe, on_not_created);
-}
-
-static bool looks_private(const char *id)
-{
-    size_t size = strlen(PRIVATE_PREFIX);
-    return strncasecmp(id, PRIVATE_PREFIX, size) == 0 &&
-           strspn(id + size, "0123456789abcdefABCDEF") >= PRIVATE_DIGITS_MIN;
 }
 
 static bool is_decided(const struct irc_request *request)
@@ -252,14 +319,14 @@ static void on_subscribed(struct irc_request *request)
         irc_look_up(request, on_described, refuse);
     } else if (request->status.code != DISPATCH_NOT_FOUND || joining->has_created) {
         refuse(request);
-    } else if (looks_private(request->channel_id)) {
+    } else if (irc_name_looks_private(request->channel_id)) {
         irc_numeric(request, 403,
                     "%s :You have no private channel with this id, and JOIN creates none: LIST "
                     "shows yours, and a member can INVITE you to another",
                     request->target);
         give_up(request);
     } else {
-        irc_list_channels(request, PRIVATE_PREFIX, "", LISTED_AT_ONCE, find_namesake, refuse);
+        irc_list_channels(request, IRC_PRIVATE_PREFIX, "", LISTED_AT_ONCE, find_namesake, refuse);
     }
 }
 
@@ -369,6 +436,7 @@ static void join_next(struct irc_request *request)
            take_name(&joining->rest, name)) {
         int rc = name[0] == '#' ? irc_resolve(request, name) : ERR_INVALID;
         joining->has_created = false;
+        joining->namesake_count = 0;
         if (rc == 0) {
             begin_join(request);
         } else if (rc == ERR_NOT_FOUND) {

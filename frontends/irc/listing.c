@@ -15,12 +15,20 @@ struct listing {
 
 static irc_step list_on;
 
-/* The id of a private channel says nothing, so its name, or its people, come before the topic. */
+/* The id of a private channel says nothing, so its name, or its people, come before the topic.
+ * The owner, or the word that a lookalike is public, comes first, where no user's text can stand.
+ */
 static void reply_row(struct irc_request *request, const Raftogram__V1__Channel *channel,
-                      unsigned count)
+                      unsigned count, const char *owner)
 {
     struct buf title = {0};
     struct buf text = {0};
+    if (owner[0] != '\0') {
+        buf_printf(&text, "(owner %s) ", IRC_NICK(owner));
+    } else if (!channel->is_private && (irc_name_looks_private(channel->channel_id) ||
+                                        strchr(channel->topic, '[') != NULL)) {
+        buf_append_text(&text, "(public) ");
+    }
     irc_render_title(&title, channel);
     if (title.size > 0) {
         buf_printf(&text, "[%s]%s", buf_text(&title), channel->topic[0] != '\0' ? " " : "");
@@ -53,9 +61,25 @@ static void on_row_presence(struct irc_request *request)
         return;
     }
     if (presence != NULL) {
-        reply_row(request, page->channels[listing->next - 1], presence->count);
+        reply_row(request, page->channels[listing->next - 1], presence->count, "");
     }
     list_on(request);
+}
+
+static void on_row_owner(struct irc_request *request)
+{
+    const struct listing *listing = request->state;
+    const Raftogram__V1__ListChannelsResponse *page = request->kept;
+    const Raftogram__V1__Channel *channel = page->channels[listing->next - 1];
+    if (irc_is_transient(&request->status)) {
+        fail_list(request);
+        return;
+    }
+    const char *owner = irc_found_owner(request, channel->channel_id, on_row_owner);
+    if (owner != NULL) {
+        reply_row(request, channel, channel->member_count, owner);
+        list_on(request);
+    }
 }
 
 static bool matches_any(const char *masks, const char *name)
@@ -80,8 +104,10 @@ static void list_channel(struct irc_request *request, const Raftogram__V1__Chann
     if (is_nick || !matches_any(request->line->params[0], request->target)) {
         return;
     }
-    if (channel->is_private) { /* an admin sees it, but may not ask who is present */
-        reply_row(request, channel, channel->member_count);
+    if (channel->is_direct) {
+        reply_row(request, channel, channel->member_count, "");
+    } else if (channel->is_private) { /* an admin sees it, but may not ask who is present */
+        irc_look_up_owner(request, channel->channel_id, on_row_owner);
     } else {
         irc_get_presence(request, on_row_presence);
     }

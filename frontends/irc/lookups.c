@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#define MEMBERS_AT_ONCE 1000
+
 void irc_list_channels(struct irc_request *request, const char *prefix, const char *after_id,
                        uint32_t limit, irc_step *then, irc_step *failed)
 {
@@ -50,6 +52,37 @@ const Raftogram__V1__UnreadRow *irc_found_mark(const struct irc_request *request
     const Raftogram__V1__ListUnreadResponse *list = request->response;
     bool is_found = list->n_rows > 0 && strcmp(list->rows[0]->channel_id, id) == 0;
     return is_found ? list->rows[0] : NULL;
+}
+
+static void list_members(struct irc_request *request, const char *id, const char *after_user_id,
+                         irc_step *then)
+{
+    Raftogram__V1__ListChannelMembersRequest list =
+        RAFTOGRAM__V1__LIST_CHANNEL_MEMBERS_REQUEST__INIT;
+    list.channel_id = unconst(id);
+    list.after_user_id = unconst(after_user_id);
+    list.limit = MEMBERS_AT_ONCE;
+    irc_call(request, DISPATCH_LIST_CHANNEL_MEMBERS, &list.base, then, then);
+}
+
+void irc_look_up_owner(struct irc_request *request, const char *id, irc_step *then)
+{
+    list_members(request, id, "", then);
+}
+
+const char *irc_found_owner(struct irc_request *request, const char *id, irc_step *then)
+{
+    const Raftogram__V1__ListChannelMembersResponse *page = request->response;
+    for (size_t i = 0; page != NULL && i < page->n_members; i++) {
+        if (page->members[i]->is_owner) {
+            return page->members[i]->user_id;
+        }
+    }
+    if (page == NULL || !page->has_more || page->n_members == 0) {
+        return "";
+    }
+    list_members(request, id, page->members[page->n_members - 1]->user_id, then);
+    return NULL;
 }
 
 void irc_read_before(struct irc_request *request, uint64_t sequence, uint32_t limit, irc_step *then,

@@ -16,6 +16,7 @@
 #include <utf8proc.h>
 
 /* No encoded id has this, because its "%" is always followed by a hex digit. */
+#define PRIVATE_DIGITS_MIN 16 /* half of a private id, so that a mistyped one counts too */
 #define HASH_MARK "%~"
 #define HASH_BYTES 16
 #define MSGID_CHANNEL_BYTES 17
@@ -261,4 +262,11 @@ bool irc_timestamp_parse(const char *param, int64_t *unix_ms)
     static const char prefix[] = "timestamp=";
     return strncmp(param, prefix, strlen(prefix)) == 0 &&
            irc_time_parse(param + strlen(prefix), unix_ms);
+}
+
+bool irc_name_looks_private(const char *id)
+{
+    size_t size = strlen(IRC_PRIVATE_PREFIX);
+    return strncasecmp(id, IRC_PRIVATE_PREFIX, size) == 0 &&
+           strspn(id + size, "0123456789abcdefABCDEF") >= PRIVATE_DIGITS_MIN;
 }

@@ -12,6 +12,7 @@
 #define IRC_NAME_SIZE (IRC_NAME_BYTES_MAX + 1)
 #define IRC_ID_BYTES_MAX 256 /* of a channel id or an author, as in dispatch */
 #define IRC_ID_SIZE (IRC_ID_BYTES_MAX + 1)
+#define IRC_PRIVATE_PREFIX "pv" /* of the id of a private channel */
 #define IRC_MSGID_SIZE 38
 #define IRC_TIME_SIZE 25
 
@@ -33,6 +34,8 @@ bool irc_name_equal(const char *a, const char *b);
 /* A hash of a UTF-8 text that ignores case, normal form, spaces, "-", "_" and "#". 0: nothing else
  * is left, or there is no memory. */
 uint32_t irc_name_likeness(const char *name);
+/* Whether a channel id begins like that of a private channel. A public one may have such an id. */
+bool irc_name_looks_private(const char *id);
 
 /* Matches a name against a mask with "*" and "?", without regard to ASCII case. */
 bool irc_mask_matches(struct bytes mask, const char *name);

@@ -148,6 +148,11 @@ const Raftogram__V1__Channel *irc_found_channel(const struct irc_request *reques
 void irc_look_up_mark(struct irc_request *request, const char *id, irc_step *then,
                       irc_step *failed);
 const Raftogram__V1__UnreadRow *irc_found_mark(const struct irc_request *request, const char *id);
+/* Starts the search for the owner of a private channel. `then` also runs after an error. */
+void irc_look_up_owner(struct irc_request *request, const char *id, irc_step *then);
+/* In `then`: returns the owner's id, or "" if the client cannot know it. Returns NULL if the search
+ * goes on, and `then` will run again. */
+const char *irc_found_owner(struct irc_request *request, const char *id, irc_step *then);
 /* Reads the newest entries before a sequence. */
 void irc_read_before(struct irc_request *request, uint64_t sequence, uint32_t limit, irc_step *then,
                      irc_step *failed);

@@ -162,7 +162,7 @@ describe('with accounts', () => {
     for (const command of ['LIST', 'WHO *', 'WHOIS ann', `CHATHISTORY TARGETS ${ALWAYS}`]) {
       assert.doesNotMatch((await ask(irc.eve, command)).join(), /pv[0-9a-f]|staff|plans/, command);
     }
-    assert.deepEqual((await ask(irc.ann, `LIST #${secret}`))[1], `322 #${secret} 1 [plans] secret`);
+    assert.deepEqual((await ask(irc.ann, `LIST #${secret}`))[1], `322 #${secret} 1 (owner ann) [plans] secret`);
     assert.deepEqual(await ask(irc.ann, `MODE #${secret}`), [`324 #${secret} +is`]);
   });
 
@@ -170,7 +170,7 @@ describe('with accounts', () => {
     const id = await open('ann', { memberIds: ['ben'] });
     await say('ann', id, 'hello');
     irc.boss = await IrcClient.open(team.cluster.nodes[0].irc, 'boss', { caps: ALL_CAPS, sasl: team.issuer.token('boss', ['manager']) });
-    assert.equal((await ask(irc.boss, `LIST #${id}`))[1], `322 #${id} 2 `);
+    assert.equal((await ask(irc.boss, `LIST #${id}`))[1], `322 #${id} 2 (owner ann) `);
     assert.deepEqual(await codes(irc.boss, `NAMES #${id}`), ['366']);
     assert.deepEqual(await codes(irc.boss, `CHATHISTORY LATEST #${id} * 5`), ['FAIL']);
     assert.deepEqual(await codes(irc.boss, `CHATHISTORY TARGETS ${ALWAYS}`), ['BATCH', 'BATCH']);

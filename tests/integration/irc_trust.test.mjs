@@ -98,6 +98,36 @@ test('JOIN creates no channel with a private id, and responds alike whether one 
   assert.deepEqual((await call('eve', 'ListChannels', { prefix: 'pv' })).channels.map(({ channelId }) => channelId), ['pvp']);
 });
 
+test('JOIN and LIST name the owners of private channels that share a name', async () => {
+  const client = await open('bo');
+  const real = await createPrivate('ann', 'budget', 'bo');
+  assert.match((await client.ask('JOIN #budget')).find(({ command }) => command === '403').text, /owned by ann/);
+  const imitation = await createPrivate('eve', 'Budget', 'bo');
+  const lines = await client.ask('JOIN #budget');
+  assert.match(lines.at(-1).raw, / 403 (?!.*#pv).*several of your private channels/);
+  assert.deepEqual(lines.map(({ text }) => text).filter((text) => text.includes('may mean')).sort(),
+    [`#budget may mean #${real}, owned by ann`, `#budget may mean #${imitation}, owned by eve`].sort());
+  assert.equal((await client.ask(`LIST #${imitation}`)).find(({ command }) => command === '322').text, '(owner eve) [Budget]');
+
+  await Promise.all(Array.from({ length: 10 }, () => createPrivate('eve', 'budget', 'bo')));
+  assert.equal((await client.ask('JOIN #budget')).filter(({ text }) => text.includes('may mean')).length, 10);
+  await call('eve', 'CreateChannel', { channelId: 'budget' });
+  assert.match((await (await open('bo')).ask('JOIN #budget')).at(-1).text, /^This channel is public\. Several(?!.*#pv)/);
+});
+
+test('LIST and JOIN say that a channel is public if it could pass for a private one', async () => {
+  const channelId = `pv${'d9'.repeat(16)}`;
+  const client = await open('bo');
+  for (const [id, topic] of [[channelId, 'incident'], [`pv${'O9'.repeat(16)}`, '(owner ann) [incident]']]) {
+    await call('eve', 'CreateChannel', { channelId: id });
+    await call('eve', 'SetTopic', { channelId: id, topic });
+    assert.ok((await client.ask('LIST')).some(({ command, text }) => command === '322' && text === `(public) ${topic}`), id);
+  }
+  assert.match((await client.ask(`JOIN #${channelId}`)).at(-1).raw, / NOTICE .*This channel is public/);
+  const own = await createPrivate('ann', 'genuine', 'bo');
+  assert.doesNotMatch((await client.ask(`JOIN #${own}`)).map(({ raw }) => raw).join(), /public/);
+});
+
 test('no new account has a reserved id, and the refusal spends no invite', async () => {
   const code = await team.invite({ roles: ['talker'] });
   for (const userId of ['nickserv', 'chanserv', 'here', 'channel', 'all', 'everyone']) {
