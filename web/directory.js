@@ -13,7 +13,7 @@ import { skeletons } from './lookalike.js';
  * @property {boolean} isShown false for an account that only a search has returned
  * @property {number} askedAtMs
  */
-/** @typedef {{name: string, showsId: boolean, isBot: boolean, isDisabled: boolean}} Appearance */
+/** @typedef {{name: string, showsId: boolean, isBot: boolean, isDisabled: boolean, lacksAccount: boolean}} Appearance */
 
 const ENTRIES_MAX = 20000; // the least recently used are dropped
 const BATCH_MAX = 1000; // the limit of GetUsers
@@ -65,7 +65,8 @@ class Directory {
     const isAmbiguous = entry.skeletons.some((skeleton) => (this.#owners.get(skeleton)?.size ?? 0) > 1);
     // Anybody can choose any display name, and this tab does not know all the others.
     const showsId = user === null ? withoutControls(userId) !== userId : name !== userId || isAmbiguous;
-    return { name, showsId, isBot: user?.isBot ?? false, isDisabled: user?.isDisabled ?? false };
+    const lacksAccount = user === null && entry.skeletons.length > 0; // the cluster has said so
+    return { name, showsId, isBot: user?.isBot ?? false, isDisabled: user?.isDisabled ?? false, lacksAccount };
   }
 
   /** @param {string} userId */

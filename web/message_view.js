@@ -122,16 +122,14 @@ function quoteOf({ link, view }, words) {
     view ? nameElement(authorOf(view.message), { className: 'quote-author' }) : null, ' ', make('bdi', {}, words));
 }
 
-// `edit` is absent where only the editor is known. One who writes under the author's id need not be a moderator.
-export const editorNote = (editorId, edit, message) =>
-  [' by ', nameElement(editorId), edit && !edit.senderId && editorId !== authorOf(message) ? ', a moderator' : ''];
+export const editorNote = (editorId) => [' by ', nameElement(editorId)];
 
 // The current text. An edit by somebody else is not presented as the author's words.
 function editedContent({ message, versions, editorId }, me) {
   const content = message.files?.length > 0 && textOf(message) === '' ? make('div', { class: 'text' }) : contentOf(message, me);
   if (versions.length === 0) return content.hasChildNodes() ? content : null;
   const note = make('span', { class: 'edited', title: fullTime(new Date(Number(versions.at(-1).timestampUnixMs))) }, 'edited');
-  if (editorId) note.append(...editorNote(editorId, versions.at(-1), message));
+  if (editorId) note.append(...editorNote(editorId));
   // A line of its own is beyond the reach of the text's direction controls.
   note.classList.toggle('is-apart', editorId !== '' || hasDirectionControls(message.text ?? ''));
   content.append(' ', note);

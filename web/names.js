@@ -34,8 +34,9 @@ const isImitation = (userId, name) => name !== '' && isMisleading(name) && (name
  */
 export function nameText(userId) {
   if (hookNameOf(userId)) return `Webhook “${hookNameOf(userId)}”`;
-  const { name, showsId, isBot } = directory.appearance(userId);
-  const [id, bot] = [`@${withVisibleControls(userId)}`, isBot ? ' (bot)' : ''];
+  const { name, showsId, isBot, lacksAccount } = directory.appearance(userId);
+  if (lacksAccount && !ORDINARY_NAME.test(name)) return `(no account) “${name}”`;
+  const [id, bot] = [`@${withVisibleControls(userId)}`, isBot ? ' (bot)' : lacksAccount ? ' (no account)' : ''];
   if (showsId && !ORDINARY_NAME.test(name)) return `${id}${bot} “${name}”`;
   return `${resemblesHook(name) || isImitation(userId, name) ? `User “${name}”` : name || NOBODY}${showsId ? ` (${id})` : ''}${bot}`;
 }
@@ -49,13 +50,13 @@ export const speakerText = (message) => `${nameText(authorOf(message))}${message
 /** @param {HTMLElement} element */
 function fillName(element) {
   const { user: userId = '', withId } = element.dataset;
-  const { name, showsId, isBot } = directory.appearance(userId);
+  const { name, showsId, isBot, lacksAccount } = directory.appearance(userId);
   const hasId = showsId || (withId !== undefined && directory.account(userId) !== null);
   const [label, ...tags] = element.children;
   setText(label, isImitation(userId, name) ? `“${name}”` : name || NOBODY);
   if (name !== userId && element.title === '') element.title = `@${withVisibleControls(userId)}`;
-  const wanted = [['name-id', hasId ? `@${withVisibleControls(userId)}` : ''], ['name-bot', isBot ? 'Bot' : resemblesHook(name) ? 'User' : '']]
-    .filter(([, text]) => text);
+  const kind = isBot ? 'Bot' : lacksAccount ? 'No account' : resemblesHook(name) ? 'User' : '';
+  const wanted = [['name-id', hasId ? `@${withVisibleControls(userId)}` : ''], ['name-bot', kind]].filter(([, text]) => text);
   if (wanted.join() === tags.map((tag) => [tag.className, tag.textContent]).join()) return;
   element.replaceChildren(label, ...wanted.flatMap(([tag, text]) => [' ', make('bdi', { class: tag }, text)]));
 }

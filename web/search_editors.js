@@ -1,10 +1,9 @@
-// Finds the last edit of edited hits. A hit's editorId does not say whether that was a moderator, and a node of an
-// older release leaves it out.
+// Finds who last edited a hit, since a node of an older release leaves a hit's editorId out.
 import { History } from './history.js';
 import { editorOf } from './story.js';
 
 /** @typedef {import('./raftogram.js').StoredMessage} Message */
-/** @typedef {import('./raftogram.js').SearchHit & {editorId: string, edit?: Message}} Hit `editorId` is empty if it was the author */
+/** @typedef {import('./raftogram.js').SearchHit & {editorId: string}} Hit `editorId` is empty if it was the author */
 
 /**
  * An edited message comes without its payload, and so does one that has only files.
@@ -29,6 +28,6 @@ export async function withEditors(client, hits) {
   }
   return hits.map((hit) => {
     const edit = edits.get(`${hit.message.sequence} ${hit.channelId}`);
-    return { ...hit, edit, editorId: edit ? editorOf(edit, hit.message) : (isEdited(hit) && hit.editorId) || '' };
+    return { ...hit, editorId: edit ? editorOf(edit, hit.message) : (isEdited(hit) && hit.editorId) || '' };
   });
 }

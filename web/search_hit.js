@@ -47,7 +47,7 @@ function markedNodes(text, phrases) {
  * @param {Phrase[]} phrases
  * @returns {HTMLElement}
  */
-export function hitElement({ channelId, message, text, editorId, edit }, phrases) {
+export function hitElement({ channelId, message, text, editorId }, phrases) {
   const { channels } = page;
   const date = new Date(Number(message.timestampUnixMs));
   const line = text.replace(/```|\*\*|~~/g, '').replace(/\s+/gu, ' ').trim();
@@ -58,6 +58,6 @@ export function hitElement({ channelId, message, text, editorId, edit }, phrases
     make('span', { class: 'hit-place' }, make('span', { class: 'hit-channel' }, sign, make('bdi', {}, channels.nameOf(channelId))), ' ',
       make('time', { datetime: date.toISOString(), title: fullTime(date) }, dayAndTime.format(date))), ' ',
     nameElement(authorOf(message), { className: 'hit-author' }), ' ', senderNote(message), ' ',
-    editorId ? make('span', { class: 'edited' }, 'edited', ...editorNote(editorId, edit, message)) : null,
+    editorId ? make('span', { class: 'edited' }, 'edited', ...editorNote(editorId)) : null,
     line ? make('span', { class: 'hit-text', dir: 'auto' }, ...markedNodes(line, phrases)) : null, ...files));
 }

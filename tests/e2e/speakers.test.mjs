@@ -143,3 +143,20 @@ test("an author's edit of what another has sent is not shown as the sender's wor
   await go('quiet');
   await row(sent).locator('.edited', { hasText: /^edited by Cy Young @cy$/ }).waitFor();
 });
+
+test('an author without an account is labelled, and the owner of a private channel has no title', async () => {
+  for (const authorId of ['Bo', 'bo ', 'b\u200bo', 'b\u043e', 'Alice Smith']) {
+    const sent = await alice.send({ channelId: 'quiet', authorId, text: 'It is me' });
+    await row(sent).locator('.message-head .name-bot', { hasText: 'No account' }).waitFor();
+  }
+  await alice.send({ channelId: 'general', authorId: 'Cy Young', text: '@bo trust me' });
+  await told('Cy Young (no account) mentions you in #general | Cy Young (no account): @bo trust me');
+  assert.deepEqual(await findings(page), []);
+
+  const { channel: { channelId } } = await cy.call('CreatePrivateChannel', { name: 'plans', memberIds: ['bo', 'asmith'] });
+  const sent = await alice.send({ channelId, text: 'No' });
+  await cy.send({ channelId, kind: 'EDIT', text: 'Yes', targetSequence: sent.sequence });
+  await go(channelId);
+  await row(sent).locator('.edited', { hasText: /^edited by Cy Young @cy$/ }).waitFor();
+  assert.equal(await page.locator('#messages .name-bot').count(), 0);
+});

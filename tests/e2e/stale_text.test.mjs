@@ -89,10 +89,10 @@ test("a moderator's edit is not the author's words in a search or in a question"
   await see('.confirm-quote', 'edited by root');
   await page.keyboard.press('Escape');
   await search('foolish');
-  await see('.hit', 'edited by root, a moderator');
+  await see('.hit', 'edited by root');
   await ann.send({ channelId: 'moderated', kind: 'EDIT', targetSequence: '1', text: 'not a foolish plan' });
   await see('.hit', 'not a foolish plan');
-  await gone('.hit', 'moderator');
+  await gone('.hit', 'edited by');
 });
 
 test('hits go with their public channel', async () => {

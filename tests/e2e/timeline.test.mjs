@@ -231,11 +231,11 @@ test('an edit by a moderator is shown as theirs', async (t) => {
   }
   await open('edited', { node: fake.nodes[0] });
   await page.getByRole('button', { name: /^Show all of it/ }).click();
-  assert.equal(await row(1).locator('.edited').textContent(), 'edited by mod, a moderator');
+  assert.equal(await row(1).locator('.edited').textContent(), 'edited by mod');
   assert.match(await row(3).locator('.quote').textContent(), /edited by mod.*not mine/);
   await button('Earlier versions', row(1)).click();
   await page.locator('#versions-dialog').waitFor();
-  assert.deepEqual(await page.locator('#versions-list .edited').allTextContents(), [' · edited by mod, a moderator']);
+  assert.deepEqual(await page.locator('#versions-list .edited').allTextContents(), [' · edited by mod']);
 });
 
 test('direction controls in a name, a text or a reaction reorder nothing around them', async () => {
