@@ -544,7 +544,7 @@ static void close_modules(struct daemon *daemon)
 /* ---- the node's turns ---- */
 
 /* Marks a damaged store at once. The process ends after leadership had time to move, and the
- * next start repairs the store. */
+ * next start repairs the store if it can. */
 static void notice_damage(struct daemon *daemon, uint64_t now_ns)
 {
     bool is_outvoted = node_is_outvoted(daemon->node);
@@ -552,7 +552,7 @@ static void notice_damage(struct daemon *daemon, uint64_t now_ns)
         (!chat_is_damaged(daemon->boot.chat) && !is_outvoted)) {
         return;
     }
-    log_error("daemon", "the store is damaged: this node ends and is repaired at its next start",
+    log_error("daemon", "the store is damaged: this node ends",
               LOG_STR("event", "store_damage_exit"));
     struct chat_backing *backing = chat_hold_store(daemon->boot.chat);
     struct store *store = chat_backing_store(backing);
@@ -678,8 +678,12 @@ static int find_failure(struct daemon *daemon, uint64_t now_ns, char *error, siz
         return ERR_IO;
     }
     if (damage_since_ns != 0 && now_ns >= damage_since_ns + DAMAGE_LINGER_NS) {
-        snprintf(error, error_size, "%s: the store is damaged: start the node again to repair it",
-                 dir);
+        snprintf(error, error_size, "%s: the store is damaged: %s", dir,
+                 daemon->config->cluster.peer_count > 1
+                     ? "start the node again to repair it"
+                     : "a cluster of one can rebuild it only from a complete log; if the next "
+                       "start is refused, restore a backup, or save what is intact with -salvage "
+                       "FILE -skip-damaged and restore that");
         return ERR_CORRUPT;
     }
     return 0;

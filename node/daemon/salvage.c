@@ -6,11 +6,13 @@
 
 #include "base/container.h"
 #include "base/errors.h"
+#include "chat/conversation.h"
 #include "daemon/salvage_records.h"
 #include "daemon/work_copy.h"
 #include "driver/backup_source.h"
 #include "driver/boot.h"
 #include "driver/replay.h"
+#include "store/file.h"
 #include "store/lmdb.h"
 #include "store/rescue.h"
 
@@ -42,6 +44,7 @@ struct salvage {
     struct salvage_records records;
     bool is_store_rescued;
     struct wal_report log;
+    bool is_log_whole; /* undamaged, and from entry 1 on */
     struct boot boot;
     struct backup_place place;
     struct backup_source source;
@@ -77,6 +80,25 @@ static int fail_exists(const struct salvage *salvage)
     return ERR_EXISTS;
 }
 
+static const char *remedy_for_damage(const struct salvage *salvage)
+{
+    bool is_alone = salvage->cluster->peer_count == 1;
+    if (salvage->damage == NULL) {
+        return is_alone ? "the data is damaged: add -skip-damaged to leave out the damaged part"
+                        : "the data is damaged: salvage another node, or add -skip-damaged to "
+                          "leave out the damaged part";
+    }
+    if (!is_alone) {
+        return "the damage cannot be skipped: salvage another node, or start this one on a copy of "
+               "its data_dir, which repairs or quarantines the damaged part, and salvage that copy";
+    }
+    return salvage->is_store_damaged && salvage->is_log_whole
+               ? "the damage cannot be skipped, but the log is complete: start the node, which "
+                 "rebuilds the store from it"
+               : "the damage cannot be skipped, and a cluster of one has no other copy: keep this "
+                 "data_dir, and restore the latest backup into an empty one";
+}
+
 /* Reports an error of the copy as one of the data_dir. A remedy in `reason` is replaced, because it
  * is meant for a start. */
 static int fail(const struct salvage *salvage, int rc, const char *reason)
@@ -84,13 +106,7 @@ static int fail(const struct salvage *salvage, int rc, const char *reason)
     if (rc == ERR_NO_SPACE) {
         return fail_write(salvage, error_text(rc));
     }
-    const char *if_damaged =
-        salvage->damage == NULL
-            ? "the data is damaged: salvage another node, or add -skip-damaged to leave out the "
-              "damaged part"
-            : "the damage cannot be skipped: salvage another node, or start this one on a copy of "
-              "its data_dir, which repairs or quarantines the damaged part, and salvage that copy";
-    const char *remedy = rc == ERR_CORRUPT   ? if_damaged
+    const char *remedy = rc == ERR_CORRUPT   ? remedy_for_damage(salvage)
                          : rc == ERR_VERSION ? "use a newer raftogram"
                          : rc == ERR_FOREIGN ? "use that node's configuration"
                          : rc == ERR_NOMEM   ? "free some memory"
@@ -141,6 +157,7 @@ static int rescue_store(struct salvage *salvage, const char *dir)
 {
     const struct store_rescue rescue = {.map_bytes_max = salvage->lmdb.map_bytes_max,
                                         .chunk_prefix = {"\0fc", 3},
+                                        .id_mark = {PRIVATE_MARK, 1},
                                         .report = report,
                                         .report_record = report_record,
                                         .look = look_for_signal,
@@ -194,6 +211,8 @@ static int check_log(struct salvage *salvage)
     struct wal_report *log = &salvage->log;
     int rc = wal_open(&(struct wal_options){.fs = fs_posix(), .dir = dir}, &wal, log);
     if (rc == 0) {
+        salvage->is_log_whole =
+            log->condition != WAL_DAMAGED && log->condition != WAL_NEW && wal_first_index(wal) == 1;
         wal_close(wal);
         rc = log->condition == WAL_DAMAGED && salvage->damage == NULL ? ERR_CORRUPT : 0;
     }
@@ -201,6 +220,21 @@ static int check_log(struct salvage *salvage)
     snprintf(reason, sizeof(reason), "%s: %s", dir,
              log->description[0] != '\0' ? log->description : error_text(rc));
     return rc == 0 ? 0 : fail(salvage, rc, reason);
+}
+
+/* Leaves a file with a damaged page to open_checked(): even reading its format may crash LMDB. */
+static int prepare_checked(struct store_kind *kind, const char *dir,
+                           const struct store_conversion_hooks *hooks, char *error,
+                           size_t error_size)
+{
+    /* NOLINTNEXTLINE(bugprone-casting-through-void): CONTAINER_OF does so for the alignment */
+    const struct salvage *salvage = CONTAINER_OF(kind, struct salvage, lmdb.kind);
+    char path[PATH_MAX + 16];
+    snprintf(path, sizeof(path), "%s/data.mdb", dir);
+    enum store_file_kind file;
+    return store_file_check(path, true, &file, error, error_size) == ERR_CORRUPT
+               ? 0
+               : salvage->plain.prepare(kind, dir, hooks, error, error_size);
 }
 
 /* Checks every page before LMDB follows it, and hides damage from boot_open(), which would replace
@@ -233,6 +267,7 @@ static int open_checked(struct store_kind *kind, const struct store_place *place
 static int open_copy(struct salvage *salvage)
 {
     salvage->plain = salvage->lmdb.kind;
+    salvage->lmdb.kind.prepare = prepare_checked;
     salvage->lmdb.kind.open = open_checked;
     const struct boot_options options = {
         .data_dir = salvage->copy.path,

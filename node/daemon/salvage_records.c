@@ -9,6 +9,7 @@
 #include "chat/hook.h"
 #include "chat/records.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -620,6 +621,74 @@ static void repair_channels(struct step *step)
     }
 }
 
+/* ---- edits and reactions ---- */
+
+/* A lost message has become a plain, deleted one. */
+static bool is_plain_and_deleted(struct step *step, const struct store_channel *channel,
+                                 uint64_t sequence)
+{
+    struct message *message = NULL;
+    bool is_so = check(step, step->store->ops->next_message(step->read, channel->number,
+                                                            sequence - 1, &message)) &&
+                 message->kind == MESSAGE_PLAIN && message->is_deleted;
+    message_unref(message);
+    return is_so;
+}
+
+static void report_target(struct step *step, const struct store_channel *channel, uint64_t target,
+                          const char *noun, uint64_t sequence, const char *effect)
+{
+    const struct bytes id = conversation_plain_id(channel->id);
+    report(step->records, "message %" PRIu64 " of channel \"%.*s\": its %s %" PRIu64 " %s", target,
+           (int)id.size, (const char *)id.data, noun, sequence, effect);
+}
+
+/* Each record about a message lists sequences of edits or reactions. The lost ones are taken out.
+ */
+static void repair_target(struct step *step, const struct store_channel *channel,
+                          const struct walk *walk)
+{
+    const struct bytes key = account_key_bytes(&walk->key);
+    const uint64_t target = record_target(key);
+    const struct record_key edits = record_of_edits(record_life(key), target);
+    const struct record_key reactions = record_of_reactions(record_life(key), target);
+    bool is_of_edits = bytes_equal(key, record_key_bytes(&edits));
+    struct buf kept = {0};
+    for (size_t at = 0; at + sizeof(uint64_t) <= walk->value.size; at += sizeof(uint64_t)) {
+        uint64_t sequence = load_u64((const uint8_t *)walk->value.data + at);
+        bool is_last = at + sizeof(uint64_t) == walk->value.size;
+        if (!is_plain_and_deleted(step, channel, sequence)) {
+            buf_append_u64(&kept, sequence);
+            if (is_of_edits && is_plain_and_deleted(step, channel, target)) {
+                report_target(step, channel, target, "edit", sequence, "stays in the history");
+            }
+        } else if (is_of_edits) {
+            report_target(step, channel, target, "edit", sequence,
+                          is_last ? "is lost, so the text that it replaced is back; edit it again"
+                                  : "is lost; a later edit had replaced it");
+        } else if (bytes_equal(key, record_key_bytes(&reactions))) {
+            report_target(step, channel, target, "reaction", sequence, "is lost");
+        }
+    }
+    put_buf(step, walk->key, &kept);
+}
+
+static void repair_targets(struct step *step)
+{
+    struct store_channel channel = {0};
+    while (check(step, step->store->ops->seek_channel(step->read, channel.id, true, &channel))) {
+        const struct record_key prefix =
+            records_of_messages(channel_life(channel.number, channel.state.created_index));
+        struct walk walk = {.prefix.size = prefix.size};
+        memcpy(walk.prefix.data, prefix.data, prefix.size);
+        while (next(step, &walk)) {
+            if (record_target(account_key_bytes(&walk.key)) > channel.state.trimmed_sequence) {
+                repair_target(step, &channel, &walk);
+            }
+        }
+    }
+}
+
 /* ---- hooks ---- */
 
 /* Missing secrets and positions stay missing: a restore voids hooks that way. */
@@ -716,9 +785,9 @@ static void drop_shares(struct step *step)
 
 int salvage_records_repair(struct salvage_records *records, struct store *store)
 {
-    static const step_fn steps[] = {replace_lost,    repair_accounts, repair_tokens,
-                                    repair_channels, repair_markers,  repair_hooks,
-                                    repair_files,    drop_shares,     NULL};
+    static const step_fn steps[] = {
+        replace_lost, repair_accounts, repair_tokens, repair_channels, repair_markers,
+        repair_hooks, repair_targets,  repair_files,  drop_shares,     NULL};
     return run(records, store, steps);
 }
 

@@ -12,15 +12,67 @@ enum { SCRUB_ROWS = 4096 };
 
 /* ---- meta rows, values and records ---- */
 
+static const char *const meta_names[] = {"commands", "contents", "format", "state"};
+enum { META_NAMES = sizeof(meta_names) / sizeof(*meta_names) };
+
+struct meta_rows {
+    struct rescue *rescue;
+    bool is_copied[META_NAMES];
+    bool has_damaged;
+};
+
 static int copy_meta_row(void *context, struct bytes key, struct bytes body)
 {
-    return rescue_put_row(context, ROW_META, key, body);
+    struct meta_rows *rows = context;
+    for (size_t i = 0; i < META_NAMES; i++) {
+        rows->is_copied[i] |= bytes_equal(key, bytes_of_text(meta_names[i]));
+    }
+    return rescue_put_row(rows->rescue, ROW_META, key, body);
 }
 
 static int lose_meta_row(void *context, struct bytes key, struct bytes value)
 {
-    rescue_report(context, "meta row \"%.*s\": left out", (int)key.size, (const char *)key.data);
+    ((struct meta_rows *)context)->has_damaged = true;
     return 0;
+}
+
+/* Finds a row without LMDB's sizes and offsets: its value follows its key, and ends where the
+ * checksum fits. The meta rows share one page. */
+static bool find_meta_row(const struct rescue *rescue, struct bytes key, struct bytes *body)
+{
+    const struct bytes nodes = store_scan_root_nodes(&rescue->scan, ROW_META);
+    const uint8_t *data = nodes.data;
+    uint64_t hash;
+    for (size_t at = key.size; at < nodes.size; at++) {
+        bool is_after_key = memcmp(data + at - key.size, key.data, key.size) == 0;
+        for (size_t size = 1; is_after_key && size <= nodes.size - at; size++) {
+            if (row_open(ROW_META, key, (struct bytes){data + at, size}, body, &hash) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static int copy_meta_rows(struct rescue *rescue)
+{
+    struct meta_rows rows = {.rescue = rescue};
+    int rc = rescue_read(rescue, ROW_META, copy_meta_row, lose_meta_row, &rows);
+    for (size_t i = 0; rc == 0 && i < META_NAMES; i++) {
+        const struct bytes key = bytes_of_text(meta_names[i]);
+        struct bytes body;
+        if (!rows.is_copied[i] && find_meta_row(rescue, key, &body)) {
+            rescue_report(rescue, "meta row \"%s\": found by its checksum; nothing is lost",
+                          meta_names[i]);
+            rc = copy_meta_row(&rows, key, body);
+        } else if (!rows.is_copied[i] && rows.has_damaged) {
+            rescue_report(rescue, "meta row \"%s\": left out", meta_names[i]);
+        }
+    }
+    if (rows.has_damaged) {
+        rescue_report(rescue, "meta rows: their page is damaged");
+    }
+    return rc;
 }
 
 /* Takes the old state, with totals that begin at zero. */
@@ -29,7 +81,7 @@ static int rescue_meta(struct rescue *rescue)
     struct store_writer *writer = &rescue->writer;
     uint32_t version;
     int rc = store_error_of(mdb_drop(writer->txn, writer->store->databases[ROW_META], 0));
-    rc = rc == 0 ? rescue_read(rescue, ROW_META, copy_meta_row, lose_meta_row, rescue) : rc;
+    rc = rc == 0 ? copy_meta_rows(rescue) : rc;
     rc = rc == 0 ? rescue_commit(rescue) : rc; /* reads accept only rows inside the map */
     rc = rc == 0 ? store_format_read(writer->store, writer->txn, &version) : rc;
     rc = rc == 0 ? store_state_read(writer->store, writer->txn, &writer->state) : rc;

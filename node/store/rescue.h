@@ -14,6 +14,7 @@
 struct store_rescue {
     uint64_t map_bytes_max;
     struct bytes chunk_prefix; /* of the records that are only contents */
+    struct bytes id_mark;      /* begins some channels' ids; reports leave it out */
     /* Takes a line about a finding. It may hold any bytes of a key. */
     void (*report)(void *context, struct bytes line);
     /* Takes a damaged record in place of report(). Unless it was corrected, the damage may be in

@@ -140,6 +140,7 @@ static int lose_deleted(void *context, struct bytes key, struct bytes value)
 {
     struct lanes *lanes = context;
     lanes->has_lost_deleted = true;
+    key = rescue_shown_id(lanes->rescue, key);
     rescue_report(lanes->rescue,
                   "deleted channel \"%.*s\": left out; a successor would begin at sequence 1",
                   (int)key.size, (const char *)key.data);
@@ -193,8 +194,8 @@ static bool is_free_id(const struct lanes *lanes, struct bytes id)
 static int rebuild_channel(struct lanes *lanes, const struct lost_channel *lost)
 {
     struct lane *lane = is_free_id(lanes, lost->id) ? find_orphan(lanes, lost) : NULL;
-    rescue_report(lanes->rescue, "channel \"%.*s\": %s", (int)lost->id.size,
-                  (const char *)lost->id.data,
+    const struct bytes id = rescue_shown_id(lanes->rescue, lost->id);
+    rescue_report(lanes->rescue, "channel \"%.*s\": %s", (int)id.size, (const char *)id.data,
                   lane == NULL ? "left out"
                                : "rebuilt from its messages, without its name and retention; check "
                                  "its id, on which permissions depend");
@@ -298,10 +299,11 @@ static int fill_gap(struct lanes *lanes, struct lane *lane, uint64_t last)
 {
     int rc = 0;
     while (rc == 0 && lane->sequence < last) {
+        const struct bytes id = rescue_shown_id(lanes->rescue, bytes_of_text(lane->id));
         rc = put_substitute(lanes, lane);
         rescue_report(lanes->rescue,
-                      "message %" PRIu64 " of channel \"%s\": left out; it appears as deleted",
-                      lane->sequence, lane->id);
+                      "message %" PRIu64 " of channel \"%.*s\": left out; it appears as deleted",
+                      lane->sequence, (int)id.size, (const char *)id.data);
     }
     return rc;
 }

@@ -30,6 +30,8 @@ int rescue_put_row(struct rescue *rescue, enum row_database database, struct byt
 int rescue_put_item(struct rescue *rescue, enum row_database database, const struct row_key *key);
 /* Commits what is written, and begins the next transaction. */
 int rescue_commit(struct rescue *rescue);
+/* Returns a channel's id as a report shows it. */
+struct bytes rescue_shown_id(const struct rescue *rescue, struct bytes id);
 void rescue_report(struct rescue *rescue, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 

@@ -41,6 +41,14 @@ void rescue_report(struct rescue *rescue, const char *format, ...)
     rescue->options->report(rescue->options->context, bytes_of_text(line));
 }
 
+struct bytes rescue_shown_id(const struct rescue *rescue, struct bytes id)
+{
+    const struct bytes mark = rescue->options->id_mark;
+    return bytes_has_prefix(id, mark)
+               ? (struct bytes){(const uint8_t *)id.data + mark.size, id.size - mark.size}
+               : id;
+}
+
 /* ---- reading ---- */
 
 struct reading {
@@ -95,6 +103,7 @@ static int report_correction(const struct reading *reading, struct bytes key)
         rescue->findings++;
         return rescue->options->report_record(rescue->options->context, key, true);
     }
+    key = rescue_shown_id(rescue, key);
     rescue_report(rescue, "%s \"%.*s\": one byte is corrected; nothing is lost",
                   reading->database == ROW_META ? "meta row" : "channel", (int)key.size,
                   (const char *)key.data);

@@ -126,6 +126,16 @@ int store_scan_rows(const struct store_scan *scan, enum row_database database, s
                       &scan->trees[database]);
 }
 
+struct bytes store_scan_root_nodes(const struct store_scan *scan, enum row_database database)
+{
+    uint64_t root = scan->trees[database].root;
+    if (root >= page_count(scan)) {
+        return part_of(scan->file, 0, 0);
+    }
+    struct bytes page = part_of(scan->file, root * scan->meta.page_size, scan->meta.page_size);
+    return part_of(page, load_u16((const uint8_t *)page.data + 14), UINT64_MAX);
+}
+
 /* Goes by the order of the names, so that a damaged name does not cost its database. */
 static int take_tree(void *context, struct bytes name, struct bytes value)
 {

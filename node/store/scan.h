@@ -25,5 +25,8 @@ void store_scan_close(struct store_scan *scan);
 /* Calls `each` for the rows of a database, in their order. Errors: ERR_NOMEM, those of `each`. */
 int store_scan_rows(const struct store_scan *scan, enum row_database database, store_scan_fn each,
                     void *context);
+/* Returns the part of a database's root page that holds its nodes, without the free space, where
+ * outdated ones may lie. */
+struct bytes store_scan_root_nodes(const struct store_scan *scan, enum row_database database);
 
 #endif

@@ -6,7 +6,7 @@ import { cpSync, existsSync, readFileSync, readdirSync, rmSync, writeFileSync } 
 import { join } from 'node:path';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { Team, bearer, outcomeOf } from './lib/accounts.mjs';
-import { BUILD, runDaemon } from './lib/cluster.mjs';
+import { BUILD, runDaemon, until } from './lib/cluster.mjs';
 import { base64, textOf } from './lib/conversations.mjs';
 import { download, sha256, upload } from './lib/files.mjs';
 import { PASSWORD } from './lib/logins.mjs';
@@ -111,7 +111,7 @@ async function populate() {
 }
 
 before(async () => {
-  team = await Team.create({ size: 1, auth: ROLES, extra: 'files: {quota: 16MiB}' });
+  team = await Team.create({ size: 1, auth: ROLES, extra: 'files: {quota: 16MiB}\nsearch: {enabled: true}' });
   [node] = team.cluster.nodes;
   await team.start();
   await populate();
@@ -244,6 +244,82 @@ test('damage to the log is named, and the store is saved', async () => {
   }
   assert.match(await salvage(), /all entries after \d+ are left out/);
   assert.equal(verify().stateHash, healthyHash);
+});
+
+test('a meta row is found without its sizes, flags and offset', async () => {
+  const flips = ['commands', 'contents', 'format', 'state'].flatMap((name) => [0, -6].map((offset) => [name, offset]));
+  for (const [name, offset] of [...flips, ['format', 1], ['format', -2], ['state', -2]]) {
+    const flip = () => damage(bytesOf([0, 0, name.length, 0], name), { offset: 2 + offset });
+    flip();
+    assert.doesNotMatch(await salvage(), /left out/, `${name} ${offset}`);
+    assert.equal(verify().stateHash, healthyHash);
+    rmSync(out);
+    cpSync(join(healthy, 'store'), join(node.dataDir, 'store'), { recursive: true });
+  }
+  editStore((bytes) => {
+    const row = bytesOf([6, 0], 'format');
+    for (let at = bytes.indexOf(row); at >= 0; at = bytes.indexOf(row, at + 1)) bytes[(at & -PAGE_BYTES) + 12] ^= 8; // the page's count
+  });
+  assert.match(await salvage(), /meta row "format": found/);
+});
+
+test('damage that cannot be skipped gets advice that holds for a cluster of one', async () => {
+  const refusal = async () => {
+    damageRows(5, 'state', 2);
+    const { code, stderr } = await daemon('-salvage', out, '-skip-damaged');
+    assert.equal(code, 1, stderr);
+    return stderr;
+  };
+  const compacted = await refusal();
+  assert.match(compacted, /restore the latest backup/);
+  assert.doesNotMatch(compacted, /another node|start th/);
+
+  rmSync(node.dataDir, { recursive: true });
+  await serve();
+  await team.cluster.stopNode(0);
+  assert.match(await refusal(), /the log is complete: start the node/);
+  await serve();
+});
+
+test('a single node that meets damage does not promise a repair', async () => {
+  damage('text 500;');
+  const { code, stderr } = await daemon();
+  assert.equal(code, 1);
+  assert.match(stderr, /-skip-damaged/);
+  assert.doesNotMatch(stderr, /again to repair|is repaired/);
+});
+
+test('lost edits, reactions and deletions are named with their targets, and search agrees with history', async () => {
+  const channelId = ids.private;
+  const send = async (text, kind, targetSequence) =>
+    (await call('ann', 'SendMessage', { channelId, payload: base64(text), kind, targetSequence, clientMessageId: `id of ${text};` })).sequence;
+  await serve();
+  const [once, twice, erased, gone] = [await send('wrong figure'), await send('draft'), await send('regret'), await send('lost original')];
+  const edit = await send('lost edit', 'EDIT', once);
+  await send('middle', 'EDIT', twice);
+  await send('lost last', 'EDIT', twice);
+  await send('orphan', 'EDIT', gone);
+  const reaction = await send('lost-reaction', 'REACTION', once);
+  await send('', 'DELETE', erased);
+  await call('root', 'Compact');
+  await team.cluster.stopNode(0);
+  team.cluster.closeClients();
+  for (const text of ['id of lost', 'id of ;']) damage(text);
+  damage(bytesOf([channelId.length + 1, 0], `\xff${channelId}`), { offset: channelId.length + 6 });
+
+  const report = await salvage();
+  for (const [target, text] of [[once, `edit ${edit} is lost`], [once, `reaction ${reaction} is lost`], [twice, 'edit'], [gone, 'edit']]) {
+    assert.ok(report.includes(`message ${target} of channel "${channelId}": its ${text}`), report);
+  }
+  assert.doesNotMatch(report, /\\xff/);
+  await restore();
+  const found = async (query) => (await call('ann', 'SearchMessages', { query })).hits.map((hit) => hit.message.sequence);
+  await until('the index', async () => !(await call('ann', 'SearchMessages', { query: 'middle' })).isPartial);
+  assert.deepEqual(await Promise.all(['figure', 'middle', 'draft', 'regret', 'orphan'].map(found)), [[once], [twice], [], [], []]);
+  assert.ok((await history('ann', channelId)).find(({ sequence }) => sequence === erased).isDeleted);
+  const again = await call('ann', 'SendMessage', { channelId, payload: base64('lost-reaction'), kind: 'REACTION', targetSequence: once });
+  assert.notEqual(again.sequence, reaction);
+  await assertWorks();
 });
 
 test('-skip-damaged needs -salvage', async () => {
