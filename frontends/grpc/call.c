@@ -18,6 +18,8 @@
 /* Probes, and as many health watches. A connection with so few calls may probe beyond that. */
 #define PROBES_MAX 256
 #define PROBING_CALLS_MAX 4
+/* One owner's part of limits.memory for requests that wait for the parser. All have a quarter. */
+#define DECODING_PART 16
 
 /* ---- encoding ---- */
 
@@ -289,6 +291,7 @@ struct decoding {
     struct call *call;
     ProtobufCMessage *request;
     struct dispatch_status status;
+    uint64_t *owner_bytes; /* in the frontend's decoding_bytes */
     size_t size;
     uint8_t text[];
 };
@@ -310,6 +313,7 @@ static void end_decoding(struct errand *errand)
     struct decoding *decoding = CONTAINER_OF(errand, struct decoding, errand);
     struct call *call = decoding->call;
     net_give_arriving(h2_server_net(call->frontend->server), NET_MESSAGES, decoding->size);
+    *decoding->owner_bytes -= decoding->size;
     if (call->is_over || !h2_call_continue(call->stream)) {
         protobuf_c_message_free_unpacked(decoding->request, NULL);
     } else {
@@ -321,23 +325,34 @@ static void end_decoding(struct errand *errand)
 
 static void decode_later(struct call *call, struct bytes text)
 {
-    struct net_port *port = h2_server_net(call->frontend->server);
-    struct decoding *decoding = malloc(sizeof(*decoding) + text.size);
+    struct grpc_frontend *frontend = call->frontend;
+    struct net_port *port = h2_server_net(frontend->server);
+    uint32_t owner = dispatch_owner_of(&call->caller);
+    size_t slots = sizeof(frontend->decoding_bytes) / sizeof(frontend->decoding_bytes[0]);
+    uint64_t *owner_bytes = &frontend->decoding_bytes[owner % slots];
+    bool has_share = *owner_bytes < net_memory(port)->limit_bytes / DECODING_PART;
+    struct decoding *decoding = has_share ? malloc(sizeof(*decoding) + text.size) : NULL;
     if (decoding == NULL || !net_take_arriving(port, NET_MESSAGES, 0, text.size)) {
         struct dispatch_status status;
         dispatch_status_set(&status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
-                            "this node has no memory left for the request: try again later");
+                            "%s: try again later",
+                            has_share ? "this node has no memory left for the request"
+                                      : "too many large requests of this client are waiting");
         free(decoding);
         take_request(call, NULL, &status);
         return;
     }
     *decoding = (struct decoding){
-        .errand = {.run = run_decoding, .done = end_decoding}, .call = call, .size = text.size};
+        .errand = {.run = run_decoding, .done = end_decoding},
+        .call = call,
+        .owner_bytes = owner_bytes,
+        .size = text.size,
+    };
+    *owner_bytes += text.size;
     memcpy(decoding->text, text.data, text.size);
     call_ref(call);
     h2_call_postpone(call->stream);
-    errand_start(&decoding->errand, call->frontend->dispatch, net_port_loop(port, 0),
-                 dispatch_owner_of(&call->caller));
+    errand_start(&decoding->errand, frontend->dispatch, net_port_loop(port, 0), owner);
 }
 
 static void on_message(struct h2_call *stream, struct bytes message, void *context)

@@ -43,6 +43,8 @@ struct grpc_frontend {
     struct h2_status busy;
     struct buf unknown_details;
     struct h2_status unknown; /* COMMIT_UNKNOWN: no memory to report the outcome of a write */
+    /* Requests that wait for the parser, by a hash of their owner. Server's thread. */
+    uint64_t decoding_bytes[1024];
     atomic_bool is_closing;
     pthread_mutex_t lock;
     pthread_cond_t changed;

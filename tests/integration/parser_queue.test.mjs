@@ -4,6 +4,7 @@ import { after, before, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { Cluster, until } from './lib/cluster.mjs';
 import { call, exchange } from './lib/http.mjs';
+import { frame as grpcFrame, http2Call } from './lib/raw.mjs';
 import { OPCODE, RawSocket, frame } from './lib/websocket.mjs';
 
 const MESSENGER = '/raftogram.v1.Messenger/';
@@ -15,7 +16,7 @@ const PADDING = Object.fromEntries(Array.from({ length: 40_000 }, (_, i) => [`k$
 let cluster;
 let node;
 before(async () => {
-  cluster = await Cluster.start({ size: 1, extra: `limits: {max_calls: ${MAX_CALLS}}` });
+  cluster = await Cluster.start({ size: 1, extra: `limits: {max_calls: ${MAX_CALLS}, memory: 64MiB}` });
   [node] = cluster.nodes;
 });
 after(() => cluster?.destroy());
@@ -35,6 +36,21 @@ for (const [method, send] of Object.entries(FLOODS)) {
     assert.equal((await send()).status, 200);
   });
 }
+
+test("one client's large gRPC requests in JSON get only a part of the parser's memory", async () => {
+  const body = grpcFrame(Buffer.from(JSON.stringify({ list: Array(30_000).fill({ a: {} }) })));
+  const send = async () => (await http2Call(node.grpc, `${MESSENGER}ListChannels`, body, { timeout: 60_000 })).trailers;
+  const refusals = new Set();
+  // 50 of them are three times one client's part, and less than that of all clients.
+  await until('a refusal', async () => {
+    for (const trailers of await Promise.all(Array.from({ length: 50 }, send))) {
+      if (trailers['grpc-status'] !== '0') refusals.add(decodeURIComponent(trailers['grpc-message']));
+    }
+    return refusals.size > 0;
+  });
+  assert.deepEqual([...refusals], ['too many large requests of this client are waiting: try again later']);
+  assert.equal((await send())['grpc-status'], '0');
+});
 
 test('the request of a stream is too small to hold the event loop up', async () => {
   const text = Buffer.from(JSON.stringify({ channelId: 'missing', ...PADDING }));
