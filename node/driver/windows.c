@@ -8,8 +8,12 @@ static struct node_window *open_window(struct node *node, uint32_t owner)
 {
     struct node_window *window;
     HASH_FIND_BYHASHVALUE(hh, node->windows, &owner, sizeof(owner), owner, window);
-    if (window != NULL || (window = calloc(1, sizeof(*window))) == NULL) {
+    if (window != NULL) {
         return window;
+    }
+    window = calloc(1, sizeof(*window));
+    if (window == NULL) {
+        return NULL;
     }
     window->owner = owner;
     list_init(&window->held);
