@@ -116,7 +116,7 @@ static const char *why_behind(const struct dispatch_node_status *node, char *tex
         return "the node's thread hangs";
     }
     if (node->is_damaged) {
-        return "the store is damaged: the node ends and is repaired at its next start";
+        return "the store is damaged: the node ends, and logs what to do";
     }
     if (node->is_diverged) {
         return "what it has applied differs from the other nodes'";
