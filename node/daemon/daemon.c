@@ -679,7 +679,7 @@ static int find_failure(struct daemon *daemon, uint64_t now_ns, char *error, siz
     }
     if (damage_since_ns != 0 && now_ns >= damage_since_ns + DAMAGE_LINGER_NS) {
         snprintf(error, error_size, "%s: the store is damaged: %s", dir,
-                 daemon->config->cluster.peer_count > 1
+                 daemon->config->cluster.peer_count != 1
                      ? "start the node again to repair it"
                      : "a cluster of one can rebuild it only from a complete log; if the next "
                        "start is refused, restore a backup, or save what is intact with -salvage "
