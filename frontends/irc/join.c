@@ -227,7 +227,7 @@ static void refuse_for_namesakes(struct irc_request *request)
     } else {
         irc_numeric(request, 403,
                     "%s :No public channel was created, since your private channel, owned by %s, "
-                    "has this name: JOIN %s",
+                    "has this name. Check who can read it: JOIN %s",
                     request->target, joining->first_owner, IRC_CHANNEL(joining->first_namesake));
     }
     give_up(request);

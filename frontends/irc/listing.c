@@ -26,7 +26,7 @@ static void reply_row(struct irc_request *request, const Raftogram__V1__Channel 
     if (owner[0] != '\0') {
         buf_printf(&text, "(owner %s) ", IRC_NICK(owner));
     } else if (!channel->is_private && (irc_name_looks_private(channel->channel_id) ||
-                                        strchr(channel->topic, '[') != NULL)) {
+                                        strpbrk(channel->topic, "[(") != NULL)) {
         buf_append_text(&text, "(public) ");
     }
     irc_render_title(&title, channel);

@@ -15,8 +15,8 @@
 #include <time.h>
 #include <utf8proc.h>
 
-/* No encoded id has this, because its "%" is always followed by a hex digit. */
 #define PRIVATE_DIGITS_MIN 16 /* half of a private id, so that a mistyped one counts too */
+/* No encoded id has this, because its "%" is always followed by a hex digit. */
 #define HASH_MARK "%~"
 #define HASH_BYTES 16
 #define MSGID_CHANNEL_BYTES 17

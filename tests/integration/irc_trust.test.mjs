@@ -118,7 +118,7 @@ test('JOIN and LIST name the owners of private channels that share a name', asyn
 test('LIST and JOIN say that a channel is public if it could pass for a private one', async () => {
   const channelId = `pv${'d9'.repeat(16)}`;
   const client = await open('bo');
-  for (const [id, topic] of [[channelId, 'incident'], [`pv${'O9'.repeat(16)}`, '(owner ann) [incident]']]) {
+  for (const [id, topic] of [[channelId, 'incident'], [`pv${'O9'.repeat(16)}`, '(owner ann) [incident]'], [`pv${'O8'.repeat(16)}`, '(owner ann) incident']]) {
     await call('eve', 'CreateChannel', { channelId: id });
     await call('eve', 'SetTopic', { channelId: id, topic });
     assert.ok((await client.ask('LIST')).some(({ command, text }) => command === '322' && text === `(public) ${topic}`), id);
