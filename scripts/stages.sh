@@ -67,7 +67,7 @@ stage_integration() {
 }
 
 # The daemon under AddressSanitizer: the walk, kills, HTTP, the WebSocket, TLS, logins, private channels, files,
-# search, webhooks and IRC.
+# search, webhooks, IRC, the parser's queue and shares.
 stage_integration_asan() {
     configure asan
     ninja -C "$BUILD_ASAN" raftogram raftogramctl
@@ -78,7 +78,7 @@ stage_integration_asan() {
             http_smuggling.test.mjs http.test.mjs connect.test.mjs tls.test.mjs peer_tls.test.mjs secure.test.mjs \
             publish.test.mjs http_threads.test.mjs connection_limits.test.mjs accounts.test.mjs sign_on.test.mjs \
             private_channels.test.mjs watch_channels.test.mjs files.test.mjs search.test.mjs hooks_incoming.test.mjs \
-            hooks_outgoing.test.mjs irc.test.mjs irc_logins.test.mjs
+            hooks_outgoing.test.mjs irc.test.mjs irc_logins.test.mjs parser_queue.test.mjs shares.test.mjs
     )
 }
 
