@@ -108,7 +108,7 @@ describe('webhooks', { concurrency: 3 }, () => {
     await east.client(east.nodes[0]).sendAll(['hook:CI', 'Émile', ...imitations]
       .map((authorId) => ({ channelId: 'label', authorId, payload: Buffer.from('word') })));
     const authors = (await run(['history', 'label'])).stdout.trim().split('\n').slice(1).map((line) => /Z {2}(.*?) +word$/.exec(line)[1]);
-    assert.deepEqual(authors, ['[webhook] CI', 'hook:CI', 'Émile', ...imitations.map((author) => `"${author}"`)]);
+    assert.deepEqual(authors, ['[webhook] CI', 'hook:CI', 'Émile', ...imitations.map((author) => `"${author.replace('\u3164', '\\u3164')}"`)]);
     const lines = (await run(['history', 'label', '-limit', '2', '-o', 'json'])).stdout.trim().split('\n');
     assert.deepEqual(lines.map((line) => JSON.parse(line).isFromHook), [true, undefined]);
   });
