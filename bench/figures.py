@@ -270,12 +270,10 @@ class Figures:
                 for name in ("SIGKILL", "SIGTERM")}
         return "\n".join([
             wrapped("Three nodes and the client share two cores. The last three columns are raftogram's rate divided by "
-                    "the peer's, so it is behind wherever they are below 1."),
-            table(["workload", "per second", *peers.values()], rows),
-            wrapped("raftogram, etcd and NATS JetStream with `sync_interval: always` sync a write before they acknowledge "
-                    "it. By default JetStream does not, and the NATS of the last row stores nothing. Writes pause for "
-                    f"{gaps['SIGKILL']:.0f} ms after the leader is killed, and {gaps['SIGTERM']:.0f} ms when it shuts down "
-                    "gracefully.")])
+                    "the peer's: it is behind where they are below 1. Like raftogram, etcd syncs each write. NATS JetStream "
+                    "does not by default, and the NATS of the last row stores nothing. Writes pause for "
+                    f"{gaps['SIGKILL']:.0f} ms after the leader is killed, and {gaps['SIGTERM']:.0f} ms when it stops."),
+            table(["workload", "per second", *peers.values()], rows)])
 
 
 def write(document, root):
