@@ -24,6 +24,8 @@ function(raftogram_target target)
   target_compile_options(${target} PRIVATE ${RAFTOGRAM_WARNINGS} ${RAFTOGRAM_SANITIZE_FLAGS})
   target_link_options(${target} PRIVATE ${RAFTOGRAM_SANITIZE_FLAGS})
   target_link_libraries(${target} PRIVATE raftogram_hardening)
+  # Nothing replaces our functions at run time, so calls within a file may be inlined despite -fPIC.
+  target_compile_options(${target} PRIVATE -fno-semantic-interposition)
   # CHECK prints __FILE__: a path inside the repository, not one of the machine that built it.
   target_compile_options(${target} PRIVATE -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
   target_compile_definitions(${target} PRIVATE _GNU_SOURCE RAFTOGRAM_VERSION="${PROJECT_VERSION}")

@@ -34,11 +34,6 @@ void buf_cut(struct buf *buf, size_t size)
     buf->size = size < buf->size ? size : buf->size;
 }
 
-bool buf_failed(const struct buf *buf)
-{
-    return buf->failed;
-}
-
 /* Makes room for `size` bytes of contents and a NUL behind them, which max_bytes does not count. */
 static bool reserve(struct buf *buf, size_t size)
 {
@@ -147,65 +142,6 @@ const char *buf_text(struct buf *buf)
     }
     buf->data[buf->size] = '\0';
     return (const char *)buf->data;
-}
-
-struct bytes buf_bytes(const struct buf *buf)
-{
-    return (struct bytes){.data = buf->data, .size = buf->size};
-}
-
-uint16_t load_u16(const void *data)
-{
-    const uint8_t *b = data;
-    return (uint16_t)(b[0] | b[1] << 8);
-}
-
-uint32_t load_u32(const void *data)
-{
-    const uint8_t *b = data;
-    return (uint32_t)b[0] | (uint32_t)b[1] << 8 | (uint32_t)b[2] << 16 | (uint32_t)b[3] << 24;
-}
-
-uint64_t load_u64(const void *data)
-{
-    const uint8_t *b = data;
-    return (uint64_t)load_u32(b) | (uint64_t)load_u32(b + 4) << 32;
-}
-
-void store_u16(void *data, uint16_t value)
-{
-    uint8_t *b = data;
-    b[0] = (uint8_t)value;
-    b[1] = (uint8_t)(value >> 8);
-}
-
-void store_u32(void *data, uint32_t value)
-{
-    uint8_t *b = data;
-    store_u16(b, (uint16_t)value);
-    store_u16(b + 2, (uint16_t)(value >> 16));
-}
-
-void store_u64(void *data, uint64_t value)
-{
-    uint8_t *b = data;
-    store_u32(b, (uint32_t)value);
-    store_u32(b + 4, (uint32_t)(value >> 32));
-}
-
-uint64_t load_u64_be(const void *data)
-{
-    return __builtin_bswap64(load_u64(data));
-}
-
-void store_u64_be(void *data, uint64_t value)
-{
-    store_u64(data, __builtin_bswap64(value));
-}
-
-bool bytes_equal(struct bytes a, struct bytes b)
-{
-    return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
 }
 
 int bytes_compare(struct bytes a, struct bytes b)

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 /* A view of bytes; it does not own them. */
 struct bytes {
@@ -34,7 +35,11 @@ void buf_finish(struct buf *buf);
 void buf_reset(struct buf *buf);
 /* Removes everything after the first `size` bytes. */
 void buf_cut(struct buf *buf, size_t size);
-bool buf_failed(const struct buf *buf);
+
+static inline bool buf_failed(const struct buf *buf)
+{
+    return buf->failed;
+}
 
 void buf_append(struct buf *buf, const void *data, size_t size);
 void buf_append_text(struct buf *buf, const char *text);
@@ -50,20 +55,65 @@ void *buf_extend(struct buf *buf, size_t size);
 /* Returns the contents as text, with a NUL after them that is not counted in size; "" on
  * failure. */
 const char *buf_text(struct buf *buf);
-struct bytes buf_bytes(const struct buf *buf);
 
-/* Readers for little-endian integers at any alignment. */
-uint16_t load_u16(const void *data);
-uint32_t load_u32(const void *data);
-uint64_t load_u64(const void *data);
-void store_u16(void *data, uint16_t value);
-void store_u32(void *data, uint32_t value);
-void store_u64(void *data, uint64_t value);
+static inline struct bytes buf_bytes(const struct buf *buf)
+{
+    return (struct bytes){.data = buf->data, .size = buf->size};
+}
+
+/* Little-endian integers at any alignment. The build accepts only little-endian targets. */
+static inline uint16_t load_u16(const void *data)
+{
+    uint16_t value;
+    memcpy(&value, data, sizeof(value));
+    return value;
+}
+
+static inline uint32_t load_u32(const void *data)
+{
+    uint32_t value;
+    memcpy(&value, data, sizeof(value));
+    return value;
+}
+
+static inline uint64_t load_u64(const void *data)
+{
+    uint64_t value;
+    memcpy(&value, data, sizeof(value));
+    return value;
+}
+
+static inline void store_u16(void *data, uint16_t value)
+{
+    memcpy(data, &value, sizeof(value));
+}
+
+static inline void store_u32(void *data, uint32_t value)
+{
+    memcpy(data, &value, sizeof(value));
+}
+
+static inline void store_u64(void *data, uint64_t value)
+{
+    memcpy(data, &value, sizeof(value));
+}
+
 /* Big-endian: LMDB keys sort by it. */
-uint64_t load_u64_be(const void *data);
-void store_u64_be(void *data, uint64_t value);
+static inline uint64_t load_u64_be(const void *data)
+{
+    return __builtin_bswap64(load_u64(data));
+}
 
-bool bytes_equal(struct bytes a, struct bytes b);
+static inline void store_u64_be(void *data, uint64_t value)
+{
+    store_u64(data, __builtin_bswap64(value));
+}
+
+static inline bool bytes_equal(struct bytes a, struct bytes b)
+{
+    return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
+}
+
 /* Less than, equal to or greater than 0, bytewise; a prefix sorts first. */
 int bytes_compare(struct bytes a, struct bytes b);
 bool bytes_has_prefix(struct bytes bytes, struct bytes prefix);

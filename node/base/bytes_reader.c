@@ -1,17 +1,6 @@
 /* Reads a run of bytes within its bounds. */
 #include "base/bytes_reader.h"
 
-const uint8_t *bytes_reader_take(struct bytes_reader *reader, uint64_t size)
-{
-    if (reader->failed || size > bytes_reader_left(reader)) {
-        reader->failed = true;
-        return NULL;
-    }
-    const uint8_t *bytes = reader->at;
-    reader->at += size;
-    return bytes;
-}
-
 bool bytes_reader_take_varint(struct bytes_reader *reader, uint64_t *out)
 {
     uint64_t value = 0;

@@ -33,7 +33,17 @@ static inline size_t bytes_reader_left(const struct bytes_reader *reader)
 }
 
 /* Takes the next `size` bytes. Returns NULL on failure. */
-const uint8_t *bytes_reader_take(struct bytes_reader *reader, uint64_t size);
+static inline const uint8_t *bytes_reader_take(struct bytes_reader *reader, uint64_t size)
+{
+    if (reader->failed || size > bytes_reader_left(reader)) {
+        reader->failed = true;
+        return NULL;
+    }
+    const uint8_t *bytes = reader->at;
+    reader->at += size;
+    return bytes;
+}
+
 /* Takes a protobuf varint. Bits beyond 64 are dropped, as protobuf does. Returns false on failure:
  * it has no last byte, or more than VARINT_BYTES_MAX. */
 bool bytes_reader_take_varint(struct bytes_reader *reader, uint64_t *out);
