@@ -48,6 +48,7 @@ int grpc_client_open(const struct options *options, uint32_t connections, struct
     while (client->channel_count < wanted) {
         struct rpc_channel_options channel_options = {
             .address = options->addresses[client->channel_count % options->address_count],
+            .authorization = options->authorization,
             .receive_bytes_max = RECEIVE_BYTES_MAX,
         };
         rc = rpc_channel_create(client->loop, &channel_options,

@@ -228,6 +228,9 @@ static void grpc_start(struct target *base, struct operation *operation)
 
 static int prepare_channel(struct grpc_target *target, uint64_t deadline_ns)
 {
+    if (target->options->authorization != NULL) {
+        return 0;
+    }
     int rc = grpc_client_create_channel(target->client, target->options->channel, deadline_ns);
     if (rc == 0 && target->work == GRPC_HISTORY) {
         struct operation first = {.number = 0};

@@ -52,6 +52,7 @@ const char usage_text[] =
     "  -channels N      send, send-batch and publish use ID0 to ID(N-1) in turn, which must exist\n"
     "  -size N          payload bytes (100)      -no-ids          no client message ids\n"
     "  -text-file FILE  the payloads of send, send-batch and publish are consecutive parts of it\n"
+    "  -authorization 'Bearer TOKEN'  of send and send-batch; the channel must exist\n"
     "  -forward         ask followers to forward -subscribers N   (200)\n"
     "  -publish ADDRESS where fan-out's messages go in\n"
     "  -since NS        first-write: the monotonic clock when the cluster was started\n";
@@ -71,6 +72,7 @@ enum flag {
     FLAG_CHANNELS,
     FLAG_SIZE,
     FLAG_TEXT_FILE,
+    FLAG_AUTHORIZATION,
     FLAG_NO_IDS,
     FLAG_FORWARD,
     FLAG_SUBSCRIBERS,
@@ -95,6 +97,7 @@ static const struct option flags[] = {
     {"channels", required_argument, NULL, FLAG_CHANNELS},
     {"size", required_argument, NULL, FLAG_SIZE},
     {"text-file", required_argument, NULL, FLAG_TEXT_FILE},
+    {"authorization", required_argument, NULL, FLAG_AUTHORIZATION},
     {"no-ids", no_argument, NULL, FLAG_NO_IDS},
     {"forward", no_argument, NULL, FLAG_FORWARD},
     {"subscribers", required_argument, NULL, FLAG_SUBSCRIBERS},
@@ -193,6 +196,9 @@ static int read_flag(int flag, char *value, struct options *out)
         return read_whole(value, MARKER_BYTES, PAYLOAD_BYTES_MAX, &out->payload_bytes);
     case FLAG_TEXT_FILE:
         return read_text(value, out);
+    case FLAG_AUTHORIZATION:
+        out->authorization = value;
+        return 0;
     case FLAG_NO_IDS:
         out->is_without_ids = true;
         return 0;
