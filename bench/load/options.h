@@ -27,7 +27,7 @@ struct options {
     uint32_t payload_bytes;
     const char *text; /* of -text-file, mapped until the process ends; NULL: none */
     size_t text_bytes;
-    const char *authorization; /* NULL: none */
+    const char *authorization;       /* NULL: none */
     uint32_t messages_per_operation; /* of publish and send-batch; 1 for others */
     double rate;                     /* a second; 0: closed loop */
     double seconds;

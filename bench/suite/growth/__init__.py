@@ -140,7 +140,8 @@ class Section(goals.Section):
         code = self.folder / "setup_code"
         code.touch(mode=0o600)
         code.write_text(secrets.token_urlsafe())
-        settings = (f"{search.SEARCH_ON}auth:\n  mode: required\n  accounts: {{enabled: true, setup_code_file: {code}}}\n"
+        settings = (f"{search.SEARCH_ON}auth:\n  mode: required\n"
+                    f"  accounts: {{enabled: true, setup_code_file: {code}}}\n"
                     '  roles: {admin: {channels: {"*": [read, send]}, conversations: [create], '
                     "cluster: [status, users]}}\n")
         with self.service("team", settings) as service:
