@@ -363,8 +363,16 @@ static const struct bytes *field_of(const struct command *command, const struct 
  * an id would be truncated in answers and could collide with another. */
 static bool is_text(struct bytes text, size_t size_max)
 {
-    return text.size <= size_max &&
-           (text.size == 0 || (memchr(text.data, 0, text.size) == NULL && bytes_is_utf8(text)));
+    if (text.size > size_max) {
+        return false;
+    }
+    /* Most ids are a few ASCII characters, for which one pass is enough. */
+    const uint8_t *bytes = text.data;
+    size_t plain = 0;
+    while (plain < text.size && bytes[plain] != 0 && bytes[plain] < 0x80) {
+        plain++;
+    }
+    return plain == text.size || (memchr(bytes, 0, text.size) == NULL && bytes_is_utf8(text));
 }
 
 static bool is_required_text(struct bytes text, size_t size_max)
@@ -802,8 +810,11 @@ static int take_messages(struct bytes_reader *reader, bool may_have_options, str
 {
     struct command command = *out;
     command.messages = (struct bytes){reader->at, bytes_reader_left(reader)};
+    struct command message = {.kind = COMMAND_SEND_MESSAGE};
     while (bytes_reader_left(reader) > 0) {
-        struct command message = {.kind = COMMAND_SEND_MESSAGE};
+        if (message.has_options) { /* the next message replaces everything else */
+            message = (struct command){.kind = COMMAND_SEND_MESSAGE};
+        }
         int rc = take_record(reader, &kinds[COMMAND_SEND_MESSAGE], may_have_options, &message);
         command.has_options |= message.has_options;
         command.reach |= message.reach;
@@ -844,22 +855,21 @@ bool command_messages_next(struct command_messages *messages, struct command *ou
         return false;
     }
     struct bytes_reader reader = {.at = messages->at, .end = messages->end};
-    struct command message = {.kind = COMMAND_SEND_MESSAGE, .timestamp_ms = messages->timestamp_ms};
-    int rc = take_record(&reader, &kinds[COMMAND_SEND_MESSAGE], messages->has_options, &message);
+    *out = (struct command){.kind = COMMAND_SEND_MESSAGE, .timestamp_ms = messages->timestamp_ms};
+    int rc = take_record(&reader, &kinds[COMMAND_SEND_MESSAGE], messages->has_options, out);
     CHECK(rc == 0);
     messages->at = reader.at;
-    if (message.channel_id.size == 0) {
-        message.channel_id = messages->channel_id;
+    if (out->channel_id.size == 0) {
+        out->channel_id = messages->channel_id;
     }
-    messages->channel_id = message.channel_id;
-    message.sender_id = messages->sender_id;
-    message.has_reaction_share = messages->has_reaction_share;
+    messages->channel_id = out->channel_id;
+    out->sender_id = messages->sender_id;
+    out->has_reaction_share = messages->has_reaction_share;
     struct mention_entry entry;
-    message.mentions = messages->mentions;
-    if (message.mentions.size > 0 && mention_list_next(&messages->mentions, &entry)) {
-        message.mentions.size -= messages->mentions.size;
+    out->mentions = messages->mentions;
+    if (out->mentions.size > 0 && mention_list_next(&messages->mentions, &entry)) {
+        out->mentions.size -= messages->mentions.size;
     }
-    *out = message;
     return true;
 }
 

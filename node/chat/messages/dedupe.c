@@ -26,10 +26,21 @@ struct dedupe_entry {
 
 static_assert(sizeof(struct dedupe_entry) * 2 <= DEDUPE_ENTRY_BYTES, "with the free slots");
 
-/* Keyed: clients choose the ids, and could make many that want the same slot. */
+/* A digest is spread evenly, but in a store without a secret a client could search for ids that
+ * want the same slot. So it is multiplied by a secret number. The slot is taken from the highest
+ * bits, which keeps the entries in order when the table grows. */
 static size_t home_of(const struct dedupe *dedupe, const struct dedupe_key *key)
 {
-    return table_hash(key, sizeof(*key)) & (dedupe->capacity - 1);
+    uint64_t mixed = load_u64(key->id.bytes) + key->channel_number * UINT64_C(0x9e3779b97f4a7c15);
+    return (size_t)((mixed * dedupe->multiplier) >> (64 - __builtin_ctzll(dedupe->capacity)));
+}
+
+/* Differs between tables. Otherwise dedupe_add_older() would fill one end of a table first. */
+static uint64_t choose_multiplier(const struct dedupe *dedupe)
+{
+    const uintptr_t seeds[] = {(uintptr_t)dedupe, ~(uintptr_t)dedupe};
+    return (uint64_t)table_hash(&seeds[0], sizeof(seeds[0])) << 32 |
+           table_hash(&seeds[1], sizeof(seeds[1])) | 1;
 }
 
 /* Returns the slot of the key, or the free one where it belongs. */
@@ -50,7 +61,9 @@ static int make_room(struct dedupe *dedupe)
         return 0;
     }
     struct dedupe larger = {.capacity = dedupe->capacity == 0 ? CAPACITY_MIN : 2 * dedupe->capacity,
-                            .count = dedupe->count};
+                            .count = dedupe->count,
+                            .multiplier = dedupe->capacity == 0 ? choose_multiplier(dedupe)
+                                                                : dedupe->multiplier};
     larger.slots = calloc(larger.capacity, sizeof(*larger.slots));
     if (larger.slots == NULL) {
         return ERR_NOMEM;

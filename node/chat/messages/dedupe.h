@@ -17,7 +17,8 @@ struct dedupe_entry;
  * of the cache, and the end of a generation should not free each id. */
 struct dedupe {
     struct dedupe_entry *slots;
-    size_t capacity; /* a power of two, or 0 */
+    size_t capacity;     /* a power of two, or 0 */
+    uint64_t multiplier; /* odd */
     size_t count;
 };
 
