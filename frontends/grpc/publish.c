@@ -42,11 +42,23 @@ static void finish(struct publish_call *publish, const struct dispatch_status *s
     }
 }
 
+static void read_on(struct publish_call *publish)
+{
+    if (!publish->is_receiving && !publish->is_half_closed && has_room(publish)) {
+        publish->is_receiving = true;
+        h2_call_receive(publish->call.stream);
+    }
+}
+
 /* Sends what is acknowledged, ends the call when nothing is left, and reads on. */
 static void pump(struct publish_call *publish)
 {
     struct call *call = &publish->call;
-    if (publish->publish == NULL || publish->is_finished || publish->is_sending) {
+    if (publish->publish == NULL || publish->is_finished) {
+        return;
+    }
+    if (publish->is_sending) {
+        dispatch_publish_submit(publish->publish);
         return;
     }
     const ProtobufCMessage *response;
@@ -70,10 +82,7 @@ static void pump(struct publish_call *publish)
         break;
     }
     (void)hold(publish); /* never more here */
-    if (!publish->is_receiving && !publish->is_half_closed && has_room(publish)) {
-        publish->is_receiving = true;
-        h2_call_receive(call->stream);
-    }
+    read_on(publish);
 }
 
 static void run_post(struct net_task *post)
@@ -149,7 +158,11 @@ static void run(struct call *call, ProtobufCMessage *request)
         refused(call, &status);
         return;
     }
-    pump(publish);
+    /* The frames that this iteration reads are submitted together, at its end. */
+    on_changed(publish);
+    if (!publish->is_sending) {
+        read_on(publish);
+    }
 }
 
 static void half_closed(struct call *call)

@@ -233,9 +233,10 @@ void dispatch_submit_in_chain(struct dispatch *dispatch, struct dispatch_call *c
         dispatch_status_set(&call->status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
                             "out of memory");
         dispatch_count_call(dispatch, call->method->id, call->status.code);
-        protobuf_c_message_free_unpacked(call->request, NULL);
+        ProtobufCMessage *request = call->request;
         call->request = NULL;
         call->done(call);
+        protobuf_c_message_free_unpacked(request, NULL);
         return;
     }
     work->dispatch = dispatch;

@@ -15,6 +15,9 @@ struct dispatch_publish;
 /* At one of these bounds the owner stops reading frames. */
 #define DISPATCH_PUBLISH_FRAMES_MAX 1024
 #define DISPATCH_PUBLISH_BYTES_MAX (4u << 20)
+/* Of the frames that share a log entry. A larger frame has one of its own. */
+#define DISPATCH_PUBLISH_GROUP_MESSAGES_MAX 256
+#define DISPATCH_PUBLISH_GROUP_BYTES_MAX (64u << 10)
 
 struct dispatch_publish_events {
     /* dispatch_publish_take() may have news. Any thread, also inside the owner's calls; must only
@@ -33,9 +36,12 @@ int dispatch_publish_open(struct dispatch *dispatch, const struct dispatch_calle
                           bool may_forward, const struct dispatch_publish_events *events,
                           struct dispatch_publish **out);
 /* Takes a frame (a Raftogram__V1__PublishRequest; freed in every case) of `bytes` encoded bytes.
- * Errors: ERR_NOMEM. */
+ * It may wait for dispatch_publish_submit() or dispatch_publish_take(), so that frames that arrive
+ * together share a log entry. Errors: ERR_NOMEM. */
 int dispatch_publish_frame(struct dispatch_publish *publish, ProtobufCMessage *request,
                            size_t bytes);
+/* Submits the frames that need not wait for earlier ones. */
+void dispatch_publish_submit(struct dispatch_publish *publish);
 /* In place of a frame that does not decode: ends the stream after the frames before it. Errors:
  * ERR_NOMEM. */
 int dispatch_publish_fail(struct dispatch_publish *publish, const struct dispatch_status *status);

@@ -7,7 +7,11 @@
  * - That a channel does not exist is known only when the frame is applied. A frame with a channel
  *   that no earlier frame of the stream was stored in is therefore alone on its way. So is one with
  *   a message about another message, which apply may refuse too.
- * - A follower forwards a chain frame by frame, so the others wait here and not in the node. */
+ * - A follower forwards a chain frame by frame, so the others wait here and not in the node.
+ *
+ * Small frames that wait together and need not be alone form a group, which is one call and one log
+ * entry. Its first frame holds the call. A group is stored completely or not at all, so if a later
+ * frame of it is refused, those before that one are submitted again (split_group()). */
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/pool.h"
@@ -16,6 +20,7 @@
 #include "services/messages/messages.h"
 #include "services/messages/publishes.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -50,13 +55,18 @@ enum frame_state {
 };
 
 struct frame {
-    struct dispatch_call call; /* first; call.request until it is submitted */
+    struct dispatch_call call; /* first */
     struct dispatch_publish *publish;
     struct list link;         /* in publish->frames */
     struct list waiting_link; /* in publish->waiting */
     struct list ready_link;   /* in publish->ready */
     enum frame_state state;
     struct catch_up catch_up; /* `done` is set once the frame has waited for the node's roles */
+    Raftogram__V1__PublishRequest *request;    /* NULL in place of a frame that does not decode */
+    Raftogram__V1__SendMessagesRequest *batch; /* the call's request; it borrows the messages */
+    /* The frames of its call, itself included. Once they are stored it stands for all of them, and
+     * the fields below are those of the whole group. */
+    size_t group_count;
     uint64_t number;
     size_t bytes;      /* counted in publish->unacked_bytes */
     size_t held_bytes; /* counted in publish->held_bytes */
@@ -94,13 +104,15 @@ struct dispatch_publish {
     size_t unacked_bytes; /* encoded */
     size_t held_bytes;    /* memory */
     size_t submitted_count;
-    uint64_t as_of;        /* of the guards of the submitted frames */
-    bool has_access;       /* as of the last frame for a private channel */
-    bool is_alone;         /* what is submitted must stay alone */
-    bool has_failed;       /* a frame has failed, or is refused: no later one is taken */
-    bool is_broken;        /* a submitted frame has failed: no later one is submitted */
-    uint64_t last_number;  /* of the last frame that was taken */
-    uint64_t acked_number; /* of the last response that was taken */
+    uint64_t as_of;          /* of the guards of the submitted frames */
+    bool has_access;         /* as of the last frame for a private channel */
+    bool is_alone;           /* what is submitted must stay alone */
+    bool has_failed;         /* a frame has failed, or is refused: no later one is taken */
+    bool is_broken;          /* a submitted frame has failed: no later one is submitted */
+    bool is_ungrouped;       /* a group was too much for a limit: each frame is a call */
+    size_t waiting_messages; /* since the last dispatch_publish_submit() */
+    uint64_t last_number;    /* of the last frame that was taken */
+    uint64_t acked_number;   /* of the last response that was taken */
     struct known_channel *known_channels; /* a hash table */
     struct answer answer;
 };
@@ -123,13 +135,19 @@ static void free_answer(struct answer *answer)
 
 static void free_frame(struct frame *frame)
 {
-    if (frame->call.request != NULL) {
-        protobuf_c_message_free_unpacked(frame->call.request, NULL);
+    if (frame->request != NULL) {
+        raftogram__v1__publish_request__free_unpacked(frame->request, NULL);
     }
     list_remove(&frame->link);
     list_remove(&frame->waiting_link);
     free(frame->results);
     pool_give(&frame_pool, frame);
+}
+
+/* Returns NULL after the last one. */
+static struct frame *next_frame(struct dispatch_publish *publish, const struct list *link)
+{
+    return link->next != &publish->frames ? LIST_ENTRY(link->next, struct frame, link) : NULL;
 }
 
 static void forget_channels(struct dispatch_publish *publish)
@@ -204,11 +222,6 @@ static void learn(struct dispatch_publish *publish, const char *id)
     }
 }
 
-static const Raftogram__V1__SendMessagesRequest *batch_of_frame(const struct frame *frame)
-{
-    return (const Raftogram__V1__SendMessagesRequest *)(const void *)frame->call.request;
-}
-
 /* Apply also decides whom a message to a private channel may name, by the permission `access`. */
 static bool may_lack_access(struct dispatch_publish *publish,
                             const Raftogram__V1__SendMessageRequest *message, bool *is_asked)
@@ -231,6 +244,7 @@ static bool may_lack_access(struct dispatch_publish *publish,
 
 /* So many messages never make too many inbox items. */
 #define NAMING_MESSAGES_MAX (ATTENTION_ITEMS_MAX / MESSAGE_MENTIONS_MAX)
+static_assert(DISPATCH_PUBLISH_GROUP_MESSAGES_MAX <= NAMING_MESSAGES_MAX, "nor does a group");
 
 /* The second sign is the first byte of a fullwidth at sign. */
 static bool may_name_anybody(const Raftogram__V1__SendMessageRequest *message)
@@ -244,15 +258,18 @@ static bool may_name_anybody(const Raftogram__V1__SendMessageRequest *message)
 
 static bool may_apply_refuse(struct dispatch_publish *publish, const struct frame *frame)
 {
-    const Raftogram__V1__SendMessagesRequest *batch = batch_of_frame(frame);
+    const Raftogram__V1__PublishRequest *batch = frame->request;
     bool is_asked = false;
     size_t naming = 0;
     for (size_t i = 0; i < batch->n_messages; i++) {
         const Raftogram__V1__SendMessageRequest *message = batch->messages[i];
+        bool is_checked =
+            i > 0 && strcmp(message->channel_id, batch->messages[i - 1]->channel_id) == 0;
         naming += batch->n_messages > NAMING_MESSAGES_MAX && may_name_anybody(message);
         if (naming > NAMING_MESSAGES_MAX || may_lack_access(publish, message, &is_asked) ||
-            message->target_sequence != 0 || message->n_file_ids > 0 ||
-            !is_known(publish, message->channel_id)) {
+            message->target_sequence != 0 ||
+            message->kind != RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE || message->n_file_ids > 0 ||
+            !(is_checked || is_known(publish, message->channel_id))) {
             return true;
         }
     }
@@ -262,10 +279,145 @@ static bool may_apply_refuse(struct dispatch_publish *publish, const struct fram
 /* Before the frame is submitted: if it fails, no other follows. */
 static void learn_channels(struct dispatch_publish *publish, const struct frame *frame)
 {
-    const Raftogram__V1__SendMessagesRequest *batch = batch_of_frame(frame);
+    const Raftogram__V1__PublishRequest *batch = frame->request;
     for (size_t i = 0; i < batch->n_messages; i++) {
         learn(publish, batch->messages[i]->channel_id);
     }
+}
+
+/* ---- groups ---- */
+
+/* The audit log has a line for each frame that a manager sends to a private channel. */
+static bool may_be_audited(const struct dispatch_publish *publish, const struct frame *frame)
+{
+    if (publish->dispatch->options.audit == NULL || publish->caller.caller.principal == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < frame->request->n_messages; i++) {
+        if (conversation_may_be_private(bytes_of_text(frame->request->messages[i]->channel_id))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The rate limit counts calls, and the refusal of an empty frame names no message. */
+static bool may_be_grouped(const struct dispatch_publish *publish, const struct frame *frame)
+{
+    return !publish->is_ungrouped &&
+           publish->dispatch->options.per_client.requests_per_second == 0 &&
+           frame->request->n_messages > 0 && !may_be_audited(publish, frame);
+}
+
+/* Takes the waiting frames that can share the call of `first`. */
+static void gather_group(struct dispatch_publish *publish, struct frame *first)
+{
+    size_t messages = first->request->n_messages;
+    size_t bytes = first->bytes;
+    if (!may_be_grouped(publish, first)) {
+        return;
+    }
+    while (!list_is_empty(&publish->waiting)) {
+        struct frame *frame = LIST_ENTRY(publish->waiting.next, struct frame, waiting_link);
+        messages += frame->request->n_messages;
+        bytes += frame->bytes;
+        if (messages > DISPATCH_PUBLISH_GROUP_MESSAGES_MAX ||
+            bytes > DISPATCH_PUBLISH_GROUP_BYTES_MAX || !may_be_grouped(publish, frame) ||
+            may_apply_refuse(publish, frame)) {
+            return;
+        }
+        list_remove(&frame->waiting_link);
+        frame->state = FRAME_SUBMITTED;
+        first->group_count++;
+    }
+}
+
+/* Returns the messages of the group as one request, or NULL without memory. */
+static Raftogram__V1__SendMessagesRequest *create_batch(struct dispatch_publish *publish,
+                                                        const struct frame *first)
+{
+    size_t count = 0;
+    const struct frame *frame = first;
+    for (size_t i = 0; i < first->group_count; i++, frame = next_frame(publish, &frame->link)) {
+        count += frame->request->n_messages;
+    }
+    Raftogram__V1__SendMessagesRequest *batch = malloc(sizeof(*batch));
+    Raftogram__V1__SendMessageRequest **list =
+        malloc((count + 1) * sizeof(Raftogram__V1__SendMessageRequest *));
+    if (batch == NULL || list == NULL) {
+        free(batch);
+        free(list);
+        return NULL;
+    }
+    raftogram__v1__send_messages_request__init(batch);
+    batch->messages = list;
+    for (frame = first; batch->n_messages < count; frame = next_frame(publish, &frame->link)) {
+        for (size_t i = 0; i < frame->request->n_messages; i++) {
+            list[batch->n_messages++] = frame->request->messages[i];
+        }
+    }
+    return batch;
+}
+
+/* The first frame of a stored group has all results, and takes the place of the others. */
+static void absorb_group(struct dispatch_publish *publish, struct frame *first)
+{
+    for (size_t i = 1; i < first->group_count; i++) {
+        struct frame *frame = next_frame(publish, &first->link);
+        first->number = frame->number;
+        first->bytes += frame->bytes;
+        first->held_bytes += frame->held_bytes;
+        free_frame(frame);
+        dispatch_count_call(publish->dispatch, DISPATCH_PUBLISH, DISPATCH_OK);
+    }
+}
+
+/* Gives a refusal of one message to the frame that has it. The frames before that one wait again.
+ * So do all, if a limit has refused the group at once: some of them may fit. */
+static void split_group(struct dispatch_publish *publish, struct frame *first, bool is_at_once)
+{
+    struct dispatch_status status = first->call.status;
+    const size_t count = first->group_count;
+    if (count == 1 ||
+        !(status.has_item || (is_at_once && status.code == DISPATCH_RESOURCE_EXHAUSTED))) {
+        return;
+    }
+    publish->is_ungrouped = true;
+    first->group_count = 1;
+    struct frame *frame = first;
+    for (size_t i = 0; i < count; i++, frame = next_frame(publish, &frame->link)) {
+        if (status.has_item && status.item < frame->request->n_messages) {
+            frame->state = FRAME_FAILED;
+            frame->call.status = status;
+            publish->has_failed = true;
+            return;
+        }
+        status.item -= status.has_item ? (uint32_t)frame->request->n_messages : 0;
+        frame->state = FRAME_WAITING;
+    }
+}
+
+/* Goes on with the frames of a split group, if all before them are stored. Nothing is on its way.
+ * The new chain knows of no earlier deletion, so the channels have to be learned again. */
+static void resume_after_split(struct dispatch_publish *publish)
+{
+    struct frame *frame = next_frame(publish, &publish->frames);
+    while (frame != NULL && frame->state == FRAME_STORED) {
+        frame = next_frame(publish, &frame->link);
+    }
+    if (frame == NULL || frame->state != FRAME_WAITING) {
+        return;
+    }
+    while (!list_is_empty(&publish->waiting)) {
+        list_remove(publish->waiting.next);
+    }
+    for (; frame != NULL && frame->state == FRAME_WAITING;
+         frame = next_frame(publish, &frame->link)) {
+        list_push_back(&publish->waiting, &frame->waiting_link);
+    }
+    forget_channels(publish);
+    publish->chain = (struct node_chain){0};
+    publish->is_broken = false;
 }
 
 /* ---- one frame's call ---- */
@@ -298,6 +450,7 @@ static void keep_results(struct frame *frame, const Raftogram__V1__SendMessagesR
 static void frame_done(struct dispatch_call *call)
 {
     struct frame *frame = CONTAINER_OF(call, struct frame, call);
+    frame->batch->n_messages = 0; /* dispatch frees the rest of it next */
     if (call->status.code == DISPATCH_OK) {
         keep_results(frame,
                      (const Raftogram__V1__SendMessagesResponse *)(const void *)call->response);
@@ -327,14 +480,27 @@ static void frame_ready(struct dispatch_call *call)
 }
 
 /* A submitted frame has come back to the owner. */
-static void note_done(struct dispatch_publish *publish, const struct frame *frame)
+static void note_done(struct dispatch_publish *publish, struct frame *frame, bool is_at_once)
 {
     publish->submitted_count--;
-    publish->is_broken = publish->is_broken || frame->state == FRAME_FAILED;
+    if (frame->state == FRAME_STORED) {
+        absorb_group(publish, frame);
+    } else if (frame->state == FRAME_FAILED) {
+        publish->is_broken = true;
+        split_group(publish, frame, is_at_once);
+    }
 }
 
 static void submit(struct dispatch_publish *publish, struct frame *frame, bool is_alone)
 {
+    frame->batch = create_batch(publish, frame);
+    if (frame->batch == NULL) {
+        dispatch_status_of_error(ERR_NOMEM, &frame->call.status);
+        frame->state = FRAME_FAILED;
+        publish->is_broken = true;
+        return;
+    }
+    frame->call.request = &frame->batch->base;
     frame->call.method = dispatch_method(DISPATCH_PUBLISH);
     frame->call.caller = publish->caller.caller;
     frame->call.deadline_ns = UINT64_MAX;
@@ -347,7 +513,7 @@ static void submit(struct dispatch_publish *publish, struct frame *frame, bool i
     ref(publish);
     dispatch_submit_in_chain(publish->dispatch, &frame->call, &publish->chain, &publish->as_of);
     if (frame->state != FRAME_SUBMITTED) { /* refused at once, without ready() */
-        note_done(publish, frame);
+        note_done(publish, frame, true);
         unref(publish); /* never the last: the owner has one */
     }
 }
@@ -360,7 +526,7 @@ static void on_caught_up(struct catch_up *catch_up, const struct dispatch_status
 
 static bool lacks_permission(const struct dispatch_publish *publish, const struct frame *frame)
 {
-    const Raftogram__V1__SendMessagesRequest *batch = batch_of_frame(frame);
+    const Raftogram__V1__PublishRequest *batch = frame->request;
     for (size_t i = 0; i < batch->n_messages; i++) {
         if (!access_is_granted(publish->dispatch, &publish->caller.caller, AUTH_SEND,
                                bytes_of_text(batch->messages[i]->channel_id))) {
@@ -399,10 +565,16 @@ static bool leads(const struct dispatch *dispatch)
     return node.raft.role == RAFT_LEADER;
 }
 
-/* Submits what may be on its way. */
-static void push(struct dispatch_publish *publish)
+void dispatch_publish_submit(struct dispatch_publish *publish)
 {
-    while (!list_is_empty(&publish->waiting) && !publish->is_broken) {
+    publish->waiting_messages = 0;
+    for (;;) {
+        if (publish->is_broken && publish->submitted_count == 0) {
+            resume_after_split(publish);
+        }
+        if (list_is_empty(&publish->waiting) || publish->is_broken) {
+            return;
+        }
         struct frame *frame = LIST_ENTRY(publish->waiting.next, struct frame, waiting_link);
         bool is_forwarded = publish->may_forward && !leads(publish->dispatch);
         bool is_doubtful = may_apply_refuse(publish, frame);
@@ -414,7 +586,11 @@ static void push(struct dispatch_publish *publish)
             return;
         }
         list_remove(&frame->waiting_link);
-        learn_channels(publish, frame);
+        if (is_doubtful) {
+            learn_channels(publish, frame);
+        } else if (!is_alone) {
+            gather_group(publish, frame);
+        }
         submit(publish, frame, is_alone);
     }
 }
@@ -435,7 +611,7 @@ static void complete_ready(struct dispatch_publish *publish)
         } else {
             dispatch_complete(&frame->call);
         }
-        note_done(publish, frame);
+        note_done(publish, frame, false);
         unref(publish);
     }
 }
@@ -448,6 +624,7 @@ static struct frame *add_frame(struct dispatch_publish *publish)
         return NULL;
     }
     frame->publish = publish;
+    frame->group_count = 1;
     list_init(&frame->ready_link);
     list_init(&frame->waiting_link);
     list_push_back(&publish->frames, &frame->link);
@@ -534,21 +711,6 @@ bool dispatch_publish_is_idle(const struct dispatch_publish *publish)
     return list_is_empty(&publish->frames);
 }
 
-/* The messages of a frame as a SendMessagesRequest; takes the frame. NULL: no memory. */
-static ProtobufCMessage *batch_of(Raftogram__V1__PublishRequest *frame)
-{
-    Raftogram__V1__SendMessagesRequest *batch = calloc(1, sizeof(*batch));
-    if (batch != NULL) {
-        raftogram__v1__send_messages_request__init(batch);
-        batch->n_messages = frame->n_messages;
-        batch->messages = frame->messages;
-        frame->n_messages = 0;
-        frame->messages = NULL;
-    }
-    raftogram__v1__publish_request__free_unpacked(frame, NULL);
-    return batch != NULL ? &batch->base : NULL;
-}
-
 int dispatch_publish_frame(struct dispatch_publish *publish, ProtobufCMessage *request,
                            size_t bytes)
 {
@@ -576,23 +738,23 @@ int dispatch_publish_frame(struct dispatch_publish *publish, ProtobufCMessage *r
         protobuf_c_message_free_unpacked(request, NULL);
         return dispatch_publish_fail(publish, &status);
     }
-    ProtobufCMessage *batch = batch_of(message);
-    struct frame *frame = batch != NULL ? add_frame(publish) : NULL;
+    struct frame *frame = add_frame(publish);
     if (frame == NULL) {
-        if (batch != NULL) {
-            protobuf_c_message_free_unpacked(batch, NULL);
-        }
+        protobuf_c_message_free_unpacked(request, NULL);
         return ERR_NOMEM;
     }
     frame->state = FRAME_WAITING;
-    frame->call.request = batch;
+    frame->request = message;
     frame->number = publish->last_number = number;
     frame->bytes = bytes;
     frame->held_bytes = sizeof(*frame) + bytes + count * MESSAGE_OVERHEAD_BYTES;
     publish->unacked_bytes += bytes;
     publish->held_bytes += frame->held_bytes;
     list_push_back(&publish->waiting, &frame->waiting_link);
-    push(publish);
+    publish->waiting_messages += count;
+    if (publish->waiting_messages >= DISPATCH_PUBLISH_GROUP_MESSAGES_MAX) {
+        dispatch_publish_submit(publish);
+    }
     return 0;
 }
 
@@ -601,7 +763,7 @@ int dispatch_publish_frame(struct dispatch_publish *publish, ProtobufCMessage *r
 static void drop_first(struct dispatch_publish *publish)
 {
     struct frame *frame = LIST_ENTRY(publish->frames.next, struct frame, link);
-    publish->frame_count--;
+    publish->frame_count -= frame->group_count;
     publish->unacked_bytes -= frame->bytes;
     publish->held_bytes -= frame->held_bytes;
     free_frame(frame);
@@ -667,7 +829,7 @@ enum dispatch_publish_news dispatch_publish_take(struct dispatch_publish *publis
                                                  struct dispatch_status *status)
 {
     complete_ready(publish);
-    push(publish);
+    dispatch_publish_submit(publish);
     if (atomic_load(&publish->dispatch->is_ending) && publish->submitted_count == 0) {
         end_for_shutdown(publish);
     }

@@ -220,6 +220,10 @@ int dispatch_publish_frame(struct dispatch_publish *publish, ProtobufCMessage *r
     return ERR_NOMEM;
 }
 
+void dispatch_publish_submit(struct dispatch_publish *publish)
+{
+}
+
 int dispatch_publish_fail(struct dispatch_publish *publish, const struct dispatch_status *status)
 {
     return ERR_NOMEM;

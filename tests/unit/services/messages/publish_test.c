@@ -62,7 +62,8 @@ static int teardown(void **state)
     return 0;
 }
 
-static void publish(struct publishing *publishing, const char *json)
+/* A frame that arrives together with the next one. */
+static void receive(struct publishing *publishing, const char *json)
 {
     struct dispatch_status status = {0};
     ProtobufCMessage *request;
@@ -72,12 +73,24 @@ static void publish(struct publishing *publishing, const char *json)
     assert_int_equal(dispatch_publish_frame(publishing->publish, request, strlen(json)), 0);
 }
 
-static void publish_to(struct publishing *publishing, unsigned frame, const char *channel_id)
+static void receive_to(struct publishing *publishing, unsigned frame, const char *channel_id)
 {
     char json[128];
     snprintf(json, sizeof(json), "{\"frame\":%u,\"messages\":[{\"channelId\":\"%s\"}]}", frame,
              channel_id);
-    publish(publishing, json);
+    receive(publishing, json);
+}
+
+static void publish(struct publishing *publishing, const char *json)
+{
+    receive(publishing, json);
+    dispatch_publish_submit(publishing->publish);
+}
+
+static void publish_to(struct publishing *publishing, unsigned frame, const char *channel_id)
+{
+    receive_to(publishing, frame, channel_id);
+    dispatch_publish_submit(publishing->publish);
 }
 
 static size_t count_submitted(struct publishing *publishing)
@@ -349,6 +362,109 @@ static void test_a_shutdown_ends_it_after_what_is_on_its_way(void **state)
     assert_ended(publishing, DISPATCH_UNAVAILABLE, "DRAINING");
 }
 
+static void test_frames_that_arrive_together_share_a_command(void **state)
+{
+    struct publishing *publishing = *state;
+    begin(publishing);
+    const unsigned last = 1 + DISPATCH_PUBLISH_GROUP_MESSAGES_MAX + 3;
+    for (unsigned frame = 2; frame <= last; frame++) {
+        receive_to(publishing, frame, "a");
+    }
+    assert_int_equal(count_submitted(publishing), 1);
+    assert_nothing(publishing);
+    assert_int_equal(count_submitted(publishing), 2);
+    apply_next(publishing);
+    assert_acked(publishing, last - 3, 2, DISPATCH_PUBLISH_GROUP_MESSAGES_MAX);
+    apply_next(publishing);
+    assert_acked(publishing, last, last - 2, 3);
+    assert_true(dispatch_publish_is_idle(publishing->publish));
+    assert_int_equal(dispatch_publish_held_bytes(publishing->publish), 0);
+}
+
+static void assert_ended_at(struct publishing *publishing, const char *reason, uint32_t item)
+{
+    const ProtobufCMessage *response;
+    struct dispatch_status status = {0};
+    assert_int_equal(dispatch_publish_take(publishing->publish, &response, &status),
+                     DISPATCH_PUBLISH_ENDED);
+    assert_string_equal(status.reason, reason);
+    assert_true(status.has_item);
+    assert_int_equal(status.item, item);
+    assert_int_equal(count_submitted(publishing), 0);
+}
+
+static void test_an_invalid_frame_does_not_take_its_group_with_it(void **state)
+{
+    struct publishing *publishing = *state;
+    begin(publishing);
+    receive_to(publishing, 2, "a");
+    receive(publishing, "{\"frame\":3,\"messages\":[{\"channelId\":\"a\"},"
+                        "{\"channelId\":\"a\",\"inThread\":true}]}");
+    receive_to(publishing, 4, "a");
+    assert_nothing(publishing);
+    apply_next(publishing);
+    assert_acked(publishing, 2, 2, 1);
+    assert_ended_at(publishing, "INVALID_FIELD", 1);
+    assert_int_equal(find_channel(&publishing->testing.chat, "a").last_sequence, 2);
+}
+
+static void call_for_channel(struct publishing *publishing, enum dispatch_method_id id)
+{
+    struct answered answered;
+    submit(&publishing->testing, &answered, id, "{\"channelId\":\"b\"}");
+    apply_next(publishing);
+    free_message(assert_ok(&answered));
+}
+
+static void test_frames_before_one_that_apply_refuses_are_stored(void **state)
+{
+    struct publishing *publishing = *state;
+    call_for_channel(publishing, DISPATCH_CREATE_CHANNEL);
+    begin(publishing);
+    publish_to(publishing, 2, "b");
+    apply_next(publishing);
+    assert_acked(publishing, 2, 1, 1);
+    call_for_channel(publishing, DISPATCH_DELETE_CHANNEL);
+    receive_to(publishing, 3, "a");
+    receive_to(publishing, 4, "b");
+    publish_to(publishing, 5, "a");
+    publish_to(publishing, 6, "a");
+    assert_int_equal(count_submitted(publishing), 2);
+    apply_next(publishing);
+    assert_nothing(publishing);
+    assert_int_equal(count_submitted(publishing), 1); /* frame 3 waits for the end of the chain */
+    end_request(take_request(&publishing->testing), NODE_NOT_LEADER);
+    assert_nothing(publishing);
+    apply_next(publishing);
+    assert_acked(publishing, 3, 2, 1);
+    assert_ended_at(publishing, "CHANNEL_NOT_FOUND", 0);
+    assert_int_equal(find_channel(&publishing->testing.chat, "a").last_sequence, 2);
+}
+
+static void test_a_split_group_is_not_submitted_again_after_an_earlier_failure(void **state)
+{
+    struct publishing *publishing = *state;
+    begin(publishing);
+    publish_to(publishing, 2, "a");
+    receive_to(publishing, 3, "a");
+    publish(publishing, "{\"frame\":4,\"messages\":[{\"channelId\":\"a\",\"inThread\":true}]}");
+    end_request(take_request(&publishing->testing), NODE_COMMIT_UNKNOWN);
+    assert_ended(publishing, DISPATCH_ABORTED, "COMMIT_UNKNOWN");
+    assert_int_equal(count_submitted(publishing), 0);
+}
+
+/* Apply refuses it, so a later frame must not be on its way. */
+static void test_an_edit_without_a_target_is_alone_on_its_way(void **state)
+{
+    struct publishing *publishing = *state;
+    begin(publishing);
+    publish(publishing, "{\"frame\":2,\"messages\":[{\"channelId\":\"a\",\"kind\":\"EDIT\"}]}");
+    publish_to(publishing, 3, "a");
+    assert_int_equal(count_submitted(publishing), 1);
+    apply_next(publishing);
+    assert_ended_at(publishing, "TARGET_NOT_FOUND", 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -366,6 +482,11 @@ int main(void)
         TEST(test_memory_is_counted_by_messages_and_a_frame_of_too_many_is_not_kept),
         TEST(test_a_closed_stream_waits_for_what_is_on_its_way),
         TEST(test_a_shutdown_ends_it_after_what_is_on_its_way),
+        TEST(test_frames_that_arrive_together_share_a_command),
+        TEST(test_an_invalid_frame_does_not_take_its_group_with_it),
+        TEST(test_frames_before_one_that_apply_refuses_are_stored),
+        TEST(test_a_split_group_is_not_submitted_again_after_an_earlier_failure),
+        TEST(test_an_edit_without_a_target_is_alone_on_its_way),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
