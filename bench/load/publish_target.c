@@ -7,12 +7,12 @@
 #include "base/check.h"
 #include "base/container.h"
 #include "base/errors.h"
+#include "base/protobuf.h"
 #include "bench/load/grpc_client.h"
 #include "bench/load/requests.h"
 #include "bench/load/targets.h"
 
 #include <pthread.h>
-#include <raftogram/v1/messaging.pb-c.h>
 #include <stdlib.h>
 
 #define PUBLISH_PATH "/raftogram.v1.Messenger/Publish"
@@ -143,24 +143,33 @@ static bool take_acked(struct publish_stream *stream, uint64_t acked_frame, size
     return true;
 }
 
+/* Reads a PublishResponse, without an allocation for each result. */
+static bool read_response(struct bytes message, uint64_t *acked_frame, size_t *result_count)
+{
+    struct bytes_reader reader = bytes_reader_of(message);
+    struct protobuf_field field;
+    int rc;
+    while ((rc = protobuf_read_field(&reader, &field)) > 0) {
+        *acked_frame = field.tag == PROTOBUF_TAG(1, PROTOBUF_VARINT) ? field.value : *acked_frame;
+        *result_count += field.tag == PROTOBUF_TAG(2, PROTOBUF_BYTES);
+    }
+    return rc == 0;
+}
+
 static void on_message(void *context, struct bytes message)
 {
     struct publish_stream *stream = context;
     struct publish_target *target = stream->target;
-    Raftogram__V1__PublishResponse *response =
-        raftogram__v1__publish_response__unpack(NULL, message.size, message.data);
+    uint64_t acked_frame = 0;
+    size_t result_count = 0;
+    bool is_response = read_response(message, &acked_frame, &result_count);
     struct list acked;
     list_init(&acked);
     pthread_mutex_lock(&target->lock);
-    bool is_valid =
-        response != NULL && take_acked(stream, response->acked_frame, response->n_results, &acked);
-    if (!is_valid) {
+    if (!is_response || !take_acked(stream, acked_frame, result_count, &acked)) {
         rpc_client_cancel(stream->call); /* on_closed reports what is in flight */
     }
     pthread_mutex_unlock(&target->lock);
-    if (response != NULL) {
-        raftogram__v1__publish_response__free_unpacked(response, NULL);
-    }
     report(target, &acked, OUTCOME_OK, NULL);
     publish_flush(&target->base);
 }

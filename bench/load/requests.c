@@ -15,8 +15,11 @@ struct request_ids request_ids_of_run(void)
 
 void request_make_id(const struct request_ids *ids, uint64_t number, char out[REQUEST_ID_BYTES + 1])
 {
-    snprintf(out, REQUEST_ID_BYTES + 1, "%05llx%07llx", (unsigned long long)(ids->run & 0xfffff),
-             (unsigned long long)(number & 0xfffffff));
+    uint64_t digits = (ids->run & 0xfffff) << 28 | (number & 0xfffffff);
+    for (size_t i = REQUEST_ID_BYTES; i > 0; i--, digits >>= 4) {
+        out[i - 1] = "0123456789abcdef"[digits & 0xf];
+    }
+    out[REQUEST_ID_BYTES] = '\0';
 }
 
 void request_append(struct buf *out, const ProtobufCMessage *message)

@@ -397,6 +397,10 @@ static void on_message(struct h2_call *stream, struct bytes message, void *conte
         decode_later(call, message);
         return;
     }
+    if (!call->is_json && call->kind->run_encoded != NULL &&
+        call->kind->run_encoded(call, message)) {
+        return;
+    }
     (void)dispatch_decode(call->method, message, &request, &status);
     take_request(call, request, &status);
 }

@@ -69,6 +69,9 @@ struct call_kind {
     void (*begin)(struct call *call);
     /* Handles a request, of which it takes ownership. */
     void (*run)(struct call *call, ProtobufCMessage *request);
+    /* Handles a request in protobuf without dispatch_decode(), or returns false. May be NULL. Only
+     * with has_many_requests. */
+    bool (*run_encoded)(struct call *call, struct bytes body);
     /* A request does not decode. NULL: the call ends with that status. */
     void (*refused)(struct call *call, const struct dispatch_status *status);
     /* The client sends no more. NULL: a call of many requests ends with OK. */

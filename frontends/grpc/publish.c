@@ -137,16 +137,12 @@ static void refused(struct call *call, const struct dispatch_status *status)
     pump(publish);
 }
 
-static void run(struct call *call, ProtobufCMessage *request)
+/* `rc` is that of handing the frame to dispatch. */
+static void note_frame(struct publish_call *publish, int rc)
 {
-    struct publish_call *publish = (struct publish_call *)call;
-    size_t bytes = call->request_bytes;
+    struct call *call = &publish->call;
     publish->is_receiving = false;
-    if (publish->is_finished) {
-        protobuf_c_message_free_unpacked(request, NULL);
-        return;
-    }
-    if (dispatch_publish_frame(publish->publish, request, bytes) != 0) {
+    if (rc != 0) {
         publish->is_finished = true;
         call_fail_for_memory(call);
         return;
@@ -163,6 +159,27 @@ static void run(struct call *call, ProtobufCMessage *request)
     if (!publish->is_sending) {
         read_on(publish);
     }
+}
+
+static void run(struct call *call, ProtobufCMessage *request)
+{
+    struct publish_call *publish = (struct publish_call *)call;
+    if (publish->is_finished) {
+        publish->is_receiving = false;
+        protobuf_c_message_free_unpacked(request, NULL);
+        return;
+    }
+    note_frame(publish, dispatch_publish_frame(publish->publish, request, call->request_bytes));
+}
+
+static bool run_encoded(struct call *call, struct bytes body)
+{
+    struct publish_call *publish = (struct publish_call *)call;
+    int rc = publish->is_finished ? ERR_INVALID : dispatch_publish_encoded(publish->publish, body);
+    if (rc != ERR_INVALID) {
+        note_frame(publish, rc);
+    }
+    return rc != ERR_INVALID;
 }
 
 static void half_closed(struct call *call)
@@ -195,6 +212,7 @@ const struct call_kind publish_kind = {
     .size = sizeof(struct publish_call),
     .begin = begin,
     .run = run,
+    .run_encoded = run_encoded,
     .refused = refused,
     .half_closed = half_closed,
     .sent = sent,

@@ -204,7 +204,9 @@ bool bytes_is_utf8(struct bytes bytes)
     size_t left = bytes.size;
     while (left > 0) {
         bool is_ascii = left >= 8 && (load_u64(next) & 0x8080808080808080u) == 0;
-        size_t length = is_ascii ? 8 : bytes_utf8_character((struct bytes){next, left});
+        size_t length = is_ascii       ? 8
+                        : *next < 0x80 ? 1
+                                       : bytes_utf8_character((struct bytes){next, left});
         if (length == 0) {
             return false;
         }

@@ -589,8 +589,8 @@ static void append_sized(struct buf *out, struct bytes bytes)
 }
 
 /* Reads a length, in which `flag` is set and is no part of it, and that many bytes. */
-static int take_flagged(struct bytes_reader *reader, size_t size_max, uint32_t flag,
-                        struct bytes *out)
+static inline int take_flagged(struct bytes_reader *reader, size_t size_max, uint32_t flag,
+                               struct bytes *out)
 {
     const uint8_t *prefix = bytes_reader_take(reader, sizeof(uint32_t));
     size_t size = prefix != NULL ? load_u32(prefix) ^ flag : 0;
@@ -805,6 +805,22 @@ static int take_record(struct bytes_reader *reader, const struct kind *kind, boo
     return out->has_options ? take_options(reader, out) : 0;
 }
 
+/* take_record() for one message of a batch. It is the inner loop of apply, so it needs no table. */
+static inline int take_message(struct bytes_reader *reader, bool may_have_options,
+                               struct command *out)
+{
+    bool has_flag = may_have_options && bytes_reader_left(reader) >= sizeof(uint32_t);
+    uint32_t flag = has_flag ? load_u32(reader->at) & HAS_OPTIONS : 0;
+    if (take_flagged(reader, COMMAND_ID_BYTES_MAX, flag, &out->channel_id) != 0 ||
+        take_flagged(reader, COMMAND_ID_BYTES_MAX, 0, &out->author_id) != 0 ||
+        take_flagged(reader, COMMAND_ID_BYTES_MAX, 0, &out->client_message_id) != 0 ||
+        take_flagged(reader, COMMAND_PAYLOAD_BYTES_MAX, 0, &out->payload) != 0) {
+        return ERR_CORRUPT;
+    }
+    out->has_options = flag != 0;
+    return out->has_options ? take_options(reader, out) : 0;
+}
+
 /* Takes all that is left, which must be whole messages. */
 static int take_messages(struct bytes_reader *reader, bool may_have_options, struct command *out)
 {
@@ -815,7 +831,7 @@ static int take_messages(struct bytes_reader *reader, bool may_have_options, str
         if (message.has_options) { /* the next message replaces everything else */
             message = (struct command){.kind = COMMAND_SEND_MESSAGE};
         }
-        int rc = take_record(reader, &kinds[COMMAND_SEND_MESSAGE], may_have_options, &message);
+        int rc = take_message(reader, may_have_options, &message);
         command.has_options |= message.has_options;
         command.reach |= message.reach;
         command.thread |= message.thread;
@@ -856,7 +872,7 @@ bool command_messages_next(struct command_messages *messages, struct command *ou
     }
     struct bytes_reader reader = {.at = messages->at, .end = messages->end};
     *out = (struct command){.kind = COMMAND_SEND_MESSAGE, .timestamp_ms = messages->timestamp_ms};
-    int rc = take_record(&reader, &kinds[COMMAND_SEND_MESSAGE], messages->has_options, out);
+    int rc = take_message(&reader, messages->has_options, out);
     CHECK(rc == 0);
     messages->at = reader.at;
     if (out->channel_id.size == 0) {

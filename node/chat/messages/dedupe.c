@@ -1,6 +1,8 @@
-/* The client message ids of one generation: a hash table of their digests, with open addressing. */
+/* The client message ids of one generation: an array of their digests, and a hash table of
+ * positions in it, with open addressing. */
 #include "chat/messages/dedupe.h"
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/table_hash.h"
@@ -16,63 +18,72 @@ struct dedupe_key {
     struct client_id_digest id;
 };
 
-static_assert(sizeof(struct dedupe_key) == 24, "hashed and compared as a whole: no padding");
+static_assert(sizeof(struct dedupe_key) == 24, "compared as a whole: no padding");
 
 struct dedupe_entry {
     struct dedupe_key key;
-    uint64_t sequence; /* 0: the slot is free */
-    uint64_t earlier;  /* the sequence before the last dedupe_add(); 0: none */
+    uint64_t sequence;
+    uint64_t earlier; /* the sequence before the last dedupe_add(); 0: none */
 };
 
-static_assert(sizeof(struct dedupe_entry) * 2 <= DEDUPE_ENTRY_BYTES, "with the free slots");
+struct dedupe_slot {
+    uint32_t hash;
+    uint32_t number; /* the entry's position + 1; 0: the slot is free */
+};
+
+static_assert((sizeof(struct dedupe_entry) + sizeof(struct dedupe_slot)) * 2 <= DEDUPE_ENTRY_BYTES,
+              "with the unused ones");
 
 /* A digest is spread evenly, but in a store without a secret a client could search for ids that
- * want the same slot. So it is multiplied by a secret number. The slot is taken from the highest
- * bits, which keeps the entries in order when the table grows. */
-static size_t home_of(const struct dedupe *dedupe, const struct dedupe_key *key)
+ * want the same slot. So it is multiplied by a secret number. */
+static uint32_t hash_of(const struct dedupe *dedupe, const struct dedupe_key *key)
 {
     uint64_t mixed = load_u64(key->id.bytes) + key->channel_number * UINT64_C(0x9e3779b97f4a7c15);
-    return (size_t)((mixed * dedupe->multiplier) >> (64 - __builtin_ctzll(dedupe->capacity)));
+    return (uint32_t)((mixed * dedupe->multiplier) >> 32);
 }
 
-/* Differs between tables. Otherwise dedupe_add_older() would fill one end of a table first. */
-static uint64_t choose_multiplier(const struct dedupe *dedupe)
+/* From the highest bits, so that a growing table is filled from front to back. */
+static size_t home_of(const struct dedupe *dedupe, uint32_t hash)
 {
-    const uintptr_t seeds[] = {(uintptr_t)dedupe, ~(uintptr_t)dedupe};
-    return (uint64_t)table_hash(&seeds[0], sizeof(seeds[0])) << 32 |
-           table_hash(&seeds[1], sizeof(seeds[1])) | 1;
+    return (size_t)((uint64_t)hash * dedupe->capacity >> 32);
+}
+
+static struct dedupe_entry *entry_of(const struct dedupe *dedupe, const struct dedupe_slot *slot)
+{
+    return &dedupe->entries[slot->number - 1];
 }
 
 /* Returns the slot of the key, or the free one where it belongs. */
-static struct dedupe_entry *slot_of(const struct dedupe *dedupe, const struct dedupe_key *key)
+static struct dedupe_slot *slot_of(const struct dedupe *dedupe, const struct dedupe_key *key)
 {
-    size_t at = home_of(dedupe, key);
-    while (dedupe->slots[at].sequence != 0 &&
-           memcmp(&dedupe->slots[at].key, key, sizeof(*key)) != 0) {
-        at = (at + 1) & (dedupe->capacity - 1);
+    const uint32_t hash = hash_of(dedupe, key);
+    for (size_t at = home_of(dedupe, hash);; at = (at + 1) & (dedupe->capacity - 1)) {
+        struct dedupe_slot *slot = &dedupe->slots[at];
+        if (slot->number == 0 ||
+            (slot->hash == hash && memcmp(&entry_of(dedupe, slot)->key, key, sizeof(*key)) == 0)) {
+            return slot;
+        }
     }
-    return &dedupe->slots[at];
 }
 
-/* At most three quarters of the slots are taken. */
-static int make_room(struct dedupe *dedupe)
+static int grow_table(struct dedupe *dedupe)
 {
-    if ((dedupe->count + 1) * 4 <= dedupe->capacity * 3) {
-        return 0;
-    }
-    struct dedupe larger = {.capacity = dedupe->capacity == 0 ? CAPACITY_MIN : 2 * dedupe->capacity,
-                            .count = dedupe->count,
-                            .multiplier = dedupe->capacity == 0 ? choose_multiplier(dedupe)
-                                                                : dedupe->multiplier};
+    struct dedupe larger = *dedupe;
+    larger.capacity = dedupe->capacity == 0 ? CAPACITY_MIN : 2 * dedupe->capacity;
+    larger.multiplier = (uint64_t)table_hash("high", 4) << 32 | table_hash("low", 3) | 1;
     larger.slots = calloc(larger.capacity, sizeof(*larger.slots));
     if (larger.slots == NULL) {
         return ERR_NOMEM;
     }
     for (size_t i = 0; i < dedupe->capacity; i++) {
-        const struct dedupe_entry *entry = &dedupe->slots[i];
-        if (entry->sequence != 0) {
-            *slot_of(&larger, &entry->key) = *entry;
+        if (dedupe->slots[i].number == 0) {
+            continue;
         }
+        size_t at = home_of(&larger, dedupe->slots[i].hash);
+        while (larger.slots[at].number != 0) {
+            at = (at + 1) & (larger.capacity - 1);
+        }
+        larger.slots[at] = dedupe->slots[i];
     }
     free(dedupe->slots);
     *dedupe = larger;
@@ -83,14 +94,22 @@ int dedupe_add(struct dedupe *dedupe, uint64_t channel_number, const struct clie
                uint64_t sequence)
 {
     CHECK(sequence != 0);
-    int rc = make_room(dedupe);
+    CHECK(dedupe->count < INT32_MAX);
+    /* At most half of the slots are taken. */
+    int rc = 2 * dedupe->count < dedupe->capacity ? 0 : grow_table(dedupe);
+    if (rc == 0) {
+        rc = ARRAY_RESERVE(&dedupe->entries, dedupe->count, &dedupe->entry_capacity);
+    }
     if (rc != 0) {
         return rc;
     }
     const struct dedupe_key key = {channel_number, *id};
-    struct dedupe_entry *entry = slot_of(dedupe, &key);
-    dedupe->count += entry->sequence == 0;
-    *entry = (struct dedupe_entry){key, sequence, entry->sequence};
+    struct dedupe_slot *slot = slot_of(dedupe, &key);
+    uint64_t earlier = slot->number != 0 ? entry_of(dedupe, slot)->sequence : 0;
+    if (slot->number == 0) {
+        *slot = (struct dedupe_slot){hash_of(dedupe, &key), (uint32_t)++dedupe->count};
+    }
+    *entry_of(dedupe, slot) = (struct dedupe_entry){key, sequence, earlier};
     return 0;
 }
 
@@ -101,11 +120,11 @@ bool dedupe_find(const struct dedupe *dedupe, uint64_t channel_number,
         return false;
     }
     const struct dedupe_key key = {channel_number, *id};
-    const struct dedupe_entry *entry = slot_of(dedupe, &key);
-    if (entry->sequence == 0) {
+    const struct dedupe_slot *slot = slot_of(dedupe, &key);
+    if (slot->number == 0) {
         return false;
     }
-    *out_sequence = entry->sequence;
+    *out_sequence = entry_of(dedupe, slot)->sequence;
     return true;
 }
 
@@ -114,7 +133,7 @@ void dedupe_prefetch(const struct dedupe *dedupe, uint64_t channel_number,
 {
     if (dedupe->count > 0) {
         const struct dedupe_key key = {channel_number, *id};
-        __builtin_prefetch(&dedupe->slots[home_of(dedupe, &key)]);
+        __builtin_prefetch(&dedupe->slots[home_of(dedupe, hash_of(dedupe, &key))]);
     }
 }
 
@@ -122,16 +141,14 @@ void dedupe_prefetch(const struct dedupe *dedupe, uint64_t channel_number,
 static void remove_slot(struct dedupe *dedupe, size_t at)
 {
     size_t mask = dedupe->capacity - 1;
-    for (size_t next = (at + 1) & mask; dedupe->slots[next].sequence != 0;
-         next = (next + 1) & mask) {
-        size_t home = home_of(dedupe, &dedupe->slots[next].key);
+    for (size_t next = (at + 1) & mask; dedupe->slots[next].number != 0; next = (next + 1) & mask) {
+        size_t home = home_of(dedupe, dedupe->slots[next].hash);
         if (((next - home) & mask) >= ((next - at) & mask)) {
             dedupe->slots[at] = dedupe->slots[next];
             at = next;
         }
     }
-    dedupe->slots[at] = (struct dedupe_entry){0};
-    dedupe->count--;
+    dedupe->slots[at] = (struct dedupe_slot){0};
 }
 
 void dedupe_take_back(struct dedupe *dedupe, uint64_t channel_number,
@@ -139,24 +156,31 @@ void dedupe_take_back(struct dedupe *dedupe, uint64_t channel_number,
 {
     const struct dedupe_key key = {channel_number, *id};
     CHECK(dedupe->count > 0);
-    struct dedupe_entry *entry = slot_of(dedupe, &key);
-    CHECK(entry->sequence != 0);
+    struct dedupe_slot *slot = slot_of(dedupe, &key);
+    const uint32_t number = slot->number;
+    CHECK(number != 0);
+    struct dedupe_entry *entry = entry_of(dedupe, slot);
     if (entry->earlier != 0) {
         entry->sequence = entry->earlier;
         entry->earlier = 0;
-    } else {
-        remove_slot(dedupe, (size_t)(entry - dedupe->slots));
+        return;
+    }
+    remove_slot(dedupe, (size_t)(slot - dedupe->slots));
+    const struct dedupe_entry *last = &dedupe->entries[--dedupe->count];
+    if (entry != last) {
+        slot_of(dedupe, &last->key)->number = number;
+        *entry = *last;
     }
 }
 
 int dedupe_add_older(struct dedupe *dedupe, const struct dedupe *older)
 {
     int rc = 0;
-    for (size_t i = 0; i < older->capacity && rc == 0; i++) {
-        const struct dedupe_entry *entry = &older->slots[i];
+    for (size_t i = 0; i < older->count && rc == 0; i++) {
+        const struct dedupe_entry *entry = &older->entries[i];
         const struct dedupe_key *key = &entry->key;
         uint64_t newer;
-        if (entry->sequence != 0 && !dedupe_find(dedupe, key->channel_number, &key->id, &newer)) {
+        if (!dedupe_find(dedupe, key->channel_number, &key->id, &newer)) {
             rc = dedupe_add(dedupe, key->channel_number, &key->id, entry->sequence);
         }
     }
@@ -166,5 +190,6 @@ int dedupe_add_older(struct dedupe *dedupe, const struct dedupe *older)
 void dedupe_finish(struct dedupe *dedupe)
 {
     free(dedupe->slots);
+    free(dedupe->entries);
     *dedupe = (struct dedupe){0};
 }

@@ -12,14 +12,17 @@
 #define DEDUPE_ENTRY_BYTES 96 /* that an id counts against the overlay's bound */
 
 struct dedupe_entry;
+struct dedupe_slot;
 
-/* One block of memory: each new message looks for its id, so that a look-up should touch one line
- * of the cache, and the end of a generation should not free each id. */
+/* Each new message looks for its id and does not find it. That touches only the slots, which are
+ * small enough to stay in the processor's cache. */
 struct dedupe {
-    struct dedupe_entry *slots;
+    struct dedupe_slot *slots;
     size_t capacity;     /* a power of two, or 0 */
     uint64_t multiplier; /* odd */
+    struct dedupe_entry *entries;
     size_t count;
+    size_t entry_capacity;
 };
 
 /* An id that is in the set was forgotten, and has a new sequence now. `sequence` is not 0. Errors:

@@ -40,6 +40,9 @@ int dispatch_publish_open(struct dispatch *dispatch, const struct dispatch_calle
  * together share a log entry. Errors: ERR_NOMEM. */
 int dispatch_publish_frame(struct dispatch_publish *publish, ProtobufCMessage *request,
                            size_t bytes);
+/* The same for a frame in protobuf, with less work if it is a usual one. Errors: ERR_INVALID (it is
+ * not, and was not taken: decode it), ERR_NOMEM. */
+int dispatch_publish_encoded(struct dispatch_publish *publish, struct bytes body);
 /* Submits the frames that need not wait for earlier ones. */
 void dispatch_publish_submit(struct dispatch_publish *publish);
 /* In place of a frame that does not decode: ends the stream after the frames before it. Errors:

@@ -18,6 +18,7 @@
 #include "chat/attention/attention_queries.h"
 #include "dispatch/handler.h"
 #include "services/messages/messages.h"
+#include "services/messages/plain_frame.h"
 #include "services/messages/publishes.h"
 
 #include <assert.h>
@@ -63,6 +64,7 @@ struct frame {
     enum frame_state state;
     struct catch_up catch_up; /* `done` is set once the frame has waited for the node's roles */
     Raftogram__V1__PublishRequest *request;    /* NULL in place of a frame that does not decode */
+    bool is_plain;                             /* the request is of plain_frame_create() */
     Raftogram__V1__SendMessagesRequest *batch; /* the call's request; it borrows the messages */
     /* The frames of its call, itself included. Once they are stored it stands for all of them, and
      * the fields below are those of the whole group. */
@@ -133,11 +135,18 @@ static void free_answer(struct answer *answer)
     *answer = (struct answer){0};
 }
 
+static void free_request(Raftogram__V1__PublishRequest *request, bool is_plain)
+{
+    if (is_plain) {
+        plain_frame_destroy(request);
+    } else if (request != NULL) {
+        raftogram__v1__publish_request__free_unpacked(request, NULL);
+    }
+}
+
 static void free_frame(struct frame *frame)
 {
-    if (frame->request != NULL) {
-        raftogram__v1__publish_request__free_unpacked(frame->request, NULL);
-    }
+    free_request(frame->request, frame->is_plain);
     list_remove(&frame->link);
     list_remove(&frame->waiting_link);
     free(frame->results);
@@ -711,13 +720,12 @@ bool dispatch_publish_is_idle(const struct dispatch_publish *publish)
     return list_is_empty(&publish->frames);
 }
 
-int dispatch_publish_frame(struct dispatch_publish *publish, ProtobufCMessage *request,
-                           size_t bytes)
+static int take_frame(struct dispatch_publish *publish, Raftogram__V1__PublishRequest *message,
+                      bool is_plain, size_t bytes)
 {
-    Raftogram__V1__PublishRequest *message = (Raftogram__V1__PublishRequest *)(void *)request;
     uint64_t number = message->frame;
     if (publish->has_failed) {
-        protobuf_c_message_free_unpacked(request, NULL);
+        free_request(message, is_plain);
         return 0;
     }
     if (number != publish->last_number + 1) {
@@ -726,7 +734,7 @@ int dispatch_publish_frame(struct dispatch_publish *publish, ProtobufCMessage *r
                             "frame %llu came where frame %llu was expected",
                             (unsigned long long)number,
                             (unsigned long long)publish->last_number + 1);
-        protobuf_c_message_free_unpacked(request, NULL);
+        free_request(message, is_plain);
         return dispatch_publish_fail(publish, &status);
     }
     size_t count = message->n_messages;
@@ -735,16 +743,17 @@ int dispatch_publish_frame(struct dispatch_publish *publish, ProtobufCMessage *r
         dispatch_status_set(&status, DISPATCH_INVALID_ARGUMENT, DISPATCH_BATCH_TOO_LARGE,
                             "the frame has %zu messages; at most %d are allowed", count,
                             COMMAND_MESSAGES_MAX);
-        protobuf_c_message_free_unpacked(request, NULL);
+        free_request(message, is_plain);
         return dispatch_publish_fail(publish, &status);
     }
     struct frame *frame = add_frame(publish);
     if (frame == NULL) {
-        protobuf_c_message_free_unpacked(request, NULL);
+        free_request(message, is_plain);
         return ERR_NOMEM;
     }
     frame->state = FRAME_WAITING;
     frame->request = message;
+    frame->is_plain = is_plain;
     frame->number = publish->last_number = number;
     frame->bytes = bytes;
     frame->held_bytes = sizeof(*frame) + bytes + count * MESSAGE_OVERHEAD_BYTES;
@@ -756,6 +765,18 @@ int dispatch_publish_frame(struct dispatch_publish *publish, ProtobufCMessage *r
         dispatch_publish_submit(publish);
     }
     return 0;
+}
+
+int dispatch_publish_frame(struct dispatch_publish *publish, ProtobufCMessage *request,
+                           size_t bytes)
+{
+    return take_frame(publish, (Raftogram__V1__PublishRequest *)(void *)request, false, bytes);
+}
+
+int dispatch_publish_encoded(struct dispatch_publish *publish, struct bytes body)
+{
+    Raftogram__V1__PublishRequest *request = plain_frame_create(body);
+    return request != NULL ? take_frame(publish, request, true, body.size) : ERR_INVALID;
 }
 
 /* ---- responses ---- */

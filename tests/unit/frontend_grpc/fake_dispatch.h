@@ -220,6 +220,11 @@ int dispatch_publish_frame(struct dispatch_publish *publish, ProtobufCMessage *r
     return ERR_NOMEM;
 }
 
+int dispatch_publish_encoded(struct dispatch_publish *publish, struct bytes body)
+{
+    return ERR_INVALID;
+}
+
 void dispatch_publish_submit(struct dispatch_publish *publish)
 {
 }
