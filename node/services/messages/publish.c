@@ -4,9 +4,10 @@
  *
  * - Frames are submitted in order and linked by a node_chain, which refuses what comes after a
  *   failure on the node's thread. It also covers channels that are deleted under the stream.
- * - That a channel does not exist is known only when the frame is applied. A frame with a channel
- *   that no earlier frame of the stream was stored in is therefore alone on its way. So is one with
- *   a message about another message, which apply may refuse too.
+ * - That a channel does not exist is known only when the frame is applied. So a frame is alone on
+ *   its way unless an earlier frame was stored in each of its channels, or they are public and
+ *   exist after the chain has begun. So is a frame with a message about another message, which
+ *   apply may refuse too.
  * - A follower forwards a chain frame by frame, so the others wait here and not in the node.
  *
  * Small frames that wait together and need not be alone form a group, which is one call and one log
@@ -29,7 +30,7 @@
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
-/* Channels of a stream that are remembered. Frames with others are alone on their way. */
+/* Channels of a stream that are remembered. Others are looked up for each frame. */
 #define KNOWN_CHANNELS_MAX 1024
 /* Memory of a message besides its encoded bytes: unpacked, and its result. */
 #define MESSAGE_OVERHEAD_BYTES 128
@@ -111,6 +112,7 @@ struct dispatch_publish {
     bool is_alone;           /* what is submitted must stay alone */
     bool has_failed;         /* a frame has failed, or is refused: no later one is taken */
     bool is_broken;          /* a submitted frame has failed: no later one is submitted */
+    bool has_stored;         /* so the chain has begun, and notices every deletion from now on */
     bool is_ungrouped;       /* a group was too much for a limit: each frame is a call */
     size_t waiting_messages; /* since the last dispatch_publish_submit() */
     uint64_t last_number;    /* of the last frame that was taken */
@@ -231,6 +233,27 @@ static void learn(struct dispatch_publish *publish, const char *id)
     }
 }
 
+/* True if the channel takes the stream's messages although no frame has proved it. A caller who
+ * lacks the permission may have to wait for its roles (await_roles()). */
+static bool is_open_to_stream(struct dispatch_publish *publish, const char *text)
+{
+    const struct dispatch_caller *caller = &publish->caller.caller;
+    const struct bytes id = bytes_of_text(text);
+    struct chat *chat = publish->dispatch->chat;
+    struct channel_info channel;
+    bool is_closed = false;
+    bool is_open =
+        publish->has_stored && !conversation_may_be_private(id) && !conversation_is_marked(id) &&
+        (!access_may_lag(caller) || access_is_granted(publish->dispatch, caller, AUTH_SEND, id)) &&
+        chat_find_channel(chat, id, &channel) == 0 &&
+        (!chat_has_conversations(chat) || chat_find_archived(chat, &channel, &is_closed) == 0) &&
+        !is_closed;
+    if (is_open) {
+        learn(publish, text);
+    }
+    return is_open;
+}
+
 /* Apply also decides whom a message to a private channel may name, by the permission `access`. */
 static bool may_lack_access(struct dispatch_publish *publish,
                             const Raftogram__V1__SendMessageRequest *message, bool *is_asked)
@@ -278,7 +301,8 @@ static bool may_apply_refuse(struct dispatch_publish *publish, const struct fram
         if (naming > NAMING_MESSAGES_MAX || may_lack_access(publish, message, &is_asked) ||
             message->target_sequence != 0 ||
             message->kind != RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE || message->n_file_ids > 0 ||
-            !(is_checked || is_known(publish, message->channel_id))) {
+            !(is_checked || is_known(publish, message->channel_id) ||
+              is_open_to_stream(publish, message->channel_id))) {
             return true;
         }
     }
@@ -426,6 +450,7 @@ static void resume_after_split(struct dispatch_publish *publish)
     }
     forget_channels(publish);
     publish->chain = (struct node_chain){0};
+    publish->has_stored = false;
     publish->is_broken = false;
 }
 
@@ -493,6 +518,7 @@ static void note_done(struct dispatch_publish *publish, struct frame *frame, boo
 {
     publish->submitted_count--;
     if (frame->state == FRAME_STORED) {
+        publish->has_stored = true;
         absorb_group(publish, frame);
     } else if (frame->state == FRAME_FAILED) {
         publish->is_broken = true;

@@ -441,6 +441,20 @@ static void test_frames_before_one_that_apply_refuses_are_stored(void **state)
     assert_int_equal(find_channel(&publishing->testing.chat, "a").last_sequence, 2);
 }
 
+static void test_a_public_channel_that_exists_needs_no_frame_of_its_own(void **state)
+{
+    struct publishing *publishing = *state;
+    call_for_channel(publishing, DISPATCH_CREATE_CHANNEL);
+    begin(publishing);
+    publish_to(publishing, 2, "a");
+    publish_to(publishing, 3, "b");
+    publish_to(publishing, 4, "a");
+    assert_int_equal(count_submitted(publishing), 3);
+    while (count_submitted(publishing) > 0) {
+        apply_next(publishing);
+    }
+}
+
 static void test_a_split_group_is_not_submitted_again_after_an_earlier_failure(void **state)
 {
     struct publishing *publishing = *state;
@@ -485,6 +499,7 @@ int main(void)
         TEST(test_frames_that_arrive_together_share_a_command),
         TEST(test_an_invalid_frame_does_not_take_its_group_with_it),
         TEST(test_frames_before_one_that_apply_refuses_are_stored),
+        TEST(test_a_public_channel_that_exists_needs_no_frame_of_its_own),
         TEST(test_a_split_group_is_not_submitted_again_after_an_earlier_failure),
         TEST(test_an_edit_without_a_target_is_alone_on_its_way),
     };
