@@ -93,10 +93,12 @@ void mailbox_end_burst(void)
     for (size_t i = 0; i < burst.count; i++) {
         struct mailbox *mailbox = burst.held[i];
         lock(mailbox);
-        if (mailbox->count > 0) {
-            signal_reader(mailbox);
-        }
+        bool is_due = mailbox->count > 0 && !mailbox->is_signalled;
+        mailbox->is_signalled |= is_due;
         unlock(mailbox);
+        if (is_due) { /* the reader often runs at once, and would wait for the lock */
+            CHECK(eventfd_write(mailbox->event_fd, 1) == 0);
+        }
     }
     burst.count = 0;
 }
@@ -127,8 +129,9 @@ size_t mailbox_drain(struct mailbox *mailbox, struct list *out)
     mailbox->count = 0;
     if (mailbox->is_signalled) {
         eventfd_t ignored;
-        CHECK(eventfd_read(mailbox->event_fd, &ignored) == 0);
-        mailbox->is_signalled = false;
+        /* The write of mailbox_end_burst() may be still to come. */
+        mailbox->is_signalled = eventfd_read(mailbox->event_fd, &ignored) != 0;
+        CHECK(!mailbox->is_signalled || errno == EAGAIN);
     }
     unlock(mailbox);
     return count;

@@ -591,10 +591,11 @@ static void hurry_when_late(struct daemon *daemon, uint64_t now_ns)
     bool is_late = rpc_loop_turn_delay_ns(daemon->rpc_loop) > late_ns;
     if (is_late) {
         daemon->hurry_until_ns = now_ns + PRIORITY_LATE_NS;
+        rpc_loop_refuse_visits(daemon->rpc_loop, daemon->hurry_until_ns);
     }
     bool is_hurrying = now_ns < daemon->hurry_until_ns;
     if (is_hurrying != daemon->is_hurrying) {
-        id_t thread = (id_t)gettid();
+        id_t thread = (id_t)rpc_loop_thread_id(daemon->rpc_loop);
         daemon->is_hurrying = is_hurrying;
         if (is_hurrying) {
             daemon->usual_priority = getpriority(PRIO_PROCESS, thread);

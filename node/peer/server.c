@@ -71,6 +71,17 @@ static void on_disconnect(void *context, void *luggage)
     free(luggage);
 }
 
+/* This thread handles what it has read itself if the loop's thread is asleep. */
+static void on_round(void *context, bool is_begin)
+{
+    struct rpc_server *server = context;
+    if (is_begin) {
+        rpc_loop_begin_visit(server->handover.loop);
+    } else {
+        rpc_loop_end_visit(server->handover.loop);
+    }
+}
+
 /* ---- life ---- */
 
 int rpc_server_create(struct rpc_loop *loop, const struct rpc_server_options *options,
@@ -103,6 +114,7 @@ int rpc_server_create(struct rpc_loop *loop, const struct rpc_server_options *op
         .on_call = on_call,
         .on_too_large = on_too_large,
         .on_disconnect = on_disconnect,
+        .on_round = on_round,
         .context = server,
     };
     struct listen_fault unasked;

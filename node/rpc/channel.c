@@ -180,6 +180,11 @@ void rpc_channel_reset_backoff(struct rpc_channel *channel)
     grpc_channel_reset_connect_backoff(channel->grpc);
 }
 
+struct rpc_loop *rpc_channel_loop(const struct rpc_channel *channel)
+{
+    return channel->loop;
+}
+
 uint32_t rpc_channel_receive_bytes_max(const struct rpc_channel *channel)
 {
     return channel->receive_bytes_max;

@@ -1,6 +1,7 @@
 /* The loop: one completion queue, the thread that empties it, and posted functions in a heap by
  * deadline. The only public way to put an event into a queue is an empty batch on a call. So the
- * loop keeps a call on a lame channel to wake its thread. */
+ * loop keeps a call on a lame channel to wake its thread. While that thread sleeps, a visitor may
+ * do its work. */
 #include "base/array.h"
 #include "base/check.h"
 #include "base/errors.h"
@@ -16,6 +17,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define THREAD_NAME_MAX 15
 #define GRPC_END_S_MAX 3
@@ -35,6 +37,16 @@ struct post {
  * the next turn, so that no stream stalls or times out. */
 #define LONG_TURN_NS (5 * NS_PER_MS)
 #define PASSES_AFTER_LONG_TURN 32
+/* After a long turn, visits are refused for this many times its length. */
+#define REFUSAL_FACTOR 10
+#define VISIT_TURNS_MAX 2
+#define COMPLETIONS_MAX 64
+
+/* An operation that completed while it was being started. */
+struct completion {
+    struct rpc_tag *tag;
+    bool is_ok;
+};
 
 struct rpc_loop {
     grpc_completion_queue *queue;
@@ -42,6 +54,14 @@ struct rpc_loop {
     grpc_call *wake_call;
     struct rpc_tag wake;
     pthread_t thread;
+    pid_t thread_id;
+    /* Held by the loop's thread except while it waits, or by a visitor. Its holder counts as the
+     * loop's thread. Taken before the other locks. */
+    pthread_mutex_t work_lock;
+    struct completion completions[COMPLETIONS_MAX];
+    size_t completion_count;
+    uint64_t refuses_until_ns; /* visits */
+
     pthread_mutex_t lock; /* guards all below */
     struct post *posts;   /* a binary heap */
     size_t post_count;
@@ -53,6 +73,7 @@ struct rpc_loop {
      * cleared, the thread will check the posts. */
     atomic_bool is_asleep;
     bool is_waking;
+    bool is_visited; /* the visitor checks the posts before it leaves */
     bool is_stopping;
 
     pthread_mutex_t turn_lock; /* held while a turn runs */
@@ -72,6 +93,12 @@ struct rpc_loop {
 };
 
 static __thread const struct rpc_loop *current_loop;
+
+/* Between rpc_loop_begin_visit() and rpc_loop_end_visit(). */
+static __thread struct {
+    const struct rpc_loop *loop;
+    bool has_work;
+} visit;
 
 gpr_timespec rpc_timespec(uint64_t monotonic_ns)
 {
@@ -167,16 +194,74 @@ static void heap_hasten(struct rpc_loop *loop, const struct rpc_loop *owner)
 
 /* ---- the thread ---- */
 
-/* Requires the lock. */
-static void wake(struct rpc_loop *loop)
+/* Returns true if the caller has to call send_wake(). Requires the lock. */
+static bool claim_wake(struct rpc_loop *loop)
 {
-    if (loop->is_waking || !atomic_load(&loop->is_asleep)) {
-        return;
+    if (loop->is_waking || loop->is_visited || !atomic_load(&loop->is_asleep)) {
+        return false;
+    }
+    if (visit.loop == loop) {
+        visit.has_work = true;
+        return false;
     }
     loop->is_waking = true;
+    return true;
+}
+
+static void send_wake(struct rpc_loop *loop)
+{
     RPC_TSAN_RELEASE(&loop->wake);
     grpc_call_error error = grpc_call_start_batch(loop->wake_call, NULL, 0, &loop->wake, NULL);
     CHECK(error == GRPC_CALL_OK);
+}
+
+/* Requires the lock. */
+static void wake(struct rpc_loop *loop)
+{
+    if (claim_wake(loop)) {
+        send_wake(loop);
+    }
+}
+
+/* The woken thread finds the lock free. Only for callers that end before the loop does. */
+static void unlock_and_wake(struct rpc_loop *loop)
+{
+    bool is_claimed = claim_wake(loop);
+    pthread_mutex_unlock(&loop->lock);
+    if (is_claimed) {
+        send_wake(loop);
+    }
+}
+
+void rpc_loop_start(struct rpc_loop *loop, grpc_call *call, const grpc_op *ops, size_t count,
+                    struct rpc_tag *tag)
+{
+    loop = loop->host != NULL ? loop->host : loop;
+    /* Most sends complete at once. In the queue, a visitor's would wake the loop's thread. */
+    bool is_kept = current_loop == loop && loop->completion_count < COMPLETIONS_MAX;
+    if (is_kept) {
+        grpc_completion_queue_thread_local_cache_init(loop->queue);
+    }
+    RPC_TSAN_RELEASE(tag);
+    grpc_call_error error = grpc_call_start_batch(call, ops, count, tag, NULL);
+    CHECK(error == GRPC_CALL_OK);
+    void *completed;
+    int is_ok;
+    if (is_kept &&
+        grpc_completion_queue_thread_local_cache_flush(loop->queue, &completed, &is_ok)) {
+        loop->completions[loop->completion_count++] = (struct completion){completed, is_ok != 0};
+    }
+}
+
+/* Those that they cause in turn run too, until the array is full. */
+static void run_completions(struct rpc_loop *loop)
+{
+    for (size_t i = 0; i < loop->completion_count; i++) {
+        struct rpc_tag *tag = loop->completions[i].tag;
+        RPC_TSAN_ACQUIRE(tag);
+        tag->fn(tag, loop->completions[i].is_ok);
+    }
+    loop->completion_count = 0;
 }
 
 static void on_wake(struct rpc_tag *tag, bool is_ok)
@@ -225,9 +310,31 @@ static void run_turn(struct rpc_loop *loop)
     uint64_t next_ns = loop->turn != NULL ? loop->turn(loop->turn_context) : UINT64_MAX;
     loop->turn_ns = next_ns > now_ns ? next_ns : now_ns; /* a time long past is no delay */
     pthread_mutex_unlock(&loop->turn_lock);
-    if (clock_monotonic_ns(clock_system()) - now_ns >= LONG_TURN_NS) {
+    uint64_t took_ns = clock_monotonic_ns(clock_system()) - now_ns;
+    if (took_ns >= LONG_TURN_NS) {
         loop->passes = PASSES_AFTER_LONG_TURN;
+        rpc_loop_refuse_visits(loop, now_ns + REFUSAL_FACTOR * took_ns);
     }
+}
+
+static void run_due(struct rpc_loop *loop)
+{
+    run_posts(loop);
+    run_completions(loop);
+    run_turn(loop);
+    run_completions(loop);
+}
+
+/* Returns when the next post or turn is due. Requires the lock. */
+static uint64_t next_due_ns(const struct rpc_loop *loop)
+{
+    if (atomic_load(&loop->is_turn_wanted) || (loop->is_stopping && loop->post_count > 0)) {
+        return 0;
+    }
+    uint64_t due_ns = loop->post_count > 0 ? loop->posts[0].deadline_ns : UINT64_MAX;
+    due_ns = loop->turn_ns < due_ns ? loop->turn_ns : due_ns;
+    /* gRPC would round a time that has just passed up to the next millisecond. */
+    return due_ns <= clock_monotonic_ns(clock_system()) ? 0 : due_ns;
 }
 
 /* Computes until when the thread may wait for events. Returns false if the loop ends. */
@@ -235,20 +342,7 @@ static bool plan_sleep(struct rpc_loop *loop, uint64_t *until_ns)
 {
     pthread_mutex_lock(&loop->lock);
     bool is_running = !loop->is_stopping || loop->post_count > 0 || loop->is_waking;
-    *until_ns = UINT64_MAX;
-    if (loop->is_stopping) {
-        *until_ns = loop->post_count > 0 ? 0 : UINT64_MAX;
-    } else if (loop->post_count > 0) {
-        /* gRPC would round a time that has just passed up to the next millisecond. */
-        uint64_t first_ns = loop->posts[0].deadline_ns;
-        *until_ns = first_ns <= loop->posts_run_ns ? 0 : first_ns;
-    }
-    if (*until_ns > loop->turn_ns) {
-        *until_ns = loop->turn_ns;
-    }
-    if (atomic_load(&loop->is_turn_wanted)) {
-        *until_ns = 0;
-    }
+    *until_ns = next_due_ns(loop);
     loop->planned_until_ns = *until_ns;
     atomic_store(&loop->is_asleep, true);
     pthread_mutex_unlock(&loop->lock);
@@ -261,34 +355,102 @@ static void *run(void *argument)
     current_loop = loop;
     unsigned events = 0;
     uint64_t until_ns;
+    pthread_mutex_lock(&loop->work_lock);
+    loop->thread_id = gettid();
     while (plan_sleep(loop, &until_ns)) {
         bool is_catching_up = loop->passes > 0;
+        pthread_mutex_unlock(&loop->work_lock);
         grpc_event event = grpc_completion_queue_next(
             loop->queue, rpc_timespec(is_catching_up ? 0 : until_ns), NULL);
         atomic_store(&loop->is_asleep, false);
+        pthread_mutex_lock(&loop->work_lock);
         CHECK(event.type != GRPC_QUEUE_SHUTDOWN);
         if (event.type == GRPC_OP_COMPLETE) {
             struct rpc_tag *tag = event.tag;
             RPC_TSAN_ACQUIRE(tag);
             tag->fn(tag, event.success != 0);
+            run_completions(loop);
             events++;
         }
         if (event.type == GRPC_QUEUE_TIMEOUT && is_catching_up) {
             loop->passes--;
             continue;
         }
-        if (event.type == GRPC_QUEUE_TIMEOUT || events >= EVENTS_BEFORE_POSTS_MAX) {
+        /* A wake-up is queued behind the events, and ends a poll: another one would find little. */
+        bool is_woken =
+            !is_catching_up && event.type == GRPC_OP_COMPLETE && event.tag == &loop->wake;
+        if (event.type == GRPC_QUEUE_TIMEOUT || is_woken || events >= EVENTS_BEFORE_POSTS_MAX) {
             events = 0;
-            run_posts(loop);
-            run_turn(loop);
+            run_due(loop);
         }
     }
+    pthread_mutex_unlock(&loop->work_lock);
     grpc_completion_queue_shutdown(loop->queue);
     /* The channels are destroyed, so none of their events can be left. */
     grpc_event event =
         grpc_completion_queue_next(loop->queue, gpr_inf_future(GPR_CLOCK_MONOTONIC), NULL);
     CHECK(event.type == GRPC_QUEUE_SHUTDOWN);
     return NULL;
+}
+
+/* ---- visits ---- */
+
+void rpc_loop_begin_visit(struct rpc_loop *loop)
+{
+    visit.loop = thread_of(loop);
+    visit.has_work = false;
+}
+
+/* Requires both locks. */
+static bool takes_visit(const struct rpc_loop *loop)
+{
+    return !loop->is_stopping && !loop->is_waking && atomic_load(&loop->is_asleep) &&
+           loop->passes == 0 && clock_monotonic_ns(clock_system()) >= loop->refuses_until_ns;
+}
+
+void rpc_loop_end_visit(struct rpc_loop *loop)
+{
+    loop = loop->host != NULL ? loop->host : loop;
+    visit.loop = NULL;
+    if (!visit.has_work) {
+        return;
+    }
+    bool is_inside = pthread_mutex_trylock(&loop->work_lock) == 0;
+    pthread_mutex_lock(&loop->lock);
+    if (!is_inside) {
+        unlock_and_wake(loop);
+        return;
+    }
+    current_loop = loop;
+    loop->is_visited = true;
+    for (int i = 0; i < VISIT_TURNS_MAX && takes_visit(loop) && next_due_ns(loop) == 0; i++) {
+        pthread_mutex_unlock(&loop->lock);
+        run_due(loop);
+        pthread_mutex_lock(&loop->lock);
+    }
+    loop->is_visited = false;
+    current_loop = NULL;
+    bool is_wake_due = loop->is_stopping || next_due_ns(loop) < loop->planned_until_ns;
+    pthread_mutex_unlock(&loop->work_lock);
+    if (is_wake_due) {
+        unlock_and_wake(loop);
+    } else {
+        pthread_mutex_unlock(&loop->lock);
+    }
+}
+
+void rpc_loop_refuse_visits(struct rpc_loop *loop, uint64_t until_ns)
+{
+    CHECK(current_loop == loop);
+    if (until_ns > loop->refuses_until_ns) {
+        loop->refuses_until_ns = until_ns;
+    }
+}
+
+pid_t rpc_loop_thread_id(const struct rpc_loop *loop)
+{
+    CHECK(current_loop == loop);
+    return loop->thread_id;
 }
 
 /* ---- public ---- */
@@ -402,6 +564,7 @@ int rpc_loop_create(const char *name, struct rpc_loop **out)
     pthread_once(&once, prepare_grpc);
     grpc_init();
     pthread_mutex_init(&loop->lock, NULL);
+    pthread_mutex_init(&loop->work_lock, NULL);
     pthread_mutex_init(&loop->turn_lock, NULL);
     loop->turn_ns = UINT64_MAX;
     loop->wake.fn = on_wake;
@@ -412,6 +575,7 @@ int rpc_loop_create(const char *name, struct rpc_loop **out)
         close_queue(loop);
         end_grpc();
         pthread_mutex_destroy(&loop->turn_lock);
+        pthread_mutex_destroy(&loop->work_lock);
         pthread_mutex_destroy(&loop->lock);
         free(loop);
         return ERR_IO;
@@ -468,6 +632,7 @@ void rpc_loop_destroy(struct rpc_loop *loop)
     close_queue(loop);
     end_grpc();
     pthread_mutex_destroy(&loop->turn_lock);
+    pthread_mutex_destroy(&loop->work_lock);
     pthread_mutex_destroy(&loop->lock);
     free(loop->posts);
     free(loop);
@@ -521,8 +686,7 @@ void rpc_loop_turn_soon(struct rpc_loop *loop)
         return;
     }
     pthread_mutex_lock(&loop->lock);
-    wake(loop);
-    pthread_mutex_unlock(&loop->lock);
+    unlock_and_wake(loop);
 }
 
 void rpc_loop_turn_delays(const struct rpc_loop *loop, struct latency_counts *out)

@@ -3,7 +3,8 @@
  * them.
  *
  * Threads: callbacks run on the loop's thread. Other functions may be called from any thread. No
- * callback runs inside a function of this module, unless its comment says so.
+ * callback runs inside a function of this module, unless its comment says so. A visitor
+ * (rpc_loop_begin_visit()) may stand in for the loop's thread, but never runs beside it.
  * Shutdown: rpc_channel_destroy() for all, then rpc_loop_destroy(). */
 #ifndef RAFTOGRAM_RPC_RPC_H
 #define RAFTOGRAM_RPC_RPC_H
@@ -16,6 +17,7 @@
 #include <grpc/grpc.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 /* ---- loop ---- */
 
@@ -54,6 +56,18 @@ void rpc_loop_turn_soon(struct rpc_loop *loop);
 void rpc_loop_turn_delays(const struct rpc_loop *loop, struct latency_counts *out);
 /* Returns the delay of the current turn. Only in a turn. */
 uint64_t rpc_loop_turn_delay_ns(const struct rpc_loop *loop);
+
+/* A visit saves a wake-up. Between these two calls, the posts and turns that the calling thread
+ * asks for do not wake the loop. At the end, if the loop's thread is still asleep, the caller runs
+ * what is due, including up to two turns, and counts as the loop's thread meanwhile. So it must
+ * hold no lock that these take, and may be kept as long as they take. After a long turn, the loop's
+ * thread is woken instead for a while. Not from the thread of any loop. */
+void rpc_loop_begin_visit(struct rpc_loop *loop);
+void rpc_loop_end_visit(struct rpc_loop *loop);
+/* Leaves all work to the loop's own thread until `until_ns`. Only in a turn. */
+void rpc_loop_refuse_visits(struct rpc_loop *loop, uint64_t until_ns);
+/* Returns the id of the loop's own thread, also to a visitor. Only in a turn. */
+pid_t rpc_loop_thread_id(const struct rpc_loop *loop);
 
 /* ---- client ---- */
 

@@ -34,6 +34,9 @@ struct rpc_tag {
 };
 
 grpc_completion_queue *rpc_loop_queue(struct rpc_loop *loop);
+/* Starts operations of a call on the loop's queue. `tag` completes later, on the loop's thread. */
+void rpc_loop_start(struct rpc_loop *loop, grpc_call *call, const grpc_op *ops, size_t count,
+                    struct rpc_tag *tag);
 
 /* Converts a time. clock.h and gRPC's monotonic clock are the same clock. UINT64_MAX: never. */
 gpr_timespec rpc_timespec(uint64_t monotonic_ns);
@@ -83,6 +86,7 @@ bool rpc_verify_node(grpc_call *call, struct tls_nodes *nodes, struct tls_names 
                      char reason[TLS_REASON_BYTES_MAX]);
 
 /* Functions for calls of a channel. */
+struct rpc_loop *rpc_channel_loop(const struct rpc_channel *channel);
 uint32_t rpc_channel_receive_bytes_max(const struct rpc_channel *channel);
 /* Returns NULL if its calls have none. */
 const char *rpc_channel_authorization(const struct rpc_channel *channel);

@@ -1,6 +1,8 @@
 /* Tests of rpc/loop.c. */
 #include "unit/rpc/rpc_testing.h"
 
+#include <sched.h>
+
 static struct rpc_loop *loop;
 static int order[8];
 static int ran;
@@ -176,6 +178,82 @@ static void test_no_turn_runs_after_it_was_taken_back(void **state)
     assert_int_equal(turns, before);
 }
 
+static uint64_t refuse_until_ns;
+
+static uint64_t take_visited_turn(void *context)
+{
+    rpc_loop_refuse_visits(loop, refuse_until_ns);
+    CHANGE(turns++; turn_thread = pthread_self());
+    return UINT64_MAX;
+}
+
+static void begin_visited_turns(uint64_t until_ns)
+{
+    turns = 0;
+    refuse_until_ns = until_ns;
+    rpc_loop_set_turn(loop, take_visited_turn, NULL);
+    AWAIT(turns > 0);
+}
+
+/* Asks for a turn in a visit, and awaits it. Returns whether it ran on this thread. */
+static bool visit(void)
+{
+    int before = 0;
+    CHANGE(before = turns);
+    rpc_loop_begin_visit(loop);
+    rpc_loop_turn_soon(loop);
+    rpc_loop_end_visit(loop);
+    assert_false(rpc_loop_is_current(loop));
+    AWAIT(turns > before);
+    bool is_here = false;
+    CHANGE(is_here = pthread_equal(turn_thread, pthread_self()));
+    return is_here;
+}
+
+/* A visitor is turned away until the loop's thread has gone to sleep. */
+static void visit_until_let_in(void)
+{
+    uint64_t until_ns = now_ns() + 20 * NS_PER_S;
+    do {
+        assert_true(now_ns() < until_ns);
+        sched_yield();
+    } while (!visit());
+}
+
+static void test_a_visitor_takes_the_turn_of_a_sleeping_loop(void **state)
+{
+    begin_visited_turns(0);
+    visit_until_let_in();
+    rpc_loop_set_turn(loop, NULL, NULL);
+}
+
+static void post_job_for_later(void *context)
+{
+    (void)rpc_loop_post(loop, now_ns() + 10 * NS_PER_MS, run_job, context);
+}
+
+static void test_the_loop_wakes_for_a_deadline_that_a_visitor_has_set(void **state)
+{
+    static struct job job;
+    begin_visited_turns(0);
+    visit_until_let_in();
+    rpc_loop_begin_visit(loop);
+    assert_int_equal(rpc_loop_post(loop, 0, post_job_for_later, &job), 0);
+    rpc_loop_end_visit(loop);
+    AWAIT(ran == 1);
+    rpc_loop_set_turn(loop, NULL, NULL);
+}
+
+static void test_a_loop_that_refuses_visits_takes_its_turns_itself(void **state)
+{
+    begin_visited_turns(UINT64_MAX);
+    for (int i = 0; i < 100; i++) {
+        sched_yield();
+        assert_false(visit());
+    }
+    rpc_loop_set_turn(loop, NULL, NULL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -190,6 +268,12 @@ int main(void)
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(test_destroy_runs_what_was_not_due, setup, teardown),
         cmocka_unit_test_setup_teardown(test_turns_run_on_the_thread_when_asked_for_and_by_time,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_visitor_takes_the_turn_of_a_sleeping_loop, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_the_loop_wakes_for_a_deadline_that_a_visitor_has_set,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_loop_that_refuses_visits_takes_its_turns_itself,
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(test_no_turn_runs_after_it_was_taken_back, setup, teardown),
     };
