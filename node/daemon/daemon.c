@@ -58,6 +58,7 @@ static int create_node(struct daemon *daemon, char *error, size_t error_size)
         .contact_count = config->cluster.contact_count,
         .election_timeout_ns = config->raft.election_timeout_ns,
         .heartbeat_interval_ns = config->raft.heartbeat_interval_ns,
+        .read_patience_ns = config->raft.heartbeat_interval_ns / 10,
         .max_clock_offset_ns = config->raft.max_clock_offset_ns,
         .requests_max = (uint32_t)config->limits.max_in_flight,
         .clock = clock_system(),

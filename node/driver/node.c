@@ -149,6 +149,7 @@ static int create_core(struct node *node, char *error, size_t error_size)
         .member_count = node->options.is_joining ? 0 : node->options.member_count,
         .election_timeout_ns = node->options.election_timeout_ns,
         .heartbeat_interval_ns = node->options.heartbeat_interval_ns,
+        .read_patience_ns = node->options.read_patience_ns,
         .seed = node->options.seed,
         .log = {.context = node->wal, .first = view_first, .term = view_term, .fit = view_fit},
         .term = state->term,

@@ -181,6 +181,7 @@ struct node_options {
     size_t contact_count;
     uint64_t election_timeout_ns;
     uint64_t heartbeat_interval_ns;
+    uint64_t read_patience_ns;    /* see raft_options */
     uint64_t max_clock_offset_ns; /* wall clocks within this of each other agree (clocks.h) */
     uint32_t requests_max;        /* limit of open requests; more are OVERLOADED */
     uint64_t seed;                /* must differ between processes */

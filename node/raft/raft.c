@@ -75,6 +75,7 @@ int raft_create(const struct raft_options *options, struct raft **out)
     memcpy(raft->newest.who, options->who, sizeof(raft->newest.who));
     raft->election_timeout_ns = options->election_timeout_ns;
     raft->heartbeat_interval_ns = options->heartbeat_interval_ns;
+    raft->read_patience_ns = options->read_patience_ns;
     raft->log = options->log;
     raft->incarnation = options->incarnation;
     memcpy(raft->new_cluster_id, options->new_cluster_id, sizeof(raft->new_cluster_id));
@@ -289,7 +290,7 @@ static uint64_t next_deadline(const struct raft *raft)
         return deadline;
     }
     deadline = earliest(deadline, earliest(raft->heartbeat_ns, raft->notice_ns));
-    deadline = earliest(deadline, raft_replication_pace_deadline(raft));
+    deadline = earliest(deadline, earliest(raft->ask_all_ns, raft_replication_pace_deadline(raft)));
     return earliest(deadline,
                     raft->is_quorum_stale ? raft->now_ns : raft_election_quorum_deadline(raft));
 }
@@ -407,6 +408,7 @@ static void on_tick(struct raft *raft)
                 raft_transfer_start(raft, RAFT_NO_MEMBER);
             }
             raft_replication_tick(raft);
+            raft_reads_tick(raft);
         }
     } else {
         raft_election_tick(raft);

@@ -372,6 +372,9 @@ struct raft_options {
     const struct cluster_member *who[CLUSTER_MEMBERS_MAX]; /* of the founders */
     uint64_t election_timeout_ns;
     uint64_t heartbeat_interval_ns;
+    /* Read rounds that follow each other within this time go only to the voters that confirmed the
+     * last one, and to the others if it passes without a confirmation. 0: always to all. */
+    uint64_t read_patience_ns;
     uint64_t seed; /* for election jitter */
     struct raft_log_view log;
 

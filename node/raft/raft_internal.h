@@ -149,6 +149,10 @@ struct raft {
     uint64_t proposal_gap_ns; /* and how long after the time before */
     uint64_t round_newest;    /* never reused, also not in a later term */
     uint64_t round_confirmed;
+    uint64_t read_patience_ns;
+    uint64_t round_opened_ns;
+    uint32_t confirmers; /* leader: the voters whose answers confirmed the last round */
+    uint64_t ask_all_ns; /* leader: when the others are asked too; RAFT_NEVER: they were */
 
     /* The effects of this step. */
     bool has_saved;
@@ -252,6 +256,7 @@ int raft_reads_on_read(struct raft *raft, uint64_t id);
 void raft_reads_on_request(struct raft *raft, const struct raft_message *message);
 void raft_reads_on_response(struct raft *raft, const struct raft_message *message);
 void raft_reads_open_round(struct raft *raft);
+void raft_reads_tick(struct raft *raft);
 void raft_reads_confirm(struct raft *raft);
 void raft_reads_fail_all(struct raft *raft);
 void raft_reads_expire(struct raft *raft);

@@ -132,6 +132,47 @@ static void hurry_replica(struct raft *raft, raft_member peer)
     }
 }
 
+/* Any majority confirms a round. While rounds are frequent, the quickest one is enough. */
+static uint32_t choose_voters(struct raft *raft)
+{
+    uint32_t others = raft->newest.voters & ~(1u << raft->self);
+    bool is_frequent = raft->now_ns - raft->round_opened_ns < raft->read_patience_ns;
+    raft->round_opened_ns = raft->now_ns;
+    if (!is_frequent || (raft->confirmers & others) == 0) {
+        return others;
+    }
+    if (raft->ask_all_ns == RAFT_NEVER) {
+        raft->ask_all_ns = raft->now_ns + raft->read_patience_ns;
+    }
+    return raft->confirmers & others;
+}
+
+static void note_confirmers(struct raft *raft)
+{
+    raft->confirmers = 0;
+    RAFT_FOR_EACH (i, raft->newest.voters) {
+        if (raft_member_counts(raft, i) && raft->members[i].acked_round >= raft->round_confirmed) {
+            raft->confirmers |= 1u << i;
+        }
+    }
+    if (raft->ask_all_ns != RAFT_NEVER) {
+        bool is_open = raft->round_confirmed < raft->round_newest;
+        raft->ask_all_ns = is_open ? raft->now_ns + raft->read_patience_ns : RAFT_NEVER;
+    }
+}
+
+void raft_reads_tick(struct raft *raft)
+{
+    if (raft->now_ns < raft->ask_all_ns) {
+        return;
+    }
+    raft->ask_all_ns = RAFT_NEVER;
+    raft->confirmers = 0;
+    RAFT_FOR_EACH (i, raft->newest.voters & ~(1u << raft->self)) {
+        raft->members[i].must_send = true;
+    }
+}
+
 void raft_reads_open_round(struct raft *raft)
 {
     /* A leader knows what is committed only once an entry of its own term is. And nothing is
@@ -155,7 +196,8 @@ void raft_reads_open_round(struct raft *raft)
         return;
     }
     raft->round_newest++;
-    RAFT_FOR_EACH (i, raft->newest.voters & ~(1u << raft->self)) {
+    uint32_t asked = choose_voters(raft);
+    RAFT_FOR_EACH (i, asked) {
         raft->members[i].must_send = true;
     }
     raft_reads_confirm(raft); /* one member alone is its own majority */
@@ -176,6 +218,7 @@ void raft_reads_confirm(struct raft *raft)
         return;
     }
     raft->round_confirmed = confirmed;
+    note_confirmers(raft);
     size_t kept = 0;
     for (size_t i = 0; i < raft->read_count; i++) {
         const struct read *read = &raft->reads[i];

@@ -940,6 +940,7 @@ static void start_node(struct cluster *cluster, raft_member n)
         .member_count = n < cluster->options.founders ? cluster->options.founders : 0,
         .election_timeout_ns = cluster->options.election_timeout_ns,
         .heartbeat_interval_ns = cluster->options.heartbeat_ns,
+        .read_patience_ns = cluster->options.read_patience_ns,
         .seed = random_next(&cluster->random),
         .log = {.context = node, .first = view_first, .term = view_term, .fit = view_fit},
         .term = node->disk_term,

@@ -144,6 +144,7 @@ struct cluster_options {
     uint64_t seed;
     uint64_t election_timeout_ns; /* 0: 500 ms */
     uint64_t heartbeat_ns;        /* 0: 50 ms */
+    uint64_t read_patience_ns;    /* see raft_options */
     uint64_t latency_min_ns;      /* of a message; 0: 1 ms for both */
     uint64_t latency_max_ns;
     uint64_t disk_min_ns; /* of a sync */

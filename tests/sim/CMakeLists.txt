@@ -11,6 +11,10 @@ set_tests_properties(core_sim PROPERTIES TIMEOUT 300 LABELS sim)
 add_test(NAME core_sim_replicas COMMAND raftogram-core-sim --members --seed 5000000000 --runs 150)
 set_tests_properties(core_sim_replicas PROPERTIES TIMEOUT 300 LABELS sim)
 
+# From 6000000000 on, frequent read rounds ask only a majority, as in the daemon.
+add_test(NAME core_sim_reads COMMAND raftogram-core-sim --seed 6000000000 --runs 100)
+set_tests_properties(core_sim_reads PROPERTIES TIMEOUT 300 LABELS sim)
+
 # Seeds that once failed, each for another reason.
 foreach(seed 615 3455 4483 127311 3003962)
   add_test(NAME core_sim_seed_${seed} COMMAND raftogram-core-sim --seed ${seed})
@@ -52,5 +56,8 @@ set_tests_properties(node_sim_outages PROPERTIES TIMEOUT 600 LABELS sim)
 # And for replicas, from 5000000000 on.
 add_test(NAME node_sim_replicas COMMAND raftogram-sim --members --seed 5000000000 --runs 220)
 set_tests_properties(node_sim_replicas PROPERTIES TIMEOUT 600 LABELS sim)
+# From 6000000000 on, frequent read rounds ask only a majority.
+add_test(NAME node_sim_reads COMMAND raftogram-sim --seed 6000000000 --runs 60)
+set_tests_properties(node_sim_reads PROPERTIES TIMEOUT 600 LABELS sim)
 add_test(NAME node_sim_repeats COMMAND raftogram-sim --seed 1 --runs 50 --twice)
 set_tests_properties(node_sim_repeats PROPERTIES TIMEOUT 300 LABELS sim)

@@ -125,6 +125,7 @@ struct sim_levels {
     int founder_count;
     uint64_t election_timeout_ns;
     uint64_t heartbeat_ns;
+    uint64_t read_patience_ns;
     uint64_t latency_min_ns; /* of a packet */
     uint64_t latency_max_ns;
     uint64_t keepalive_ns; /* a silent stream breaks */

@@ -13,6 +13,8 @@
 #define HOOKS_SEED_MIN 2000000000
 /* And for large stores. */
 #define LARGE_SEED_MIN 4000000000
+/* From this seed on, frequent read rounds ask only a majority. */
+#define PATIENCE_SEED_MIN 6000000000
 
 static void choose_speeds(struct sim *sim, struct sim_levels *levels)
 {
@@ -91,6 +93,7 @@ void sim_levels_choose(struct sim *sim, struct sim_levels *levels)
     levels->has_private_channels = sim->seed % 17 >= 4 && sim->seed % 17 < 7;
     levels->has_compactions = sim->seed % 5 == 3;
     levels->has_large_stores = sim->seed >= LARGE_SEED_MIN && sim->seed % 37 < 25;
+    levels->read_patience_ns = sim->seed >= PATIENCE_SEED_MIN ? (1 + sim->seed % 97) * MS : 0;
     levels->has_log_threads = sim->seed % 2 == 0;
     levels->has_close_clocks = sim->seed % 13 < 9;
     levels->has_broken_clock = sim->seed % 4 == 1;

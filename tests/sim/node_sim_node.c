@@ -465,6 +465,7 @@ static int create_node(struct sim_node *node, char *error, size_t error_size)
         .contact_count = node->file.contact_count,
         .election_timeout_ns = levels->election_timeout_ns,
         .heartbeat_interval_ns = levels->heartbeat_ns,
+        .read_patience_ns = levels->read_patience_ns,
         .max_clock_offset_ns = 2 * NS_PER_S,
         .requests_max = levels->requests_max,
         .seed = random_next(&node->sim->random),

@@ -22,6 +22,7 @@
 
 #define MS CLUSTER_MS
 #define REPLICAS_SEED_MIN 5000000000 /* lower seeds keep their course */
+#define PATIENCE_SEED_MIN 6000000000 /* frequent read rounds ask only a majority */
 #define TRACE_LINES 150
 #define TRACE_LINE_BYTES 240
 
@@ -503,6 +504,7 @@ static struct cluster_options random_options(uint64_t seed)
     options.duplicate_permille = (unsigned)below(200);
     options.reorder_permille = (unsigned)below(200);
     options.origin = seed % 5 == 4 ? 1 + seed % 977 : 0; /* no draw: kept seeds stay as they were */
+    options.read_patience_ns = seed >= PATIENCE_SEED_MIN ? (1 + seed % 97) * CLUSTER_MS : 0;
     return options;
 }
 

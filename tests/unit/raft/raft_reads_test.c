@@ -83,6 +83,78 @@ static void test_read_does_not_join_a_round_that_is_on_its_way(void **state)
     free_solo(solo);
 }
 
+#define PATIENCE_NS (5 * MS)
+
+/* Asks for a read, and returns a bit for each peer that its round goes to. */
+static unsigned open_round(struct solo *solo, uint64_t id)
+{
+    solo_read(solo, id);
+    solo_kind(solo, RAFT_EVENT_REPLICATE);
+    unsigned asked = 0;
+    for (int i = 0; solo_sent(solo, RAFT_APPEND_REQUEST, i) != NULL; i++) {
+        asked |= 1u << solo_sent(solo, RAFT_APPEND_REQUEST, i)->message.peer;
+    }
+    return asked;
+}
+
+/* Leads five members. Peers 2 and 4 have just confirmed a round. */
+static struct solo *make_patient_leader(void)
+{
+    struct solo *solo = make_solo(5, (raft_term[]){1, 1, 0}, 1);
+    raft_destroy(solo->raft);
+    solo->options.read_patience_ns = PATIENCE_NS;
+    assert_int_equal(raft_create(&solo->options, &solo->raft), 0);
+    solo_lead(solo);
+    solo_kind(solo, RAFT_EVENT_REPLICATE);
+    for (raft_member i = 1; i < 5; i++) {
+        solo_message(solo, acked(i, 2, 3, 0));
+    }
+    solo->now_ns += MS; /* the notice of the commit is due */
+    assert_int_equal(open_round(solo, 1), 0x1e);
+    uint64_t round = newest_round(solo);
+    solo_message(solo, acked(2, 2, 3, round));
+    solo_message(solo, acked(4, 2, 3, round));
+    assert_int_equal(solo->effects->read_count, 1);
+    solo_message(solo, acked(1, 2, 3, round));
+    return solo;
+}
+
+static void test_frequent_rounds_ask_only_the_quickest_majority(void **state)
+{
+    (void)state;
+    struct solo *solo = make_patient_leader();
+    assert_int_equal(open_round(solo, 2), 0x14);
+    uint64_t round = newest_round(solo);
+    solo_message(solo, acked(2, 2, 3, round));
+    assert_int_equal(solo->effects->read_count, 0);
+    solo_message(solo, acked(4, 2, 3, round));
+    assert_int_equal(solo->effects->read_count, 1);
+    assert_true(solo->effects->next_deadline_ns > solo->now_ns + PATIENCE_NS);
+    solo->now_ns += PATIENCE_NS;
+    assert_int_equal(open_round(solo, 3), 0x1e); /* not frequent any more */
+    free_solo(solo);
+}
+
+static void test_a_round_goes_to_the_others_if_a_voter_is_silent(void **state)
+{
+    (void)state;
+    struct solo *solo = make_patient_leader();
+    assert_int_equal(open_round(solo, 2), 0x14);
+    uint64_t round = newest_round(solo);
+    solo_message(solo, acked(2, 2, 3, round));
+    assert_int_equal(solo->effects->next_deadline_ns, solo->now_ns + PATIENCE_NS);
+    solo->now_ns += PATIENCE_NS;
+    solo_kind(solo, RAFT_EVENT_TICK);
+    assert_int_equal(solo->effects->read_count, 0); /* time confirms nothing */
+    solo_kind(solo, RAFT_EVENT_REPLICATE);
+    assert_int_equal(solo->effects->message_count, 4);
+    assert_int_equal(newest_round(solo), round);
+    solo_message(solo, acked(3, 2, 3, round));
+    assert_int_equal(solo->effects->read_count, 1);
+    assert_true(solo->effects->reads[0].confirmed);
+    free_solo(solo);
+}
+
 static void test_answers_of_an_older_term_confirm_nothing(void **state)
 {
     (void)state;
@@ -316,6 +388,8 @@ int main(void)
         cmocka_unit_test(test_read_waits_for_an_entry_of_the_own_term),
         cmocka_unit_test(test_one_round_serves_all_reads_that_wait),
         cmocka_unit_test(test_read_does_not_join_a_round_that_is_on_its_way),
+        cmocka_unit_test(test_frequent_rounds_ask_only_the_quickest_majority),
+        cmocka_unit_test(test_a_round_goes_to_the_others_if_a_voter_is_silent),
         cmocka_unit_test(test_answers_of_an_older_term_confirm_nothing),
         cmocka_unit_test(test_rounds_are_never_reused_in_a_later_term),
         cmocka_unit_test(test_nothing_is_answered_during_a_transfer),
