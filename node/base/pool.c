@@ -4,16 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#ifndef __has_feature
-#define __has_feature(feature) 0
-#endif
-
-/* AddressSanitizer finds what uses a block after its end only if that is freed. */
-#if defined(__SANITIZE_ADDRESS__) || __has_feature(address_sanitizer)
-enum { FREE_MAX = 0 };
-#else
-enum { FREE_MAX = POOL_FREE_MAX };
-#endif
+enum { FREE_MAX = POOL_KEEPS_BLOCKS ? POOL_FREE_MAX : 0 };
 
 struct pool_block {
     struct pool_block *next;

@@ -9,6 +9,15 @@
 
 #define POOL_FREE_MAX 512
 
+/* AddressSanitizer finds what uses a block after its end only if that is freed. */
+#if defined(__SANITIZE_ADDRESS__)
+#define POOL_KEEPS_BLOCKS 0
+#elif defined(__has_feature)
+#define POOL_KEEPS_BLOCKS (!__has_feature(address_sanitizer))
+#else
+#define POOL_KEEPS_BLOCKS 1
+#endif
+
 struct pool_block;
 
 struct pool {

@@ -294,8 +294,10 @@ static void add_text(struct headers *headers, const char *name, const char *valu
 
 static void add_answer(struct headers *headers, const struct h2_answer *answer)
 {
-    snprintf(headers->code, sizeof(headers->code), "%d", answer->code);
-    add_text(headers, "grpc-status", headers->code);
+    if (answer->code != H2_OK) {
+        snprintf(headers->code, sizeof(headers->code), "%d", answer->code);
+    }
+    add_text(headers, "grpc-status", answer->code != H2_OK ? headers->code : "0");
     if (answer->message != NULL) {
         add_text(headers, "grpc-message", answer->message);
     }

@@ -55,10 +55,7 @@ struct h2_call *h2_call_create(struct h2_connection *connection, int32_t stream_
 
 static bool is_over(struct h2_call *call)
 {
-    pthread_mutex_lock(&call->lock);
-    bool is_ended = call->is_finishing || call->is_closed;
-    pthread_mutex_unlock(&call->lock);
-    return is_ended;
+    return call->is_finishing || call->is_closed;
 }
 
 static bool drops_input(struct h2_call *call)

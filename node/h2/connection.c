@@ -74,8 +74,9 @@ static int open_session(struct h2_connection *connection)
         {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, options->metadata_bytes_max},
     };
     pthread_once(&once, prepare);
-    if (nghttp2_session_server_new2(&connection->session, callbacks, connection, session_options) !=
-        0) {
+    nghttp2_mem allocator = h2_blocks_allocator(&connection->server->blocks); /* it is copied */
+    if (nghttp2_session_server_new3(&connection->session, callbacks, connection, session_options,
+                                    &allocator) != 0) {
         return ERR_NOMEM;
     }
     if (nghttp2_submit_settings(connection->session, NGHTTP2_FLAG_NONE, settings,
@@ -109,10 +110,8 @@ void h2_call_trust(struct h2_call *call)
 /* True if the call waits only for its client: to send the request, or to take the last answer. */
 static bool awaits_client(struct h2_call *call)
 {
-    pthread_mutex_lock(&call->lock);
     bool is_untaken = call->is_finishing && call->unsent_ns != 0 &&
                       call->unsent_ns + UNTAKEN_NS < h2_now_ns(call->server);
-    pthread_mutex_unlock(&call->lock);
     return call->is_waiting || call->is_answered || is_untaken;
 }
 

@@ -26,6 +26,14 @@
 /* A call gets a turn only while the unsent messages of its connection have less than this. */
 #define UNSENT_BYTES_MAX (4u << 20)
 
+#define H2_BLOCK_SIZES 12
+
+/* Free blocks of nghttp2, by size. Zeroed memory has none. */
+struct h2_blocks {
+    struct h2_block *kept[H2_BLOCK_SIZES];
+    uint32_t counts[H2_BLOCK_SIZES];
+};
+
 struct h2_server {
     struct h2_server_options options; /* `memory` is never NULL */
     struct h2_server_handler handler;
@@ -42,6 +50,7 @@ struct h2_server {
     struct list lingering;   /* answered early, oldest first, by h2_call.linger_link */
     struct list timed;       /* with a deadline, by h2_call.timed_link */
     struct net_timer timer;  /* for the calls of these three lists */
+    struct h2_blocks blocks;
 };
 
 struct h2_connection {
@@ -146,8 +155,8 @@ struct h2_call {
     pthread_mutex_t lock; /* guards all below */
     bool is_queued;
     bool is_headers_wanted;
-    bool is_finishing;
-    bool is_closed;
+    atomic_bool is_finishing; /* this and the next may be read without the lock */
+    atomic_bool is_closed;
     bool is_turn_over;
     bool is_input_refused; /* `answer` has why; only the server's thread writes it */
     const struct h2_metadata *more_headers;
@@ -191,6 +200,12 @@ static inline void h2_call_set_trusted(struct h2_call *call, bool is_trusted)
         net_trust(connection->net, connection->trusted_count > 0);
     }
 }
+
+/* ---- blocks.c ---- */
+
+/* For sessions that are used by one thread at a time, and end before h2_blocks_finish(). */
+nghttp2_mem h2_blocks_allocator(struct h2_blocks *blocks);
+void h2_blocks_finish(struct h2_blocks *blocks);
 
 /* ---- memory.c ---- */
 

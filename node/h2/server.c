@@ -177,6 +177,7 @@ void h2_server_destroy(struct h2_server *server)
 {
     if (server != NULL) {
         net_port_destroy(server->net);
+        h2_blocks_finish(&server->blocks);
         free(server);
     }
 }
