@@ -17,7 +17,9 @@ static struct ws_subscription *subscription_of(struct feed_source *source)
 
 static void append_id(struct buf *out, const struct ws_subscription *subscription)
 {
-    buf_printf(out, "{\"subscription\":\"%" PRIu64 "\"", subscription->id);
+    buf_append_text(out, "{\"subscription\":\"");
+    json_append_u64(out, subscription->id);
+    buf_append_byte(out, '"');
 }
 
 /* ---- ending ---- */

@@ -217,6 +217,15 @@ uint64_t hub_lag_max(struct hub_listener *listener)
     return lag_max;
 }
 
+size_t hub_count_peers(const struct hub_subscription *subscription)
+{
+    struct hub *hub = subscription->listener->hub;
+    pthread_mutex_lock(&hub->lock);
+    size_t count = subscription->channel->count;
+    pthread_mutex_unlock(&hub->lock);
+    return count;
+}
+
 size_t hub_count(const struct hub *hub)
 {
     return atomic_load_explicit(&hub->count, memory_order_relaxed);

@@ -68,6 +68,8 @@ size_t hub_take_ready(struct hub_listener *listener, struct list *out, size_t co
 /* Returns the most messages that a subscription of the listener has yet to read. Those that wait
  * have none, and are not visited. For the thread that moves the cursors. */
 uint64_t hub_lag_max(struct hub_listener *listener);
+/* Returns how many subscriptions its channel has. */
+size_t hub_count_peers(const struct hub_subscription *subscription);
 /* Subscriptions registered, except those of internal listeners. */
 size_t hub_count(const struct hub *hub);
 

@@ -30,7 +30,9 @@ struct reader {
     struct fair_queue queued;   /* of reader_job.link */
     struct fair_queue ready;    /* of hub.ready_link: subscriptions that have asked for a page */
     struct fair_queue listings; /* the same, of watchers whose page is part of a listing */
-    /* The lists are of dispatch_subscription.link. */
+    struct list paced;          /* the same, of those that join `ready` at paced_until_ns */
+    uint64_t paced_until_ns;
+    /* These lists are of dispatch_subscription.link. */
     struct list opening;       /* wait for the next shared barrier */
     struct list unchecked;     /* open; their permission is to be checked */
     struct list subscriptions; /* the other open ones */

@@ -69,7 +69,9 @@ static void *run_reader(void *context)
             sweep_ns = now_ns + READER_TICK_NS;
         }
         if (!has_more && list_is_empty(&reader->unchecked)) {
-            mailbox_wait(&reader->mailbox, sweep_ns - now_ns);
+            bool is_pacing = !list_is_empty(&reader->paced) && reader->paced_until_ns < sweep_ns;
+            uint64_t until_ns = is_pacing ? reader->paced_until_ns : sweep_ns;
+            mailbox_wait(&reader->mailbox, until_ns > now_ns ? until_ns - now_ns : 0);
         }
         has_more = run_jobs(reader);
         subscriptions_open(reader);
@@ -91,6 +93,7 @@ int readers_start(struct dispatch *dispatch, size_t count)
         fair_queue_init(&reader->queued);
         fair_queue_init(&reader->ready);
         fair_queue_init(&reader->listings);
+        list_init(&reader->paced);
         list_init(&reader->opening);
         list_init(&reader->unchecked);
         list_init(&reader->subscriptions);

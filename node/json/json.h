@@ -99,6 +99,9 @@ void json_append_scalar(struct buf *out, const json_t *value);
 
 /* Appends `text` as a JSON string with its quotes. */
 void json_append_string(struct buf *out, struct bytes text);
+/* Append the digits of a number, without quotes. */
+void json_append_u64(struct buf *out, uint64_t value);
+void json_append_i64(struct buf *out, int64_t value);
 /* "after_sequence" -> "afterSequence". `out` has at least strlen(name) + 1 bytes. */
 void json_camel_name(const char *name, char *out);
 

@@ -39,8 +39,6 @@ bool json_number_integer(struct bytes text, bool *is_negative, uint64_t *magnitu
 /* Returns the digits after the NUL of a written number (see json_parse()). */
 struct bytes json_written_number(const json_t *value);
 
-void json_append_u64(struct buf *out, uint64_t value);
-void json_append_i64(struct buf *out, int64_t value);
 /* Appends the shortest text that reads back as the same number; NaN and infinities as JSON
  * strings. */
 void json_append_double(struct buf *out, double value);

@@ -167,16 +167,22 @@ static const char *kind_name(Raftogram__V1__MessageKind kind)
 static void append_text_message(const Raftogram__V1__StoredMessage *message, struct buf *out)
 {
     struct bytes payload = {message->payload.data, message->payload.len};
-    buf_printf(out, "{\"sequence\":\"%llu\",\"authorId\":", (unsigned long long)message->sequence);
+    buf_append_text(out, "{\"sequence\":\"");
+    json_append_u64(out, message->sequence);
+    buf_append_text(out, "\",\"authorId\":");
     json_append_string(out, bytes_of_text(message->author_id));
     buf_append_text(out, ",\"text\":");
     json_append_string(out, payload);
     buf_append_text(out, ",\"clientMessageId\":");
     json_append_string(out, bytes_of_text(message->client_message_id));
-    buf_printf(out, ",\"timestampUnixMs\":\"%lld\",\"kind\":\"%s\",\"targetSequence\":\"%llu\"",
-               (long long)message->timestamp_unix_ms, kind_name(message->kind),
-               (unsigned long long)message->target_sequence);
-    buf_printf(out, ",\"isDeleted\":%s,\"files\":[", message->is_deleted ? "true" : "false");
+    buf_append_text(out, ",\"timestampUnixMs\":\"");
+    json_append_i64(out, message->timestamp_unix_ms);
+    buf_append_text(out, "\",\"kind\":\"");
+    buf_append_text(out, kind_name(message->kind));
+    buf_append_text(out, "\",\"targetSequence\":\"");
+    json_append_u64(out, message->target_sequence);
+    buf_append_text(out, message->is_deleted ? "\",\"isDeleted\":true,\"files\":["
+                                             : "\",\"isDeleted\":false,\"files\":[");
     for (size_t i = 0; i < message->n_files; i++) {
         buf_append_text(out, i > 0 ? "," : "");
         json_encode(&message->files[i]->base, JSON_NAMES_CAMEL, out);

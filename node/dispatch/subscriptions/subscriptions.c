@@ -3,6 +3,12 @@
 #include "base/errors.h"
 #include "dispatch/subscriptions/watch.h"
 
+/* A write to a socket costs as much as dozens of messages in it. So when a channel with many
+ * subscribers gains many messages between two pages, the next page waits for more. */
+#define PACED_SUBSCRIBERS_MIN 32
+#define PACED_MESSAGES_MIN 16
+#define PACE_NS (10 * NS_PER_MS)
+
 void subscription_drop_expiry(struct dispatch_subscription *subscription)
 {
     if (subscription->expiry.key.size > 0) {
@@ -65,6 +71,7 @@ struct last_read {
     uint64_t created_index;
     bool is_plain;  /* known to have no LEFT and no EDIT */
     bool is_reused; /* the latest subscription has got it as it was */
+    bool is_paced;  /* so are the subscriptions that get it */
 };
 
 static void end_removed(struct dispatch_subscription *subscription)
@@ -160,7 +167,10 @@ static int read_page(struct dispatch_subscription *subscription, struct last_rea
     key.id = subscription->is_private ? conversation_mark_id(key.id, &memory) : key.id;
     struct chat *chat = subscription->reader->dispatch->chat;
     if (!subscription->is_at_oldest) {
-        return chat_read_page(chat, &key, hub->after_sequence, PAGE_MESSAGES_MAX, &last->page);
+        int rc = chat_read_page(chat, &key, hub->after_sequence, PAGE_MESSAGES_MAX, &last->page);
+        last->is_paced = rc == 0 && last->page->count >= PACED_MESSAGES_MIN &&
+                         !last->page->has_more && hub_count_peers(hub) >= PACED_SUBSCRIBERS_MIN;
+        return rc;
     }
     key.floor = subscription->floor;
     last->channel_number = key.floor == 0 ? last->channel_number : 0; /* the page is its own */
@@ -224,6 +234,7 @@ static uint64_t deliver(struct dispatch_subscription *subscription, struct messa
 static void serve_messages(struct dispatch_subscription *subscription, struct last_read *last)
 {
     int rc = read_page(subscription, last);
+    subscription->is_paced = rc == 0 && last->is_paced;
     if (rc == 0 && (!subscription->is_member || last->is_plain)) {
         (void)deliver(subscription, last->page);
         return;
@@ -295,10 +306,18 @@ static void queue_ready(struct reader *reader)
 {
     struct list ready;
     list_init(&ready);
+    bool is_pacing = clock_monotonic_ns(clock_system()) < reader->paced_until_ns;
+    if (!is_pacing) {
+        list_splice_back(&ready, &reader->paced);
+    }
     (void)hub_take_ready(&reader->listener, &ready, SIZE_MAX);
     struct list *link;
     while ((link = list_pop_front(&ready)) != NULL) {
         const struct dispatch_subscription *subscription = subscription_of(link);
+        if (is_pacing && subscription->is_paced) {
+            list_push_back(&reader->paced, link);
+            continue;
+        }
         bool is_listing = subscription->is_watcher && subscription->watch->phase != WATCH_CHANGES;
         fair_queue_push(is_listing ? &reader->listings : &reader->ready, subscription->job.owner,
                         link);
@@ -307,7 +326,7 @@ static void queue_ready(struct reader *reader)
 
 /* Handing out a page that is already there costs little, so only further pages end a batch early.
  */
-static void serve_batch(struct fair_queue *queue, size_t count_max)
+static void serve_batch(struct reader *reader, struct fair_queue *queue, size_t count_max)
 {
     struct last_read last = {0};
     struct list *link = fair_queue_pop(queue);
@@ -319,6 +338,9 @@ static void serve_batch(struct fair_queue *queue, size_t count_max)
         uint64_t now_ns = clock_monotonic_ns(clock_system());
         fair_queue_charge(queue, now_ns - before_ns);
         before_ns = now_ns;
+        if (last.is_paced && now_ns >= reader->paced_until_ns && list_is_empty(&reader->paced)) {
+            reader->paced_until_ns = now_ns + PACE_NS;
+        }
         bool is_late = count > 1 && !last.is_reused && now_ns - begin_ns >= READER_SLICE_NS;
         link = count < count_max && !is_late ? fair_queue_pop(queue) : NULL;
     }
@@ -329,9 +351,9 @@ bool subscriptions_serve(struct reader *reader)
 {
     queue_ready(reader);
     mailbox_begin_burst(); /* a frontend is woken once for all subscribers of a page */
-    serve_batch(&reader->ready, READER_BATCH_MAX);
+    serve_batch(reader, &reader->ready, READER_BATCH_MAX);
     mailbox_end_burst();
     /* Changes go first, but a flood of them must not keep a new watcher from its list. */
-    serve_batch(&reader->listings, 1);
+    serve_batch(reader, &reader->listings, 1);
     return !fair_queue_is_empty(&reader->ready) || !fair_queue_is_empty(&reader->listings);
 }

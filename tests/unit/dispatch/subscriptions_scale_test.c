@@ -256,6 +256,26 @@ static void test_a_fan_out_reads_once_for_a_batch_of_subscribers(void **state)
     assert_in_range(after.tail_hits - before.tail_hits, 1, BATCHES);
 }
 
+static void test_the_next_page_of_a_flooded_channel_waits_and_arrives(void **state)
+{
+    enum { SUBSCRIBERS = 40, MESSAGES = 20 };
+    struct testing *testing = *state;
+    subscribe(testing, "busy", SUBSCRIBERS, HOUR_MS, UINT64_MAX);
+    open_all(testing);
+    ask_for_pages(0, SUBSCRIBERS);
+    AWAIT(counts.idle == SUBSCRIBERS);
+    send_many(&testing->chat, "busy", 0, 1);
+    AWAIT(counts.pages == SUBSCRIBERS);
+    send_many(&testing->chat, "busy", 1, MESSAGES);
+    uint64_t begin_ns = clock_monotonic_ns(clock_system());
+    ask_for_pages(0, SUBSCRIBERS);
+    AWAIT(counts.pages == 2 * SUBSCRIBERS);
+    send_many(&testing->chat, "busy", 1 + MESSAGES, 1);
+    ask_for_pages(0, SUBSCRIBERS);
+    AWAIT(counts.pages == 3 * SUBSCRIBERS);
+    assert_true(clock_monotonic_ns(clock_system()) - begin_ns >= 10 * NS_PER_MS);
+}
+
 static void test_new_rules_end_exactly_those_that_lose_their_permission(void **state)
 {
     struct testing *testing = *state;
@@ -297,6 +317,7 @@ int main(void)
         TEST(test_a_burst_takes_few_requests_of_the_node),
         TEST(test_a_short_deadline_is_that_of_its_own_barrier),
         TEST(test_a_fan_out_reads_once_for_a_batch_of_subscribers),
+        TEST(test_the_next_page_of_a_flooded_channel_waits_and_arrives),
         TEST(test_new_rules_end_exactly_those_that_lose_their_permission),
         TEST(test_a_renewal_moves_the_expiry),
     };
