@@ -2,6 +2,7 @@
  * fields point into the copy, in which a NUL replaces the tag that follows each string. */
 #include "services/messages/plain_frame.h"
 
+#include "base/container.h"
 #include "base/protobuf.h"
 #include "chat/command.h"
 
@@ -126,7 +127,7 @@ Raftogram__V1__PublishRequest *plain_frame_create(struct bytes body)
 
 void plain_frame_destroy(Raftogram__V1__PublishRequest *request)
 {
-    struct plain_frame *frame = (struct plain_frame *)(void *)request;
+    struct plain_frame *frame = CONTAINER_OF(request, struct plain_frame, request);
     for (size_t i = 0; i < request->n_messages; i++) {
         char *author_id = frame->messages[i].author_id;
         if (author_id != protobuf_c_empty_string &&

@@ -10,6 +10,7 @@ import { BUILD, Cluster, ROOT } from '../lib/cluster.mjs';
 import { openStream } from '../lib/conversations.mjs';
 import { exchange } from '../lib/http.mjs';
 import { needs, runs } from '../lib/needs.mjs';
+import { fieldBytes, fieldVarint, frame, http2Call } from '../lib/raw.mjs';
 
 const CHANNELS = 4;
 const KIB = 1024;
@@ -86,6 +87,22 @@ describe('daily allowances', () => {
     await node.process.event('allowance_used_up', { subject: 'writer', limit: 'bytes_per_day' });
     await call(writer, 'SendMessage', { channelId: 'a', payload: Buffer.alloc(KIB) });
     await call(person('another'), 'SendMessage', LARGE);
+  });
+
+  test('Publish stores the frames that fit, also if they arrive together with one that does not', async () => {
+    const headers = person('publisher');
+    const leader = await team.cluster.leader();
+    const send = (message) => team.grpc(leader, headers, 'SendMessage', message);
+    await send(LARGE);
+    await send({ channelId: 'a', payload: Buffer.alloc(30 * KIB) });
+    const first = await send({ channelId: 'a' });
+    const frames = [1, 1, 1, 12 * KIB, 1].map((size, i) => frame(Buffer.concat([
+      fieldVarint(1, i + 1), fieldBytes(2, Buffer.concat([fieldBytes(1, 'a'), fieldBytes(3, 'x'.repeat(size))]))])));
+    const path = '/raftogram.v1.Messenger/Publish';
+    const { trailers } = await http2Call(leader.grpc, path, Buffer.concat(frames), { headers });
+    assert.match(decodeURIComponent(trailers['grpc-message']), /bytes_per_day/);
+    const last = await send({ channelId: 'a' });
+    assert.equal(Number(last.sequence), Number(first.sequence) + 4);
   });
 
   test("a person's hooks share an allowance, which is not that of the person's messages", async () => {
