@@ -632,6 +632,9 @@ static uint64_t turn_node(void *context)
     /* The published status is judged by the time of the last turn, so an idle node turns too. */
     uint64_t interval_ns = daemon->config->raft.election_timeout_ns / 2;
     interval_ns = interval_ns < TURN_INTERVAL_MAX_NS ? interval_ns : TURN_INTERVAL_MAX_NS;
+    if (deadline_ns <= now_ns) {
+        return 0; /* at once, and not with the loop's next millisecond */
+    }
     return deadline_ns < now_ns + interval_ns ? deadline_ns : now_ns + interval_ns;
 }
 

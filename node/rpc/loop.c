@@ -41,6 +41,10 @@ struct post {
 #define REFUSAL_FACTOR 10
 #define VISIT_TURNS_MAX 2
 #define COMPLETIONS_MAX 64
+/* gRPC's timers are this coarse. While visitors leave such near deadlines behind, the loop's thread
+ * sleeps no longer at a time, so that they need not wake it just to set its timer. */
+#define TICK_NS NS_PER_MS
+#define TICKING_NS (10 * TICK_NS)
 
 /* An operation that completed while it was being started. */
 struct completion {
@@ -61,6 +65,7 @@ struct rpc_loop {
     struct completion completions[COMPLETIONS_MAX];
     size_t completion_count;
     uint64_t refuses_until_ns; /* visits */
+    uint64_t ticks_until_ns;
 
     pthread_mutex_t lock; /* guards all below */
     struct post *posts;   /* a binary heap */
@@ -79,7 +84,8 @@ struct rpc_loop {
     pthread_mutex_t turn_lock; /* held while a turn runs */
     uint64_t (*turn)(void *context);
     void *turn_context;
-    uint64_t turn_ns; /* when the next turn is due; loop's thread */
+    uint64_t turn_ns;     /* when the next turn is due; loop's thread */
+    bool is_turn_overdue; /* turn_ns had passed before the last turn; loop's thread */
     atomic_bool is_turn_wanted;
     atomic_uint_fast64_t wanted_ns; /* time of the request, if is_turn_wanted is set */
     struct latency turn_delays;
@@ -309,6 +315,7 @@ static void run_turn(struct rpc_loop *loop)
     atomic_store(&loop->is_turn_wanted, false);
     uint64_t next_ns = loop->turn != NULL ? loop->turn(loop->turn_context) : UINT64_MAX;
     loop->turn_ns = next_ns > now_ns ? next_ns : now_ns; /* a time long past is no delay */
+    loop->is_turn_overdue = next_ns <= now_ns;
     pthread_mutex_unlock(&loop->turn_lock);
     uint64_t took_ns = clock_monotonic_ns(clock_system()) - now_ns;
     if (took_ns >= LONG_TURN_NS) {
@@ -328,13 +335,13 @@ static void run_due(struct rpc_loop *loop)
 /* Returns when the next post or turn is due. Requires the lock. */
 static uint64_t next_due_ns(const struct rpc_loop *loop)
 {
-    if (atomic_load(&loop->is_turn_wanted) || (loop->is_stopping && loop->post_count > 0)) {
+    uint64_t post_ns = loop->post_count > 0 ? loop->posts[0].deadline_ns : UINT64_MAX;
+    bool is_post_due = loop->post_count > 0 && (loop->is_stopping || post_ns <= loop->posts_run_ns);
+    /* gRPC would round a time that has just passed up to the next millisecond. */
+    if (is_post_due || loop->is_turn_overdue || atomic_load(&loop->is_turn_wanted)) {
         return 0;
     }
-    uint64_t due_ns = loop->post_count > 0 ? loop->posts[0].deadline_ns : UINT64_MAX;
-    due_ns = loop->turn_ns < due_ns ? loop->turn_ns : due_ns;
-    /* gRPC would round a time that has just passed up to the next millisecond. */
-    return due_ns <= clock_monotonic_ns(clock_system()) ? 0 : due_ns;
+    return loop->turn_ns < post_ns ? loop->turn_ns : post_ns;
 }
 
 /* Computes until when the thread may wait for events. Returns false if the loop ends. */
@@ -343,6 +350,10 @@ static bool plan_sleep(struct rpc_loop *loop, uint64_t *until_ns)
     pthread_mutex_lock(&loop->lock);
     bool is_running = !loop->is_stopping || loop->post_count > 0 || loop->is_waking;
     *until_ns = next_due_ns(loop);
+    uint64_t tick_ns = clock_monotonic_ns(clock_system()) + TICK_NS;
+    if (tick_ns < loop->ticks_until_ns && tick_ns < *until_ns) {
+        *until_ns = tick_ns;
+    }
     loop->planned_until_ns = *until_ns;
     atomic_store(&loop->is_asleep, true);
     pthread_mutex_unlock(&loop->lock);
@@ -408,6 +419,18 @@ static bool takes_visit(const struct rpc_loop *loop)
            loop->passes == 0 && clock_monotonic_ns(clock_system()) >= loop->refuses_until_ns;
 }
 
+/* Whether the loop's thread would sleep past what a visitor leaves. Requires both locks. */
+static bool would_oversleep(struct rpc_loop *loop)
+{
+    uint64_t due_ns = next_due_ns(loop);
+    uint64_t now_ns = clock_monotonic_ns(clock_system());
+    if (due_ns == 0 || due_ns >= now_ns + TICK_NS) {
+        return due_ns < loop->planned_until_ns;
+    }
+    loop->ticks_until_ns = now_ns + TICKING_NS;
+    return due_ns + TICK_NS < loop->planned_until_ns;
+}
+
 void rpc_loop_end_visit(struct rpc_loop *loop)
 {
     loop = loop->host != NULL ? loop->host : loop;
@@ -430,7 +453,7 @@ void rpc_loop_end_visit(struct rpc_loop *loop)
     }
     loop->is_visited = false;
     current_loop = NULL;
-    bool is_wake_due = loop->is_stopping || next_due_ns(loop) < loop->planned_until_ns;
+    bool is_wake_due = loop->is_stopping || would_oversleep(loop);
     pthread_mutex_unlock(&loop->work_lock);
     if (is_wake_due) {
         unlock_and_wake(loop);
