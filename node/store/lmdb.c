@@ -3,6 +3,8 @@
 
 #include "base/check.h"
 #include "base/errors.h"
+#include "store/ids/catalog.h"
+#include "store/ids/tables.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -468,6 +470,10 @@ int store_lmdb_open(const struct store_lmdb_options *options, struct store **out
     store->store.ops = &lmdb_ops;
     store->guard.dir_fd = -1;
     store->recent_rows = STORE_RECENT_ROWS;
+    store->id_limits = (struct id_limits){.block_ids = ID_BLOCK_IDS_MAX,
+                                          .tier_ids = ID_TIER_IDS,
+                                          .step_ids = ID_STEP_IDS,
+                                          .tables = ID_TABLES_MAX};
     list_init(&store->idle_reads);
     pthread_mutex_init(&store->lock, NULL);
     store->path = strdup(path);

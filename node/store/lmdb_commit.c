@@ -1,14 +1,15 @@
 /* One commit: every change sorted, in one write transaction with LMDB's default sync.
  *
- * Client ids make a commit expensive. Their digests are spread evenly, so each batch would
- * rewrite most pages of a large index and keep two generations of freed pages in the file.
- * Therefore new ids go into the small database `recent`. Each commit moves as many rows to
- * `ids` as it adds: a run of neighbours, in turn over the whole key space. Neighbours share
- * the pages that they change. */
+ * A fenced store writes client ids as tables (ids/tables.h). Before that they go into B-trees,
+ * which older releases can read. Their digests are spread evenly, so each batch would rewrite most
+ * pages of a large index and keep two generations of freed pages in the file. Therefore new ids go
+ * into the small database `recent`. Each commit moves as many rows to `ids` as it adds: a run of
+ * neighbours, in turn over the whole key space. Neighbours share the pages that they change. */
 #include "store/lmdb_internal.h"
 
 #include "base/check.h"
 #include "base/errors.h"
+#include "store/ids/tables.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +18,7 @@
  * that goes it looks at three: the message's own, and two client ids. */
 enum { SWEEP_ROWS_A_MESSAGE = 4, SWEEP_ROWS = 256 };
 enum { FREEING_STEPS = 3, FREEING_ROWS = 4096 }; /* after a commit that did not fit */
+enum { PREFETCH_MESSAGES = 8, PREFETCH_BYTES = 256, CACHE_LINE_BYTES = 64 };
 /* The part of the map that new rows never get. */
 enum { KEPT_SHARE = 32, KEPT_BYTES_MAX = 1 << 20 };
 
@@ -185,6 +187,14 @@ static int put_run(struct store_writer *writer, MDB_cursor *cursor, const struct
     return store_put_item(writer, cursor, ROW_RUNS, &key, MDB_APPENDDUP);
 }
 
+/* Fetches what a short message has. A fetch beyond its end does no harm. */
+static void prefetch_message(const struct message *message)
+{
+    for (uintptr_t offset = 0; offset < PREFETCH_BYTES; offset += CACHE_LINE_BYTES) {
+        __builtin_prefetch((const void *)((uintptr_t)message + offset));
+    }
+}
+
 static int put_messages(struct store_writer *writer, const struct store_batch *batch)
 {
     bool is_run = false;
@@ -206,6 +216,9 @@ static int put_messages(struct store_writer *writer, const struct store_batch *b
     }
     for (size_t i = 0; i < batch->message_count && rc == 0; i++) {
         const struct store_message *row = &batch->messages[i];
+        if (i + PREFETCH_MESSAGES < batch->message_count) {
+            prefetch_message(row[PREFETCH_MESSAGES].message);
+        }
         is_run = i == 0 ? is_run : row->channel_number == row[-1].channel_number;
         if (!is_run) {
             rc = put_run(writer, runs, row);
@@ -371,9 +384,20 @@ close_recent:
     return rc;
 }
 
+static int put_ids(struct store_writer *writer, const struct store_batch *batch, bool merges)
+{
+    if (batch->meta->command_format <= STORE_FENCE_COMMAND_FORMAT) {
+        int rc = put_client_ids(writer, batch);
+        return rc == 0 ? move_slice(writer) : rc;
+    }
+    bool is_written = false;
+    int rc = id_tables_add(writer, batch, merges, &is_written);
+    return rc == 0 && !is_written ? put_client_ids(writer, batch) : rc;
+}
+
 /* ---- the commit ---- */
 
-static int write_rows(struct store_writer *writer, const struct store_batch *batch)
+static int write_rows(struct store_writer *writer, const struct store_batch *batch, bool merges)
 {
     int rc = put_channels(writer, batch);
     if (rc == 0) {
@@ -386,17 +410,15 @@ static int write_rows(struct store_writer *writer, const struct store_batch *bat
         rc = put_sums(writer, batch);
     }
     if (rc == 0) {
-        rc = put_client_ids(writer, batch);
-    }
-    if (rc == 0) {
-        rc = move_slice(writer);
+        rc = put_ids(writer, batch, merges);
     }
     return rc == 0 ? put_values(writer, batch) : rc;
 }
 
+/* Without `sweeps` it leaves out all that can wait: sweeps and merges. */
 static int write_batch(struct store_writer *writer, const struct store_batch *batch, bool sweeps)
 {
-    int rc = write_rows(writer, batch);
+    int rc = write_rows(writer, batch, sweeps);
     bool is_swept;
     if (rc == 0 && sweeps) {
         /* Of a message that was trimmed before its commit, only the id comes. */

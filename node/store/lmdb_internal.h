@@ -4,6 +4,7 @@
 
 #include "base/list.h"
 #include "store/file.h"
+#include "store/ids/block.h"
 #include "store/lmdb.h"
 #include "store/row.h"
 
@@ -12,15 +13,23 @@
 #include <stdatomic.h>
 
 #define STORE_FORMAT_VERSION 3
-/* The same rows, once a command after format STORE_FENCE_COMMAND_FORMAT is applied. Releases that
- * do not read store_meta.command_format then refuse the store, and its snapshots and backups. */
+/* The same rows and tables of client ids, once a command after format STORE_FENCE_COMMAND_FORMAT is
+ * applied. Older releases then refuse the store, and its snapshots and backups. */
 #define STORE_FORMAT_FENCED 4
 #define STORE_FENCE_COMMAND_FORMAT 8
 #define STORE_FORMAT_UNKEYED 2 /* the same without a secret; used as it is */
 #define STORE_FORMAT_OLDEST 1  /* must be converted (lmdb_convert.c) */
-/* Client ids wait in `recent` until there are this many, and then move to `ids` a slice at a time
- * (lmdb_commit.c). */
+/* Before the fence, client ids wait in `recent` until there are this many, and then move to `ids` a
+ * slice at a time (lmdb_commit.c). */
 #define STORE_RECENT_ROWS 65536
+
+/* Of the tables of client ids (ids/tables.h); tests lower them. */
+struct id_limits {
+    size_t block_ids;  /* at most */
+    uint64_t tier_ids; /* tables with fewer are in the lowest tier */
+    uint64_t step_ids; /* that a merge moves in a commit, at least */
+    size_t tables;     /* at most */
+};
 
 /* The number of rows of a database, and the sum of their hashes (modulo 2^64). */
 struct store_totals {
@@ -56,6 +65,8 @@ struct store_sweep {
     uint64_t channel_number;
     uint64_t ids_to;
     struct row_key position;         /* last row that it has looked at; empty: at the beginning */
+    bool has_passed_tables;          /* which come first, */
+    struct id_position in_tables;    /*   from here on */
     enum row_database database;      /* ROW_RECENT, then ROW_IDS */
     struct row_key garbage_position; /* last row of `garbage` that was served */
 };
@@ -80,6 +91,7 @@ struct lmdb_store {
     char *shown_path; /* where it will be; NULL: there */
     struct store_guard guard;
     uint64_t recent_rows; /* STORE_RECENT_ROWS; tests lower it */
+    struct id_limits id_limits;
 
     /* Store thread only. */
     struct store_state state;

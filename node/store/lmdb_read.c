@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/errors.h"
+#include "store/ids/tables.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -467,7 +468,11 @@ int store_get_client_id(struct store_read *read, uint64_t channel_number,
 {
     const struct store_client_id wanted = {.channel_number = channel_number, .digest = *digest};
     uint64_t newest = 0;
-    int rc = find_recent(read, &wanted, &newest);
+    /* No channel has the number 0: the keys of tables begin with it. */
+    int rc = channel_number != 0 ? id_tables_find(read, &wanted, &newest) : ERR_NOT_FOUND;
+    if (rc == 0) {
+        rc = find_recent(read, &wanted, &newest);
+    }
     if (rc == 0) {
         rc = find_settled(read, &wanted, &newest);
     }

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/errors.h"
+#include "store/ids/tables.h"
 
 #include <string.h>
 
@@ -330,6 +331,13 @@ static int finish_pass(struct store_writer *writer, const struct row_key *channe
 static int sweep_ids(struct store_writer *writer, uint64_t *left)
 {
     struct store_sweep *sweep = &writer->sweep;
+    if (!sweep->has_passed_tables) {
+        int rc = id_tables_sweep(writer, left);
+        if (rc != ERR_NOT_FOUND) {
+            return rc;
+        }
+        sweep->has_passed_tables = true;
+    }
     struct row_key channel = row_number_key(sweep->channel_number);
     MDB_cursor *cursor;
     int rc = store_writer_cursor(writer, sweep->database, &cursor);
@@ -409,6 +417,8 @@ static int serve_channel(struct store_writer *writer, MDB_cursor *cursor, const 
         sweep->is_running = true;
         sweep->channel_number = number;
         sweep->ids_to = garbage.ids_to;
+        sweep->has_passed_tables = false;
+        sweep->in_tables = (struct id_position){0};
         sweep->database = ROW_RECENT;
         sweep->position = *key;
     }

@@ -1,15 +1,18 @@
 /* A walk over all client ids, in steps between which commits go on. A row may move from `recent` to
  * `ids` meanwhile, and never back. So `recent` comes first: a row that is gone when the walk comes
- * to its place is in `ids` before the walk begins there. */
+ * to its place is in `ids` before the walk begins there. Tables exchange no ids with either. */
 #include "store/lmdb_internal.h"
 
 #include "base/errors.h"
+#include "store/ids/tables.h"
 
 #include <string.h>
 
 uint64_t store_count_client_ids(struct store_read *read)
 {
     uint64_t count = 0;
+    uint64_t table_rows = 0;
+    (void)id_tables_count(read, &count, &table_rows); /* the walk meets any damage again */
     for (int i = 0; i < 2; i++) {
         MDB_stat stat;
         unsigned database = read->store->databases[i == 0 ? ROW_RECENT : ROW_IDS];
@@ -17,7 +20,7 @@ uint64_t store_count_client_ids(struct store_read *read)
             count += stat.ms_entries;
         }
     }
-    return count;
+    return count > table_rows ? count - table_rows : 0;
 }
 
 struct id_walk {
@@ -116,12 +119,19 @@ int store_walk_client_ids(struct store_read *read, struct store_id_place *place,
     struct id_walk walk = {.place = place, .rows_left = rows_max, .each = each, .context = context};
     int rc = 0;
     *is_done = false;
+    if (!place->has_passed_tables) {
+        rc = id_tables_walk(read, place, &walk.rows_left, each, context);
+        if (rc != ERR_NOT_FOUND) {
+            return rc;
+        }
+        *place = (struct store_id_place){.has_passed_tables = true, .next.channel_number = 1};
+    }
     if (!place->has_passed_recent) {
         rc = walk_recent(read, &walk);
         if (rc != ERR_NOT_FOUND) {
             return rc;
         }
-        *place = (struct store_id_place){.has_passed_recent = true};
+        *place = (struct store_id_place){.has_passed_tables = true, .has_passed_recent = true};
     }
     if (walk.rows_left == 0) {
         return 0;

@@ -79,6 +79,12 @@ int store_reserve(MDB_cursor *cursor, struct bytes key, size_t size, unsigned fl
     return rc;
 }
 
+/* A client id keeps its checksum when it moves from `recent` to `ids`. */
+static enum row_database sealed_as(enum row_database database)
+{
+    return database == ROW_RECENT ? ROW_IDS : database;
+}
+
 int store_discount_row(struct store_writer *writer, MDB_cursor *cursor, enum row_database database,
                        struct bytes key, struct bytes *body)
 {
@@ -90,7 +96,7 @@ int store_discount_row(struct store_writer *writer, MDB_cursor *cursor, enum row
         rc = ERR_CORRUPT;
     }
     if (rc == 0) {
-        rc = row_open(database, key, store_bytes_of(value), body, &hash);
+        rc = row_open(sealed_as(database), key, store_bytes_of(value), body, &hash);
     }
     if (rc == 0) {
         store_account(writer, database, key, NULL, -1, hash);
@@ -112,7 +118,7 @@ int store_put_row(struct store_writer *writer, MDB_cursor *cursor, enum row_data
     if (body.size != 0) {
         memcpy(value + ROW_CHECKSUM_BYTES, body.data, body.size);
     }
-    store_account(writer, database, key, NULL, 1, row_seal(database, key, value, size));
+    store_account(writer, database, key, NULL, 1, row_seal(sealed_as(database), key, value, size));
     return 0;
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/array.h"
 #include "base/errors.h"
+#include "store/ids/catalog.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -343,18 +344,43 @@ static int finish_lane(struct lanes *lanes, struct lane *lane)
     return fill_gap(lanes, lane, lane->last_sequence);
 }
 
+static int put_client_id(struct lanes *lanes, const struct store_client_id *id)
+{
+    const struct lane *lane = find_lane(lanes, id->channel_number);
+    if (lane == NULL || id->sequence <= lane->forgotten_sequence ||
+        id->sequence > lane->last_sequence) {
+        return 0;
+    }
+    const struct row_key item = row_id_key(id);
+    return rescue_put_item(lanes->rescue, ROW_IDS, &item);
+}
+
+/* The ids of tables go to `ids` too, which needs no catalog and no order among the blocks. */
+static int copy_block(struct lanes *lanes, const struct id_block *block)
+{
+    const struct store_rescue *options = lanes->rescue->options;
+    int rc = options->look(options->context);
+    for (size_t i = 0; i < block->count && rc == 0; i++) {
+        const struct id_entry entry = id_block_get(block, i);
+        const struct store_client_id id = id_entry_client_id(&entry);
+        rc = put_client_id(lanes, &id);
+    }
+    return rc;
+}
+
 static int copy_client_id(void *context, struct bytes key, struct bytes body)
 {
-    struct lanes *lanes = context;
-    struct store_client_id id;
-    int rc = row_id_decode(key, &id);
-    const struct lane *lane = rc == 0 ? find_lane(lanes, id.channel_number) : NULL;
-    if (lane == NULL || id.sequence <= lane->forgotten_sequence ||
-        id.sequence > lane->last_sequence) {
-        return rc;
+    if (bytes_equal(key, ID_CATALOG_KEY)) {
+        return 0;
     }
-    const struct row_key item = row_id_key(&id);
-    return rescue_put_item(lanes->rescue, ROW_IDS, &item);
+    struct id_block block;
+    int rc = id_block_open(key, body, &block);
+    if (rc != ERR_NOT_FOUND) {
+        return rc == 0 ? copy_block(context, &block) : rc;
+    }
+    struct store_client_id id;
+    rc = row_id_decode(key, &id);
+    return rc == 0 ? put_client_id(context, &id) : rc;
 }
 
 static int rescue_lanes(struct rescue *rescue, struct lanes *lanes)

@@ -11,6 +11,7 @@
  * records   key                                value: keys that begin with a 0 byte
  * runs      channel number                     items (duplicates): first sequence, position
  * recent    channel number, item               (empty)
+ *           0, and more                        tables of client ids: see ids/tables.h
  * ids       channel number                     items (duplicates): client id's digest, sequence
  * sums      channel number, sequence           total bytes, timestamp
  * garbage   channel number                     numbered fields: what lmdb_sweep.c has to remove

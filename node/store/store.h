@@ -114,7 +114,9 @@ struct store_client_id {
 
 /* Where a walk over client ids goes on. Zeroed: at the beginning. */
 struct store_id_place {
+    bool has_passed_tables;
     bool has_passed_recent;
+    uint64_t table; /* ids/tables.h */
     struct store_client_id next;
 };
 typedef void (*store_id_fn)(void *context, const struct store_client_id *id);
