@@ -22,6 +22,10 @@
 #define CHAT_GENERATION_BYTES (1u << 20) /* when the active overlay is due for a flush: */
 #define CHAT_GENERATION_ENTRIES 8192     /*   bytes, entries, */
 #define CHAT_GENERATION_AGE_NS (UINT64_C(1000000000)) /* or age */
+/* A commit rewrites a page or two for each channel. So a generation that still grows waits one more
+ * CHAT_GENERATION_AGE_NS for every so many channels in it, unless it reaches a _MAX below. */
+#define CHAT_GENERATION_CHANNELS 256
+#define CHAT_GENERATION_AGES_MAX 30
 /* Under load a larger generation costs less for each message: two by size begin so far apart,
  * unless there is so much to write. */
 #define CHAT_GENERATION_REST_NS (UINT64_C(500000000))

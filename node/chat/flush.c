@@ -4,8 +4,10 @@
 #include "chat/chat_internal.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 enum { SETTLE_MAX = 256 /* channels settled under one hold of the lock */ };
+enum { PREFETCH_MESSAGES = 16 }; /* how far loops over messages fetch ahead */
 
 /* The state of a channel of a generation after it is written. */
 struct settled_channel {
@@ -112,6 +114,12 @@ static uint64_t active_deadline(struct generation *active, uint64_t now_ns)
     return active->since_ns + CHAT_GENERATION_AGE_NS;
 }
 
+static bool is_scattered(const struct generation *active)
+{
+    return active->ages + 1 < CHAT_GENERATION_AGES_MAX &&
+           active->channel_count / CHAT_GENERATION_CHANNELS > active->ages;
+}
+
 static uint64_t deadline(struct chat *chat, uint64_t now_ns)
 {
     if (chat->overlay.frozen != NULL) {
@@ -123,6 +131,14 @@ static uint64_t deadline(struct chat *chat, uint64_t now_ns)
     }
     uint64_t by_age = active_deadline(active, now_ns);
     enum chat_urgency urgency = chat_urgency(chat);
+    if (urgency != CHAT_OVERDUE && is_scattered(active)) {
+        if (by_age <= now_ns && active->entry_count > active->aged_entries) {
+            active->ages++;
+            active->aged_entries = active->entry_count;
+            active->since_ns = now_ns;
+        }
+        return active_deadline(active, now_ns);
+    }
     if (urgency == CHAT_SMALL || by_age <= now_ns) {
         return by_age;
     }
@@ -181,16 +197,6 @@ static int make_frozen(struct chat *chat, enum chat_flush_reason reason, uint64_
 
 /* ---- the frozen generation, which no thread changes: without the lock ---- */
 
-static int compare_messages(const void *a, const void *b)
-{
-    const struct store_message *left = a;
-    const struct store_message *right = b;
-    if (left->channel_number != right->channel_number) {
-        return left->channel_number < right->channel_number ? -1 : 1;
-    }
-    return left->message->sequence < right->message->sequence ? -1 : 1;
-}
-
 static int compare_channel_numbers(const void *a, const void *b)
 {
     uint64_t left = ((const struct listed_channel *)a)->channel->number;
@@ -211,16 +217,35 @@ static void sort(void *array, size_t count, size_t size, int (*compare)(const vo
     }
 }
 
-/* Each channel's messages are in order already, as they were applied. Most generations are of one
- * channel, and a look at the messages themselves would fetch each from memory. */
-static void sort_messages(struct generation *frozen)
+/* A radix sort by channel number, over the bytes in which the numbers differ. It keeps the order of
+ * each channel's messages, and does not fetch the messages themselves from memory. */
+static void sort_messages(struct generation *frozen, struct store_message *scratch)
 {
-    for (size_t i = 1; i < frozen->message_count; i++) {
-        if (frozen->messages[i].channel_number < frozen->messages[i - 1].channel_number) {
-            sort(frozen->messages, frozen->message_count, sizeof(*frozen->messages),
-                 compare_messages);
-            return;
+    struct store_message *from = frozen->messages;
+    size_t count = frozen->message_count;
+    uint64_t differing = 0;
+    for (size_t i = 1; i < count; i++) {
+        differing |= from[i].channel_number ^ from[0].channel_number;
+    }
+    for (unsigned shift = 0; shift < 64; shift += 8) {
+        if ((uint8_t)(differing >> shift) == 0) {
+            continue;
         }
+        size_t starts[UINT8_MAX + 2] = {0};
+        for (size_t i = 0; i < count; i++) {
+            starts[(uint8_t)(from[i].channel_number >> shift) + 1]++;
+        }
+        for (size_t digit = 1; digit <= UINT8_MAX; digit++) {
+            starts[digit] += starts[digit - 1];
+        }
+        struct store_message *to = from == scratch ? frozen->messages : scratch;
+        for (size_t i = 0; i < count; i++) {
+            to[starts[(uint8_t)(from[i].channel_number >> shift)]++] = from[i];
+        }
+        from = to;
+    }
+    if (from == scratch) {
+        memcpy(frozen->messages, scratch, count * sizeof(*scratch));
     }
 }
 
@@ -290,6 +315,9 @@ static void fill_channels(const struct generation *frozen, struct written *writt
         for (;
              end < frozen->message_count && frozen->messages[end].channel_number == channel->number;
              end++) {
+            if (end + PREFETCH_MESSAGES < frozen->message_count) {
+                __builtin_prefetch(frozen->messages[end + PREFETCH_MESSAGES].message);
+            }
             bytes += message_stored_bytes(frozen->messages[end].message);
             settled.message_bytes += overlay_message_bytes(frozen->messages[end].message);
         }
@@ -350,7 +378,7 @@ static int written_init(struct written *written, struct generation *frozen)
         written_finish(written);
         return ERR_NOMEM;
     }
-    sort_messages(frozen);
+    sort_messages(frozen, written->messages);
     sort(frozen->channels, frozen->channel_count, sizeof(*frozen->channels),
          compare_channel_numbers);
     fill_channels(frozen, written);
@@ -440,6 +468,11 @@ static void remember_ids(struct known_ids *ids, const struct generation *frozen)
 {
     for (size_t i = 0; i < frozen->message_count; i++) {
         const struct store_message *row = &frozen->messages[i];
+        if (i + PREFETCH_MESSAGES < frozen->message_count) {
+            const struct store_message *later = row + PREFETCH_MESSAGES;
+            __builtin_prefetch(later->message);
+            known_ids_expect(ids, later->channel_number, &later->client_id);
+        }
         if (row->message->client_id_size > 0) {
             known_ids_add(ids, row->channel_number, &row->client_id);
         }

@@ -99,7 +99,9 @@ struct generation {
     size_t data_bytes;  /* of those entries */
     size_t file_bytes;  /* of those, in commands of files */
     size_t memory_bytes;
-    int urgency_told; /* enum chat_urgency */
+    int urgency_told;    /* enum chat_urgency */
+    uint32_t ages;       /* that have passed while it waited, for its many channels */
+    size_t aged_entries; /* entry_count when the last of them ended */
     bool has_age;
     uint64_t since_ns;      /* has_age: when it was first seen with something to write */
     struct store_meta meta; /* frozen: as of the freeze */

@@ -12,29 +12,42 @@ enum {
     BLOCK_WORDS = 8, /* of 64 bits: a line of the cache */
     BITS_AN_ID = 6,  /* that are set, */
     ROOM_AN_ID = 10, /*   of so many: about 1 in 100 new ids is looked up */
+    /* A look-up in a large store reads many tables, so a larger filter lets 1 in 1000 through. It
+     * also grows in smaller steps. */
+    SMALL_BYTES_MAX = 1 << 20,
+    LARGE_ROOM_AN_ID = 16,
+    BLOCK_BYTES = BLOCK_WORDS * sizeof(uint64_t),
+    LEARNED_AT_ONCE = 32, /* ids whose memory is fetched together */
 };
 
 /* The bits are read while others are set. */
 struct id_filter {
-    uint64_t blocks;    /* a power of two */
-    uint64_t count;     /* ids that were added */
-    uint64_t count_max; /* beyond it, a filter of another size may be better */
-    atomic_uint_fast64_t words[];
+    uint64_t blocks;             /* a power of two */
+    uint64_t count;              /* ids that were added */
+    uint64_t count_max;          /* beyond it, a filter of another size may be better */
+    atomic_uint_fast64_t *words; /* in the same allocation, aligned to a block */
 };
 
 static_assert(sizeof(atomic_uint_fast64_t) == sizeof(uint64_t), "the filter's bounds are in bytes");
 
 static uint64_t bytes_of(const struct id_filter *filter)
 {
-    return filter->blocks * BLOCK_WORDS * sizeof(uint64_t);
+    return filter->blocks * BLOCK_BYTES;
+}
+
+static uint64_t capacity_of(uint64_t bytes)
+{
+    return bytes * 8 / (bytes <= SMALL_BYTES_MAX ? ROOM_AN_ID : LARGE_ROOM_AN_ID);
 }
 
 static struct id_filter *create(uint64_t bytes)
 {
-    struct id_filter *filter = calloc(1, sizeof(*filter) + bytes);
+    struct id_filter *filter = calloc(1, sizeof(*filter) + BLOCK_BYTES + bytes);
     if (filter != NULL) {
-        filter->blocks = bytes / (BLOCK_WORDS * sizeof(uint64_t));
-        filter->count_max = bytes * 8 / ROOM_AN_ID;
+        uint8_t *rest = (uint8_t *)(filter + 1);
+        filter->words = (void *)(rest + BLOCK_BYTES - (uintptr_t)rest % BLOCK_BYTES);
+        filter->blocks = bytes / BLOCK_BYTES;
+        filter->count_max = capacity_of(bytes);
     }
     return filter;
 }
@@ -102,13 +115,26 @@ bool known_ids_is_new(const struct known_ids *ids, uint64_t channel_number,
     return false;
 }
 
+static void prefetch(const struct id_filter *filter, uint64_t channel_number,
+                     const struct client_id_digest *id)
+{
+    if (filter != NULL) {
+        uint64_t rest;
+        __builtin_prefetch(&filter->words[block_of(filter, channel_number, id, &rest)]);
+    }
+}
+
 void known_ids_prefetch(const struct known_ids *ids, uint64_t channel_number,
                         const struct client_id_digest *id)
 {
-    if (ids->filter != NULL) {
-        uint64_t rest;
-        __builtin_prefetch(&ids->filter->words[block_of(ids->filter, channel_number, id, &rest)]);
-    }
+    prefetch(ids->filter, channel_number, id);
+}
+
+void known_ids_expect(const struct known_ids *ids, uint64_t channel_number,
+                      const struct client_id_digest *id)
+{
+    prefetch(ids->filter, channel_number, id);
+    prefetch(ids->next, channel_number, id);
 }
 
 void known_ids_add(struct known_ids *ids, uint64_t channel_number,
@@ -124,12 +150,13 @@ void known_ids_add(struct known_ids *ids, uint64_t channel_number,
 
 /* ---- learning ---- */
 
-/* With room for as many ids again. */
+/* With capacity for as many ids again, or in a large filter for a quarter more. */
 static uint64_t size_for(uint64_t count)
 {
     uint64_t bytes = KNOWN_IDS_BYTES_MIN;
-    while (bytes < KNOWN_IDS_BYTES_MAX && bytes * 8 / ROOM_AN_ID < 2 * count) {
-        bytes *= 4;
+    while (bytes < KNOWN_IDS_BYTES_MAX &&
+           capacity_of(bytes) < count + (bytes <= SMALL_BYTES_MAX ? count : count / 4)) {
+        bytes *= bytes < SMALL_BYTES_MAX ? 4 : 2;
     }
     return bytes;
 }
@@ -154,9 +181,28 @@ static int begin(struct known_ids *ids, uint64_t count)
     return ids->next != NULL ? 0 : ERR_NOMEM;
 }
 
+struct learning {
+    struct id_filter *filter;
+    size_t count;
+    struct store_client_id ids[LEARNED_AT_ONCE];
+};
+
+static void add_learned(struct learning *learning)
+{
+    for (size_t i = 0; i < learning->count; i++) {
+        add(learning->filter, learning->ids[i].channel_number, &learning->ids[i].digest);
+    }
+    learning->count = 0;
+}
+
 static void learn_one(void *context, const struct store_client_id *id)
 {
-    add(context, id->channel_number, &id->digest);
+    struct learning *learning = context;
+    prefetch(learning->filter, id->channel_number, &id->digest);
+    learning->ids[learning->count++] = *id;
+    if (learning->count == LEARNED_AT_ONCE) {
+        add_learned(learning);
+    }
 }
 
 bool known_ids_learn(struct known_ids *ids, const struct store_ops *ops, struct store_read *read,
@@ -168,7 +214,9 @@ bool known_ids_learn(struct known_ids *ids, const struct store_ops *ops, struct 
         *rc = begin(ids, ops->count_client_ids(read));
     }
     if (ids->next != NULL) {
-        *rc = ops->walk_client_ids(read, &ids->place, rows_max, learn_one, ids->next, &is_done);
+        struct learning learning = {.filter = ids->next};
+        *rc = ops->walk_client_ids(read, &ids->place, rows_max, learn_one, &learning, &is_done);
+        add_learned(&learning);
     }
     return *rc == 0 && is_done;
 }

@@ -19,7 +19,7 @@
 
 #ifndef KNOWN_IDS_BYTES_MIN
 #define KNOWN_IDS_BYTES_MIN (256u << 10)
-#define KNOWN_IDS_BYTES_MAX (16u << 20)
+#define KNOWN_IDS_BYTES_MAX (256u << 20)
 #endif
 
 struct id_filter;
@@ -36,6 +36,9 @@ bool known_ids_is_new(const struct known_ids *ids, uint64_t channel_number,
 /* Fetches the memory that known_ids_is_new() will read. */
 void known_ids_prefetch(const struct known_ids *ids, uint64_t channel_number,
                         const struct client_id_digest *id);
+/* The same for known_ids_add(). */
+void known_ids_expect(const struct known_ids *ids, uint64_t channel_number,
+                      const struct client_id_digest *id);
 void known_ids_add(struct known_ids *ids, uint64_t channel_number,
                    const struct client_id_digest *id);
 /* Walks over up to about `rows_max` ids if a filter has to be filled. Returns true when the next

@@ -621,6 +621,49 @@ static void test_generation_is_due_by_age(void **state)
     fixture_close(&f);
 }
 
+static void create_many(struct fixture *f, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        char id[32];
+        snprintf(id, sizeof(id), "c%llu", (unsigned long long)chat_applied(f->chat));
+        apply(f, create_command(id, "name"));
+    }
+}
+
+/* Returns after how many ages the generation is written. It grows during the first of them. */
+static unsigned count_ages(struct fixture *f, unsigned growing_ages)
+{
+    unsigned ages = 0;
+    for (;; ages++) {
+        if (ages <= growing_ages) {
+            apply_no_op(f);
+        }
+        uint64_t now_ns = (chat_durable_applied(f->chat) * 100 + ages) * CHAT_GENERATION_AGE_NS;
+        assert_int_equal(chat_flush(f->chat, CHAT_FLUSH_IF_DUE, now_ns), 0);
+        if (chat_durable_applied(f->chat) == chat_applied(f->chat)) {
+            return ages;
+        }
+    }
+}
+
+static void test_a_generation_of_many_channels_waits_while_it_grows(void **state)
+{
+    struct fixture f;
+    fixture_open(&f);
+    create_many(&f, CHAT_GENERATION_CHANNELS - 1);
+    assert_int_equal(count_ages(&f, 100), 1);
+    create_many(&f, 4 * CHAT_GENERATION_CHANNELS);
+    assert_int_equal(count_ages(&f, 100), 5);
+    create_many(&f, 4 * CHAT_GENERATION_CHANNELS);
+    assert_int_equal(count_ages(&f, 2), 3);
+    create_many(&f, CHAT_GENERATION_CHANNELS);
+    apply_many(&f, CHAT_GENERATION_ENTRIES_MAX);
+    assert_int_equal(count_ages(&f, 100), 0);
+    create_many(&f, (CHAT_GENERATION_AGES_MAX + 1) * CHAT_GENERATION_CHANNELS);
+    assert_int_equal(count_ages(&f, 100), CHAT_GENERATION_AGES_MAX);
+    fixture_close(&f);
+}
+
 static void test_flush_without_anything_to_write_commits_nothing(void **state)
 {
     struct fixture f;
@@ -859,6 +902,7 @@ int main(void)
         cmocka_unit_test(test_overlay_at_its_bound_is_full_until_a_flush),
         cmocka_unit_test(test_generation_is_due_by_entries_and_told_once),
         cmocka_unit_test(test_generation_is_due_by_age),
+        cmocka_unit_test(test_a_generation_of_many_channels_waits_while_it_grows),
         cmocka_unit_test(test_a_generation_soon_after_another_waits_until_it_is_large),
         cmocka_unit_test(test_flush_without_anything_to_write_commits_nothing),
         cmocka_unit_test(test_list_merges_store_and_overlay_in_order),

@@ -146,7 +146,7 @@ static void test_it_grows_with_the_store_and_misses_no_id(void **state)
     struct known_ids ids = {0};
     stored = 0;
     learn_stored(&ids);
-    for (int round = 0; round < 8; round++) {
+    for (int round = 0; round < 12; round++) {
         for (unsigned end = stored + 100000; stored < end; stored++) {
             struct client_id_digest digest = digest_of(stored);
             known_ids_add(&ids, 1, &digest);
