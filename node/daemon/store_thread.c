@@ -1,5 +1,6 @@
 /* The store thread: writes applied entries to the store, and slowly verifies all its rows. */
 #include "base/clock.h"
+#include "base/container.h"
 #include "base/errors.h"
 #include "base/log.h"
 #include "base/thread.h"
@@ -7,6 +8,7 @@
 #include "daemon/reserve.h"
 #include "services/cluster/cluster.h"
 
+#include <stdlib.h>
 #include <time.h>
 
 #define STORE_RETRY_NS NS_PER_S
@@ -18,8 +20,10 @@
 #define SWEEP_INTERVAL_NS (20 * NS_PER_MS) /* between two steps, of so many rows: */
 #define SWEEP_ROWS 4096
 #define SWEEP_BUSY_INTERVAL_NS (100 * NS_PER_MS)
-#define LEARN_INTERVAL_NS (10 * NS_PER_MS) /* between two steps, of so many client ids: */
-#define LEARN_ROWS 4096
+#define LEARN_INTERVAL_NS (10 * NS_PER_MS) /* between two steps, which take so long: */
+#define LEARN_STEP_NS (10 * NS_PER_MS)
+#define LEARN_ROWS 16384    /* under one read */
+#define FENCE_MESSAGES 4096 /* applied since the start: from then on the faster layout matters */
 
 static void wake_store(void *context)
 {
@@ -105,9 +109,55 @@ static bool learn_ids(struct daemon *daemon, uint64_t now_ns)
         return true;
     }
     bool is_done = true;
-    int rc = chat_learn_ids(daemon->boot.chat, LEARN_ROWS, &is_done);
+    uint64_t end_ns = clock_monotonic_ns(clock_system()) + LEARN_STEP_NS;
+    int rc;
+    do {
+        rc = chat_learn_ids(daemon->boot.chat, LEARN_ROWS, &is_done);
+        now_ns = clock_monotonic_ns(clock_system());
+    } while (rc == 0 && !is_done && now_ns < end_ns);
     daemon->learn_ns = now_ns + (rc == 0 ? LEARN_INTERVAL_NS : STORE_RETRY_NS);
     return !is_done;
+}
+
+struct fence {
+    struct node_request request;
+    struct buf command;
+};
+
+static void free_fence(struct node_request *request)
+{
+    struct fence *fence = CONTAINER_OF(request, struct fence, request);
+    buf_finish(&fence->command);
+    free(fence);
+}
+
+/* Only a fenced store keeps client ids in tables. So a cluster without an older release to return
+ * to uses format 10 by itself, in a command that apply refuses: an import without a channel. Sets
+ * `next_ns` to the earliest time of another attempt. */
+static void fence_if_due(struct daemon *daemon, uint64_t now_ns, uint64_t *next_ns)
+{
+    struct chat_stats stats;
+    chat_get_stats(daemon->boot.chat, &stats);
+    if (now_ns < *next_ns || stats.messages_applied < FENCE_MESSAGES) {
+        return;
+    }
+    *next_ns = now_ns + STORE_RETRY_NS;
+    struct node_status status;
+    node_get_status(daemon->node, &status);
+    struct fence *fence =
+        status.may_fence && status.raft.role == RAFT_LEADER ? calloc(1, sizeof(*fence)) : NULL;
+    if (fence == NULL) {
+        return;
+    }
+    command_encode(&(struct command){.kind = COMMAND_IMPORT_CHANNEL}, &fence->command);
+    fence->request = (struct node_request){.kind = NODE_REQUEST_COMMAND,
+                                           .deadline_ns = *next_ns,
+                                           .command = fence->command.data,
+                                           .command_size = (uint32_t)fence->command.size,
+                                           .done = free_fence};
+    if (buf_failed(&fence->command) || node_submit(daemon->node, &fence->request) != 0) {
+        free_fence(&fence->request);
+    }
 }
 
 /* Handles a flush's result. False: the store can no longer be written. */
@@ -153,8 +203,10 @@ static void *run_store(void *context)
     list_init(&none);
     int last = 0;
     int sweep_rc = 0;
+    uint64_t fence_ns = 0;
     while (!atomic_load(&daemon->is_store_stopping) && atomic_load(&daemon->store_error) == 0) {
         uint64_t now_ns = clock_monotonic_ns(clock_system());
+        fence_if_due(daemon, now_ns, &fence_ns);
         bool is_wanted = atomic_exchange(&daemon->is_flush_wanted, false);
         int rc = chat_flush(chat, is_wanted ? CHAT_FLUSH_NOW : CHAT_FLUSH_IF_DUE, now_ns);
         if (daemon_keep_reserve(daemon, now_ns, rc == ERR_NO_SPACE || sweep_rc == ERR_NO_SPACE)) {

@@ -337,7 +337,8 @@ struct node_status {
     bool is_config_other;                 /* the configuration's peers are not the members */
     uint8_t cluster_id[CLUSTER_ID_BYTES]; /* all zero: not founded */
     unsigned usable_format; /* of commands: the newest that all voters are known to understand */
-    uint64_t taken_ns;      /* while a commit of the log is under way: its begin */
+    bool may_fence;    /* the store is not fenced yet, and no older release has a claim to it */
+    uint64_t taken_ns; /* while a commit of the log is under way: its begin */
     bool has_hung; /* it has lost leadership because the disk of its log hangs, and still does */
     raft_index first_index;
     raft_index applied_index;

@@ -51,6 +51,7 @@ void node_publish_status(struct node *node)
         /* While the log's disk hangs, the status ages as if this thread did. */
         .taken_ns = wal_is_writing(node->wal) ? node->saves.writing_since_ns : node->now_ns,
         .usable_format = node_usable_format(node),
+        .may_fence = node_may_fence(node),
         .first_index = wal_first_index(node->wal),
         .applied_index = node->applied_index,
         .durable_applied_index = chat_durable_applied(node->chat),

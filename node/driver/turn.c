@@ -185,7 +185,7 @@ static void handle_stream(struct node *node, const struct peer_event *event,
         step.stream.incarnation = event->hello.incarnation;
         step.stream.is_fresh = event->hello.is_fresh;
         node_note_member_format(node, event->peer, event->hello.command_format,
-                                event->hello.incarnation);
+                                event->hello.incarnation, event->hello.is_fresh);
         node_snapshot_peer_connected(node, event->peer);
         node_renew_outage(node, event->peer);
         node_note_other_cluster(node, event->peer, event->hello.is_other_cluster);

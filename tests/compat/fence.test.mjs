@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { Team, outcomeOf } from '../integration/lib/accounts.mjs';
 import { until } from '../integration/lib/cluster.mjs';
-import { RELEASES, TODAY, assertNothingQuarantined, execute, start, stop, succeed } from './lib/builds.mjs';
+import { RELEASES, TODAY, assertNothingQuarantined, createCluster, execute, start, stop, succeed } from './lib/builds.mjs';
 
 // The last release that refuses every fence.
 const UNFENCED = RELEASES.find(({ format }) => format === 8);
@@ -105,4 +105,41 @@ test('a member that was rolled back is remembered as old, and a snapshot fences 
   await third.process.event('snapshot_installed');
   await cluster.kill(third.index);
   await assertRefused(third, RELEASES);
+});
+
+// More than a cluster that this release has bootstrapped takes without fencing itself.
+async function sendMany(client, prefix) {
+  for (let batch = 0; batch < 12; batch++) {
+    const messages = Array.from({ length: 500 }, (_, i) => ({ channelId: 'a', clientMessageId: `${prefix}/${batch}/${i}` }));
+    await client.sendAll(messages);
+    if (batch >= 9) await client.call(client.cluster, 'Compact', {});
+  }
+}
+
+test('load does not end the rollback of an upgraded cluster, even with a new data_dir, but a pin does', async (t) => {
+  const cluster = await start(await createCluster(t, UNFENCED, { size: 3 }));
+  const [, , emptied] = cluster.nodes;
+  await cluster.client(await cluster.leader()).createChannel({ channelId: 'a' });
+  for (const node of cluster.nodes) await restartAs(cluster, node, TODAY);
+  await cluster.stopNode(emptied.index);
+  rmSync(emptied.dataDir, { recursive: true });
+  cluster.startNode(emptied.index);
+  await cluster.ready(emptied);
+  await until('the emptied node to lead', async () => {
+    const current = await cluster.leader();
+    if (current !== emptied) await cluster.client(current).transfer(emptied.id);
+    return current === emptied;
+  });
+  const client = cluster.client(emptied);
+  await sendMany(client, 'old');
+  await restartAs(cluster, cluster.nodes[0], UNFENCED);
+  assertNothingQuarantined(cluster.nodes[0]);
+  await restartAs(cluster, cluster.nodes[0], TODAY);
+
+  await succeed(TODAY.ctl, ['pin', 'add', 'a', '1', '-addr', emptied.grpc, '-timeout', '20s']);
+  await cluster.nodes[0].process.event('data_dir_fenced', { format: 10 });
+  for (const prefix of ['new', 'old', 'new']) await sendMany(client, prefix);
+  assert.equal(Number((await client.send({ channelId: 'a' })).sequence), 12001);
+  await cluster.kill(0);
+  await assertRefused(cluster.nodes[0], RELEASES);
 });

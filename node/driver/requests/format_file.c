@@ -10,6 +10,7 @@
 
 enum {
     HAS_WAY_BACK = 1,
+    IS_NATIVE = 2,
     MEMBER_BYTES = 32,
     BODY_BYTES = 8 + CLUSTER_MEMBERS_MAX * MEMBER_BYTES,
     FILE_BYTES = BODY_BYTES + 8,
@@ -28,6 +29,7 @@ int format_file_read(struct data_dir *dir, struct format_file *out)
         return ERR_CORRUPT;
     }
     out->has_way_back = (load_u64(at) & HAS_WAY_BACK) != 0;
+    out->is_native = (load_u64(at) & IS_NATIVE) != 0;
     at += 8;
     for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++, at += MEMBER_BYTES) {
         out->members[i] = (struct member_format){load_u64(at), load_u64(at + 8), load_u64(at + 16),
@@ -41,7 +43,7 @@ int format_file_read(struct data_dir *dir, struct format_file *out)
 int format_file_write(struct data_dir *dir, const struct format_file *file)
 {
     uint8_t data[FILE_BYTES];
-    store_u64(data, file->has_way_back ? HAS_WAY_BACK : 0);
+    store_u64(data, (file->has_way_back ? HAS_WAY_BACK : 0) | (file->is_native ? IS_NATIVE : 0));
     uint8_t *at = data + 8;
     for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++, at += MEMBER_BYTES) {
         store_u64(at, file->members[i].name);

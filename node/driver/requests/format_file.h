@@ -15,6 +15,7 @@ struct member_format {
 
 struct format_file {
     bool has_way_back; /* to the release of NODE_UNFENCED_FORMAT, which has run here or beside */
+    bool is_native;    /* this node bootstrapped the cluster, and has met no older release */
     struct member_format members[CLUSTER_MEMBERS_MAX];
 };
 

@@ -79,7 +79,7 @@ static bool is_of_unfenced_release(unsigned format)
 }
 
 void node_note_member_format(struct node *node, raft_member member, uint32_t format,
-                             uint64_t incarnation)
+                             uint64_t incarnation, bool is_fresh)
 {
     struct node_formats *formats = &node->formats;
     formats->members[member] = format;
@@ -91,6 +91,8 @@ void node_note_member_format(struct node *node, raft_member member, uint32_t for
         *slot = heard;
         formats->file.has_way_back |=
             is_of_unfenced_release(format) && format < COMMAND_FORMAT_VERSION;
+        bool is_joining = !is_fresh && node_is_fresh(node->wal, node->chat);
+        formats->file.is_native &= format >= COMMAND_ATTENTION_FORMAT && !is_joining;
         save_file(node);
     }
 }
@@ -195,6 +197,9 @@ int node_formats_init(struct node *node, char *error, size_t error_size)
         dir->fence == 0 &&
         ((is_of_unfenced_release(node_used_format(node)) && dir->identity_mended[0] == '\0') ||
          (rc != 0 && data_dir_has_file(dir, DATA_DIR_RESERVE_NAME)));
+    /* Until a member says that it has data already, or runs an older release. */
+    file->is_native |= rc == ERR_NOT_FOUND && !has_run_here && meta.applied_index == 0 &&
+                       node_is_fresh(node->wal, node->chat);
     if (rc != 0 || (has_run_here && !file->has_way_back)) {
         file->has_way_back |= has_run_here;
         save_file(node);
@@ -250,6 +255,12 @@ unsigned node_usable_format(const struct node *node)
         }
     }
     return usable > used ? usable : used;
+}
+
+bool node_may_fence(const struct node *node)
+{
+    return node->formats.file.is_native && node_used_format(node) <= NODE_UNFENCED_FORMAT &&
+           node_usable_format(node) >= COMMAND_ATTENTION_FORMAT;
 }
 
 /* Sets `lagging` to a member that is not known to understand the format. */

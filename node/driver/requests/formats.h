@@ -30,7 +30,7 @@ int node_formats_init(struct node *node, char *error, size_t error_size);
 void node_formats_turn(struct node *node);
 /* Notes what a member says at the beginning of a stream, durably if it is news. */
 void node_note_member_format(struct node *node, raft_member member, uint32_t format,
-                             uint64_t incarnation);
+                             uint64_t incarnation, bool is_fresh);
 void node_forget_member_format(struct node *node, raft_member member);
 /* Returns the newest format that the member has last announced, also before a restart; 0: none. */
 uint32_t node_member_format(const struct node *node, raft_member member);
@@ -46,6 +46,8 @@ int node_note_snapshot_format(struct node *node, struct store *snapshot);
 unsigned node_used_format(const struct node *node);
 /* Returns the newest format that all voters are known to understand, without reading the log. */
 unsigned node_usable_format(const struct node *node);
+/* Returns node_status.may_fence. */
+bool node_may_fence(const struct node *node);
 /* Returns whether all members are known to understand commands of the format. */
 bool node_members_understand(struct node *node, unsigned format);
 /* Returns a voter that is not known to understand the format, or RAFT_NO_MEMBER. */
