@@ -129,6 +129,22 @@ int store_cursor_get(const struct lmdb_store *store, MDB_cursor *cursor, MDB_val
     return 0;
 }
 
+int store_read_cursor(struct store_read *read, enum row_database database, MDB_cursor **out)
+{
+    int rc = 0;
+    if (read->cursors[database] == NULL) {
+        rc = mdb_cursor_open(read->txn, read->store->databases[database], &read->cursors[database]);
+    } else if (!read->is_renewed[database]) {
+        rc = mdb_cursor_renew(read->txn, read->cursors[database]);
+    }
+    if (rc != 0) {
+        return store_error_of(rc);
+    }
+    read->is_renewed[database] = true;
+    *out = read->cursors[database];
+    return 0;
+}
+
 int store_open_databases(struct lmdb_store *store, MDB_txn *txn, unsigned create)
 {
     for (size_t i = 0; i < ROW_DATABASES; i++) {

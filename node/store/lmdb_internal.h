@@ -145,6 +145,8 @@ int store_get(const struct lmdb_store *store, MDB_txn *txn, enum row_database da
               struct bytes key, struct bytes *value);
 int store_cursor_get(const struct lmdb_store *store, MDB_cursor *cursor, MDB_val *key,
                      MDB_val *value, MDB_cursor_op op);
+/* The read's cursor on a database, at an unspecified position. */
+int store_read_cursor(struct store_read *read, enum row_database database, MDB_cursor **out);
 /* Opens all databases; with MDB_CREATE also those that are not there. Errors: ERR_CORRUPT … */
 int store_open_databases(struct lmdb_store *store, MDB_txn *txn, unsigned create);
 /* Whether its rows are sealed items, duplicates of the channel's number. */
@@ -223,8 +225,6 @@ void store_scrub_account(struct store_scrub *scrub, enum row_database database, 
 /* The read half of the vtable, in lmdb_read.c. */
 int store_read_begin(struct store *store, struct store_read **out);
 void store_read_end(struct store_read *read);
-/* The read's cursor on a database, at an unspecified position. */
-int store_read_cursor(struct store_read *read, enum row_database database, MDB_cursor **out);
 int store_read_meta(struct store_read *read, struct store_meta *out);
 int store_get_channel(struct store_read *read, struct bytes id, struct store_channel *out);
 int store_seek_channel(struct store_read *read, struct bytes from, bool is_exclusive,

@@ -69,22 +69,6 @@ void store_read_end(struct store_read *read)
     give_back(read->store, read);
 }
 
-int store_read_cursor(struct store_read *read, enum row_database database, MDB_cursor **out)
-{
-    int rc = 0;
-    if (read->cursors[database] == NULL) {
-        rc = mdb_cursor_open(read->txn, read->store->databases[database], &read->cursors[database]);
-    } else if (!read->is_renewed[database]) {
-        rc = mdb_cursor_renew(read->txn, read->cursors[database]);
-    }
-    if (rc != 0) {
-        return store_error_of(rc);
-    }
-    read->is_renewed[database] = true;
-    *out = read->cursors[database];
-    return 0;
-}
-
 /* ---- rows by key ---- */
 
 /* Damage to a key hides its row, and a missing record may grant access: it could be the one that

@@ -91,7 +91,7 @@ void node_note_member_format(struct node *node, raft_member member, uint32_t for
         *slot = heard;
         formats->file.has_way_back |=
             is_of_unfenced_release(format) && format < COMMAND_FORMAT_VERSION;
-        bool is_joining = !is_fresh && node_is_fresh(node->wal, node->chat);
+        bool is_joining = !is_fresh && wal_last_index(node->wal) == 0;
         formats->file.is_native &= format >= COMMAND_ATTENTION_FORMAT && !is_joining;
         save_file(node);
     }
@@ -199,7 +199,7 @@ int node_formats_init(struct node *node, char *error, size_t error_size)
          (rc != 0 && data_dir_has_file(dir, DATA_DIR_RESERVE_NAME)));
     /* Until a member says that it has data already, or runs an older release. */
     file->is_native |= rc == ERR_NOT_FOUND && !has_run_here && meta.applied_index == 0 &&
-                       node_is_fresh(node->wal, node->chat);
+                       wal_last_index(node->wal) == 0;
     if (rc != 0 || (has_run_here && !file->has_way_back)) {
         file->has_way_back |= has_run_here;
         save_file(node);
