@@ -100,7 +100,7 @@ int id_sort_batch(const struct store_batch *batch, struct id_entry **out, size_t
 {
     size_t count_max = batch->message_count + batch->client_id_count + 1;
     struct id_entry *gathered = malloc(count_max * sizeof(*gathered));
-    struct id_entry *sorted = malloc(count_max * sizeof(*sorted));
+    struct id_entry *sorted = calloc(count_max, sizeof(*sorted));
     size_t *ends = malloc(count_max * sizeof(*ends));
     int rc = gathered != NULL && sorted != NULL && ends != NULL ? 0 : ERR_NOMEM;
     if (rc == 0) {
