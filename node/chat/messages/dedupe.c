@@ -35,11 +35,13 @@ static_assert((sizeof(struct dedupe_entry) + sizeof(struct dedupe_slot)) * 2 <= 
               "with the unused ones");
 
 /* A digest is spread evenly, but in a store without a secret a client could search for ids that
- * want the same slot. So it is multiplied by a secret number. */
+ * want the same slot. So it is multiplied by a secret number. One multiplication is not enough: the
+ * hashes of one id in many channels would be evenly spaced, and for some secrets close together. */
 static uint32_t hash_of(const struct dedupe *dedupe, const struct dedupe_key *key)
 {
     uint64_t mixed = load_u64(key->id.bytes) + key->channel_number * UINT64_C(0x9e3779b97f4a7c15);
-    return (uint32_t)((mixed * dedupe->multiplier) >> 32);
+    mixed *= dedupe->multiplier;
+    return (uint32_t)(((mixed ^ mixed >> 32) * dedupe->multiplier) >> 32);
 }
 
 /* From the highest bits, so that a growing table is filled from front to back. */

@@ -1,7 +1,9 @@
 /* Tests of chat/messages/dedupe.h, against a plain array. */
 #include "chat/messages/dedupe.h"
 
+#include "base/buf.h"
 #include "base/random.h"
+#include "base/table_hash.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -74,11 +76,40 @@ static void test_what_is_taken_back_hides_no_other(void **state)
     dedupe_finish(&dedupe);
 }
 
+/* Returns the most slots in a row that are taken. A slot has 8 bytes, which are 0 if it is free. */
+static size_t longest_run(const struct dedupe *dedupe)
+{
+    size_t longest = 0;
+    size_t run = 0;
+    for (size_t i = 0; i < dedupe->capacity; i++) {
+        run = load_u64((const uint8_t *)dedupe->slots + 8 * i) != 0 ? run + 1 : 0;
+        longest = run > longest ? run : longest;
+    }
+    return longest;
+}
+
+static void test_one_id_in_many_channels_is_spread_whatever_the_key(void **state)
+{
+    enum { KEYS = 300, CHANNELS = 4000, RUN_MAX = 100 };
+    const struct client_id_digest id = id_of(1);
+    for (uint64_t key = 0; key < KEYS; key++) {
+        struct dedupe dedupe = {0};
+        table_hash_set_key(key);
+        for (uint64_t channel = 1; channel <= CHANNELS; channel++) {
+            assert_int_equal(dedupe_add(&dedupe, channel, &id, 1), 0);
+        }
+        assert_in_range(longest_run(&dedupe), 1, RUN_MAX);
+        dedupe_finish(&dedupe);
+    }
+    table_hash_set_key(0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_it_knows_what_was_added_and_not_taken_back),
         cmocka_unit_test(test_what_is_taken_back_hides_no_other),
+        cmocka_unit_test(test_one_id_in_many_channels_is_spread_whatever_the_key),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
