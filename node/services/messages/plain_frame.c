@@ -16,7 +16,8 @@ enum {
     TAG_AUTHOR_ID = PROTOBUF_TAG(2, PROTOBUF_BYTES),
     TAG_PAYLOAD = PROTOBUF_TAG(3, PROTOBUF_BYTES),
     TAG_CLIENT_MESSAGE_ID = PROTOBUF_TAG(4, PROTOBUF_BYTES),
-    LENGTH_BYTES_MAX = 3, /* enough for a batch; protobuf-c refuses much longer ones */
+    LENGTH_BYTES_MAX = 3,   /* enough for a batch; protobuf-c refuses much longer ones */
+    MESSAGE_FIELDS_MAX = 4, /* dispatch_decode() limits how often fields repeat */
 };
 
 struct plain_frame {
@@ -41,7 +42,7 @@ static bool take_sized(struct bytes_reader *reader, struct bytes *out)
 }
 
 /* Takes fields up to the next message. False at the end, and with reader->failed if the frame is
- * not plain. */
+ * not plain. `number` begins as 0, which no encoder writes. */
 static bool take_message(struct bytes_reader *reader, uint64_t *number, struct bytes *out)
 {
     while (bytes_reader_left(reader) > 0) {
@@ -49,7 +50,8 @@ static bool take_message(struct bytes_reader *reader, uint64_t *number, struct b
         if (tag == TAG_MESSAGE && take_sized(reader, out)) {
             return true;
         }
-        if (tag != TAG_FRAME || !bytes_reader_take_varint(reader, number)) {
+        if (tag != TAG_FRAME || *number != 0 || !bytes_reader_take_varint(reader, number) ||
+            *number == 0) {
             reader->failed = true;
             break;
         }
@@ -62,10 +64,10 @@ static bool read_message(struct bytes encoded, char *copy, Raftogram__V1__SendMe
 {
     struct bytes_reader reader = bytes_reader_of(encoded);
     *out = (Raftogram__V1__SendMessageRequest)RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;
-    while (bytes_reader_left(&reader) > 0) {
+    for (unsigned count = 0; bytes_reader_left(&reader) > 0; count++) {
         uint8_t tag = *reader.at++;
         struct bytes field;
-        if (!take_sized(&reader, &field)) {
+        if (count == MESSAGE_FIELDS_MAX || !take_sized(&reader, &field)) {
             return false;
         }
         char *value = copy + ((const char *)field.data - (const char *)encoded.data);
@@ -114,6 +116,7 @@ Raftogram__V1__PublishRequest *plain_frame_create(struct bytes body)
     frame->copy = memcpy((void *)&list[count], body.data, body.size);
     frame->size = body.size;
     reader = bytes_reader_of(body);
+    number = 0;
     for (size_t i = 0; take_message(&reader, &number, &encoded); i++) {
         list[i] = &frame->messages[i];
         char *copy = frame->copy + ((const char *)encoded.data - (const char *)body.data);

@@ -1,8 +1,9 @@
 /* Decodes the usual Publish frame into one allocation, where protobuf-c needs five for each
  * message.
  *
- * A frame is plain if it is protobuf, and its messages have no fields but channel_id, author_id,
- * payload and client_message_id. Everything else, and every error, is left to dispatch_decode(). */
+ * A frame is plain if it is protobuf with at most one number, and each message has at most four
+ * fields, all of them channel_id, author_id, payload or client_message_id. Everything else, and
+ * every error, is left to dispatch_decode(). */
 #ifndef RAFTOGRAM_SERVICES_MESSAGES_PLAIN_FRAME_H
 #define RAFTOGRAM_SERVICES_MESSAGES_PLAIN_FRAME_H
 

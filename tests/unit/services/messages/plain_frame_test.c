@@ -64,6 +64,24 @@ static void test_the_number_of_messages_is_limited(void **state)
     buf_finish(&body);
 }
 
+/* dispatch_decode() refuses a body with so many fields. */
+static void test_a_field_that_keeps_repeating_is_left(void **state)
+{
+    enum { FIELDS = 300000 };
+    struct buf numbers = {0};
+    struct buf payloads = {0};
+    buf_append(&numbers, "\x12\x00", 2);
+    buf_append(&payloads, "\x12\xc0\xcf\x24", 4); /* 2 * FIELDS bytes */
+    for (int i = 0; i < FIELDS; i++) {
+        buf_append(&numbers, "\x08\x01", 2);
+        buf_append(&payloads, "\x1a\x00", 2);
+    }
+    assert_false(compare(buf_bytes(&numbers)));
+    assert_false(compare(buf_bytes(&payloads)));
+    buf_finish(&numbers);
+    buf_finish(&payloads);
+}
+
 /* The sanitizers find a leak or a wrong free. */
 static void test_an_author_that_dispatch_has_named_is_freed(void **state)
 {
@@ -81,6 +99,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_changed_or_cut_frame_is_decoded_alike_or_left),
         cmocka_unit_test(test_the_number_of_messages_is_limited),
+        cmocka_unit_test(test_a_field_that_keeps_repeating_is_left),
         cmocka_unit_test(test_an_author_that_dispatch_has_named_is_freed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
