@@ -1,6 +1,7 @@
 /* The store thread's part: freezes a generation, writes it in one transaction, drops it. */
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/prefetch.h"
 #include "chat/chat_internal.h"
 
 #include <stdlib.h>
@@ -316,7 +317,7 @@ static void fill_channels(const struct generation *frozen, struct written *writt
              end < frozen->message_count && frozen->messages[end].channel_number == channel->number;
              end++) {
             if (end + PREFETCH_MESSAGES < frozen->message_count) {
-                __builtin_prefetch(frozen->messages[end + PREFETCH_MESSAGES].message);
+                prefetch(frozen->messages[end + PREFETCH_MESSAGES].message);
             }
             bytes += message_stored_bytes(frozen->messages[end].message);
             settled.message_bytes += overlay_message_bytes(frozen->messages[end].message);
@@ -470,7 +471,7 @@ static void remember_ids(struct known_ids *ids, const struct generation *frozen)
         const struct store_message *row = &frozen->messages[i];
         if (i + PREFETCH_MESSAGES < frozen->message_count) {
             const struct store_message *later = row + PREFETCH_MESSAGES;
-            __builtin_prefetch(later->message);
+            prefetch(later->message);
             known_ids_expect(ids, later->channel_number, &later->client_id);
         }
         if (row->message->client_id_size > 0) {

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/prefetch.h"
 #include "store/ids/tables.h"
 
 #include <stdlib.h>
@@ -191,7 +192,7 @@ static int put_run(struct store_writer *writer, MDB_cursor *cursor, const struct
 static void prefetch_message(const struct message *message)
 {
     for (uintptr_t offset = 0; offset < PREFETCH_BYTES; offset += CACHE_LINE_BYTES) {
-        __builtin_prefetch((const void *)((uintptr_t)message + offset));
+        prefetch((const void *)((uintptr_t)message + offset));
     }
 }
 

@@ -5,6 +5,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/prefetch.h"
 #include "base/table_hash.h"
 
 #include <assert.h>
@@ -135,7 +136,7 @@ void dedupe_prefetch(const struct dedupe *dedupe, uint64_t channel_number,
 {
     if (dedupe->count > 0) {
         const struct dedupe_key key = {channel_number, *id};
-        __builtin_prefetch(&dedupe->slots[home_of(dedupe, hash_of(dedupe, &key))]);
+        prefetch(&dedupe->slots[home_of(dedupe, hash_of(dedupe, &key))]);
     }
 }
 

@@ -2,6 +2,7 @@
 #include "chat/messages/known_ids.h"
 
 #include "base/errors.h"
+#include "base/prefetch.h"
 
 #include <assert.h>
 #include <stdatomic.h>
@@ -115,26 +116,26 @@ bool known_ids_is_new(const struct known_ids *ids, uint64_t channel_number,
     return false;
 }
 
-static void prefetch(const struct id_filter *filter, uint64_t channel_number,
-                     const struct client_id_digest *id)
+static void prefetch_block(const struct id_filter *filter, uint64_t channel_number,
+                           const struct client_id_digest *id)
 {
     if (filter != NULL) {
         uint64_t rest;
-        __builtin_prefetch(&filter->words[block_of(filter, channel_number, id, &rest)]);
+        prefetch(&filter->words[block_of(filter, channel_number, id, &rest)]);
     }
 }
 
 void known_ids_prefetch(const struct known_ids *ids, uint64_t channel_number,
                         const struct client_id_digest *id)
 {
-    prefetch(ids->filter, channel_number, id);
+    prefetch_block(ids->filter, channel_number, id);
 }
 
 void known_ids_expect(const struct known_ids *ids, uint64_t channel_number,
                       const struct client_id_digest *id)
 {
-    prefetch(ids->filter, channel_number, id);
-    prefetch(ids->next, channel_number, id);
+    prefetch_block(ids->filter, channel_number, id);
+    prefetch_block(ids->next, channel_number, id);
 }
 
 void known_ids_add(struct known_ids *ids, uint64_t channel_number,
@@ -198,7 +199,7 @@ static void add_learned(struct learning *learning)
 static void learn_one(void *context, const struct store_client_id *id)
 {
     struct learning *learning = context;
-    prefetch(learning->filter, id->channel_number, &id->digest);
+    prefetch_block(learning->filter, id->channel_number, &id->digest);
     learning->ids[learning->count++] = *id;
     if (learning->count == LEARNED_AT_ONCE) {
         add_learned(learning);
