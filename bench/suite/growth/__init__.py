@@ -2,8 +2,8 @@
 
 import argparse
 import contextlib
+import os
 import pathlib
-import re
 import secrets
 import statistics
 from collections.abc import Callable, Iterator
@@ -54,10 +54,11 @@ def create_channels(service: Service, count: int) -> None:
                 client.response().read()
 
 
-def written_bytes(cluster: clusters.Raftogram) -> list[int]:
-    """What each node has caused to be written to the disk, in whole pages."""
-    return [int(re.findall(r"\nwrite_bytes: (\d+)", pathlib.Path(f"/proc/{process.pid}/io").read_text())[0])
-            for process in cluster.processes]
+def written_bytes(folder: pathlib.Path) -> int:
+    """To the whole device. A process's own count is too high: each small write adds its whole folio, up to 64 KiB."""
+    device = folder.stat().st_dev
+    counts = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat").read_text().split()
+    return int(counts[6]) * 512
 
 
 def median_growth(before: list[int], after: list[int]) -> float:
@@ -128,11 +129,13 @@ class Section(goals.Section):
         with self.service("written") as service:
             create_channels(service, channels)
             service.await_flush()
-            before = written_bytes(service.cluster)
+            before, syncs = written_bytes(self.folder), sum(service.metrics("log_commits_total"))
             self.load(service, "send", "-rate", WRITTEN_RATE, "-seconds", LOAD_SECONDS_MAX, "-count", count,
                       "-channels", channels)
             service.await_flush()
-            return [{"bytes": median_growth(before, written_bytes(service.cluster)) / count}]
+            copies = count * clusters.NODES
+            return [{"bytes": (written_bytes(self.folder) - before) / copies,
+                     "syncs": (sum(service.metrics("log_commits_total")) - syncs) / copies}]
 
     @contextlib.contextmanager
     def team_service(self) -> Iterator[tuple[Service, str, str]]:
@@ -200,6 +203,7 @@ REPORT = goals.Report("growth", title, [
     *(Amount("disk", f"bytes of store a message, after {count:,}", str(count), 190, 0, relation="at most")
       for count in DISK_MESSAGES),
     Amount("written", "bytes that a node writes for a message", "bytes", 1500, 0, relation="at most"),
+    Amount("written", "log commits for a message", "syncs", digits=2),
     team_line("scheduled", f"{TEAM_RATE:,} a second"),
     team_line("flat out", f"{TEAM_IN_FLIGHT} in flight"),
 ], "growth.md")
