@@ -9,6 +9,9 @@
 
 enum { SETTLE_MAX = 256 /* channels settled under one hold of the lock */ };
 enum { PREFETCH_MESSAGES = 16 }; /* how far loops over messages fetch ahead */
+/* Tiny messages take several times their size in memory. Uploads are refused once half of the
+ * overlay is taken, so a generation does not wait that long. */
+#define GENERATION_MEMORY_MAX (CHAT_OVERLAY_BYTES_MAX / 16 * 7)
 
 /* The state of a channel of a generation after it is written. */
 struct settled_channel {
@@ -36,6 +39,7 @@ enum chat_urgency chat_urgency(const struct chat *chat)
 {
     const struct generation *active = chat->overlay.active;
     if (active->data_bytes >= CHAT_GENERATION_BYTES_MAX ||
+        active->memory_bytes >= GENERATION_MEMORY_MAX ||
         (active->file_bytes >= CHAT_GENERATION_FILE_BYTES &&
          active->data_bytes > active->file_bytes) ||
         active->entry_count >= CHAT_GENERATION_ENTRIES_MAX) {

@@ -664,6 +664,27 @@ static void test_a_generation_of_many_channels_waits_while_it_grows(void **state
     fixture_close(&f);
 }
 
+/* Uploads are refused while half of the overlay is taken. */
+static void test_tiny_messages_in_many_channels_do_not_fill_the_overlay(void **state)
+{
+    struct fixture f;
+    fixture_open(&f);
+    apply(&f, create_command("a", ""));
+    create_many(&f, CHAT_GENERATION_CHANNELS);
+    struct command messages[500];
+    for (size_t i = 0; i < sizeof(messages) / sizeof(*messages); i++) {
+        messages[i] = send_command("a", "", "");
+    }
+    const struct command batch = batch_command(messages, sizeof(messages) / sizeof(*messages));
+    while (chat_flush_deadline_ns(f.chat, 1) > 1) {
+        apply(&f, batch);
+        struct chat_stats stats;
+        chat_get_stats(f.chat, &stats);
+        assert_true(stats.overlay_bytes < CHAT_OVERLAY_BYTES_MAX / 2);
+    }
+    fixture_close(&f);
+}
+
 static void test_flush_without_anything_to_write_commits_nothing(void **state)
 {
     struct fixture f;
@@ -903,6 +924,7 @@ int main(void)
         cmocka_unit_test(test_generation_is_due_by_entries_and_told_once),
         cmocka_unit_test(test_generation_is_due_by_age),
         cmocka_unit_test(test_a_generation_of_many_channels_waits_while_it_grows),
+        cmocka_unit_test(test_tiny_messages_in_many_channels_do_not_fill_the_overlay),
         cmocka_unit_test(test_a_generation_soon_after_another_waits_until_it_is_large),
         cmocka_unit_test(test_flush_without_anything_to_write_commits_nothing),
         cmocka_unit_test(test_list_merges_store_and_overlay_in_order),
