@@ -5,6 +5,8 @@
 #include "chat/command.h"
 #include "chat/files/file.h"
 #include "fuzz/input.h"
+#include "store/ids/block.h"
+#include "store/ids/catalog.h"
 #include "store/row.h"
 
 #include <stdlib.h>
@@ -105,6 +107,53 @@ static void fuzz_items(struct bytes key)
     CHECK(row_item_open(ROW_RUNS, channel, view, &opened, &opened_hash) == ERR_CORRUPT);
 }
 
+/* Also does what a merge does with the ids, which need not be sorted here. */
+static void fuzz_id_block(struct input input)
+{
+    struct bytes key = take_bytes(&input, take_u8(&input));
+    struct id_block block;
+    int rc = id_block_open(key, (struct bytes){input.next, input.left}, &block);
+    CHECK(rc == 0 || rc == ERR_CORRUPT || rc == ERR_NOT_FOUND);
+    if (rc != 0) {
+        return;
+    }
+    struct id_entry entries[ID_BLOCK_IDS_MAX];
+    CHECK(block.count >= 1 && block.count <= ID_BLOCK_IDS_MAX);
+    for (size_t i = 0; i < block.count; i++) {
+        entries[i] = id_block_get(&block, i);
+        CHECK(id_block_search(&block, &entries[i]) <= block.count);
+    }
+    uint8_t body[ID_BLOCK_BYTES_MAX];
+    size_t count = id_block_fit(entries, block.count);
+    size_t size = id_block_encode(entries, count, body);
+    const struct id_key again = id_key_of(&(struct id_position){block.table, entries[count - 1]});
+    rc = id_block_open(id_key_bytes(&again), (struct bytes){body, size}, &block);
+    CHECK(rc == (entries[count - 1].sequence == 0 ? ERR_CORRUPT : 0));
+    for (size_t i = 0; rc == 0 && i < count; i++) {
+        const struct id_entry entry = id_block_get(&block, i);
+        CHECK(memcmp(&entry, &entries[i], sizeof(entry)) == 0);
+    }
+}
+
+static void fuzz_id_catalog(struct bytes body)
+{
+    size_t size = ROW_CHECKSUM_BYTES + body.size;
+    uint8_t *value = allocate(size);
+    if (body.size > 0) {
+        memcpy(value + ROW_CHECKSUM_BYTES, body.data, body.size);
+    }
+    (void)row_seal(ROW_IDS, ID_CATALOG_KEY, value, size);
+    struct id_catalog catalog;
+    int rc = id_catalog_open((struct bytes){value, size}, &catalog);
+    CHECK(rc == 0 || rc == ERR_CORRUPT);
+    if (rc == 0) {
+        uint8_t out[ID_CATALOG_BYTES_MAX];
+        CHECK(bytes_equal((struct bytes){out, id_catalog_encode(&catalog, out)}, body));
+        id_catalog_prune(&catalog);
+    }
+    free(value);
+}
+
 static void fuzz_seal(struct input input)
 {
     unsigned bit = take_u16(&input);
@@ -136,6 +185,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     fuzz_message(in);
     fuzz_file_records(in);
     fuzz_items(in);
+    fuzz_id_block((struct input){data, size});
+    fuzz_id_catalog(in);
     fuzz_seal((struct input){data, size});
     struct input input = {data, size};
     struct bytes channel = take_bytes(&input, take_u8(&input));
