@@ -87,6 +87,8 @@ void mcp_end_with_names(struct mcp_call *call);
 
 /* ---- messages.c ---- */
 
+/* After lookup_channel(): ends the call and returns true if `sequence` is past the end. */
+bool mcp_refuse_ahead(struct mcp_call *call, const char *name, uint64_t sequence);
 void mcp_read_messages(struct mcp_call *call);
 void mcp_read_thread(struct mcp_call *call);
 void mcp_on_hits(struct mcp_call *call);

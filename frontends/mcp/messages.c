@@ -63,18 +63,25 @@ static bool take_entries(struct mcp_call *call, mcp_step *again)
     return state == TRANSCRIPT_END;
 }
 
+bool mcp_refuse_ahead(struct mcp_call *call, const char *name, uint64_t sequence)
+{
+    const Raftogram__V1__Channel *channel = lookup_found_channel(&call->exchange);
+    if (channel == NULL || sequence <= channel->last_sequence) {
+        return false;
+    }
+    dispatch_status_set(&call->exchange.status, DISPATCH_OUT_OF_RANGE, "CURSOR_AHEAD",
+                        "%s is past the channel's last sequence, %" PRIu64, name,
+                        channel->last_sequence);
+    mcp_end(call);
+    return true;
+}
+
 /* After a restore, a client's cursor may be past the end, where it would miss messages. */
 static void check_cursor(struct mcp_call *call)
 {
-    const Raftogram__V1__Channel *channel = lookup_found_channel(&call->exchange);
-    if (channel == NULL || call->after <= channel->last_sequence) {
+    if (!mcp_refuse_ahead(call, "afterSequence", call->after)) {
         end_range(call);
-        return;
     }
-    dispatch_status_set(&call->exchange.status, DISPATCH_OUT_OF_RANGE, "CURSOR_AHEAD",
-                        "afterSequence is past the channel's last sequence, %" PRIu64,
-                        channel->last_sequence);
-    mcp_end(call);
 }
 
 static void read_range(struct mcp_call *call)

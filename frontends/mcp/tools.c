@@ -71,11 +71,23 @@ static void on_channel_of_reply(struct mcp_call *call)
     }
 }
 
+/* MarkRead would take a sequence past the end, such as another channel's, for the end. */
+static void on_channel_without_message(struct mcp_call *call)
+{
+    if (!mcp_refuse_ahead(call, "sequence", mcp_number(call, "sequence", 0))) {
+        mcp_forward(call, DISPATCH_MARK_READ, on_marked);
+    }
+}
+
 static void on_message_to_mark(struct mcp_call *call)
 {
     const Raftogram__V1__StoredMessage *message = lookup_found_target(&call->exchange);
-    if (message == NULL || message->kind != RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE ||
-        message->place_case == 0) {
+    if (message == NULL) {
+        call->next = on_channel_without_message;
+        lookup_channel(&call->exchange, mcp_text(call, "channelId"));
+        return;
+    }
+    if (message->kind != RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE || message->place_case == 0) {
         mcp_forward(call, DISPATCH_MARK_READ, on_marked);
         return;
     }

@@ -263,6 +263,7 @@ test('a wait returns the oldest unread items first, so marking each loses and re
   await mention(5);
   await say(channelId, '@dee in a thread', { targetSequence: 1, inThread: true });
   await say(channelId, '@dee in both', { targetSequence: 2, inThread: true, alsoInChannel: true });
+  assert.equal(await outcomeOf(own('mark_read', { channelId, sequence: 8 })), 'OUT_OF_RANGE CURSOR_AHEAD');
   const pages = [];
   while (pages.length < 4) {
     const { messages, hasMore, nextPageToken } = await own('wait_for_messages', { limit: 3, timeoutMs: 0 });
