@@ -32,8 +32,8 @@ struct dedupe_slot {
     uint32_t number; /* the entry's position + 1; 0: the slot is free */
 };
 
-static_assert((sizeof(struct dedupe_entry) + sizeof(struct dedupe_slot)) * 2 <= DEDUPE_ENTRY_BYTES,
-              "with the unused ones");
+static_assert(sizeof(struct dedupe_entry) + 2 * sizeof(struct dedupe_slot) == 56,
+              "see DEDUPE_ENTRY_BYTES");
 
 /* A digest is spread evenly, but in a store without a secret a client could search for ids that
  * want the same slot. So it is multiplied by a secret number. One multiplication is not enough: the

@@ -9,7 +9,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define DEDUPE_ENTRY_BYTES 96 /* that an id counts against the overlay's bound */
+/* What an id counts against the overlay's bound. It takes 56 bytes in a set that is about to
+ * double, and 112 just after that. */
+#define DEDUPE_ENTRY_BYTES 96
 
 struct dedupe_entry;
 struct dedupe_slot;
