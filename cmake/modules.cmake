@@ -19,6 +19,9 @@ if(RAFTOGRAM_SANITIZE)
   endif()
 endif()
 
+# gcc for x86-64 clears and copies structs with `rep` instructions, which are slow to start.
+check_c_compiler_flag(-mstringop-strategy=libcall HAS_STRINGOP_STRATEGY)
+
 # Flags that every target of ours shares.
 function(raftogram_target target)
   target_compile_options(${target} PRIVATE ${RAFTOGRAM_WARNINGS} ${RAFTOGRAM_SANITIZE_FLAGS})
@@ -26,6 +29,9 @@ function(raftogram_target target)
   target_link_libraries(${target} PRIVATE raftogram_hardening)
   # Nothing replaces our functions at run time, so calls within a file may be inlined despite -fPIC.
   target_compile_options(${target} PRIVATE -fno-semantic-interposition)
+  if(HAS_STRINGOP_STRATEGY)
+    target_compile_options(${target} PRIVATE -mstringop-strategy=libcall)
+  endif()
   # CHECK prints __FILE__: a path inside the repository, not one of the machine that built it.
   target_compile_options(${target} PRIVATE -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
   target_compile_definitions(${target} PRIVATE _GNU_SOURCE RAFTOGRAM_VERSION="${PROJECT_VERSION}")

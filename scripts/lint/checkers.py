@@ -49,7 +49,8 @@ def clang_tidy(files: list[Path], exempt: set[Path], build: Path, scratch: Path)
     if not files:
         return []
     # A file that several targets compile is checked once, with the flags of the first.
-    commands = json.loads((build / "compile_commands.json").read_text())
+    listed = (build / "compile_commands.json").read_text()
+    commands = json.loads(listed.replace(" -mstringop-strategy=libcall", ""))  # which clang refuses
     first = {command["file"]: command for command in reversed(commands)}
     (scratch / "compile_commands.json").write_text(json.dumps(list(first.values())))
     # Warnings are the compiler's job, and fortified headers hide library calls from the checks.
