@@ -1,7 +1,6 @@
 /* The store thread's part: freezes a generation, writes it in one transaction, drops it. */
 #include "base/check.h"
 #include "base/errors.h"
-#include "base/prefetch.h"
 #include "chat/chat_internal.h"
 
 #include <stdlib.h>
@@ -260,7 +259,8 @@ static bool is_remembered(const struct store_channel_state *state, uint64_t sequ
     return sequence > state->forgotten_sequence || sequence > state->trimmed_sequence;
 }
 
-/* Adds a message, or what is left of it if it was trimmed. `total_bytes` is the channel's at it. */
+/* Adds a message, or what is left of it if it was trimmed. `total_bytes` counts the channel's
+ * messages in this generation, up to this one. */
 static void fill_message(const struct store_message *row, const struct store_channel_state *state,
                          uint64_t total_bytes, struct written *written)
 {
@@ -315,22 +315,21 @@ static void fill_channels(const struct generation *frozen, struct written *writt
         const struct overlay_channel *channel = listed->channel;
         struct settled_channel settled = {.channel = listed->channel,
                                           .last_sequence = listed->state.last_sequence};
-        size_t end = at;
-        uint64_t bytes = 0;
-        for (;
-             end < frozen->message_count && frozen->messages[end].channel_number == channel->number;
-             end++) {
-            if (end + PREFETCH_MESSAGES < frozen->message_count) {
-                prefetch(frozen->messages[end + PREFETCH_MESSAGES].message);
-            }
-            bytes += message_stored_bytes(frozen->messages[end].message);
-            settled.message_bytes += overlay_message_bytes(frozen->messages[end].message);
-        }
-        uint64_t total_bytes = listed->state.total_bytes - bytes;
         size_t first_message = written->message_count;
-        for (; at < end; at++) {
-            total_bytes += message_stored_bytes(frozen->messages[at].message);
-            fill_message(&frozen->messages[at], &listed->state, total_bytes, written);
+        size_t first_sum = written->sum_count;
+        uint64_t bytes = 0;
+        for (; at < frozen->message_count && frozen->messages[at].channel_number == channel->number;
+             at++) {
+            const struct store_message *row = &frozen->messages[at];
+            if (at + PREFETCH_MESSAGES < frozen->message_count) {
+                message_prefetch(row[PREFETCH_MESSAGES].message);
+            }
+            bytes += message_stored_bytes(row->message);
+            settled.message_bytes += overlay_message_bytes(row->message);
+            fill_message(row, &listed->state, bytes, written);
+        }
+        for (size_t sum = first_sum; sum < written->sum_count; sum++) {
+            written->sums[sum].total_bytes += listed->state.total_bytes - bytes;
         }
         fill_erased(frozen, channel->number, &listed->state, first_message, written);
         written->rows[i] = (struct store_channel){.number = channel->number,
@@ -475,7 +474,7 @@ static void remember_ids(struct known_ids *ids, const struct generation *frozen)
         const struct store_message *row = &frozen->messages[i];
         if (i + PREFETCH_MESSAGES < frozen->message_count) {
             const struct store_message *later = row + PREFETCH_MESSAGES;
-            prefetch(later->message);
+            message_prefetch(later->message);
             known_ids_expect(ids, later->channel_number, &later->client_id);
         }
         if (row->message->client_id_size > 0) {

@@ -15,6 +15,7 @@ enum {
     RUN_SHRINK_MIN = 64,
     MESSAGE_OVERHEAD = 32, /* allocator, slots in the run and in the generation */
     ROTATE_MAX = 8,
+    PREFETCH_MESSAGES = 16,
 };
 
 /* A key in one generation. */
@@ -85,6 +86,9 @@ static struct message *pop_tail(struct overlay *overlay, struct overlay_channel 
     CHECK(channel->run_count > 0);
     CHECK(channel_run_first(channel) <= channel->durable_sequence);
     struct message *message = *run_slot(channel, 0);
+    if (channel->run_count > PREFETCH_MESSAGES) {
+        message_prefetch(*run_slot(channel, PREFETCH_MESSAGES));
+    }
     channel->run_start = (channel->run_start + 1) & (channel->run_capacity - 1);
     channel->run_count--;
     size_t bytes = overlay_message_bytes(message);

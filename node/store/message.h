@@ -3,6 +3,7 @@
 #define RAFTOGRAM_STORE_MESSAGE_H
 
 #include "base/buf.h"
+#include "base/prefetch.h"
 #include "store/message_files.h"
 
 #include <stdatomic.h>
@@ -45,6 +46,13 @@ struct message {
     bool mentions_everyone : 1;
     uint8_t data[]; /* author id, client message id, payload, list of files, mentions, sender id */
 };
+
+/* Fetches the fields before `data`, which may lie in two cache lines. */
+static inline void message_prefetch(const struct message *message)
+{
+    prefetch(message);
+    prefetch(message->data);
+}
 
 /* Creates a plain message with one reference; its creator may set the other fields before any other
  * thread has it. NULL: out of memory. */

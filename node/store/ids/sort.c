@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { INSERTED_MAX = 16, BUCKET_BITS_MAX = 16 };
+enum { INSERTED_MAX = 16, BUCKET_BITS_MAX = 16, PREFETCH_MESSAGES = 16 };
 
 static int compare_entries(const void *a, const void *b)
 {
@@ -66,6 +66,9 @@ static size_t gather(const struct store_batch *batch, struct id_entry *out)
     size_t trimmed = 0;
     for (size_t i = 0; i <= batch->message_count; i++) {
         const struct store_message *row = i < batch->message_count ? &batch->messages[i] : NULL;
+        if (i + PREFETCH_MESSAGES < batch->message_count) {
+            message_prefetch(batch->messages[i + PREFETCH_MESSAGES].message);
+        }
         while (trimmed < batch->client_id_count &&
                (row == NULL || batch->client_ids[trimmed].channel_number <= row->channel_number)) {
             const struct store_client_id *id = &batch->client_ids[trimmed++];
