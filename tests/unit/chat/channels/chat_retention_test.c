@@ -167,9 +167,14 @@ static void test_long_trims_end_at_the_same_message_however_they_are_found(void 
             struct fixture f;
             fixture_open(&f);
             apply(&f, create_command("a", ""));
-            send_many(&f, "a", 0, 3500);
-            flush(&f);
+            apply(&f, create_command("b", ""));
+            for (uint64_t from = 0; from < 3500; from += 1750) {
+                send_many(&f, "a", from, 1750);
+                send_many(&f, "b", from, 1750);
+                flush(&f);
+            }
             send_many(&f, "a", 3500, 1500);
+            send_many(&f, "b", 3500, 1500);
             uint64_t bytes = 0;
             for (uint64_t sequence = 5000; sequence > 5000 - limits[i]; sequence--) {
                 char payload[32];
@@ -178,9 +183,11 @@ static void test_long_trims_end_at_the_same_message_however_they_are_found(void 
             }
             struct store_retention retention = {.max_messages = by_bytes ? 0 : limits[i],
                                                 .max_bytes = by_bytes ? bytes : 0};
-            struct command_result result = apply(&f, update_command("a", retention));
-            assert_int_equal(result.channel.first_sequence, 5001 - limits[i]);
-            assert_int_equal(result.channel.stored_bytes, bytes);
+            for (int n = 0; n < 2; n++) {
+                struct command_result result = apply(&f, update_command(n ? "b" : "a", retention));
+                assert_int_equal(result.channel.first_sequence, 5001 - limits[i]);
+                assert_int_equal(result.channel.stored_bytes, bytes);
+            }
             fixture_close(&f);
         }
     }
