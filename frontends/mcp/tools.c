@@ -119,8 +119,7 @@ static void on_direct(struct mcp_call *call)
     mcp_forward(call, DISPATCH_SEND_MESSAGE, on_sent);
 }
 
-/* The exchange repeats a send after a change of leader, which is safe only with an id. Ascending
- * ids are cheaper to store than random ones. */
+/* The exchange repeats a send after a change of leader, which is safe only with an id. */
 static void put_client_message_id(struct mcp_call *call)
 {
     static _Thread_local uint64_t prefix;
