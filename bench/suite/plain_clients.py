@@ -90,11 +90,11 @@ class Service:
                 values.append(client.metric(name))
         return values
 
-    def await_flush(self) -> None:
+    def await_flush(self, token: str = "") -> None:
         """So that the stores' writes do not fall into the next measurement."""
-        applied = max(self.metrics("applied_index"))
+        applied = max(self.metrics("applied_index", token))
         deadline = time.monotonic() + 60
-        while min(self.metrics("durable_applied_index")) < applied:
+        while min(self.metrics("durable_applied_index", token)) < applied:
             if time.monotonic() > deadline:
                 raise Failure("the stores were not flushed within 60 s")
             time.sleep(POLL_SECONDS)

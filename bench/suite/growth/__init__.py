@@ -57,8 +57,10 @@ def create_channels(service: Service, count: int) -> None:
 def written_bytes(folder: pathlib.Path) -> int:
     """To the whole device. A process's own count is too high: each small write adds its whole folio, up to 64 KiB."""
     device = folder.stat().st_dev
-    counts = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat").read_text().split()
-    return int(counts[6]) * 512
+    counts = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
+    if not counts.exists():
+        raise Failure(f"{folder} is not directly on a block device: set TMPDIR to a directory that is")
+    return int(counts.read_text().split()[6]) * 512
 
 
 def median_growth(before: list[int], after: list[int]) -> float:
@@ -156,9 +158,10 @@ class Section(goals.Section):
             yield service, token, channel
 
     def cpu_us(self, service: Service, token: str, *flags: object) -> float:
-        """Of all nodes for one send, until it is indexed."""
+        """Of all nodes for one send, until it is in the store and indexed."""
         before = sum(service.cluster.cpu_seconds())
         result = self.load(service, "send", "-seconds", self.seconds, *flags)
+        service.await_flush(token)
         if token:
             search.await_index(service, token)
         return float((sum(service.cluster.cpu_seconds()) - before) * 1e6 / result["outcomes"]["ok"])
