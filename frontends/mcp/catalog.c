@@ -80,7 +80,8 @@ static const struct field {
 static const struct field *find_field(const char *name, size_t size)
 {
     for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
-        if (strncmp(fields[i].name, name, size) == 0 && fields[i].name[size] == '\0') {
+        const char *known = fields[i].name;
+        if (known[0] == name[0] && strncmp(known, name, size) == 0 && known[size] == '\0') {
             return &fields[i];
         }
     }

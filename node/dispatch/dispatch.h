@@ -159,6 +159,9 @@ const struct dispatch_method *dispatch_method_by_path(const char *path);
 const struct dispatch_method *dispatch_method_by_name(const char *name);
 const struct dispatch_method *dispatch_method(enum dispatch_method_id id);
 
+/* Whether `path` begins with "/SERVICE/" for a service of the table. */
+bool dispatch_has_service(const char *path);
+
 /* ---- status of a call ---- */
 
 /* Numbers of gRPC status codes. */

@@ -82,8 +82,23 @@ const struct dispatch_method *dispatch_method(enum dispatch_method_id id)
     return &methods[id];
 }
 
+bool dispatch_has_service(const char *path)
+{
+    const char *slash = path[0] == '/' ? strchr(path + 1, '/') : NULL;
+    for (size_t i = 0; slash != NULL && i < sizeof(descriptors) / sizeof(descriptors[0]); i++) {
+        if (bytes_equal((struct bytes){path + 1, (size_t)(slash - path - 1)},
+                        bytes_of_text(descriptors[i]->name))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const struct dispatch_method *dispatch_method_by_path(const char *path)
 {
+    if (!dispatch_has_service(path)) {
+        return NULL;
+    }
     pthread_once(&methods_once, make_methods);
     for (size_t i = 0; i < DISPATCH_METHOD_COUNT; i++) {
         if (strcmp(methods[i].path, path) == 0) {

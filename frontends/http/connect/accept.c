@@ -10,14 +10,7 @@
 
 bool connect_has_path(const char *path)
 {
-    for (size_t i = 0; i < DISPATCH_METHOD_COUNT; i++) {
-        const char *service = dispatch_method((enum dispatch_method_id)i)->service;
-        size_t size = strlen(service);
-        if (path[0] == '/' && strncmp(path + 1, service, size) == 0 && path[size + 1] == '/') {
-            return true;
-        }
-    }
-    return connect_is_health_path(path);
+    return dispatch_has_service(path) || connect_is_health_path(path);
 }
 
 /* Returns the size of the protobuf name that `text` begins with. */

@@ -44,6 +44,17 @@ static void test_a_name_that_is_no_method_is_not_found(void **state)
     assert_null(dispatch_method_by_name("/raftogram.v1.Messenger/SendMessage"));
 }
 
+static void test_a_service_is_known_by_its_whole_name(void **state)
+{
+    assert_true(dispatch_has_service("/raftogram.v1.Messenger/Nothing"));
+    assert_true(dispatch_has_service("/phalanx.KV/"));
+    assert_false(dispatch_has_service("/raftogram.v1.Messenger"));
+    assert_false(dispatch_has_service("/raftogram.v1.Mess/SendMessage"));
+    assert_false(dispatch_has_service("/raftogram.v1.MessengerX/SendMessage"));
+    assert_false(dispatch_has_service("xraftogram.v1.Messenger/SendMessage"));
+    assert_false(dispatch_has_service(""));
+}
+
 static void test_only_what_changes_state_is_a_mutation(void **state)
 {
     assert_true(dispatch_method(DISPATCH_CREATE_CHANNEL)->is_mutation);
@@ -156,6 +167,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_method_of_our_services_is_in_the_table),
         cmocka_unit_test(test_a_name_that_is_no_method_is_not_found),
+        cmocka_unit_test(test_a_service_is_known_by_its_whole_name),
         cmocka_unit_test(test_only_what_changes_state_is_a_mutation),
         cmocka_unit_test(test_names_are_snake_case_in_phalanx_only),
         cmocka_unit_test(test_a_brace_means_json_and_all_else_protobuf),
