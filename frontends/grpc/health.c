@@ -163,7 +163,6 @@ void health_stop(struct grpc_frontend *frontend)
 static const struct dispatch_method check_method = {
     .name = "Check",
     .path = "/grpc.health.v1.Health/Check",
-    .service = "grpc.health.v1.Health",
     .input = &grpc__health__v1__health_check_request__descriptor,
     .output = &grpc__health__v1__health_check_response__descriptor,
 };
@@ -171,7 +170,6 @@ static const struct dispatch_method check_method = {
 static const struct dispatch_method watch_method = {
     .name = "Watch",
     .path = "/grpc.health.v1.Health/Watch",
-    .service = "grpc.health.v1.Health",
     .input = &grpc__health__v1__health_check_request__descriptor,
     .output = &grpc__health__v1__health_check_response__descriptor,
     .is_streaming = true,

@@ -155,7 +155,6 @@ static const struct call_kind reflection_kind = {
 static const struct dispatch_method reflection_method = {
     .name = "ServerReflectionInfo",
     .path = "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo",
-    .service = "grpc.reflection.v1.ServerReflection",
     .input = &grpc__reflection__v1__server_reflection_request__descriptor,
     .output = &grpc__reflection__v1__server_reflection_response__descriptor,
     .is_streaming = true,

@@ -133,9 +133,8 @@ enum dispatch_method_id {
 /* One method, described by the service descriptors of proto/. */
 struct dispatch_method {
     enum dispatch_method_id id;
-    const char *name;    /* "SendMessage": unique over all services */
-    const char *path;    /* "/raftogram.v1.Messenger/SendMessage" */
-    const char *service; /* "raftogram.v1.Messenger" */
+    const char *name; /* "SendMessage": unique over all services */
+    const char *path; /* "/raftogram.v1.Messenger/SendMessage" */
     const ProtobufCMessageDescriptor *input;
     const ProtobufCMessageDescriptor *output;
     bool is_streaming;

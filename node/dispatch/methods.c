@@ -44,7 +44,6 @@ static void add_method(const struct method_row *row)
         .id = row->id,
         .name = row->name,
         .path = path,
-        .service = service->name,
         .input = descriptor->input,
         .output = descriptor->output,
         .is_streaming = (row->flags & (METHOD_STREAMS | METHOD_STREAMS_BOTH)) != 0,

@@ -11,7 +11,6 @@ const struct dispatch_method connect_health_method = {
     .id = DISPATCH_METHOD_COUNT, /* none of dispatch's */
     .name = "Check",
     .path = "/grpc.health.v1.Health/Check",
-    .service = "grpc.health.v1.Health",
     .input = &grpc__health__v1__health_check_request__descriptor,
     .output = &grpc__health__v1__health_check_response__descriptor,
 };

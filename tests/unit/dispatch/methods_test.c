@@ -25,7 +25,7 @@ static void test_every_method_of_our_services_is_in_the_table(void **state)
             const struct dispatch_method *method = dispatch_method_by_path(path);
             assert_non_null(method);
             assert_string_equal(method->path, path);
-            assert_string_equal(method->service, services[i]->name);
+            assert_true(dispatch_has_service(path));
             assert_ptr_equal(method->input, services[i]->methods[j].input);
             assert_ptr_equal(method->output, services[i]->methods[j].output);
             assert_ptr_equal(dispatch_method_by_name(method->name), method);
@@ -71,7 +71,7 @@ static void test_names_are_snake_case_in_phalanx_only(void **state)
 {
     for (size_t i = 0; i < DISPATCH_METHOD_COUNT; i++) {
         const struct dispatch_method *method = dispatch_method((enum dispatch_method_id)i);
-        assert_int_equal(method->is_snake_case, strncmp(method->service, "phalanx.", 8) == 0);
+        assert_int_equal(method->is_snake_case, strncmp(method->path, "/phalanx.", 9) == 0);
     }
 }
 
