@@ -12,6 +12,7 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <pthread.h>
+#include <resolv.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -103,12 +104,22 @@ static bool is_same(const struct found *a, const struct found *b)
     return a->count == b->count && memcmp(a->list, b->list, a->count * sizeof(a->list[0])) == 0;
 }
 
+/* glibc frees a thread's resolver only after the thread's destructors. Nobody joins this thread, so
+ * the process may end in between, and a leak checker then reports that memory. */
+static void close_resolver(void)
+{
+    if (_res.nscount > 0) {
+        res_nclose(&_res);
+    }
+}
+
 static void *run_look_up(void *argument)
 {
     struct rpc_name *name = argument;
     struct found found;
     int rc = look_up(name->address.host, 0, &found);
     int number = errno;
+    close_resolver();
     pthread_mutex_lock(&name->lock);
     name->is_looking = false;
     name->looked_ns = clock_monotonic_ns(clock_system());

@@ -5,6 +5,7 @@
 #include "rpc/name.h"
 
 #include <pthread.h>
+#include <resolv.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -127,6 +128,23 @@ static void test_a_name_that_does_not_exist_says_so(void **state)
     rpc_name_destroy(name);
 }
 
+static void note_resolver_memory(void *context)
+{
+    *(bool *)context = _res._u._ext.nsaddrs[0] != NULL;
+}
+
+static void test_a_look_up_frees_its_resolver_before_it_reports(void **state)
+{
+    struct rpc_name *name;
+    bool has_memory = true;
+    assert_int_equal(
+        rpc_name_create("no.such.host.invalid:1", note_resolver_memory, &has_memory, &name), 0);
+    rpc_name_look_up(name);
+    rpc_name_wait(name, now_ns() + WAIT_NS);
+    rpc_name_destroy(name);
+    assert_false(has_memory);
+}
+
 static void test_a_name_may_go_while_it_is_looked_up(void **state)
 {
     for (int i = 0; i < 50; i++) {
@@ -148,6 +166,7 @@ int main(void)
         cmocka_unit_test(test_a_name_is_known_after_its_look_up_and_that_is_told),
         cmocka_unit_test(test_of_several_addresses_each_has_its_turn),
         cmocka_unit_test(test_a_name_that_does_not_exist_says_so),
+        cmocka_unit_test(test_a_look_up_frees_its_resolver_before_it_reports),
         cmocka_unit_test(test_a_name_may_go_while_it_is_looked_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
