@@ -20,6 +20,7 @@ from clusters import Failure
 from connection_clients import Result
 from goals import SETTLE_SECONDS, alternating, run_rows
 
+ROWS = ("token", "flood", "scale")
 ACCOUNTS = 100_000
 QUICK_ACCOUNTS = 2000
 FEW_ACCOUNTS = 100
@@ -40,7 +41,7 @@ CALLS: dict[str, tuple[str, Result, int, int]] = {
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
-    group = parser.add_argument_group("the section accounts")
+    group = goals.add_group(parser, "accounts", ROWS)
     group.add_argument("--accounts", type=int, metavar="N", help=f"to compare with {FEW_ACCOUNTS} ({ACCOUNTS})")
 
 
@@ -172,4 +173,5 @@ class Section(goals.Section):
             say("accounts: token and flood need h2load (Debian: nghttp2-client); left out")
             rows = {}
         rows["scale"] = lambda: asyncio.run(self.scale())
-        return {"accounts": self.arguments.accounts, **run_rows("accounts", rows, say)}
+        chosen = {row: measure for row, measure in rows.items() if row in self.arguments.accounts_rows}
+        return {"accounts": self.arguments.accounts, **run_rows("accounts", chosen, say)}
