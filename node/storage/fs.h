@@ -15,6 +15,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#define FS_SECTOR_BYTES 512u
+
 struct fs;
 struct fs_file; /* an open file; each implementation has its own */
 
@@ -22,6 +24,9 @@ enum fs_open_mode {
     FS_OPEN_READ,       /* must exist */
     FS_OPEN_READ_WRITE, /* must exist */
     FS_OPEN_CREATE,     /* read and write; ERR_EXISTS when it exists; mode 0600 */
+    /* As FS_OPEN_READ_WRITE, for small writes of whole sectors that are synced one by one. They
+     * bypass the page cache where the file system allows it, since it would write whole pages. */
+    FS_OPEN_DIRECT,
 };
 
 /* The name is valid during the call only. Returns 0 to go on; another value ends the walk. */

@@ -15,10 +15,14 @@
 
 struct fs_file {
     int fd;
+    int direct_fd;    /* the same file with O_DIRECT, for writing; only if there is `aligned` */
+    uint8_t *aligned; /* of DIRECT_BYTES_MAX: O_DIRECT does not take just any memory */
 };
 
 /* The Linux kernel writes at most this much in one call anyway. */
 #define IO_BYTES_MAX ((size_t)1 << 30)
+#define DIRECT_BYTES_MAX ((size_t)64 << 10)
+#define DIRECT_ALIGNMENT_BYTES 4096u
 
 static int error_of_errno(int error)
 {
@@ -57,7 +61,7 @@ static int open_fd(const char *path, int flags)
 
 static int open_file(const char *path, int flags, struct fs_file **out)
 {
-    struct fs_file *file = malloc(sizeof(*file));
+    struct fs_file *file = calloc(1, sizeof(*file));
     if (file == NULL) {
         return ERR_NOMEM;
     }
@@ -71,22 +75,52 @@ static int open_file(const char *path, int flags, struct fs_file **out)
     return 0;
 }
 
+/* Without this the file works all the same, so a failure is no error. */
+static void open_direct(struct fs_file *file, const char *path)
+{
+    struct statx status;
+    if (statx(file->fd, "", AT_EMPTY_PATH, STATX_DIOALIGN, &status) != 0 ||
+        (status.stx_mask & STATX_DIOALIGN) == 0 || status.stx_dio_offset_align == 0 ||
+        status.stx_dio_offset_align > FS_SECTOR_BYTES ||
+        status.stx_dio_mem_align > DIRECT_ALIGNMENT_BYTES) {
+        return;
+    }
+    file->direct_fd = open_fd(path, O_WRONLY | O_DIRECT);
+    if (file->direct_fd < 0) {
+        return;
+    }
+    file->aligned = aligned_alloc(DIRECT_ALIGNMENT_BYTES, DIRECT_BYTES_MAX);
+    if (file->aligned == NULL) {
+        close(file->direct_fd);
+    }
+}
+
 static int posix_open(struct fs *fs, const char *path, enum fs_open_mode mode, struct fs_file **out)
 {
     static const int flags[] = {
         [FS_OPEN_READ] = O_RDONLY,
         [FS_OPEN_READ_WRITE] = O_RDWR,
         [FS_OPEN_CREATE] = O_RDWR | O_CREAT | O_EXCL,
+        [FS_OPEN_DIRECT] = O_RDWR,
     };
-    return open_file(path, flags[mode], out);
+    int rc = open_file(path, flags[mode], out);
+    if (rc == 0 && mode == FS_OPEN_DIRECT) {
+        open_direct(*out, path);
+    }
+    return rc;
 }
 
 static void posix_close(struct fs *fs, struct fs_file *file)
 {
-    if (file != NULL) {
-        close(file->fd);
-        free(file);
+    if (file == NULL) {
+        return;
     }
+    if (file->aligned != NULL) {
+        close(file->direct_fd);
+        free(file->aligned);
+    }
+    close(file->fd);
+    free(file);
 }
 
 static int posix_read_at(struct fs *fs, struct fs_file *file, uint64_t offset, void *data,
@@ -112,13 +146,23 @@ static int posix_read_at(struct fs *fs, struct fs_file *file, uint64_t offset, v
     return 0;
 }
 
+/* As pwrite(2): it may write less. */
+static ssize_t write_some(struct fs_file *file, uint64_t offset, const void *data, size_t size)
+{
+    if (file->aligned == NULL || offset % FS_SECTOR_BYTES != 0 || size % FS_SECTOR_BYTES != 0) {
+        return pwrite(file->fd, data, size < IO_BYTES_MAX ? size : IO_BYTES_MAX, (off_t)offset);
+    }
+    size_t part = size < DIRECT_BYTES_MAX ? size : DIRECT_BYTES_MAX;
+    memcpy(file->aligned, data, part);
+    return pwrite(file->direct_fd, file->aligned, part, (off_t)offset);
+}
+
 static int posix_write_at(struct fs *fs, struct fs_file *file, uint64_t offset, const void *data,
                           size_t size)
 {
     const uint8_t *from = data;
     while (size > 0) {
-        size_t part = size < IO_BYTES_MAX ? size : IO_BYTES_MAX;
-        ssize_t count = pwrite(file->fd, from, part, (off_t)offset);
+        ssize_t count = write_some(file, offset, from, size);
         if (count < 0 && errno == EINTR) {
             continue;
         }

@@ -44,7 +44,7 @@
 
 #include "storage/wal.h"
 
-#define SECTOR_BYTES 512u
+#define SECTOR_BYTES FS_SECTOR_BYTES
 #define WAL_FORMAT_VERSION 2u
 #define WAL_VERSION_WITHOUT_MARKS 1u
 #define MARK_SECTORS 2u

@@ -14,6 +14,8 @@
 #define ZERO_CHUNK_BYTES (64u * 1024)
 /* Beside commits, which the disk would let wait for all that was written before. */
 #define SPARE_SLICE_BYTES (256u * 1024)
+/* Larger frames waste little of their pages, and are written faster through the page cache. */
+#define DIRECT_FRAME_BYTES_MAX 4096u
 
 void wal_chain_follow(struct wal_chain *chain, const struct frame_header *header)
 {
@@ -661,6 +663,17 @@ static void append_segment_head(struct wal *wal, const struct segment_header *se
     }
 }
 
+/* Expects the frames of the segment that begins at `sequence` to be like those of the last one. */
+static enum fs_open_mode write_mode(const struct wal *wal, uint64_t sequence)
+{
+    if (wal->segment_count == 0) {
+        return FS_OPEN_DIRECT;
+    }
+    const struct wal_segment *last = &wal->segments[wal->segment_count - 1];
+    return last->end <= (sequence - last->sequence) * DIRECT_FRAME_BYTES_MAX ? FS_OPEN_DIRECT
+                                                                             : FS_OPEN_READ_WRITE;
+}
+
 /* Makes the segment the current one, and wal->write of its beginning, which is in wal->frame. */
 static int enter_segment(struct wal *wal, uint64_t size, const struct wal_roll *roll)
 {
@@ -670,7 +683,7 @@ static int enter_segment(struct wal *wal, uint64_t size, const struct wal_roll *
     if (wal_path(wal, roll->name, path) != 0) {
         return ERR_INVALID;
     }
-    int rc = wal->fs->ops->open(wal->fs, path, FS_OPEN_READ_WRITE, &wal->current_file);
+    int rc = wal->fs->ops->open(wal->fs, path, write_mode(wal, roll->sequence), &wal->current_file);
     if (rc != 0) {
         return rc;
     }

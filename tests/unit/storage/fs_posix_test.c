@@ -70,6 +70,37 @@ static void test_what_is_written_is_read_back(void **state)
     assert_int_equal(status.st_mode & 0777, 0600);
 }
 
+/* Reads go through the page cache, so each one leaves pages there that the next write outdates. */
+static void test_direct_writes_of_any_shape_are_read_back(void **state)
+{
+    enum { FILE_BYTES = 256 << 10 };
+    static const struct {
+        size_t offset;
+        size_t size;
+    } writes[] = {{0, FILE_BYTES}, {512, 512}, {1024, 3584}, {4608, 130 << 10},
+                  {100, 5},        {0, 512},   {8192, 700},  {FILE_BYTES - 512, 512}};
+    static uint8_t expected[FILE_BYTES];
+    static uint8_t found[FILE_BYTES];
+    struct place *place = *state;
+    struct fs *fs = fs_posix();
+    struct fs_file *file;
+    assert_int_equal(fs->ops->open(fs, path_of(place, "a"), FS_OPEN_DIRECT, &file), ERR_NOT_FOUND);
+    assert_int_equal(fs->ops->open(fs, place->path, FS_OPEN_CREATE, &file), 0);
+    fs->ops->close(fs, file);
+    assert_int_equal(fs->ops->open(fs, place->path, FS_OPEN_DIRECT, &file), 0);
+    for (size_t i = 0; i < sizeof(writes) / sizeof(writes[0]); i++) {
+        uint8_t *data = expected + writes[i].offset;
+        for (size_t at = 0; at < writes[i].size; at++) {
+            data[at] = (uint8_t)(at % 251 + i);
+        }
+        assert_int_equal(fs->ops->write_at(fs, file, writes[i].offset, data, writes[i].size), 0);
+        assert_int_equal(fs->ops->sync(fs, file), 0);
+        assert_int_equal(fs->ops->read_at(fs, file, 0, found, FILE_BYTES), 0);
+        assert_memory_equal(found, expected, FILE_BYTES);
+    }
+    fs->ops->close(fs, file);
+}
+
 static void test_open_tells_absent_from_existing(void **state)
 {
     struct place *place = *state;
@@ -155,6 +186,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_what_is_written_is_read_back, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_direct_writes_of_any_shape_are_read_back, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(test_open_tells_absent_from_existing, setup, teardown),
         cmocka_unit_test_setup_teardown(test_make_dir_makes_parents_that_only_we_can_read, setup,
                                         teardown),

@@ -101,6 +101,47 @@ static struct wal_hard_state sample_state(uint64_t term)
     return state;
 }
 
+static enum fs_open_mode last_write_mode;
+
+static int open_and_note(struct fs *fs, const char *path, enum fs_open_mode mode,
+                         struct fs_file **out)
+{
+    if (mode == FS_OPEN_DIRECT || mode == FS_OPEN_READ_WRITE) {
+        last_write_mode = mode;
+    }
+    return fs_posix()->ops->open(fs, path, mode, out);
+}
+
+static void test_only_segments_of_small_commits_bypass_the_page_cache(void **state)
+{
+    static const struct {
+        size_t size;
+        uint64_t count; /* fills more than two segments */
+        enum fs_open_mode mode;
+    } phases[] = {
+        {100, 300, FS_OPEN_DIRECT}, {10000, 20, FS_OPEN_READ_WRITE}, {3000, 60, FS_OPEN_DIRECT}};
+    static struct fs_ops ops;
+    static struct fs fs = {.ops = &ops};
+    struct place *place = *state;
+    ops = *fs_posix()->ops;
+    ops.open = open_and_note;
+    place->options.fs = &fs;
+    reopen(place, WAL_NEW);
+    for (size_t i = 0; i < sizeof(phases) / sizeof(phases[0]); i++) {
+        uint64_t first = wal_last_index(place->wal) + 1;
+        for (uint64_t index = first; index < first + phases[i].count; index++) {
+            stage(place, index, 1, phases[i].size);
+            assert_int_equal(wal_commit(place->wal), 0);
+        }
+        assert_int_equal(last_write_mode, phases[i].mode);
+        for (uint64_t index = first; index < first + phases[i].count; index++) {
+            expect(place, index, 1, phases[i].size);
+        }
+    }
+    reopen(place, WAL_CLEAN);
+    assert_int_equal(wal_last_index(place->wal), 380);
+}
+
 static void test_an_empty_directory_is_new_until_something_is_committed(void **state)
 {
     struct place *place = *state;
@@ -495,6 +536,8 @@ static void test_dump_has_a_line_for_each_frame_and_entry(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_only_segments_of_small_commits_bypass_the_page_cache,
+                                        setup, teardown),
         TEST(test_an_empty_directory_is_new_until_something_is_committed),
         TEST(test_committed_entries_are_there_after_reopening),
         TEST(test_a_commit_beside_the_owner_is_durable_when_it_has_ended),
