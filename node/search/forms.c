@@ -99,28 +99,30 @@ static bool fold_word(struct bytes word, struct buf *scratch, struct bytes *out)
     return words_next_term(&word, out);
 }
 
-int forms_walk(struct forms *forms, const struct buf *spelled, forms_stem_fn each, void *context)
+int forms_walk_word(struct forms *forms, struct bytes word, forms_stem_fn each, void *context)
 {
-    if (buf_failed(spelled)) {
-        return ERR_NOMEM;
-    }
-    struct stem stem;
-    for (struct bytes rest = buf_bytes(spelled); words_next(&rest, &stem.word);) {
-        bool has_forms = is_inflectable(stem.word) &&
-                         fold_word(stem.word, &forms->word, &stem.folded) && stem.folded.size > 1;
-        for (stem.language = 0; has_forms && stem.language < forms->count; stem.language++) {
-            struct sb_stemmer *stemmer = forms->stemmers[stem.language];
-            const sb_symbol *text = sb_stemmer_stem(stemmer, stem.word.data, (int)stem.word.size);
-            if (text != NULL && fold_word((struct bytes){text, (size_t)sb_stemmer_length(stemmer)},
-                                          &forms->stem, &stem.text)) {
-                each(context, &stem);
-            } else if (text == NULL || buf_failed(&forms->stem)) {
-                return ERR_NOMEM;
-            }
-        }
-        if (buf_failed(&forms->word)) {
+    struct stem stem = {.word = word};
+    bool has_forms =
+        is_inflectable(word) && fold_word(word, &forms->word, &stem.folded) && stem.folded.size > 1;
+    for (; has_forms && stem.language < forms->count; stem.language++) {
+        struct sb_stemmer *stemmer = forms->stemmers[stem.language];
+        const sb_symbol *text = sb_stemmer_stem(stemmer, word.data, (int)word.size);
+        if (text != NULL && fold_word((struct bytes){text, (size_t)sb_stemmer_length(stemmer)},
+                                      &forms->stem, &stem.text)) {
+            each(context, &stem);
+        } else if (text == NULL || buf_failed(&forms->stem)) {
             return ERR_NOMEM;
         }
     }
-    return 0;
+    return buf_failed(&forms->word) ? ERR_NOMEM : 0;
+}
+
+int forms_walk(struct forms *forms, const struct buf *spelled, forms_stem_fn each, void *context)
+{
+    int rc = buf_failed(spelled) ? ERR_NOMEM : 0;
+    struct bytes word;
+    for (struct bytes rest = buf_bytes(spelled); rc == 0 && words_next(&rest, &word);) {
+        rc = forms_walk_word(forms, word, each, context);
+    }
+    return rc;
 }

@@ -28,5 +28,7 @@ struct stem {
  * inflected. Errors: ERR_NOMEM. */
 typedef void (*forms_stem_fn)(void *context, const struct stem *stem);
 int forms_walk(struct forms *forms, const struct buf *spelled, forms_stem_fn each, void *context);
+/* The same for one of its words. */
+int forms_walk_word(struct forms *forms, struct bytes word, forms_stem_fn each, void *context);
 
 #endif

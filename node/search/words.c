@@ -110,6 +110,7 @@ struct folder {
     struct buf *out;
     struct buf *signed_words; /* may be NULL */
     bool keeps_accents;
+    bool has_non_ascii;
     enum character_class last_class;
     int32_t last_point;
     size_t last_offset; /* of that point in `out` */
@@ -288,6 +289,7 @@ static bool fold_text(struct folder *folder, struct bytes text)
             begin_character(folder, SEPARATOR);
             at++;
         } else {
+            folder->has_non_ascii = true;
             fold_point(folder, (int32_t)text_code_point((struct bytes){data + at, size}));
             at += size;
         }
@@ -386,15 +388,17 @@ static void fold_content(struct folder *folder, const struct content *content)
     }
 }
 
-void words_fold_content(const struct content *content, struct buf *out)
+bool words_fold_content(const struct content *content, struct buf *out)
 {
     struct buf signed_words = {0};
-    fold_content(&(struct folder){.out = out, .signed_words = &signed_words}, content);
+    struct folder folder = {.out = out, .signed_words = &signed_words};
+    fold_content(&folder, content);
     if (signed_words.size > 0) {
         buf_append(out, signed_words.data, signed_words.size);
     }
     out->failed |= buf_failed(&signed_words);
     buf_finish(&signed_words);
+    return !folder.has_non_ascii;
 }
 
 void words_spell_content(const struct content *content, struct buf *out)

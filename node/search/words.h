@@ -20,8 +20,9 @@ bool words_fold(struct bytes text, struct buf *out);
 bool words_fold_signed(struct bytes text, struct buf *out, struct buf *signed_words);
 /* Appends the same words as words_fold(), in lower case, but with their accents. */
 void words_spell(struct bytes text, struct buf *out);
-/* Replaces `out` with the folded text, file names and signed words. No phrase spans two of them. */
-void words_fold_content(const struct content *content, struct buf *out);
+/* Replaces `out` with the folded text, file names and signed words. No phrase spans two of them.
+ * Returns true if no letter was beyond ASCII, so that the words are also the spelled ones. */
+bool words_fold_content(const struct content *content, struct buf *out);
 void words_spell_content(const struct content *content, struct buf *out);
 /* Returns false for a message that has neither files nor a text in UTF-8. */
 bool words_is_searchable(const struct content *content);

@@ -1,6 +1,7 @@
 /* Appends documents to the newest shard. */
 #include "search/writer.h"
 
+#include "base/checksum.h"
 #include "base/errors.h"
 #include "search/database.h"
 #include "search/forms.h"
@@ -10,6 +11,14 @@
 #include <string.h>
 
 #define SCRATCH_KEPT_BYTES (1u << 20)
+#define CACHED_WORDS 32768
+
+/* A spelled word, followed by the terms of its stems. Longer ones are stemmed each time. */
+struct cached_word {
+    uint8_t word_size;
+    uint8_t terms_size;
+    uint8_t data[30];
+};
 
 struct writer {
     sqlite3 *database;
@@ -32,6 +41,7 @@ struct writer {
     struct buf folded;
     struct buf spelled;
     struct buf scratch;
+    struct cached_word cache[CACHED_WORDS]; /* by hash; the latest word takes the slot */
 };
 
 static struct bytes column_bytes(sqlite3_stmt *statement, int column)
@@ -115,25 +125,54 @@ static void append_stem(void *terms, const struct stem *stem)
     }
 }
 
+/* Appends the terms of a spelled word's stems to `scratch`. Errors: ERR_NOMEM. */
+static int append_stems(struct writer *writer, struct bytes word)
+{
+    struct buf *terms = &writer->scratch;
+    struct cached_word *cached = &writer->cache[checksum64(word.data, word.size) % CACHED_WORDS];
+    if (bytes_equal(word, (struct bytes){cached->data, cached->word_size})) {
+        buf_append(terms, cached->data + word.size, cached->terms_size);
+        return 0;
+    }
+    size_t start = terms->size;
+    int rc = forms_walk_word(writer->forms, word, append_stem, terms);
+    size_t size = terms->size - start;
+    if (rc == 0 && !buf_failed(terms) && word.size + size <= sizeof(cached->data)) {
+        cached->word_size = (uint8_t)word.size;
+        cached->terms_size = (uint8_t)size;
+        memcpy(cached->data, word.data, word.size);
+        if (size > 0) {
+            memcpy(cached->data + word.size, terms->data + start, size);
+        }
+    }
+    return rc;
+}
+
 /* Fills `folded`, and `scratch` with the terms of the words. Errors: ERR_NOMEM. */
 static int list_terms(struct writer *writer, const struct content *content)
 {
-    words_fold_content(content, &writer->folded);
+    bool is_spelled = words_fold_content(content, &writer->folded);
     struct bytes words = buf_bytes(&writer->folded);
     struct bytes word;
     struct bytes term;
+    int rc = buf_failed(&writer->folded) ? ERR_NOMEM : 0;
     buf_reset(&writer->scratch);
-    while (!buf_failed(&writer->folded) && words_next(&words, &word)) {
+    while (rc == 0 && words_next(&words, &word)) {
+        rc = writer->forms != NULL && is_spelled ? append_stems(writer, word) : 0;
         while (words_next_term(&word, &term)) {
             buf_append(&writer->scratch, term.data, term.size);
             buf_append_byte(&writer->scratch, ' ');
         }
     }
-    if (writer->forms == NULL) {
-        return 0;
+    if (rc != 0 || writer->forms == NULL || is_spelled) {
+        return rc;
     }
     words_spell_content(content, &writer->spelled);
-    return forms_walk(writer->forms, &writer->spelled, append_stem, &writer->scratch);
+    rc = buf_failed(&writer->spelled) ? ERR_NOMEM : 0;
+    for (words = buf_bytes(&writer->spelled); rc == 0 && words_next(&words, &word);) {
+        rc = append_stems(writer, word);
+    }
+    return rc;
 }
 
 static int add_document(struct writer *writer, struct document document)
@@ -164,7 +203,7 @@ int writer_add(struct writer *writer, uint64_t ordinal, const struct content *co
     int rc = list_terms(writer, content);
     document_add_channel_term(&writer->scratch, ordinal);
     document_add_author_term(&writer->scratch, message_author_id(message));
-    if (rc != 0 || buf_failed(&writer->folded) || buf_failed(&writer->scratch)) {
+    if (rc != 0 || buf_failed(&writer->scratch)) {
         return ERR_NOMEM;
     }
     rc = add_document(writer, (struct document){message->timestamp_ms, message->sequence, ordinal});

@@ -141,6 +141,43 @@ static void test_single_words_match_their_forms(void **state)
     }
 }
 
+static void append_numbered_word(struct buf *text, unsigned n, const char *ending)
+{
+    buf_printf(text, " bo%c%c%c%c%s", 'a' + n % 16, 'a' + n / 16 % 16, 'a' + n / 256 % 16,
+               'a' + n / 4096, ending);
+}
+
+/* The indexer caches stems. Each word comes twice, and there are more than the cache has slots. */
+static void test_repeated_words_keep_their_own_forms(void **state)
+{
+    enum { MESSAGES = 100, WORDS = 400 };
+    struct searching s;
+    searching_init(&s, 0);
+    s.languages = LIST("english\0french");
+    s.matches_forms = true;
+    start_search(&s);
+    apply(&s.chat, create_command("a", ""));
+    struct buf text = {0};
+    for (unsigned i = 0; i < 2 * MESSAGES; i++) {
+        buf_reset(&text);
+        for (unsigned n = i % MESSAGES * WORDS, end = n + WORDS; n < end; n++) {
+            append_numbered_word(&text, n, "ks");
+        }
+        apply(&s.chat, send_command("a", "", buf_text(&text)));
+        apply(&s.chat, send_command("a", "", i % 2 == 0 ? "cats organizations" : "aimées cats"));
+    }
+    assert_int_equal(count_hits(&s, "cat"), 2 * MESSAGES);
+    assert_int_equal(count_hits(&s, "organization"), MESSAGES);
+    assert_int_equal(count_hits(&s, "aimer"), MESSAGES);
+    for (unsigned n = 0; n < MESSAGES * WORDS; n += WORDS + 1) {
+        buf_reset(&text);
+        append_numbered_word(&text, n, "k");
+        assert_int_equal(count_hits(&s, buf_text(&text)), 2);
+    }
+    buf_finish(&text);
+    searching_close(&s);
+}
+
 static void test_other_languages_rebuild_the_index(void **state)
 {
     struct searching s;
@@ -227,6 +264,7 @@ int main(void)
         cmocka_unit_test(test_text_is_folded),
         cmocka_unit_test(test_queries_match_as_specified),
         cmocka_unit_test(test_single_words_match_their_forms),
+        cmocka_unit_test(test_repeated_words_keep_their_own_forms),
         cmocka_unit_test(test_other_languages_rebuild_the_index),
         cmocka_unit_test(test_an_empty_query_reads_only_the_messages_of_its_author),
         cmocka_unit_test(test_any_text_is_found_by_itself),
