@@ -92,6 +92,8 @@ static int save_shard(struct writer *writer)
     return database_execute(writer->put_shard);
 }
 
+/* Without automerge, FTS5 merges 16 segments at a time instead of 4, so it rewrites each term less
+ * often. Only the newest shard has more than one segment. */
 static int begin_shard(struct writer *writer)
 {
     (void)sqlite3_finalize(writer->add_words);
@@ -101,8 +103,9 @@ static int begin_shard(struct writer *writer)
     return database_run(writer->database,
                         "CREATE VIRTUAL TABLE words_%lld USING fts5(terms, content = '',"
                         " detail = none, columnsize = 0, tokenize = \"ascii tokenchars '_+#'\");"
+                        "INSERT INTO words_%lld(words_%lld, rank) VALUES ('automerge', 0);"
                         "INSERT INTO shards VALUES (%lld, 0, 0, x'')",
-                        shard, shard);
+                        shard, shard, shard, shard);
 }
 
 /* Merges the shard's segments, so that a term is one look-up in it. */
