@@ -94,9 +94,15 @@ bool json_is_written_number(const json_t *value);
 void json_set_key(uint64_t key);
 /* Appends a string, number, boolean or null, as for the `id` that JSON-RPC echoes. */
 void json_append_scalar(struct buf *out, const json_t *value);
+/* Appends any value as compact JSON, with strings as json_append_string() writes them. It is faster
+ * than jansson's json_dump functions. A NULL value fails the buffer. */
+void json_append_value(struct buf *out, json_t *value);
 
 /* Functions for frontends. */
 
+/* Reads a number as an unsigned field does. False: `value` is NULL, no such number, or over `max`.
+ */
+bool json_read_unsigned(const json_t *value, uint64_t max, uint64_t *out);
 /* Appends `text` as a JSON string with its quotes. */
 void json_append_string(struct buf *out, struct bytes text);
 /* Append the digits of a number, without quotes. */

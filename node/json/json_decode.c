@@ -114,7 +114,7 @@ static bool read_signed(const json_t *value, int64_t max, int64_t *out)
     return true;
 }
 
-static bool read_unsigned(const json_t *value, uint64_t max, uint64_t *out)
+bool json_read_unsigned(const json_t *value, uint64_t max, uint64_t *out)
 {
     bool is_negative = false;
     uint64_t magnitude = 0;
@@ -189,13 +189,13 @@ static int decode_unsigned(const struct decoder *decoder, const struct place *pl
 {
     uint64_t integer = 0;
     if (size == sizeof(uint32_t)) {
-        if (!read_unsigned(value, UINT32_MAX, &integer)) {
+        if (!json_read_unsigned(value, UINT32_MAX, &integer)) {
             return refuse(decoder, place, "not an unsigned 32-bit integer");
         }
         *(uint32_t *)out = (uint32_t)integer;
         return 0;
     }
-    if (!read_unsigned(value, UINT64_MAX, &integer)) {
+    if (!json_read_unsigned(value, UINT64_MAX, &integer)) {
         return refuse(decoder, place, "not an unsigned 64-bit integer");
     }
     *(uint64_t *)out = integer;

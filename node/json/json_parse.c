@@ -230,3 +230,34 @@ void json_append_scalar(struct buf *out, const json_t *value)
         return;
     }
 }
+
+void json_append_value(struct buf *out, json_t *value)
+{
+    const char *separator = "";
+    if (value == NULL) {
+        out->failed = true;
+    } else if (json_is_array(value)) {
+        buf_append_byte(out, '[');
+        for (size_t i = 0; i < json_array_size(value); i++, separator = ",") {
+            buf_append_text(out, separator);
+            json_append_value(out, json_array_get(value, i));
+        }
+        buf_append_byte(out, ']');
+    } else if (json_is_object(value)) {
+        buf_append_byte(out, '{');
+        for (void *at = json_object_iter(value); at != NULL;
+             at = json_object_iter_next(value, at), separator = ",") {
+            buf_append_text(out, separator);
+            json_append_string(out, bytes_of_text(json_object_iter_key(at)));
+            buf_append_byte(out, ':');
+            json_append_value(out, json_object_iter_value(at));
+        }
+        buf_append_byte(out, '}');
+    } else if (json_is_string(value)) {
+        /* A text may begin with NUL, so none is taken for a written number. */
+        json_append_string(out,
+                           (struct bytes){json_string_value(value), json_string_length(value)});
+    } else {
+        json_append_scalar(out, value);
+    }
+}

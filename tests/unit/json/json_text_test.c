@@ -138,9 +138,24 @@ static void test_written_numbers_are_told_from_strings(void **state)
     }
 }
 
+static void test_a_tree_is_written_as_it_was_read(void **state)
+{
+    const char *text = "{\"a\\n\":[-1,true,null,{},[]],\"b\":\"\\u00001\"}";
+    struct buf out = {0};
+    json_t *value;
+    assert_int_equal(json_parse(bytes_of_text(text), &value, NULL), 0);
+    json_append_value(&out, value);
+    assert_string_equal(buf_text(&out), text);
+    json_append_value(&out, NULL);
+    assert_true(buf_failed(&out));
+    json_decref(value);
+    buf_finish(&out);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_tree_is_written_as_it_was_read),
         cmocka_unit_test(test_plain_text_is_copied),
         cmocka_unit_test(test_controls_quotes_and_backslashes_are_escaped),
         cmocka_unit_test(test_escapes_are_found_at_every_offset),
