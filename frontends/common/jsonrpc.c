@@ -59,14 +59,11 @@ static bool is_id(const json_t *value)
     return json_is_string(value) || json_is_number(value) || json_is_null(value);
 }
 
-/* Returns a string without NUL, as names and versions are; NULL if it is anything else. */
-static const char *text_of(const json_t *value)
+const char *jsonrpc_text(const json_t *object, const char *name)
 {
-    if (!jsonrpc_is_string(value)) {
-        return NULL;
-    }
-    const char *text = json_string_value(value);
-    return strlen(text) == json_string_length(value) ? text : NULL;
+    const json_t *value = json_object_get(object, name);
+    const char *text = json_string_value(value); /* that of a written number begins with NUL */
+    return text != NULL && strlen(text) == json_string_length(value) ? text : "";
 }
 
 int jsonrpc_request(const struct jsonrpc_message *message, size_t index,
@@ -84,16 +81,14 @@ int jsonrpc_request(const struct jsonrpc_message *message, size_t index,
                       "invalid request: id must be a string, a number or null");
     }
     out->id = id;
-    const char *version = text_of(json_object_get(item, "jsonrpc"));
-    if (version == NULL || strcmp(version, "2.0") != 0) {
+    if (strcmp(jsonrpc_text(item, "jsonrpc"), "2.0") != 0) {
         return refuse(fault, JSONRPC_INVALID_REQUEST, "invalid request: jsonrpc must be \"2.0\"");
     }
-    const json_t *method = json_object_get(item, "method");
-    if (!jsonrpc_is_string(method)) {
+    if (!jsonrpc_is_string(json_object_get(item, "method"))) {
         return refuse(fault, JSONRPC_INVALID_REQUEST, "invalid request: method must be a string");
     }
     /* A method name with NUL is unknown, and must not match by its prefix. */
-    out->method = text_of(method) != NULL ? text_of(method) : "";
+    out->method = jsonrpc_text(item, "method");
     const json_t *params = json_object_get(item, "params");
     out->is_unnamed = json_is_array(params) || json_is_null(params);
     out->is_empty = out->is_unnamed && json_array_size(params) == 0; /* 0 for null, too */

@@ -54,6 +54,9 @@ int jsonrpc_request(const struct jsonrpc_message *message, size_t index,
 
 /* True for a string of the text itself (json_parse() also makes strings of some numbers). */
 bool jsonrpc_is_string(const json_t *value);
+/* Returns a member that is a string without NUL, as names and ids are, and otherwise "". `object`
+ * may be any value, or NULL. */
+const char *jsonrpc_text(const json_t *object, const char *name);
 
 /* Answers. `id` is the id as JSON text; NULL is null. */
 

@@ -1,7 +1,7 @@
 /* Requests and their answers. */
 #include "base/check.h"
 #include "base/errors.h"
-#include "common/errand.h"
+#include "common/jsonrpc_input.h"
 #include "common/params.h"
 #include "ws_internal.h"
 #include "json/json.h"
@@ -350,35 +350,22 @@ static void serve_request(struct ws *ws, struct ws_batch *batch,
 
 /* A large message. Freeing its tree takes long too, so that is a second errand. */
 struct large_message {
-    struct errand errand;
+    struct jsonrpc_input input;
     struct ws *ws;
-    struct buf text;
-    size_t arriving_bytes; /* the charge of the text */
-    size_t bytes;          /* that of the tree */
-    int rc;
-    struct jsonrpc_message message;
-    struct jsonrpc_fault fault;
 };
 
 static void free_tree(struct errand *errand)
 {
-    struct large_message *large = CONTAINER_OF(errand, struct large_message, errand);
-    jsonrpc_finish(&large->message);
-    budget_give(large->ws->session.host->memory, large->bytes);
+    struct large_message *large = CONTAINER_OF(errand, struct large_message, input.errand);
+    jsonrpc_finish(&large->input.message);
+    budget_give(large->ws->session.host->memory, large->input.tree_bytes);
 }
 
 static void end_large(struct errand *errand)
 {
-    struct large_message *large = CONTAINER_OF(errand, struct large_message, errand);
+    struct large_message *large = CONTAINER_OF(errand, struct large_message, input.errand);
     client_session_unref(&large->ws->session);
     free(large);
-}
-
-static void start_errand(struct large_message *large, uint32_t owner)
-{
-    struct client_session *session = &large->ws->session;
-    client_session_ref(session);
-    errand_start(&large->errand, session->host->dispatch, session->loop, owner);
 }
 
 static void finish_message(struct ws *ws, struct jsonrpc_message *message, size_t bytes)
@@ -390,11 +377,11 @@ static void finish_message(struct ws *ws, struct jsonrpc_message *message, size_
         budget_give(ws->session.host->memory, bytes);
         return;
     }
-    *large = (struct large_message){.errand = {.run = free_tree, .done = end_large},
-                                    .ws = ws,
-                                    .bytes = bytes,
-                                    .message = *message};
-    start_errand(large, 0); /* not behind its owner's other messages: it frees memory */
+    *large = (struct large_message){.input = {.message = *message, .tree_bytes = bytes}, .ws = ws};
+    large->input.errand = (struct errand){.run = free_tree, .done = end_large};
+    client_session_ref(&ws->session);
+    /* Not behind its owner's other messages: it frees memory. */
+    errand_start(&large->input.errand, ws->session.host->dispatch, ws->session.loop, 0);
 }
 
 /* Serves the requests of a message from `first` on. Takes ownership of the message, the batch, and
@@ -488,30 +475,17 @@ void ws_end_pause(struct ws *ws)
     serve_later(ws, pause);
 }
 
-static void parse_large(struct errand *errand)
-{
-    struct large_message *large = CONTAINER_OF(errand, struct large_message, errand);
-    const struct client_host *host = large->ws->session.host;
-    size_t bytes = client_tree_bytes(host, large->text.size);
-    large->rc = ERR_NOMEM;
-    if (!net_port_is_stopping(host->port) && budget_take(host->memory, bytes)) {
-        large->bytes = bytes;
-        large->rc = jsonrpc_parse(buf_bytes(&large->text), &large->message, &large->fault);
-    }
-    buf_finish(&large->text);
-    net_give_arriving(host->port, NET_MESSAGES, large->arriving_bytes);
-}
-
 /* After a close frame of ours, no response could say what became of the message. */
 static void serve_large(struct errand *errand)
 {
-    struct large_message *large = CONTAINER_OF(errand, struct large_message, errand);
+    struct large_message *large = CONTAINER_OF(errand, struct large_message, input.errand);
+    struct jsonrpc_input *input = &large->input;
     struct ws *ws = large->ws;
     struct ws_pause *pause = take_pause(ws);
-    if (ws->is_close_sent && large->rc == 0) {
-        finish_message(ws, &large->message, large->bytes);
-    } else if (!serve_parsed(ws, large->rc, large->message, &large->fault, large->bytes)) {
-        budget_give(ws->session.host->memory, large->bytes);
+    if (ws->is_close_sent && input->rc == 0) {
+        finish_message(ws, &input->message, input->tree_bytes);
+    } else if (!serve_parsed(ws, input->rc, input->message, &input->fault, input->tree_bytes)) {
+        budget_give(ws->session.host->memory, input->tree_bytes);
     }
     serve_later(ws, pause);
     ws_regulate(ws);
@@ -527,11 +501,11 @@ void ws_serve_large_message(struct ws *ws)
         ws_close(ws, WS_CLOSE_OVERLOADED, "out of memory", true);
         return;
     }
-    *large = (struct large_message){.errand = {.run = parse_large, .done = serve_large},
-                                    .ws = ws,
-                                    .text = ws->message,
-                                    .arriving_bytes = ws->message_bytes};
-    ws->message = (struct buf){.max_bytes = large->text.max_bytes};
+    large->ws = ws;
+    large->input = (struct jsonrpc_input){
+        .text = ws->message, .arriving_kind = NET_MESSAGES, .arriving_bytes = ws->message_bytes};
+    ws->message = (struct buf){.max_bytes = ws->message.max_bytes};
     ws->message_bytes = 0;
-    start_errand(large, dispatch_owner_of(&ws->session.caller));
+    client_session_ref(&ws->session);
+    jsonrpc_input_parse(&large->input, &ws->session, serve_large);
 }
