@@ -1,23 +1,21 @@
-/* What all tools share: their arguments, their calls and their end. */
+/* What all tools share: their calls, the members of their results, and their end. */
 #include "call.h"
 
-#include "json/json.h"
-
+#include <stdio.h>
 #include <stdlib.h>
 
-void mcp_respond(struct mcp_call *call, int http_status, struct buf body)
+#define WORD_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-\""
+
+void mcp_respond(struct mcp_call *call, int http_status)
 {
     struct client_session *session = call->exchange.session;
-    body.failed |= buf_failed(&call->request.id);
     if (call->is_abandoned) {
-        buf_finish(&body);
+        buf_finish(&call->response);
     } else {
-        call->respond(session, http_status, body);
+        call->respond(session, http_status, call->response);
     }
     exchange_finish(&call->exchange);
     transcript_finish(&call->transcript);
-    jsonrpc_finish(&call->message);
-    buf_finish(&call->request.id);
     json_decref(call->arguments);
     json_decref(call->result);
     json_decref(call->items);
@@ -26,75 +24,67 @@ void mcp_respond(struct mcp_call *call, int http_status, struct buf body)
     client_session_unref(session);
 }
 
-void mcp_respond_with(struct mcp_call *call, struct buf members)
+/* Spells the fields in a message of dispatch as the arguments are. A word in quotes stays. */
+static json_t *respell(const struct mcp_call *call)
 {
-    struct buf body = {.failed = buf_failed(&members)};
-    jsonrpc_open_result(&body, buf_text(&call->request.id));
-    buf_append_byte(&body, '{');
-    buf_append(&body, members.data, members.size);
-    if (call->request.is_modern) {
-        buf_append_text(&body, ",\"resultType\":\"complete\",\"_meta\":{"
-                               "\"io.modelcontextprotocol/serverInfo\":" MCP_SERVER_INFO "}");
+    char out[sizeof(call->exchange.status.message)] = "";
+    char camel[sizeof(out)];
+    char *word = out;
+    for (const char *at = call->exchange.status.message; *at != '\0'; word += strlen(word)) {
+        size_t size = strspn(at, WORD_CHARACTERS);
+        at += snprintf(word, sizeof(out) - (size_t)(word - out), "%.*s", size > 0 ? (int)size : 1,
+                       at);
+        json_camel_name(word, camel);
+        if (strstr(call->tool->arguments, camel) != NULL || strcmp(camel, "nextPageToken") == 0) {
+            memcpy(word, camel, strlen(camel) + 1);
+        }
     }
-    buf_append_text(&body, "}}");
-    buf_finish(&members);
-    mcp_respond(call, 200, body);
+    return json_string_nocheck(out);
 }
 
-static int append_piece(const char *piece, size_t size, void *out)
-{
-    buf_append(out, piece, size);
-    return 0;
-}
-
-static void append_error(const struct mcp_call *call, struct buf *out)
+static json_t *error_of(const struct mcp_call *call)
 {
     const struct dispatch_status *status = &call->exchange.status;
     const char *code = dispatch_code_name(status->code);
-    const char *client_message_id = mcp_text(call, "clientMessageId");
-    struct buf message = {0};
-    mcp_append_respelled(&message, status->message);
+    const char *id = jsonrpc_text(call->arguments, "clientMessageId");
+    const char *hint = NULL;
     if (client_has_reason(status, "CHANNEL_NOT_FOUND")) {
-        buf_append_text(&message, ". Pass a channelId from list_channels, not a name");
-    } else if (client_has_reason(status, "FORBIDDEN") && mcp_text(call, "userId")[0] != '\0') {
-        buf_append_text(&message, ". To answer in a direct conversation, pass its channelId");
+        hint = "Pass a channelId from list_channels, not a name";
+    } else if (client_has_reason(status, "FORBIDDEN") &&
+               json_object_get(call->arguments, "userId") != NULL) {
+        hint = "To answer in a direct conversation, pass its channelId";
     }
-    buf_printf(out, "{\"status\":\"%s\",\"reason\":\"%s\",\"message\":", code,
-               status->reason != NULL ? status->reason : code);
-    json_append_string(out, buf_bytes(&message));
-    out->failed |= buf_failed(&message);
-    buf_finish(&message);
-    /* Whatever the last attempt says, an earlier one may have been stored. */
-    if (client_message_id[0] != '\0') {
-        buf_append_text(out, ",\"clientMessageId\":");
-        json_append_string(out, bytes_of_text(client_message_id));
-    }
-    buf_append_byte(out, '}');
+    /* Whatever the last attempt of a send says, an earlier one may have been stored. */
+    return json_pack("{ss,ss,so,ss*,ss*}", "status", code, "reason",
+                     status->reason != NULL ? status->reason : code, "message", respell(call),
+                     "hint", hint, "clientMessageId", id[0] != '\0' ? id : NULL);
 }
 
 /* Clients without structured content get the same JSON as text, so people's words stay quoted. */
 void mcp_end(struct mcp_call *call)
 {
     struct buf data = {0};
-    struct buf members = {0};
+    if (call->items != NULL) {
+        mcp_put(call, call->result, "hasMore", json_boolean(call->has_more));
+    }
     if (call->lacks_memory) {
         client_set_overloaded(&call->exchange.status, "this node is short of memory: try again");
     }
     bool is_error = call->exchange.status.code != DISPATCH_OK;
     if (is_error) {
         call->service->errors_total++;
-        append_error(call, &data);
-    } else if (json_dump_callback(call->result, append_piece, &data, JSON_COMPACT) != 0) {
-        data.failed = true;
+        json_decref(call->result);
+        call->result = error_of(call);
     }
-    buf_append_text(&members, "\"content\":[{\"type\":\"text\",\"text\":");
-    json_append_string(&members, buf_bytes(&data));
-    buf_append_text(&members, "}],\"structuredContent\":");
-    buf_append(&members, data.data, data.size);
-    buf_append_text(&members, is_error ? ",\"isError\":true" : ",\"isError\":false");
-    members.failed |= buf_failed(&data);
+    json_append_value(&data, call->result);
+    buf_append_text(&call->response, "\"content\":[{\"type\":\"text\",\"text\":");
+    json_append_string(&call->response, buf_bytes(&data));
+    buf_append_text(&call->response, "}],\"structuredContent\":");
+    buf_append(&call->response, data.data, data.size);
+    buf_append_text(&call->response, is_error ? ",\"isError\":true}}" : ",\"isError\":false}}");
+    call->response.failed |= buf_failed(&data);
     buf_finish(&data);
-    mcp_respond_with(call, members);
+    mcp_respond(call, 200);
 }
 
 void mcp_refuse(struct mcp_call *call, const char *message)
@@ -126,14 +116,36 @@ void mcp_forward(struct mcp_call *call, enum dispatch_method_id method, mcp_step
     protobuf_c_message_free_unpacked(request, NULL);
 }
 
-const char *mcp_text(const struct mcp_call *call, const char *name)
+void mcp_charge(struct mcp_call *call, size_t bytes)
 {
-    const char *text = json_string_value(json_object_get(call->arguments, name));
-    return text != NULL ? text : "";
+    budget_take_over(call->input.host->memory, bytes);
+    call->charged_bytes += bytes;
 }
 
-uint64_t mcp_number(const struct mcp_call *call, const char *name, uint64_t absent)
+uint64_t mcp_number(const json_t *object, const char *name, uint64_t absent)
 {
-    const json_t *value = json_object_get(call->arguments, name);
-    return value != NULL ? (uint64_t)json_integer_value(value) : absent;
+    uint64_t number;
+    return json_read_unsigned(json_object_get(object, name), INT64_MAX, &number) ? number : absent;
+}
+
+void mcp_put(struct mcp_call *call, json_t *object, const char *name, json_t *value)
+{
+    call->lacks_memory |= json_object_set_new_nocheck(object, name, value) != 0;
+}
+
+void mcp_put_unless_empty(struct mcp_call *call, json_t *object, const char *name, json_t *value)
+{
+    if (value == NULL || json_is_true(value) || json_integer_value(value) != 0 ||
+        json_string_length(value) > 0 || json_array_size(value) > 0) {
+        mcp_put(call, object, name, value);
+    } else {
+        json_decref(value);
+    }
+}
+
+json_t *mcp_append(struct mcp_call *call, json_t *list, json_t *value)
+{
+    bool is_added = json_array_append_new(list, value) == 0;
+    call->lacks_memory |= !is_added;
+    return is_added ? value : NULL;
 }

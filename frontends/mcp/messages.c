@@ -11,20 +11,18 @@
 /* One message more than the limit is read, to learn whether there are more. */
 static void end_range(struct mcp_call *call)
 {
-    bool has_more = json_array_size(call->items) > call->limit;
-    if (has_more) {
+    call->has_more = json_array_size(call->items) > call->limit;
+    if (call->has_more) {
         (void)json_array_remove(call->items, call->is_backward ? 0 : call->limit);
     }
     json_t *last = json_array_get(call->items, json_array_size(call->items) - 1);
-    uint64_t after = has_more || call->is_backward
-                         ? (uint64_t)json_integer_value(json_object_get(last, "sequence"))
-                         : call->transcript.cursor;
-    mcp_put_list(call, "messages", has_more);
-    mcp_put(call, call->result, "nextAfterSequence",
-            json_integer((json_int_t)(after > call->after ? after : call->after)));
-    if (has_more && call->is_backward) {
-        mcp_put(call, call->result, "nextBeforeSequence",
-                json_incref(json_object_get(json_array_get(call->items, 0), "sequence")));
+    uint64_t after = call->has_more || call->is_backward ? mcp_number(last, "sequence", 0)
+                                                         : call->transcript.cursor;
+    after = after > call->after ? after : call->after;
+    mcp_put(call, call->result, "nextAfterSequence", json_integer(after));
+    if (call->has_more && call->is_backward) {
+        uint64_t first = mcp_number(json_array_get(call->items, 0), "sequence", 0);
+        mcp_put(call, call->result, "nextBeforeSequence", json_integer(first));
     }
     mcp_end_with_names(call);
 }
@@ -35,7 +33,7 @@ static void begin(struct mcp_call *call, uint64_t root, uint64_t after, uint64_t
     transcript_finish(&call->transcript);
     call->transcript = (struct transcript){
         .exchange = &call->exchange,
-        .channel_id = mcp_text(call, "channelId"),
+        .channel_id = jsonrpc_text(call->arguments, "channelId"),
         .root_sequence = root,
         .lower.sequence = after,
         .upper.sequence = before != 0 ? before : UINT64_MAX,
@@ -49,13 +47,13 @@ static bool take_entries(struct mcp_call *call, mcp_step *again)
 {
     const Raftogram__V1__StoredMessage *entry = &call->transcript.entry;
     enum transcript_state state;
-    mcp_put_flag(call, call->result, "isTrimmed",
-                 !call->is_backward && client_has_reason(&call->exchange.status, "CURSOR_TRIMMED"));
+    bool is_trimmed =
+        !call->is_backward && client_has_reason(&call->exchange.status, "CURSOR_TRIMMED");
+    mcp_put_unless_empty(call, call->result, "isTrimmed", json_boolean(is_trimmed));
     call->next = again;
     while ((state = transcript_next(&call->transcript)) == TRANSCRIPT_ENTRY) {
-        (void)mcp_add_message(call, NULL, entry,
-                              (struct bytes){entry->payload.data, entry->payload.len},
-                              call->transcript.editor_id);
+        struct bytes text = {entry->payload.data, entry->payload.len};
+        (void)mcp_add_message(call, NULL, entry, text, call->transcript.editor_id);
     }
     if (state == TRANSCRIPT_FAILED) {
         mcp_end(call);
@@ -63,10 +61,10 @@ static bool take_entries(struct mcp_call *call, mcp_step *again)
     return state == TRANSCRIPT_END;
 }
 
-bool mcp_refuse_ahead(struct mcp_call *call, const char *name, uint64_t sequence)
+bool mcp_refuse_ahead(struct mcp_call *call, const char *name)
 {
     const Raftogram__V1__Channel *channel = lookup_found_channel(&call->exchange);
-    if (channel == NULL || sequence <= channel->last_sequence) {
+    if (channel == NULL || mcp_number(call->arguments, name, 0) <= channel->last_sequence) {
         return false;
     }
     dispatch_status_set(&call->exchange.status, DISPATCH_OUT_OF_RANGE, "CURSOR_AHEAD",
@@ -79,7 +77,7 @@ bool mcp_refuse_ahead(struct mcp_call *call, const char *name, uint64_t sequence
 /* After a restore, a client's cursor may be past the end, where it would miss messages. */
 static void check_cursor(struct mcp_call *call)
 {
-    if (!mcp_refuse_ahead(call, "afterSequence", call->after)) {
+    if (!mcp_refuse_ahead(call, "afterSequence")) {
         end_range(call);
     }
 }
@@ -105,7 +103,7 @@ static void read_range(struct mcp_call *call)
 void mcp_read_messages(struct mcp_call *call)
 {
     call->is_backward = json_object_get(call->arguments, "afterSequence") == NULL;
-    begin(call, 0, call->after, mcp_number(call, "beforeSequence", 0));
+    begin(call, 0, call->after, mcp_number(call->arguments, "beforeSequence", 0));
     if (call->is_backward) {
         transcript_begin_before(&call->transcript, call->transcript.upper.sequence,
                                 call->limit + 1);
@@ -122,14 +120,14 @@ static void read_root(struct mcp_call *call)
         mcp_refuse(call, "rootSequence is a reply: pass its threadSequence instead");
         return;
     }
-    uint64_t root = mcp_number(call, "rootSequence", 0);
+    uint64_t root = mcp_number(call->arguments, "rootSequence", 0);
     begin(call, root, call->after > root ? call->after : root, 0);
     read_range(call);
 }
 
 void mcp_read_thread(struct mcp_call *call)
 {
-    uint64_t root = mcp_number(call, "rootSequence", 0);
+    uint64_t root = mcp_number(call->arguments, "rootSequence", 0);
     if (root == 0) {
         mcp_refuse(call, "rootSequence must be a message's sequence, which is at least 1");
     } else if (call->after < root) {
@@ -145,8 +143,8 @@ void mcp_read_thread(struct mcp_call *call)
 
 static void end_page(struct mcp_call *call, const char *next_page_token)
 {
-    mcp_put_list(call, "messages", next_page_token[0] != '\0');
-    mcp_put_text(call, call->result, "nextPageToken", next_page_token);
+    call->has_more = next_page_token[0] != '\0';
+    mcp_put_unless_empty(call, call->result, "nextPageToken", json_string(next_page_token));
     mcp_end_with_names(call);
 }
 
@@ -158,7 +156,7 @@ void mcp_on_hits(struct mcp_call *call)
         (void)mcp_add_message(call, hit->channel_id, hit->message, bytes_of_text(hit->text),
                               hit->editor_case != 0 ? hit->editor_id : NULL);
     }
-    mcp_put_flag(call, call->result, "isPartial", page->is_partial);
+    mcp_put_unless_empty(call, call->result, "isPartial", json_boolean(page->is_partial));
     end_page(call, page->next_page_token);
 }
 
@@ -169,7 +167,7 @@ static void add_inbox_item(struct mcp_call *call, const Raftogram__V1__InboxItem
     json_t *item =
         mcp_add_message(call, found->channel_id, found->message, bytes_of_text(found->text),
                         found->editor_case != 0 ? found->editor_id : NULL);
-    mcp_put_text(call, item, "reason", reason != NULL ? reason->name : NULL);
+    mcp_put_unless_empty(call, item, "reason", json_string(reason != NULL ? reason->name : ""));
     mcp_put(call, item, "isRead", json_boolean(found->is_read));
 }
 
@@ -191,7 +189,7 @@ static void on_unread(struct mcp_call *call)
         (void)exchange_keep(&call->exchange);
     }
     if (page->next_page_token[0] != '\0') {
-        mcp_put_text(call, call->arguments, "pageToken", page->next_page_token);
+        mcp_put(call, call->arguments, "pageToken", json_string(page->next_page_token));
         mcp_read_oldest_unread(call);
         return;
     }
@@ -199,7 +197,7 @@ static void on_unread(struct mcp_call *call)
     for (size_t i = 0; page != NULL && i < page->n_items && i < call->limit; i++) {
         add_inbox_item(call, page->items[page->n_items - 1 - i]);
     }
-    end_page(call, "");
+    mcp_end_with_names(call);
 }
 
 void mcp_read_oldest_unread(struct mcp_call *call)
@@ -210,7 +208,7 @@ void mcp_read_oldest_unread(struct mcp_call *call)
         mcp_end(call);
         return;
     }
-    mcp_put_flag(call, call->arguments, "unreadOnly", true);
-    mcp_put_number(call, call->arguments, "limit", INBOX_PAGE_ITEMS);
+    mcp_put(call, call->arguments, "unreadOnly", json_true());
+    mcp_put(call, call->arguments, "limit", json_integer(INBOX_PAGE_ITEMS));
     mcp_forward(call, DISPATCH_LIST_INBOX, on_unread);
 }

@@ -1,23 +1,8 @@
-/* Starts each tool. Those that are one method of dispatch end here too. */
+/* The table of the tools, and the steps of those that return no messages. */
 #include "call.h"
 
+#include "base/hex.h"
 #include "base/random.h"
-
-#include <inttypes.h>
-#include <stdio.h>
-
-#define ITEMS_DEFAULT 20
-#define ANONYMOUS_ID "agent" /* the caller, in a cluster without logins */
-
-static void end_list(struct mcp_call *call, const char *name, bool has_more, const char *cursor,
-                     const char *id_key)
-{
-    json_t *last = json_array_get(call->items, json_array_size(call->items) - 1);
-    mcp_put_list(call, name, has_more);
-    mcp_put_text(call, call->result, cursor,
-                 has_more ? json_string_value(json_object_get(last, id_key)) : NULL);
-    mcp_end(call);
-}
 
 static void on_channels(struct mcp_call *call)
 {
@@ -25,7 +10,12 @@ static void on_channels(struct mcp_call *call)
     for (size_t i = 0; i < page->n_channels; i++) {
         (void)mcp_add_channel(call, call->items, page->channels[i]);
     }
-    end_list(call, "channels", page->has_more, "nextAfterChannelId", "channelId");
+    call->has_more = page->has_more && page->n_channels > 0;
+    if (call->has_more) {
+        const char *last_id = page->channels[page->n_channels - 1]->channel_id;
+        mcp_put(call, call->result, "nextAfterChannelId", json_string(last_id));
+    }
+    mcp_end(call);
 }
 
 static void on_people(struct mcp_call *call)
@@ -33,19 +23,25 @@ static void on_people(struct mcp_call *call)
     const Raftogram__V1__ListUsersResponse *page = call->exchange.response;
     for (size_t i = 0; i < page->n_users; i++) {
         const Raftogram__V1__User *user = page->users[i];
-        json_t *item =
-            json_pack("{ss,ss}", "userId", user->user_id, "displayName", user->display_name);
-        mcp_put_flag(call, item, "isBot", user->is_bot);
-        mcp_put_flag(call, item, "isDisabled", user->is_disabled);
-        (void)mcp_append(call, call->items, item);
+        json_t *item = mcp_append(
+            call, call->items,
+            json_pack("{ss,ss}", "userId", user->user_id, "displayName", user->display_name));
+        mcp_put_unless_empty(call, item, "isBot", json_boolean(user->is_bot));
+        mcp_put_unless_empty(call, item, "isDisabled", json_boolean(user->is_disabled));
     }
-    end_list(call, "people", page->has_more, "nextAfterUserId", "userId");
+    call->has_more = page->has_more && page->n_users > 0;
+    if (call->has_more) {
+        const char *last_id = page->users[page->n_users - 1]->user_id;
+        mcp_put(call, call->result, "nextAfterUserId", json_string(last_id));
+    }
+    mcp_end(call);
 }
 
 static void end_write(struct mcp_call *call, uint64_t sequence)
 {
-    mcp_put_text(call, call->result, "channelId", mcp_text(call, "channelId"));
-    mcp_put(call, call->result, "sequence", json_integer((json_int_t)sequence));
+    mcp_put(call, call->result, "channelId",
+            json_incref(json_object_get(call->arguments, "channelId")));
+    mcp_put(call, call->result, "sequence", json_integer(sequence));
     mcp_end(call);
 }
 
@@ -54,55 +50,44 @@ static void on_marked(struct mcp_call *call)
     end_write(call, ((const Raftogram__V1__MarkReadResponse *)call->exchange.response)->sequence);
 }
 
-static void mark_thread(struct mcp_call *call)
+static void set_mark(struct mcp_call *call)
 {
-    mcp_put_number(call, call->arguments, "rootSequence", call->root_sequence);
+    mcp_put(call, call->arguments, "rootSequence", json_integer(call->root_sequence));
     mcp_forward(call, DISPATCH_MARK_READ, on_marked);
 }
 
-/* A direct conversation is read as a whole, so its own mark moves too. */
-static void on_channel_of_reply(struct mcp_call *call)
+/* A reply that is only in its thread needs the thread's mark. A direct conversation is read as a
+ * whole, so its own mark moves too. */
+static void on_message_to_mark(struct mcp_call *call)
 {
-    const Raftogram__V1__Channel *channel = lookup_found_channel(&call->exchange);
-    if (channel != NULL && channel->is_direct) {
-        mcp_forward(call, DISPATCH_MARK_READ, mark_thread);
+    const Raftogram__V1__StoredMessage *message = lookup_found_target(&call->exchange);
+    bool is_reply = message != NULL && message->kind == RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE &&
+                    message->place_case != 0;
+    call->root_sequence = is_reply ? message->thread_sequence : 0;
+    if (is_reply && call->is_direct) {
+        mcp_forward(call, DISPATCH_MARK_READ, set_mark);
     } else {
-        mark_thread(call);
+        set_mark(call);
     }
 }
 
 /* MarkRead would take a sequence past the end, such as another channel's, for the end. */
-static void on_channel_without_message(struct mcp_call *call)
+static void on_channel_to_mark(struct mcp_call *call)
 {
-    if (!mcp_refuse_ahead(call, "sequence", mcp_number(call, "sequence", 0))) {
-        mcp_forward(call, DISPATCH_MARK_READ, on_marked);
+    const Raftogram__V1__Channel *channel = lookup_found_channel(&call->exchange);
+    call->is_direct = channel != NULL && channel->is_direct;
+    if (!mcp_refuse_ahead(call, "sequence")) {
+        call->exchange.sequence = mcp_number(call->arguments, "sequence", 0);
+        call->next = on_message_to_mark;
+        lookup_before(&call->exchange, call->exchange.channel_id, call->exchange.sequence + 1, 1,
+                      NULL);
     }
 }
 
-static void on_message_to_mark(struct mcp_call *call)
-{
-    const Raftogram__V1__StoredMessage *message = lookup_found_target(&call->exchange);
-    if (message == NULL) {
-        call->next = on_channel_without_message;
-        lookup_channel(&call->exchange, mcp_text(call, "channelId"));
-        return;
-    }
-    if (message->kind != RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE || message->place_case == 0) {
-        mcp_forward(call, DISPATCH_MARK_READ, on_marked);
-        return;
-    }
-    call->root_sequence = message->thread_sequence;
-    call->next = on_channel_of_reply;
-    lookup_channel(&call->exchange, mcp_text(call, "channelId"));
-}
-
-/* A reply that is only in its thread needs the thread's mark. */
 static void mark_read(struct mcp_call *call)
 {
-    call->exchange.sequence = mcp_number(call, "sequence", 0);
-    call->next = on_message_to_mark;
-    lookup_before(&call->exchange, mcp_text(call, "channelId"), call->exchange.sequence + 1, 1,
-                  NULL);
+    call->next = on_channel_to_mark;
+    lookup_channel(&call->exchange, jsonrpc_text(call->arguments, "channelId"));
 }
 
 static void on_sent(struct mcp_call *call)
@@ -115,76 +100,86 @@ static void on_sent(struct mcp_call *call)
 static void on_direct(struct mcp_call *call)
 {
     const Raftogram__V1__OpenDirectResponse *opened = call->exchange.response;
-    mcp_put_text(call, call->arguments, "channelId", opened->channel->channel_id);
+    mcp_put(call, call->arguments, "channelId", json_string(opened->channel->channel_id));
     mcp_forward(call, DISPATCH_SEND_MESSAGE, on_sent);
 }
 
 /* The exchange repeats a send after a change of leader, which is safe only with an id. */
-static void put_client_message_id(struct mcp_call *call)
+static json_t *new_client_message_id(void)
 {
-    static _Thread_local uint64_t prefix;
-    static _Thread_local uint64_t count;
-    char id[48];
-    if (count == 0) {
-        random_bytes(&prefix, sizeof(prefix));
+    static _Thread_local uint8_t unique[16]; /* 8 random bytes, and a counter */
+    char id[sizeof("mcp-") + 2 * sizeof(unique)] = "mcp-";
+    if (load_u64(unique) == 0) {
+        random_bytes(unique, 8);
     }
-    (void)snprintf(id, sizeof(id), "mcp-%016" PRIx64 "-%08" PRIx64, prefix, ++count);
-    mcp_put_text(call, call->arguments, "clientMessageId", id);
+    store_u64_be(unique + 8, load_u64_be(unique + 8) + 1);
+    (void)hex_write(unique, sizeof(unique), id + strlen(id));
+    return json_string(id);
 }
 
 static void send_message(struct mcp_call *call)
 {
-    const char *user_id = mcp_text(call, "userId");
-    if ((user_id[0] == '\0') == (mcp_text(call, "channelId")[0] == '\0')) {
+    json_t *user_id = json_object_get(call->arguments, "userId");
+    if ((user_id == NULL) == (json_object_get(call->arguments, "channelId") == NULL)) {
         mcp_refuse(call, "give either channelId, or userId for a direct message");
         return;
     }
-    if (call->request.tool->effect == MCP_SETS) {
-        mcp_put_text(call, call->arguments, "kind", "REACTION");
-    } else if (mcp_text(call, "clientMessageId")[0] == '\0') {
-        put_client_message_id(call);
+    if (json_object_get(call->arguments, "clientMessageId") == NULL) {
+        mcp_put(call, call->arguments, "clientMessageId", new_client_message_id());
     }
-    if (user_id[0] != '\0') {
-        mcp_put(call, call->arguments, "userIds", json_pack("[s]", user_id));
+    if (user_id != NULL) {
+        mcp_put(call, call->arguments, "userIds", json_pack("[O]", user_id));
         mcp_forward(call, DISPATCH_OPEN_DIRECT, on_direct);
     } else {
         mcp_forward(call, DISPATCH_SEND_MESSAGE, on_sent);
     }
 }
 
-void mcp_run_tool(struct mcp_call *call)
+static void react(struct mcp_call *call)
 {
-    /* A tool with `then` is one call of its method. */
-    static const struct {
-        mcp_step *start;
-        mcp_step *then;
-    } steps[DISPATCH_METHOD_COUNT] = {
-        [DISPATCH_LIST_CHANNELS].then = on_channels,
-        [DISPATCH_READ_HISTORY].start = mcp_read_messages,
-        [DISPATCH_READ_THREAD].start = mcp_read_thread,
-        [DISPATCH_SEARCH_MESSAGES].then = mcp_on_hits,
-        [DISPATCH_LIST_INBOX].then = mcp_on_inbox,
-        [DISPATCH_LIST_USERS].then = on_people,
-        [DISPATCH_SUBSCRIBE].start = mcp_wait,
-        [DISPATCH_SEND_MESSAGE].start = send_message,
-        [DISPATCH_MARK_READ].start = mark_read,
-    };
-    enum dispatch_method_id method = call->request.tool->method;
-    const char *self = method == DISPATCH_SEND_MESSAGE ? "authorId" : "readerId";
-    if (call->exchange.session->caller.principal == NULL && mcp_text(call, self)[0] == '\0') {
-        mcp_put_text(call, call->arguments, self, ANONYMOUS_ID);
-    }
-    call->result = json_object();
-    if (call->request.tool->effect == MCP_READS) {
-        uint64_t limit = mcp_number(call, "limit", 0);
-        call->limit = limit == 0 ? ITEMS_DEFAULT : limit < MCP_ITEMS_MAX ? limit : MCP_ITEMS_MAX;
-        mcp_put_number(call, call->arguments, "limit", call->limit);
-        call->after = mcp_number(call, "afterSequence", 0);
-        call->items = json_array();
-    }
-    if (steps[method].start != NULL) {
-        steps[method].start(call);
-    } else {
-        mcp_forward(call, method, steps[method].then);
-    }
+    mcp_put(call, call->arguments, "kind", json_string("REACTION"));
+    mcp_forward(call, DISPATCH_SEND_MESSAGE, on_sent);
 }
+
+/* The texts go into JSON as they are, so they have no double quotes. */
+const struct mcp_tool mcp_tools[] = {
+    {"list_channels", DISPATCH_LIST_CHANNELS, MCP_READS, NULL, on_channels, "channels",
+     "query, joinedOnly, afterChannelId, limit",
+     "Lists the channels and direct conversations that you can read."},
+    {"read_messages", DISPATCH_READ_HISTORY, MCP_READS, mcp_read_messages, NULL, "messages",
+     "channelId (required), afterSequence, beforeSequence, limit",
+     "Reads a channel, oldest first. Without afterSequence, it returns the latest messages, and "
+     "hasMore means older ones. A reply in a thread has threadSequence. To get more of message N "
+     "with isTruncated, pass afterSequence N-1 and limit 1."},
+    {"read_thread", DISPATCH_READ_THREAD, MCP_READS, mcp_read_thread, NULL, "messages",
+     "channelId (required), rootSequence (required), afterSequence, limit",
+     "Reads a thread, oldest first: its first message, then the replies."},
+    {"search_messages", DISPATCH_SEARCH_MESSAGES, MCP_READS, NULL, mcp_on_hits, "messages",
+     "query, channelId, authorId, pageToken, limit",
+     "Finds messages, newest first. All words of the query must occur, and word* is a prefix. "
+     "There are no operators such as OR or from:, so use channelId and authorId."},
+    {"list_inbox", DISPATCH_LIST_INBOX, MCP_READS, NULL, mcp_on_inbox, "messages",
+     "unreadOnly, pageToken, limit, readerId",
+     "Lists mentions of you and replies to you, newest first."},
+    {"find_people", DISPATCH_LIST_USERS, MCP_READS, NULL, on_people, "people",
+     "query, afterUserId, limit", "Finds people and bots by name or id."},
+    {"wait_for_messages", DISPATCH_SUBSCRIBE, MCP_READS, mcp_wait, NULL, "messages",
+     "channelId, afterSequence, timeoutMs, limit, readerId",
+     "With channelId, waits for messages after afterSequence, or else from now on, including your "
+     "own, but not for edits. Pass on nextAfterSequence to miss nothing. Without channelId, waits "
+     "for unread mentions and replies, oldest first, and direct conversations. They come again "
+     "until you call mark_read, so handle and mark them in order."},
+    {"send_message", DISPATCH_SEND_MESSAGE, MCP_ADDS, send_message, NULL, NULL,
+     "channelId, userId, text (required), targetSequence, inThread, alsoInChannel, "
+     "clientMessageId, authorId",
+     "Sends Markdown to a channel (channelId) or to one person (userId). @userId mentions someone. "
+     "To answer in a thread, set targetSequence and inThread."},
+    {"react", DISPATCH_SEND_MESSAGE, MCP_SETS, react, NULL, NULL,
+     "channelId (required), targetSequence (required), text (required), authorId",
+     "Adds a reaction to a message. The text is an emoji."},
+    {"mark_read", DISPATCH_MARK_READ, MCP_SETS, mark_read, NULL, NULL,
+     "channelId (required), sequence (required), readerId",
+     "Marks a message as read, and all before it in its channel, or in its thread if it is only "
+     "there. A mark never moves back."},
+    {0},
+};

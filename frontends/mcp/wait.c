@@ -6,11 +6,6 @@
 
 #define WAIT_MS_DEFAULT 30000
 
-static struct mcp_call *call_of(struct feed_source *source)
-{
-    return CONTAINER_OF(source, struct mcp_call, source);
-}
-
 /* on_closed() follows. */
 static void stop(struct mcp_call *call)
 {
@@ -43,24 +38,23 @@ static void on_timeout(struct net_timer *timer)
 
 static void start_timer(struct mcp_call *call)
 {
-    uint64_t wait_ms = mcp_number(call, "timeoutMs", WAIT_MS_DEFAULT);
+    uint64_t wait_ms = mcp_number(call->arguments, "timeoutMs", WAIT_MS_DEFAULT);
     wait_ms = wait_ms < MCP_WAIT_MS_MAX ? wait_ms : MCP_WAIT_MS_MAX;
     net_timer_set(&call->timer, net_now_ns(call->timer.loop) + wait_ms * NS_PER_MS);
 }
 
 static void on_opened(struct feed_source *source)
 {
-    struct mcp_call *call = call_of(source);
+    struct mcp_call *call = CONTAINER_OF(source, struct mcp_call, source);
     if (!call->is_watch) {
-        call->after = mcp_number(call, "afterSequence", source->last_sequence);
+        call->after = mcp_number(call->arguments, "afterSequence", source->last_sequence);
         call->has_news = call->after < source->last_sequence; /* if the timer beats the page */
         start_timer(call);
     }
     feed_start(source);
 }
 
-/* These two return true if the wait is over. Reactions, edits and deletions only move the cursor.
- */
+/* These two return true if the wait is over. An edit or a reaction only moves the cursor. */
 static bool take_rows(struct mcp_call *call, const struct dispatch_rows *rows)
 {
     for (size_t i = 0; i < rows->count; i++) {
@@ -91,8 +85,8 @@ static bool take_changes(struct mcp_call *call, struct bytes encoded)
                            ? mcp_add_channel(call, direct, page->changes[i]->channel)
                            : NULL;
         if (item != NULL && row != NULL) {
-            mcp_put_number(call, item, "unread", row->unread);
-            mcp_put(call, item, "afterSequence", json_integer((json_int_t)row->read_sequence));
+            mcp_put(call, item, "unread", json_integer(row->unread));
+            mcp_put(call, item, "afterSequence", json_integer(row->read_sequence));
         }
     }
     if (page->is_complete) {
@@ -106,7 +100,7 @@ static bool take_changes(struct mcp_call *call, struct bytes encoded)
 
 static void on_page(struct feed_source *source, struct bytes encoded, size_t message_count)
 {
-    struct mcp_call *call = call_of(source);
+    struct mcp_call *call = CONTAINER_OF(source, struct mcp_call, source);
     if (call->is_watch ? take_changes(call, encoded)
                        : take_rows(call, dispatch_page_rows(call->feed.page))) {
         stop(call);
@@ -117,7 +111,7 @@ static void on_page(struct feed_source *source, struct bytes encoded, size_t mes
 
 static void on_ended(struct feed_source *source, const struct dispatch_status *status)
 {
-    struct mcp_call *call = call_of(source);
+    struct mcp_call *call = CONTAINER_OF(source, struct mcp_call, source);
     if (client_has_reason(status, "CURSOR_TRIMMED")) {
         call->has_news = true;
     } else {
@@ -128,20 +122,19 @@ static void on_ended(struct feed_source *source, const struct dispatch_status *s
 
 static void on_closed(struct feed_source *source)
 {
-    struct mcp_call *call = call_of(source);
+    struct mcp_call *call = CONTAINER_OF(source, struct mcp_call, source);
     call->service->waiting_count--;
     if (call->is_abandoned || call->exchange.status.code != DISPATCH_OK) {
         mcp_end(call);
     } else if (call->has_news && call->is_watch) {
         mcp_read_oldest_unread(call);
     } else if (call->has_news) {
-        mcp_put(call, call->arguments, "afterSequence", json_integer((json_int_t)call->after));
+        mcp_put(call, call->arguments, "afterSequence", json_integer(call->after));
         mcp_read_messages(call);
     } else {
         if (!call->is_watch) {
-            mcp_put(call, call->result, "nextAfterSequence", json_integer((json_int_t)call->after));
+            mcp_put(call, call->result, "nextAfterSequence", json_integer(call->after));
         }
-        mcp_put_list(call, "messages", false);
         mcp_end(call);
     }
 }
@@ -151,7 +144,7 @@ void mcp_wait(struct mcp_call *call)
     static const struct feed_events events = {
         .opened = on_opened, .page = on_page, .ended = on_ended, .closed = on_closed};
     bool has_cursor = json_object_get(call->arguments, "afterSequence") != NULL;
-    call->is_watch = mcp_text(call, "channelId")[0] == '\0';
+    call->is_watch = jsonrpc_text(call->arguments, "channelId")[0] == '\0';
     if (has_cursor && call->is_watch) {
         mcp_refuse(call, "afterSequence needs channelId: each channel has its own sequences");
         return;
@@ -159,7 +152,8 @@ void mcp_wait(struct mcp_call *call)
     if (call->is_watch) {
         mcp_put(call, call->result, "directChannels", json_array());
     }
-    mcp_put_flag(call, call->arguments, call->is_watch ? "joinedOnly" : "liveOnly", !has_cursor);
+    mcp_put(call, call->arguments, call->is_watch ? "joinedOnly" : "liveOnly",
+            json_boolean(!has_cursor));
     ProtobufCMessage *request =
         mcp_request_for(call, call->is_watch ? DISPATCH_WATCH_CHANNELS : DISPATCH_SUBSCRIBE);
     net_timer_init(&call->timer, call->exchange.session->loop, on_timeout);

@@ -1,7 +1,7 @@
 /* Whatever a client posts to /mcp: it is read, or refused with a JSON-RPC error. The input is the
  * header lines, an empty line and the body. Arguments that pass make a request of the tool's
  * method. */
-#include "../../frontends/mcp/request.h"
+#include "../../frontends/mcp/call.h"
 #include "base/check.h"
 #include "http1/http_head.h"
 #include "json/json.h"
@@ -18,47 +18,40 @@ static void check_json(const struct buf *text)
     json_decref(value);
 }
 
-static void check_arguments(const struct mcp_request *request)
+static void check_arguments(struct mcp_call *call)
 {
     struct buf text = {0};
-    json_t *arguments = mcp_read_arguments(request->tool, request->arguments, &text);
-    CHECK((arguments == NULL) == (text.size > 0));
-    CHECK(text.size < sizeof(((struct dispatch_status *)NULL)->message));
-    if (arguments != NULL) {
-        ProtobufCMessage *message;
-        json_object_del(arguments, "limit"); /* the tools clamp it */
-        CHECK(json_decode_value(dispatch_method(request->tool->method)->input, arguments, &message,
-                                NULL) == 0);
+    if (mcp_check_arguments(call)) {
+        json_object_del(call->arguments, "limit"); /* the tools clamp it */
+        ProtobufCMessage *message = mcp_request_for(call, call->tool->method);
+        CHECK(message != NULL);
         protobuf_c_message_free_unpacked(message, NULL);
+    } else {
+        CHECK(strstr(call->exchange.status.message, call->tool->arguments) != NULL);
     }
-    json_decref(arguments);
-    buf_reset(&text);
-    mcp_append_tool(request->tool, &text);
+    mcp_append_tool(call->tool, &text);
     check_json(&text);
     buf_finish(&text);
 }
 
 static void check_body(struct bytes headers, struct bytes body)
 {
-    struct jsonrpc_message message;
-    struct jsonrpc_fault fault;
-    struct mcp_request request = {0};
-    struct buf error = {0};
-    if (jsonrpc_parse(body, &message, &fault) != 0) {
-        return;
+    static struct budget memory;
+    static struct client_host host = {.memory = &memory};
+    struct mcp_call call = {.input.host = &host};
+    call.input.rc = jsonrpc_parse(body, &call.input.message, &call.input.fault);
+    int http_status = mcp_read_request(&call, headers);
+    jsonrpc_finish(&call.input.message);
+    if (http_status == 202) {
+        CHECK(call.response.size == 0);
+    } else if (http_status != 0) {
+        check_json(&call.response);
+    } else if (call.tool != NULL) {
+        check_arguments(&call);
     }
-    if (mcp_read_request(&message, headers, &request, &error) != 0) {
-        check_json(&error);
-    } else {
-        CHECK(error.size == 0);
-        CHECK((request.method == MCP_NOTIFICATION) == (request.id.size == 0));
-        if (request.method == MCP_CALL) {
-            check_arguments(&request);
-        }
-    }
-    buf_finish(&error);
-    buf_finish(&request.id);
-    jsonrpc_finish(&message);
+    budget_give(&memory, call.charged_bytes);
+    json_decref(call.arguments);
+    buf_finish(&call.response);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -18,7 +18,7 @@ export const request = (node, headers, method, params = {}) => post(node, { json
 // Returns the structured content of a tool's result, or throws its refusal.
 export function contentOf({ isError, content, structuredContent }) {
   assert.deepEqual(content.map(({ text }) => JSON.parse(text)), [structuredContent]);
-  if (isError) throw new Refusal(structuredContent.status, structuredContent.reason, structuredContent.message);
+  if (isError) throw new Refusal(structuredContent.status, structuredContent.reason, [structuredContent.message, structuredContent.hint].filter(Boolean).join('. '));
   return structuredContent;
 }
 

@@ -101,13 +101,13 @@ test('a caller is offered what its roles and the node allow, and dispatch refuse
 
 test('a wrong argument gets an error that says what would be right', async () => {
   for (const [name, args, expected] of [
-    ['read_messages', { channel: 'a' }, /channelId is required\. The arguments are: channelId \(required\), afterSequence, /],
+    ['read_messages', {}, /"channelId" is required\. The arguments are: channelId \(required\), afterSequence, /],
     ['read_messages', { channelId: 'a', after_sequence: 1 }, /"after_sequence" is unknown\. The arguments are: .*afterSequence/],
-    ['read_messages', { channelId: 'a', afterSequence: -1 }, /afterSequence must be a whole number/],
-    ['read_messages', { channelId: 'a', limit: 1.5 }, /limit must be a whole number/],
-    ['read_messages', { channelId: 'a\0b' }, /channelId must be a string/],
+    ['read_messages', { channelId: 'a', afterSequence: -1 }, /"afterSequence" must be a whole number/],
+    ['read_messages', { channelId: 'a', limit: 1.5 }, /"limit" must be a whole number/],
+    ['read_messages', { channelId: 'a\0b' }, /"channelId" must be a string/],
     ['read_thread', { channelId: 'a', rootSequence: 0 }, /at least 1/],
-    ['list_inbox', { unreadOnly: 'yes' }, /unreadOnly must be true or false/],
+    ['list_inbox', { unreadOnly: 'yes' }, /"unreadOnly" must be true or false/],
     ['list_inbox', [], /The arguments are/],
     ['send_message', { text: 'x' }, /either channelId, or userId/],
     ['send_message', { channelId: 'a', userId: 'ann', text: 'x' }, /either channelId, or userId/],
@@ -147,7 +147,7 @@ test('messages come with edits and names, without deleted ones, and in pages bot
   assert.equal((await read({ limit: 1 })).messages[0].isBinary, true);
   await team.call(ann, 'SendMessage', { channelId, payload: Buffer.from('well done 👍').subarray(0, -1).toString('base64') });
   const [cut] = (await read({ limit: 1 })).messages;
-  assert.deepEqual([cut.text, cut.isTruncated], ['well done ', true]);
+  assert.deepEqual([cut.text, cut.isBinary], ['well done ', true]);
 });
 
 test('a thread has its root and its current replies, and a repeated send is stored once', async () => {
@@ -192,7 +192,8 @@ test('long texts share the limit evenly, and count with their escapes', async ()
     return sizes;
   };
   const sizes = await sizesOf([...Array(11).fill(4000), ...Array(8).fill(8000), 3000].map((size) => 'x'.repeat(size)));
-  assert.deepEqual(sizes, [...Array(19).fill(3264), 3000]);
+  assert.deepEqual(sizes, [...Array(19).fill(3276), 3000]);
+  assert.deepEqual(await sizesOf(['\x001']), [7]); // not taken for a number
   await sizesOf(Array(10).fill('\x01"\n'.repeat(2500)));
 });
 

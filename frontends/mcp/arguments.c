@@ -1,0 +1,115 @@
+/* The tools' arguments: their schemas and their check. It needs no node. */
+#include "call.h"
+
+enum type { STRING, INTEGER, BOOLEAN };
+
+static const char *const type_names[] = {"string", "integer", "boolean"};
+static const char *const type_rules[] = {"must be a string without NUL",
+                                         "must be a whole number from 0", "must be true or false"};
+
+/* No name is a part of another, so strstr() finds one among a tool's arguments. */
+static const struct field {
+    const char *name;
+    enum type type;
+    const char *description;
+} fields[] = {
+    {"channelId", STRING, "A channel's id, as in list_channels; not its name"},
+    {"userId", STRING, "A person's id, for a direct message"},
+    {"text", STRING, "What to send"},
+    {"query", STRING, "Words to look for"},
+    {"sequence", INTEGER, "The last message that you have handled"},
+    {"rootSequence", INTEGER, "The thread's first message"},
+    {"targetSequence", INTEGER, "The message that this is about"},
+    {"inThread", BOOLEAN, "Reply in the thread of targetSequence"},
+    {"alsoInChannel", BOOLEAN, "Show a reply in a thread in the channel too"},
+    {"clientMessageId", STRING, "A unique id of your choice. A repeat with it is stored once"},
+    {"joinedOnly", BOOLEAN, "Only the channels that you have joined"},
+    {"unreadOnly", BOOLEAN, "Only what you have not marked as read"},
+    {"afterSequence", INTEGER, "Only later messages: nextAfterSequence, or 0 for all"},
+    {"beforeSequence", INTEGER, "Only earlier messages: nextBeforeSequence"},
+    {"afterChannelId", STRING, "nextAfterChannelId of the previous result"},
+    {"afterUserId", STRING, "nextAfterUserId of the previous result"},
+    {"pageToken", STRING, "nextPageToken of the previous result"},
+    {"timeoutMs", INTEGER, "How long to wait: 30000 by default, at most 50000"},
+    {"limit", INTEGER, "How many to return: 20 by default, at most 100"},
+    {"authorId", STRING, "The author's user id. Leave it out to send as yourself"},
+    {"readerId", STRING, "Leave it out: it is you"},
+    {0},
+};
+
+static bool is_required(const struct mcp_tool *tool, const struct field *field)
+{
+    const char *found = strstr(tool->arguments, field->name);
+    return found != NULL && found[strlen(field->name)] == ' ';
+}
+
+void mcp_append_tool(const struct mcp_tool *tool, struct buf *out)
+{
+    const char *separator = "";
+    buf_printf(out,
+               "{\"name\":\"%s\",\"description\":\"%s\",\"annotations\":{\"readOnlyHint\":%s,"
+               "\"destructiveHint\":false,\"idempotentHint\":%s,\"openWorldHint\":true},"
+               "\"inputSchema\":{\"type\":\"object\",\"properties\":{",
+               tool->name, tool->description, tool->effect == MCP_READS ? "true" : "false",
+               tool->effect != MCP_ADDS ? "true" : "false");
+    struct buf required = {0};
+    for (const struct field *field = fields; field->name != NULL; field++) {
+        if (strstr(tool->arguments, field->name) != NULL) {
+            buf_printf(out, "%s\"%s\":{\"type\":\"%s\",\"description\":\"%s\"}", separator,
+                       field->name, type_names[field->type], field->description);
+            separator = ",";
+        }
+        if (is_required(tool, field)) {
+            buf_printf(&required, "%s\"%s\"", required.size > 0 ? "," : "", field->name);
+        }
+    }
+    buf_printf(out, "},\"required\":[%s],\"additionalProperties\":false}}", buf_text(&required));
+    out->failed |= buf_failed(&required);
+    buf_finish(&required);
+}
+
+static bool refuse(struct mcp_call *call, const char *name, const char *problem)
+{
+    dispatch_status_set(&call->exchange.status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",
+                        "\"%.40s\" %s. The arguments are: %s", name, problem,
+                        call->tool->arguments);
+    return false;
+}
+
+static bool check_argument(struct mcp_call *call, const char *name, const json_t *value)
+{
+    const struct field *field = fields;
+    while (field->name != NULL && strcmp(field->name, name) != 0) {
+        field++;
+    }
+    if (field->name == NULL || strstr(call->tool->arguments, name) == NULL) {
+        return refuse(call, name, "is unknown");
+    }
+    /* Models often fill an argument that they do not need with null or "". */
+    if (json_is_null(value) || (json_is_string(value) && json_string_length(value) == 0)) {
+        return json_object_del(call->arguments, field->name) == 0;
+    }
+    mcp_charge(call, 2 * json_string_length(value)); /* it is copied into a request */
+    bool is_valid = field->type == STRING ? jsonrpc_text(call->arguments, name)[0] != '\0'
+                    : field->type == INTEGER
+                        ? mcp_number(call->arguments, name, UINT64_MAX) != UINT64_MAX
+                        : json_is_boolean(value);
+    return is_valid || refuse(call, name, type_rules[field->type]);
+}
+
+bool mcp_check_arguments(struct mcp_call *call)
+{
+    for (void *at = json_object_iter(call->arguments), *next; at != NULL; at = next) {
+        next = json_object_iter_next(call->arguments, at);
+        if (!check_argument(call, json_object_iter_key(at), json_object_iter_value(at))) {
+            return false;
+        }
+    }
+    for (const struct field *field = fields; field->name != NULL; field++) {
+        if (is_required(call->tool, field) &&
+            json_object_get(call->arguments, field->name) == NULL) {
+            return refuse(call, field->name, "is required");
+        }
+    }
+    return json_is_object(call->arguments) || refuse(call, "arguments", "must be an object");
+}
