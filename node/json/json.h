@@ -20,8 +20,8 @@
  * Threads: any; calls share no state. Each message, value and buffer is used by one thread at a
  * time.
  *
- * Reading order: json_text.c, json_number.c, json_parse.c, json_encode.c, json_decode.c,
- * json_unpack.c. */
+ * Reading order: json_text.c, json_number.c, json_parse.c, json_plain.c, json_encode.c,
+ * json_decode.c, json_unpack.c. */
 #ifndef RAFTOGRAM_JSON_JSON_H
 #define RAFTOGRAM_JSON_JSON_H
 

@@ -47,4 +47,10 @@ void json_append_float(struct buf *out, float value);
 /* Writes `reason` (made printable) as the whole error. Returns ERR_INVALID. */
 int json_refuse(struct json_error *error, const char *reason);
 
+/* Returns the length of the run at `text` that a JSON string may contain unchanged. */
+size_t json_plain_length(const uint8_t *text, size_t size);
+/* Returns the tree of a short and simple text. NULL: jansson must read it, or there is no memory.
+ */
+json_t *json_parse_plain(struct bytes text);
+
 #endif

@@ -161,6 +161,16 @@ static int refuse_syntax(const json_error_t *cause, struct bytes source, bool is
 int json_parse(struct bytes text, json_t **out, struct json_error *error)
 {
     text = text_skip_bom(text);
+    has_allocation_failed = false;
+    json_t *plain = json_parse_plain(text);
+    if (has_allocation_failed) {
+        json_decref(plain);
+        return ERR_NOMEM;
+    }
+    if (plain != NULL) {
+        *out = plain;
+        return 0;
+    }
     /* jansson skips a NUL after a number. */
     if (text.size > 0 && memchr(text.data, 0, text.size) != NULL) {
         return json_refuse(error, "not JSON: NUL byte; if it is UTF-16, send it as UTF-8");
@@ -178,7 +188,6 @@ int json_parse(struct bytes text, json_t **out, struct json_error *error)
     }
     struct bytes source = copy.size > 0 ? buf_bytes(&copy) : text;
     json_error_t cause = {0};
-    has_allocation_failed = false;
     json_t *value = json_loadb(source.size > 0 ? source.data : "", source.size,
                                JSON_DECODE_ANY | JSON_ALLOW_NUL, &cause);
     if (has_allocation_failed) {

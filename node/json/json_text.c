@@ -23,8 +23,7 @@ static bool is_plain_byte(uint8_t byte)
     return byte >= 0x20 && byte < 0x80 && byte != '"' && byte != '\\';
 }
 
-/* Returns the length of the run at `text` that a JSON string may contain unchanged. */
-static size_t plain_length(const uint8_t *text, size_t size)
+size_t json_plain_length(const uint8_t *text, size_t size)
 {
     size_t at = 0;
     while (at < size) {
@@ -77,7 +76,7 @@ void json_append_string(struct buf *out, struct bytes text)
     size_t at = 0;
     buf_append_byte(out, '"');
     while (at < text.size && !buf_failed(out)) {
-        size_t length = plain_length(data + at, text.size - at);
+        size_t length = json_plain_length(data + at, text.size - at);
         if (length > 0) {
             buf_append(out, data + at, length);
             at += length;

@@ -1,5 +1,5 @@
 /* Strings, names and numbers by themselves. */
-#include "json/json.h"
+#include "json/json_internal.h"
 
 #include "base/errors.h"
 #include "base/random.h"
@@ -152,9 +152,35 @@ static void test_a_tree_is_written_as_it_was_read(void **state)
     buf_finish(&out);
 }
 
+/* Each sample is tried with every value in every byte, whole and cut after that byte. */
+static void test_the_shortcut_accepts_only_what_jansson_reads_the_same(void **state)
+{
+    static const char *const samples[] = {
+        " {\"a\": [0, 10, true,false,null, {}, []],\n\"b\":{\"b\":\"\xc3\xa9 long "
+        "enough\"},\"c\":\"\"} ",
+        "[123456789012345678 ,{\"\":1}]", "12"};
+    for (size_t i = 0; i < sizeof(samples) / sizeof(samples[0]); i++) {
+        size_t size = strlen(samples[i]);
+        for (size_t edit = 0; edit < size * 512; edit++) {
+            char text[128];
+            size_t at = edit / 512;
+            size_t used = edit % 512 < 256 ? size : at + 1;
+            memcpy(text, samples[i], size);
+            text[at] = (char)edit;
+            json_t *plain = json_parse_plain((struct bytes){text, used});
+            json_t *expected = json_loadb(text, used, JSON_DECODE_ANY, NULL);
+            assert_true(plain != NULL ? json_equal(plain, expected)
+                                      : used < size || text[at] != samples[i][at]);
+            json_decref(plain);
+            json_decref(expected);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_shortcut_accepts_only_what_jansson_reads_the_same),
         cmocka_unit_test(test_a_tree_is_written_as_it_was_read),
         cmocka_unit_test(test_plain_text_is_copied),
         cmocka_unit_test(test_controls_quotes_and_backslashes_are_escaped),
