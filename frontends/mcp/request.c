@@ -7,7 +7,8 @@
 #define VERSION "2026-07-28"
 #define VERSIONS "[\"" VERSION "\",\"2025-11-25\",\"2025-06-18\",\"2025-03-26\"]"
 #define META "io.modelcontextprotocol/"
-#define ID_BYTES_MAX 256 /* it is kept during a wait */
+#define ID_BYTES_MAX 256   /* it is kept during a wait */
+#define RESPONSE_BYTES 500 /* enough for the result of a send */
 #define SERVER_INFO "{\"name\":\"raftogram\",\"version\":\"" RAFTOGRAM_VERSION "\"}"
 #define CAPABILITIES                                                                           \
     "\"capabilities\":{\"tools\":{}},\"instructions\":\"A team's chat. A message is known by " \
@@ -127,6 +128,8 @@ static int read_method(struct request *request, struct mcp_call *call)
 {
     const char *method = request->rpc.method;
     struct buf *out = request->response;
+    (void)buf_extend(out, RESPONSE_BYTES); /* one allocation, in place of four */
+    buf_reset(out);
     jsonrpc_open_result(out, buf_text(&request->id));
     buf_append_text(out, request->is_modern ? "{" MODERN_MEMBERS : "{");
     if (strcmp(method, "tools/call") == 0) {
