@@ -41,7 +41,7 @@ static void run_tool(struct mcp_call *call)
         call->limit = limit == 0 ? ITEMS_DEFAULT : limit < MCP_ITEMS_MAX ? limit : MCP_ITEMS_MAX;
         call->after = mcp_number(call->arguments, "afterSequence", 0);
         call->items = json_array();
-        mcp_put(call, call->arguments, "limit", json_integer(call->limit));
+        mcp_put(call, call->arguments, "limit", json_integer((json_int_t)call->limit));
         mcp_put(call, call->result, call->tool->list, json_incref(call->items));
     }
     if (call->tool->start != NULL) {

@@ -19,10 +19,10 @@ static void end_range(struct mcp_call *call)
     uint64_t after = call->has_more || call->is_backward ? mcp_number(last, "sequence", 0)
                                                          : call->transcript.cursor;
     after = after > call->after ? after : call->after;
-    mcp_put(call, call->result, "nextAfterSequence", json_integer(after));
+    mcp_put(call, call->result, "nextAfterSequence", json_integer((json_int_t)after));
     if (call->has_more && call->is_backward) {
         uint64_t first = mcp_number(json_array_get(call->items, 0), "sequence", 0);
-        mcp_put(call, call->result, "nextBeforeSequence", json_integer(first));
+        mcp_put(call, call->result, "nextBeforeSequence", json_integer((json_int_t)first));
     }
     mcp_end_with_names(call);
 }

@@ -42,8 +42,10 @@ json_t *mcp_add_message(struct mcp_call *call, const char *channel_id,
                                         message->sender_case != 0 ? message->sender_id : NULL,
                                         "editorId", editor_id));
     mcp_put_unless_empty(call, item, "isFromHook", json_boolean(message->is_from_hook));
-    mcp_put_unless_empty(call, item, "targetSequence", json_integer(message->target_sequence));
-    mcp_put_unless_empty(call, item, "threadSequence", json_integer(message->thread_sequence));
+    mcp_put_unless_empty(call, item, "targetSequence",
+                         json_integer((json_int_t)message->target_sequence));
+    mcp_put_unless_empty(call, item, "threadSequence",
+                         json_integer((json_int_t)message->thread_sequence));
     put_text(call, item, text);
     json_t *files = json_array();
     for (size_t i = 0; i < message->n_files; i++) {

@@ -41,7 +41,7 @@ static void end_write(struct mcp_call *call, uint64_t sequence)
 {
     mcp_put(call, call->result, "channelId",
             json_incref(json_object_get(call->arguments, "channelId")));
-    mcp_put(call, call->result, "sequence", json_integer(sequence));
+    mcp_put(call, call->result, "sequence", json_integer((json_int_t)sequence));
     mcp_end(call);
 }
 
@@ -52,7 +52,7 @@ static void on_marked(struct mcp_call *call)
 
 static void set_mark(struct mcp_call *call)
 {
-    mcp_put(call, call->arguments, "rootSequence", json_integer(call->root_sequence));
+    mcp_put(call, call->arguments, "rootSequence", json_integer((json_int_t)call->root_sequence));
     mcp_forward(call, DISPATCH_MARK_READ, on_marked);
 }
 

@@ -85,8 +85,8 @@ static bool take_changes(struct mcp_call *call, struct bytes encoded)
                            ? mcp_add_channel(call, direct, page->changes[i]->channel)
                            : NULL;
         if (item != NULL && row != NULL) {
-            mcp_put(call, item, "unread", json_integer(row->unread));
-            mcp_put(call, item, "afterSequence", json_integer(row->read_sequence));
+            mcp_put(call, item, "unread", json_integer((json_int_t)row->unread));
+            mcp_put(call, item, "afterSequence", json_integer((json_int_t)row->read_sequence));
         }
     }
     if (page->is_complete) {
@@ -129,11 +129,11 @@ static void on_closed(struct feed_source *source)
     } else if (call->has_news && call->is_watch) {
         mcp_read_oldest_unread(call);
     } else if (call->has_news) {
-        mcp_put(call, call->arguments, "afterSequence", json_integer(call->after));
+        mcp_put(call, call->arguments, "afterSequence", json_integer((json_int_t)call->after));
         mcp_read_messages(call);
     } else {
         if (!call->is_watch) {
-            mcp_put(call, call->result, "nextAfterSequence", json_integer(call->after));
+            mcp_put(call, call->result, "nextAfterSequence", json_integer((json_int_t)call->after));
         }
         mcp_end(call);
     }

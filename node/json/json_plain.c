@@ -43,7 +43,9 @@ static bool read_string(struct cursor *cursor, struct bytes *out)
         json_plain_length((const uint8_t *)cursor->at, (size_t)(cursor->end - cursor->at));
     *out = (struct bytes){cursor->at, size};
     cursor->at += size;
-    return cursor->at < cursor->end && *cursor->at++ == '"';
+    bool is_closed = cursor->at < cursor->end && *cursor->at == '"';
+    cursor->at += is_closed ? 1 : 0;
+    return is_closed;
 }
 
 static bool read_members(struct cursor *cursor, unsigned depth, json_t *object)
