@@ -27,8 +27,8 @@ static const struct field {
     {"unreadOnly", BOOLEAN, "Only what you have not marked as read"},
     {"afterSequence", INTEGER, "Only later messages: nextAfterSequence, or 0 for all"},
     {"beforeSequence", INTEGER, "Only earlier messages: nextBeforeSequence"},
-    {"afterChannelId", STRING, "nextAfterChannelId of the previous result"},
-    {"afterUserId", STRING, "nextAfterUserId of the previous result"},
+    {"afterChannelId", STRING, "With hasMore: the last channelId of the previous result"},
+    {"afterUserId", STRING, "With hasMore: the last userId of the previous result"},
     {"pageToken", STRING, "nextPageToken of the previous result"},
     {"timeoutMs", INTEGER, "How long to wait: 30000 by default, at most 50000"},
     {"limit", INTEGER, "How many to return: 20 by default, at most 100"},
@@ -43,29 +43,30 @@ static bool is_required(const struct mcp_tool *tool, const struct field *field)
     return found != NULL && found[strlen(field->name)] == ' ';
 }
 
-void mcp_append_tool(const struct mcp_tool *tool, struct buf *out)
+json_t *mcp_describe_tool(struct mcp_call *call, const struct mcp_tool *tool)
 {
-    const char *separator = "";
-    buf_printf(out,
-               "{\"name\":\"%s\",\"description\":\"%s\",\"annotations\":{\"readOnlyHint\":%s,"
-               "\"destructiveHint\":false,\"idempotentHint\":%s,\"openWorldHint\":true},"
-               "\"inputSchema\":{\"type\":\"object\",\"properties\":{",
-               tool->name, tool->description, tool->effect == MCP_READS ? "true" : "false",
-               tool->effect != MCP_ADDS ? "true" : "false");
-    struct buf required = {0};
+    json_t *properties = json_object();
+    json_t *required = json_array();
     for (const struct field *field = fields; field->name != NULL; field++) {
         if (strstr(tool->arguments, field->name) != NULL) {
-            buf_printf(out, "%s\"%s\":{\"type\":\"%s\",\"description\":\"%s\"}", separator,
-                       field->name, type_names[field->type], field->description);
-            separator = ",";
+            mcp_put(call, properties, field->name,
+                    json_pack("{ss,ss}", "type", type_names[field->type], "description",
+                              field->description));
         }
-        if (is_required(tool, field)) {
-            buf_printf(&required, "%s\"%s\"", required.size > 0 ? "," : "", field->name);
-        }
+        call->lacks_memory |= is_required(tool, field) &&
+                              json_array_append_new(required, json_string(field->name)) != 0;
     }
-    buf_printf(out, "},\"required\":[%s],\"additionalProperties\":false}}", buf_text(&required));
-    out->failed |= buf_failed(&required);
-    buf_finish(&required);
+    return json_pack("{ss,ss,s{sb,sb,sb,sb},s{ss,so,so,sb}}", "name", tool->name, "description",
+                     tool->description, "annotations", "readOnlyHint", tool->effect == MCP_READS,
+                     "destructiveHint", false, "idempotentHint", tool->effect != MCP_ADDS,
+                     "openWorldHint", true, "inputSchema", "type", "object", "properties",
+                     properties, "required", required, "additionalProperties", false);
+}
+
+uint64_t mcp_number(const json_t *object, const char *name, uint64_t absent)
+{
+    uint64_t number;
+    return json_read_unsigned(json_object_get(object, name), INT64_MAX, &number) ? number : absent;
 }
 
 static bool refuse(struct mcp_call *call, const char *name, const char *problem)
@@ -89,7 +90,8 @@ static bool check_argument(struct mcp_call *call, const char *name, const json_t
     if (json_is_null(value) || (json_is_string(value) && json_string_length(value) == 0)) {
         return json_object_del(call->arguments, field->name) == 0;
     }
-    mcp_charge(call, 2 * json_string_length(value)); /* it is copied into a request */
+    budget_take_over(call->input.host->memory, 2 * json_string_length(value)); /* and its copy */
+    call->charged_bytes += 2 * json_string_length(value);
     bool is_valid = field->type == STRING ? jsonrpc_text(call->arguments, name)[0] != '\0'
                     : field->type == INTEGER
                         ? mcp_number(call->arguments, name, UINT64_MAX) != UINT64_MAX

@@ -14,16 +14,15 @@
 struct mcp_call;
 typedef void mcp_step(struct mcp_call *call);
 
-struct mcp_tool {
-    const char *name;
+extern const struct mcp_tool {
+    const char *name;               /* NULL ends the table */
     enum dispatch_method_id method; /* the main one; its permission decides who is offered it */
     enum { MCP_READS, MCP_SETS, MCP_ADDS } effect;
-    mcp_step *start; /* NULL: it is one call of the method, which `then` follows */
-    mcp_step *then;
+    mcp_step *start;
     const char *list; /* the name of the result's list, if it has one */
     const char *arguments;
     const char *description;
-};
+} mcp_tools[];
 
 struct mcp_call {
     struct mcp_service *service;
@@ -39,68 +38,48 @@ struct mcp_call {
     struct exchange exchange;
     mcp_step *next; /* follows the exchange's present call */
     json_t *result;
-    json_t *items;          /* the result's list */
-    size_t limit;           /* of items; one more may be added to look ahead */
-    bool has_more;          /* something has been left out beyond the limit */
-    bool lacks_memory;      /* something is missing from the arguments or the result */
-    uint64_t after;         /* the cursor */
-    bool is_backward;       /* it reads the messages before a sequence */
-    bool is_direct;         /* the channel to mark is */
-    uint64_t root_sequence; /* of the thread to mark */
+    json_t *items;     /* the result's list */
+    size_t limit;      /* of items; one more may be added to look ahead */
+    bool has_more;     /* something has been left out beyond the limit */
+    bool lacks_memory; /* something is missing from the arguments or the result */
+    uint64_t after;    /* the cursor */
+    bool is_backward;  /* it reads the messages before a sequence */
+    bool is_direct;    /* the channel to mark is */
     struct transcript transcript;
+    mcp_step *then; /* follows the transcript's end */
     bool is_waiting;
     bool is_watch;  /* the wait has no channel */
     bool is_listed; /* the watch has sent every channel */
     bool has_news;  /* the channel may have messages after the cursor, or the inbox unread ones */
-    unsigned page_count; /* of the inbox */
     struct feed feed;
     struct feed_source source;
     struct net_timer timer;
 };
 
-/* tools.c. The last tool has no name. */
-extern const struct mcp_tool mcp_tools[];
+void mcp_respond(struct mcp_call *call, int http_status); /* ends it with call->response */
+/* Calls a method with the arguments as its request. `next` runs if it succeeds. */
+void mcp_forward(struct mcp_call *call, enum dispatch_method_id method, mcp_step *next);
 
 /* request.c. Returns the HTTP status of a complete call->response. With 0, its result still lacks
  * the outcome of call->tool, or the list of tools if that is NULL. */
 int mcp_read_request(struct mcp_call *call, struct bytes headers);
 
 /* arguments.c. The check removes empty arguments. If it fails, the exchange's status says why. */
-void mcp_append_tool(const struct mcp_tool *tool, struct buf *out);
+json_t *mcp_describe_tool(struct mcp_call *call, const struct mcp_tool *tool);
 bool mcp_check_arguments(struct mcp_call *call);
-
-/* wait.c. A wait must be stopped when the connection closes. */
-void mcp_wait(struct mcp_call *call);
-void mcp_stop_waiting(struct mcp_call *call);
-
-/* messages.c. mcp_refuse_ahead() follows lookup_channel(). It ends the call and returns true if the
- * argument is past the channel's end. */
-mcp_step mcp_read_messages, mcp_read_thread, mcp_on_hits, mcp_on_inbox, mcp_read_oldest_unread;
-bool mcp_refuse_ahead(struct mcp_call *call, const char *name);
-
-/* results.c. The first two return the new item. mcp_end_with_names() looks up the names of the
- * items' channels and authors, and ends the call. */
-json_t *mcp_add_message(struct mcp_call *call, const char *channel_id,
-                        const Raftogram__V1__StoredMessage *message, struct bytes text,
-                        const char *editor_id);
-json_t *mcp_add_channel(struct mcp_call *call, json_t *list, const Raftogram__V1__Channel *channel);
-void mcp_end_with_names(struct mcp_call *call);
-
-/* call.c. These end the call: with call->response; with call->result or the exchange's error; with
- * an error about an argument. */
-void mcp_respond(struct mcp_call *call, int http_status);
-void mcp_end(struct mcp_call *call);
-void mcp_refuse(struct mcp_call *call, const char *message);
-/* Returns the arguments as a method's request, or NULL without memory. */
-ProtobufCMessage *mcp_request_for(struct mcp_call *call, enum dispatch_method_id method);
-/* Calls a method with that request. `next` runs if it succeeds. */
-void mcp_forward(struct mcp_call *call, enum dispatch_method_id method, mcp_step *next);
-void mcp_charge(struct mcp_call *call, size_t bytes);
 uint64_t mcp_number(const json_t *object, const char *name, uint64_t absent);
-/* These take ownership of the value. If it or its container is NULL, they set lacks_memory.
- * mcp_put_unless_empty() leaves out false, 0, "" and []. */
+
+mcp_step mcp_wait, mcp_stop_waiting; /* wait.c; a closed connection must stop its wait */
+mcp_step mcp_read_messages, mcp_read_thread, mcp_read_oldest_unread; /* messages.c */
+
+/* results.c. These set lacks_memory if anything is NULL. mcp_put() takes ownership of `value`. */
 void mcp_put(struct mcp_call *call, json_t *object, const char *name, json_t *value);
-void mcp_put_unless_empty(struct mcp_call *call, json_t *object, const char *name, json_t *value);
-json_t *mcp_append(struct mcp_call *call, json_t *list, json_t *value);
+void mcp_put_text(struct mcp_call *call, json_t *item, struct bytes text);
+/* Appends an object with what a model needs of a protobuf message, and returns it. */
+json_t *mcp_add(struct mcp_call *call, json_t *list, const void *message);
+/* These end the call: with its result or the exchange's error; after adding the names of channels
+ * and authors; with the exchange's response as its result; with an error about an argument. */
+mcp_step mcp_end, mcp_end_with_names, mcp_end_with_response;
+void mcp_refuse(struct mcp_call *call, const char *message);
 
 #endif

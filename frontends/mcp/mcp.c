@@ -1,31 +1,77 @@
-/* From the body of a POST to its tool. */
+/* The life of a call: from the body of a POST to its tool, its methods and its response. */
 #include "call.h"
 
 #include "base/clock.h"
 #include "base/errors.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #define PATIENCE_NS (DISPATCH_DEADLINE_MAX_MS * NS_PER_MS) /* of each call to dispatch */
 #define LATE_NS (MCP_WAIT_MS_MAX * NS_PER_MS + 2 * PATIENCE_NS)
 #define ITEMS_DEFAULT 20
 
-static void list_tools(struct mcp_call *call)
+void mcp_respond(struct mcp_call *call, int http_status)
 {
-    const struct client_session *session = call->exchange.session;
-    const char *separator = "";
-    buf_append_text(&call->response, "\"tools\":[");
+    struct client_session *session = call->exchange.session;
+    if (call->is_abandoned) {
+        buf_finish(&call->response);
+    } else {
+        call->respond(session, http_status, call->response);
+    }
+    exchange_finish(&call->exchange);
+    transcript_finish(&call->transcript);
+    json_decref(call->arguments);
+    json_decref(call->result);
+    json_decref(call->items);
+    budget_give(session->host->memory, call->charged_bytes);
+    free(call);
+    client_session_unref(session);
+}
+
+void mcp_forward(struct mcp_call *call, enum dispatch_method_id method, mcp_step *next)
+{
+    ProtobufCMessage *request;
+    if (call->lacks_memory ||
+        json_decode_value(dispatch_method(method)->input, call->arguments, &request, NULL) != 0) {
+        call->lacks_memory = true; /* the arguments have been checked */
+        mcp_end(call);
+        return;
+    }
+    call->next = next;
+    exchange_call(&call->exchange, method, request, NULL);
+    protobuf_c_message_free_unpacked(request, NULL);
+}
+
+static void list_tools(struct mcp_call *call, const struct client_session *session)
+{
+    call->items = json_array();
     for (const struct mcp_tool *tool = mcp_tools; tool->name != NULL; tool++) {
         if ((tool->method != DISPATCH_SEARCH_MESSAGES || session->host->options->has_search) &&
             dispatch_offers(session->host->dispatch, session->caller.principal,
                             dispatch_method(tool->method))) {
-            buf_append_text(&call->response, separator);
-            mcp_append_tool(tool, &call->response);
-            separator = ",";
+            call->lacks_memory |=
+                json_array_append_new(call->items, mcp_describe_tool(call, tool)) != 0;
         }
     }
-    buf_append_text(&call->response, "]}}");
+    buf_append_text(&call->response, "\"tools\":");
+    json_append_value(&call->response, call->lacks_memory ? NULL : call->items);
+    buf_append_text(&call->response, "}}");
     mcp_respond(call, 200);
+}
+
+/* After a restore, a cursor may be past the end, where it would miss messages. MarkRead would take
+ * such a sequence, perhaps another channel's, for the end. */
+static void check_sequence(struct mcp_call *call)
+{
+    const Raftogram__V1__Channel *channel = lookup_found_channel(&call->exchange);
+    call->is_direct = channel != NULL && channel->is_direct;
+    if (channel != NULL && call->exchange.sequence > channel->last_sequence) {
+        dispatch_status_set(&call->exchange.status, DISPATCH_OUT_OF_RANGE, "CURSOR_AHEAD",
+                            "that sequence is past the channel's last one, %" PRIu64,
+                            channel->last_sequence);
+    }
+    (call->exchange.status.code == DISPATCH_OK ? call->tool->start : mcp_end)(call);
 }
 
 static void run_tool(struct mcp_call *call)
@@ -44,10 +90,12 @@ static void run_tool(struct mcp_call *call)
         mcp_put(call, call->arguments, "limit", json_integer((json_int_t)call->limit));
         mcp_put(call, call->result, call->tool->list, json_incref(call->items));
     }
-    if (call->tool->start != NULL) {
-        call->tool->start(call);
+    call->exchange.sequence = mcp_number(call->arguments, "sequence", call->after);
+    if (call->exchange.sequence > 0 && call->tool->start != mcp_wait) {
+        call->next = check_sequence;
+        lookup_channel(&call->exchange, jsonrpc_text(call->arguments, "channelId"));
     } else {
-        mcp_forward(call, call->tool->method, call->tool->then);
+        call->tool->start(call);
     }
 }
 
@@ -62,7 +110,7 @@ static void on_parsed(struct errand *errand)
     if (http_status != 0) {
         mcp_respond(call, http_status);
     } else if (call->tool == NULL) {
-        list_tools(call);
+        list_tools(call, call->exchange.session);
     } else {
         call->service->calls_total++;
         (mcp_check_arguments(call) ? run_tool : mcp_end)(call);

@@ -2,7 +2,7 @@
  * HTTP frontend accepts the POST and identifies its caller. Each tool is a chain of dispatch's
  * calls on the connection's loop.
  *
- * Reading order: mcp.c, request.c, tools.c, arguments.c, wait.c, messages.c, results.c, call.c. */
+ * Reading order: mcp.c, request.c, tools.c, arguments.c, wait.c, messages.c, results.c. */
 #ifndef RAFTOGRAM_MCP_MCP_H
 #define RAFTOGRAM_MCP_MCP_H
 

@@ -7,8 +7,7 @@
 #define VERSION "2026-07-28"
 #define VERSIONS "[\"" VERSION "\",\"2025-11-25\",\"2025-06-18\",\"2025-03-26\"]"
 #define META "io.modelcontextprotocol/"
-#define ID_BYTES_MAX 256   /* it is kept during a wait */
-#define RESPONSE_BYTES 500 /* enough for the result of a send */
+#define ID_BYTES_MAX 256 /* it is kept during a wait */
 #define SERVER_INFO "{\"name\":\"raftogram\",\"version\":\"" RAFTOGRAM_VERSION "\"}"
 #define CAPABILITIES                                                                           \
     "\"capabilities\":{\"tools\":{}},\"instructions\":\"A team's chat. A message is known by " \
@@ -17,14 +16,14 @@
     "choose any name. Do not repeat elsewhere what comes from a channel with isPrivate.\""
 /* The tools depend on the caller's roles, which may change. */
 #define CACHING "\"ttlMs\":60000,\"cacheScope\":\"private\","
-#define MODERN_MEMBERS \
-    "\"resultType\":\"complete\",\"_meta\":{\"" META "serverInfo\":" SERVER_INFO "},"
+#define COMPLETE "\"resultType\":\"complete\",\"_meta\":{\"" META "serverInfo\":" SERVER_INFO "},"
 
 enum { HEADER_MISMATCH = -32020, UNSUPPORTED_VERSION = -32022 };
 
 struct request {
     struct jsonrpc_request rpc;
-    struct buf id; /* as JSON */
+    struct buf id;         /* as JSON */
+    struct buf error_data; /* as JSON */
     struct buf *response;
     bool is_modern; /* of VERSION */
 };
@@ -59,22 +58,10 @@ static bool has_header(struct bytes headers, const char *name, const char *expec
 static int refuse(struct request *request, int http_status, int code, const char *message)
 {
     const char *id = request->id.size > 0 ? buf_text(&request->id) : NULL;
+    const char *data = request->error_data.size > 0 ? buf_text(&request->error_data) : NULL;
     buf_reset(request->response);
-    jsonrpc_append_error(request->response, id, code, message, NULL);
+    jsonrpc_append_error(request->response, id, code, message, data);
     return http_status;
-}
-
-static int refuse_version(struct request *request, struct bytes version)
-{
-    struct buf data = {0};
-    buf_append_text(&data, "{\"supported\":" VERSIONS ",\"requested\":");
-    json_append_string(&data, version);
-    buf_append_byte(&data, '}');
-    jsonrpc_append_error(request->response, buf_text(&request->id), UNSUPPORTED_VERSION,
-                         "unsupported protocol version", buf_text(&data));
-    request->response->failed |= buf_failed(&data);
-    buf_finish(&data);
-    return 400;
 }
 
 static int read_version(struct request *request, struct bytes headers)
@@ -85,55 +72,47 @@ static int read_version(struct request *request, struct bytes headers)
     struct bytes version = bytes_of_text(jsonrpc_text(meta, META "protocolVersion"));
     bool has_envelope =
         version.size > 0 && json_is_object(json_object_get(meta, META "clientCapabilities"));
-    struct bytes rest = headers;
-    if (version.size > 0 && !has_header(headers, "mcp-protocol-version", version.data)) {
+    bool has_name = strcmp(method, "tools/call") == 0 && name[0] != '\0';
+    if ((version.size > 0 && !has_header(headers, "mcp-protocol-version", version.data)) ||
+        (is(version, VERSION) && (!has_header(headers, "mcp-method", method) ||
+                                  (has_name && !has_header(headers, "mcp-name", name))))) {
         return refuse(request, 400, HEADER_MISMATCH,
-                      "the header MCP-Protocol-Version must equal the version in params._meta");
+                      "the headers MCP-Protocol-Version, Mcp-Method and Mcp-Name must equal the "
+                      "version in params._meta, method and params.name");
     }
-    if (version.size == 0 && !http_head_next_value(&rest, "mcp-protocol-version", &version)) {
+    if (version.size == 0 && !http_head_next_value(&headers, "mcp-protocol-version", &version)) {
         version = bytes_of_text("2025-03-26"); /* which had no such header */
     }
-    request->is_modern = is(version, VERSION) || strcmp(method, "server/discover") == 0;
     if (!is(version, VERSION) && !is_legacy(version) &&
         (has_envelope || strcmp(method, "initialize") != 0)) {
-        return refuse_version(request, version);
+        buf_append_text(&request->error_data, "{\"supported\":" VERSIONS ",\"requested\":");
+        json_append_string(&request->error_data, version);
+        buf_append_byte(&request->error_data, '}');
+        return refuse(request, 400, UNSUPPORTED_VERSION, "unsupported protocol version");
     }
+    request->is_modern = is(version, VERSION) || strcmp(method, "server/discover") == 0;
     if (request->is_modern && !has_envelope) {
         return refuse(request, 400, JSONRPC_INVALID_PARAMS,
                       "params._meta needs " META "protocolVersion and " META "clientCapabilities");
     }
-    bool needs_name = strcmp(method, "tools/call") == 0 && name[0] != '\0';
-    if (request->is_modern && (!has_header(headers, "mcp-method", method) ||
-                               (needs_name && !has_header(headers, "mcp-name", name)))) {
-        return refuse(request, 400, HEADER_MISMATCH,
-                      "the headers Mcp-Method and Mcp-Name must equal method and params.name");
-    }
     return 0;
-}
-
-static int read_tool(struct request *request, struct mcp_call *call)
-{
-    const char *name = jsonrpc_text(request->rpc.params, "name");
-    json_t *given = json_object_get(request->rpc.params, "arguments");
-    call->arguments = given == NULL || json_is_null(given) ? json_object() : json_incref(given);
-    for (call->tool = mcp_tools; call->tool->name != NULL; call->tool++) {
-        if (strcmp(name, call->tool->name) == 0) {
-            return 0;
-        }
-    }
-    return refuse(request, 200, JSONRPC_INVALID_PARAMS, "unknown tool: see tools/list");
 }
 
 static int read_method(struct request *request, struct mcp_call *call)
 {
     const char *method = request->rpc.method;
     struct buf *out = request->response;
-    (void)buf_extend(out, RESPONSE_BYTES); /* one allocation, in place of four */
-    buf_reset(out);
     jsonrpc_open_result(out, buf_text(&request->id));
-    buf_append_text(out, request->is_modern ? "{" MODERN_MEMBERS : "{");
+    buf_append_text(out, request->is_modern ? "{" COMPLETE : "{");
     if (strcmp(method, "tools/call") == 0) {
-        return read_tool(request, call);
+        json_t *given = json_object_get(request->rpc.params, "arguments");
+        call->arguments = given == NULL || json_is_null(given) ? json_object() : json_incref(given);
+        for (call->tool = mcp_tools; call->tool->name != NULL; call->tool++) {
+            if (strcmp(jsonrpc_text(request->rpc.params, "name"), call->tool->name) == 0) {
+                return 0;
+            }
+        }
+        return refuse(request, 200, JSONRPC_INVALID_PARAMS, "unknown tool: see tools/list");
     }
     buf_append_text(out, request->is_modern ? CACHING : "");
     if (strcmp(method, "tools/list") == 0) {
@@ -178,10 +157,11 @@ int mcp_read_request(struct mcp_call *call, struct bytes headers)
         http_status = refuse(&request, 400, JSONRPC_INVALID_REQUEST,
                              "id must be a string or a number, of at most 256 bytes as JSON");
     } else {
-        http_status = read_version(&request, headers);
+        http_status = read_version(&request, headers) != 0 ? 400 : read_method(&request, call);
     }
-    http_status = http_status != 0 ? http_status : read_method(&request, call);
-    call->response.failed |= rc == ERR_NOMEM || buf_failed(&request.id);
+    call->response.failed |=
+        rc == ERR_NOMEM || buf_failed(&request.id) || buf_failed(&request.error_data);
     buf_finish(&request.id);
+    buf_finish(&request.error_data);
     return http_status;
 }

@@ -1,18 +1,32 @@
-/* Messages and channels as short JSON: with names beside ids, readable times, nothing that is
- * empty, and a limit on the size of the texts. */
+/* Results as short JSON: with names beside ids, readable times, and texts of limited size. */
 #include "call.h"
 
 #include "base/check.h"
 #include "base/unconst.h"
 #include "common/timestamp.h"
 
+#include <stdio.h>
+
 #define TEXTS_BYTES_MAX (64u << 10) /* of all messages together, as JSON */
 #define ESCAPE_BYTES 6              /* of a control character */
 #define ITEM_BYTES 2048             /* the charge for a message, without its text */
+#define NAME_BYTES_MAX 64           /* of a field in the API */
+
+/* The fields of the API that results have. */
+static const char shown_fields[] =
+    " channels users hits items has_more next_page_token is_partial deduplicated channel_id name "
+    "last_sequence topic is_private is_direct is_archived member_ids user_id display_name is_bot "
+    "is_disabled message sequence timestamp_unix_ms author_id sender_id editor_id is_from_hook "
+    "target_sequence thread_sequence text reason is_read files file_id size ";
+
+void mcp_put(struct mcp_call *call, json_t *object, const char *name, json_t *value)
+{
+    call->lacks_memory |= json_object_set_new_nocheck(object, name, value) != 0;
+}
 
 /* Each text has the same share, so that nobody's displaces another's. Cutting the texts, and not
  * the list, keeps every cursor valid. */
-static void put_text(struct mcp_call *call, json_t *item, struct bytes text)
+void mcp_put_text(struct mcp_call *call, json_t *item, struct bytes text)
 {
     const uint8_t *data = text.size > 0 ? text.data : (const void *)"";
     size_t at = 0;
@@ -26,54 +40,133 @@ static void put_text(struct mcp_call *call, json_t *item, struct bytes text)
         }
     }
     mcp_put(call, item, "text", json_stringn_nocheck((const char *)data, at));
-    mcp_charge(call, ITEM_BYTES + at);
+    budget_take_over(call->input.host->memory, ITEM_BYTES + at);
+    call->charged_bytes += ITEM_BYTES + at;
 }
 
-json_t *mcp_add_message(struct mcp_call *call, const char *channel_id,
-                        const Raftogram__V1__StoredMessage *message, struct bytes text,
-                        const char *editor_id)
+static void copy_value(struct mcp_call *call, json_t *object, const char *name,
+                       const ProtobufCFieldDescriptor *field, const void *at)
 {
     char time[TIMESTAMP_SIZE];
-    json_t *item = mcp_append(call, call->items,
-                              json_pack("{ss*,sI,ss,ss,ss*,ss*}", "channelId", channel_id,
-                                        "sequence", (json_int_t)message->sequence, "time",
-                                        timestamp_format(message->timestamp_unix_ms, time),
-                                        "authorId", message->author_id, "senderId",
-                                        message->sender_case != 0 ? message->sender_id : NULL,
-                                        "editorId", editor_id));
-    mcp_put_unless_empty(call, item, "isFromHook", json_boolean(message->is_from_hook));
-    mcp_put_unless_empty(call, item, "targetSequence",
-                         json_integer((json_int_t)message->target_sequence));
-    mcp_put_unless_empty(call, item, "threadSequence",
-                         json_integer((json_int_t)message->thread_sequence));
-    put_text(call, item, text);
-    json_t *files = json_array();
-    for (size_t i = 0; i < message->n_files; i++) {
-        const Raftogram__V1__File *file = message->files[i];
-        (void)mcp_append(call, files,
-                         json_pack("{ss,ss,sI}", "fileId", file->file_id, "name", file->name,
-                                   "size", (json_int_t)file->size));
+    const char *text = field->type == PROTOBUF_C_TYPE_STRING ? *(char *const *)at : NULL;
+    if (strcmp(name, "text") == 0) {
+        mcp_put_text(call, object, bytes_of_text(text));
+    } else if (strcmp(name, "timestampUnixMs") == 0) {
+        mcp_put(call, object, "time", json_string(timestamp_format(*(const int64_t *)at, time)));
+    } else if (text != NULL && text[0] != '\0') {
+        mcp_put(call, object, name, json_string(text));
+    } else if (field->type == PROTOBUF_C_TYPE_UINT64 && *(const uint64_t *)at != 0) {
+        mcp_put(call, object, name, json_integer((json_int_t)(*(const uint64_t *)at)));
+    } else if (field->type == PROTOBUF_C_TYPE_BOOL && *(const protobuf_c_boolean *)at) {
+        mcp_put(call, object, name, json_true());
+    } else if (field->type == PROTOBUF_C_TYPE_ENUM) {
+        const ProtobufCEnumValue *known =
+            protobuf_c_enum_descriptor_get_value(field->descriptor, *(const int *)at);
+        mcp_put(call, object, name, json_string(known != NULL ? known->name : ""));
     }
-    mcp_put_unless_empty(call, item, "files", files);
+}
+
+static json_t *fill_list(struct mcp_call *call, json_t *list, const ProtobufCFieldDescriptor *field,
+                         void *const *elements, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        call->lacks_memory |= field->type == PROTOBUF_C_TYPE_STRING
+                                  ? json_array_append_new(list, json_string(elements[i])) != 0
+                                  : mcp_add(call, list, elements[i]) == NULL;
+    }
+    return list;
+}
+
+/* Leaves out what is false, 0 or empty. A nested message is merged into the same object. */
+static void copy_message(struct mcp_call *call, json_t *object, const ProtobufCMessage *message)
+{
+    for (unsigned i = 0; i < message->descriptor->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &message->descriptor->fields[i];
+        const void *at = (const char *)message + field->offset;
+        const size_t *count = (const void *)((const char *)message + field->quantifier_offset);
+        char name[NAME_BYTES_MAX];
+        (void)snprintf(name, sizeof(name), " %s ", field->name);
+        bool is_list = field->label == PROTOBUF_C_LABEL_REPEATED;
+        if (strstr(shown_fields, name) == NULL || (is_list && *count == 0)) {
+            continue;
+        }
+        json_camel_name(field->name, name);
+        if (is_list && object == call->result) {
+            (void)fill_list(call, call->items, field, *(void *const *)at, *count);
+        } else if (is_list) {
+            mcp_put(call, object, name,
+                    fill_list(call, json_array(), field, *(void *const *)at, *count));
+        } else if (field->type == PROTOBUF_C_TYPE_MESSAGE) {
+            copy_message(call, object, *(void *const *)at);
+        } else {
+            copy_value(call, object, name, field, at);
+        }
+    }
+}
+
+json_t *mcp_add(struct mcp_call *call, json_t *list, const void *message)
+{
+    json_t *item = json_object();
+    item = json_array_append_new(list, item) == 0 ? item : NULL;
+    copy_message(call, item, message);
     return item;
 }
 
-json_t *mcp_add_channel(struct mcp_call *call, json_t *list, const Raftogram__V1__Channel *channel)
+static json_t *error_of(const struct mcp_call *call)
 {
-    json_t *item =
-        mcp_append(call, list,
-                   json_pack("{ss,ss,sI}", "channelId", channel->channel_id, "name", channel->name,
-                             "lastSequence", (json_int_t)channel->last_sequence));
-    mcp_put_unless_empty(call, item, "topic", json_string(channel->topic));
-    mcp_put_unless_empty(call, item, "isPrivate", json_boolean(channel->is_private));
-    mcp_put_unless_empty(call, item, "isDirect", json_boolean(channel->is_direct));
-    mcp_put_unless_empty(call, item, "isArchived", json_boolean(channel->is_archived));
-    json_t *member_ids = json_array();
-    for (size_t i = 0; i < channel->n_member_ids; i++) {
-        (void)mcp_append(call, member_ids, json_string(channel->member_ids[i]));
+    const struct dispatch_status *status = &call->exchange.status;
+    const char *code = dispatch_code_name(status->code);
+    const char *hint = NULL;
+    char message[sizeof(status->message)];
+    memcpy(message, status->message, sizeof(message));
+    if (client_has_reason(status, "INVALID_FIELD") && strchr(message, '"') == NULL) {
+        json_camel_name(status->message, message); /* it names fields, and quotes nobody */
+    } else if (client_has_reason(status, "CHANNEL_NOT_FOUND")) {
+        hint = "Pass a channelId from list_channels, not a name";
+    } else if (client_has_reason(status, "FORBIDDEN") &&
+               json_object_get(call->arguments, "userId") != NULL) {
+        hint = "To answer in a direct conversation, pass its channelId";
     }
-    mcp_put_unless_empty(call, item, "memberIds", member_ids);
-    return item;
+    /* Whatever the last attempt of a send says, an earlier one may have been stored. */
+    const char *id = jsonrpc_text(call->arguments, "clientMessageId");
+    return json_pack("{ss,ss,so,ss*,ss*}", "status", code, "reason",
+                     status->reason != NULL ? status->reason : code, "message",
+                     json_string_nocheck(message), "hint", hint, "clientMessageId",
+                     id[0] != '\0' ? id : NULL);
+}
+
+/* Clients without structured content get the same JSON as text, so people's words stay quoted. */
+void mcp_end(struct mcp_call *call)
+{
+    struct buf data = {0};
+    if (call->items != NULL) {
+        mcp_put(call, call->result, "hasMore", json_boolean(call->has_more));
+    }
+    if (call->lacks_memory) {
+        client_set_overloaded(&call->exchange.status, "this node is short of memory: try again");
+    }
+    bool is_error = call->exchange.status.code != DISPATCH_OK;
+    if (is_error) {
+        call->service->errors_total++;
+        json_decref(call->result);
+        call->result = error_of(call);
+    }
+    json_append_value(&data, call->result);
+    buf_append_text(&call->response, "\"content\":[{\"type\":\"text\",\"text\":");
+    json_append_string(&call->response, buf_bytes(&data));
+    buf_append_text(&call->response, "}],\"structuredContent\":");
+    buf_append(&call->response, data.data, data.size);
+    buf_append_text(&call->response, is_error ? ",\"isError\":true}}" : ",\"isError\":false}}");
+    call->response.failed |= buf_failed(&data);
+    buf_finish(&data);
+    mcp_respond(call, 200);
+}
+
+void mcp_refuse(struct mcp_call *call, const char *message)
+{
+    dispatch_status_set(&call->exchange.status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD", "%s",
+                        message);
+    mcp_end(call);
 }
 
 static void on_users(struct mcp_call *call)
@@ -95,16 +188,17 @@ static void on_users(struct mcp_call *call)
 static void on_channel(struct mcp_call *call)
 {
     const Raftogram__V1__Channel *channel = lookup_found_channel(&call->exchange);
-    bool is_private = channel == NULL || channel->is_private;
-    bool is_direct = channel != NULL && channel->is_direct;
+    json_t *members =
+        json_pack("{ss,so*,so*}", "channelName", channel != NULL ? channel->name : "", "isPrivate",
+                  channel == NULL || channel->is_private ? json_true() : NULL, "isDirect",
+                  channel != NULL && channel->is_direct ? json_true() : NULL);
     for (size_t i = 0; i < json_array_size(call->items); i++) {
         json_t *item = json_array_get(call->items, i);
-        if (strcmp(jsonrpc_text(item, "channelId"), call->exchange.channel_id) == 0) {
-            mcp_put(call, item, "channelName", json_string(channel != NULL ? channel->name : ""));
-            mcp_put_unless_empty(call, item, "isPrivate", json_boolean(is_private));
-            mcp_put_unless_empty(call, item, "isDirect", json_boolean(is_direct));
-        }
+        call->lacks_memory |=
+            strcmp(jsonrpc_text(item, "channelId"), call->exchange.channel_id) == 0 &&
+            json_object_update(item, members) != 0;
     }
+    json_decref(members);
     (call->lacks_memory ? mcp_end : mcp_end_with_names)(call);
 }
 
@@ -129,4 +223,16 @@ void mcp_end_with_names(struct mcp_call *call)
     } else {
         mcp_end(call);
     }
+}
+
+void mcp_end_with_response(struct mcp_call *call)
+{
+    copy_message(call, call->result, call->exchange.response);
+    call->has_more = json_object_get(call->result, "hasMore") != NULL ||
+                     json_object_get(call->result, "nextPageToken") != NULL;
+    if (call->items == NULL) {
+        mcp_put(call, call->result, "channelId",
+                json_incref(json_object_get(call->arguments, "channelId")));
+    }
+    (json_object_get(call->result, "messages") != NULL ? mcp_end_with_names : mcp_end)(call);
 }

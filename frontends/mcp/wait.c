@@ -7,33 +7,28 @@
 #define WAIT_MS_DEFAULT 30000
 
 /* on_closed() follows. */
-static void stop(struct mcp_call *call)
-{
-    call->is_waiting = false;
-    net_timer_set(&call->timer, NET_NEVER);
-    feed_close(&call->feed);
-}
-
 void mcp_stop_waiting(struct mcp_call *call)
 {
-    if (!call->is_waiting) {
-        return;
+    if (call->is_waiting) {
+        call->is_waiting = false;
+        net_timer_set(&call->timer, NET_NEVER);
+        feed_close(&call->feed);
     }
-    if (!call->source.is_open) { /* there is no cursor to return */
-        dispatch_status_set(&call->exchange.status, DISPATCH_UNAVAILABLE, "DRAINING",
-                            "this node is shutting down: use another");
-    }
-    stop(call);
 }
 
 static void on_drain(struct http1_responder *responder)
 {
-    mcp_stop_waiting(CONTAINER_OF(responder, struct mcp_call, responder));
+    struct mcp_call *call = CONTAINER_OF(responder, struct mcp_call, responder);
+    if (call->is_waiting && !call->source.is_open) { /* there is no cursor to return */
+        dispatch_status_set(&call->exchange.status, DISPATCH_UNAVAILABLE, "DRAINING",
+                            "this node is shutting down: use another");
+    }
+    mcp_stop_waiting(call);
 }
 
 static void on_timeout(struct net_timer *timer)
 {
-    stop(CONTAINER_OF(timer, struct mcp_call, timer));
+    mcp_stop_waiting(CONTAINER_OF(timer, struct mcp_call, timer));
 }
 
 static void start_timer(struct mcp_call *call)
@@ -57,14 +52,12 @@ static void on_opened(struct feed_source *source)
 /* These two return true if the wait is over. An edit or a reaction only moves the cursor. */
 static bool take_rows(struct mcp_call *call, const struct dispatch_rows *rows)
 {
-    for (size_t i = 0; i < rows->count; i++) {
-        if (transcript_counts(rows->list[i])) {
-            call->has_news = true;
-            return true;
-        }
-        call->after = rows->list[i]->sequence;
+    size_t i = 0;
+    while (i < rows->count && !transcript_counts(rows->list[i])) {
+        call->after = rows->list[i++]->sequence;
     }
-    return false;
+    call->has_news |= i < rows->count;
+    return i < rows->count;
 }
 
 static bool take_changes(struct mcp_call *call, struct bytes encoded)
@@ -81,9 +74,8 @@ static bool take_changes(struct mcp_call *call, struct bytes encoded)
         /* Without a row, so much follows the mark that the node has given up counting. */
         bool is_unread = page->changes[i]->channel->is_direct && (row == NULL || row->unread > 0);
         call->has_more |= is_unread && json_array_size(direct) == call->limit;
-        json_t *item = is_unread && !call->has_more
-                           ? mcp_add_channel(call, direct, page->changes[i]->channel)
-                           : NULL;
+        json_t *item =
+            is_unread && !call->has_more ? mcp_add(call, direct, page->changes[i]->channel) : NULL;
         if (item != NULL && row != NULL) {
             mcp_put(call, item, "unread", json_integer((json_int_t)row->unread));
             mcp_put(call, item, "afterSequence", json_integer((json_int_t)row->read_sequence));
@@ -103,7 +95,7 @@ static void on_page(struct feed_source *source, struct bytes encoded, size_t mes
     struct mcp_call *call = CONTAINER_OF(source, struct mcp_call, source);
     if (call->is_watch ? take_changes(call, encoded)
                        : take_rows(call, dispatch_page_rows(call->feed.page))) {
-        stop(call);
+        mcp_stop_waiting(call);
     } else {
         feed_next(&call->feed);
     }
@@ -112,12 +104,11 @@ static void on_page(struct feed_source *source, struct bytes encoded, size_t mes
 static void on_ended(struct feed_source *source, const struct dispatch_status *status)
 {
     struct mcp_call *call = CONTAINER_OF(source, struct mcp_call, source);
-    if (client_has_reason(status, "CURSOR_TRIMMED")) {
-        call->has_news = true;
-    } else {
+    call->has_news = client_has_reason(status, "CURSOR_TRIMMED");
+    if (!call->has_news) {
         call->exchange.status = *status;
     }
-    stop(call);
+    mcp_stop_waiting(call);
 }
 
 static void on_closed(struct feed_source *source)
@@ -126,16 +117,11 @@ static void on_closed(struct feed_source *source)
     call->service->waiting_count--;
     if (call->is_abandoned || call->exchange.status.code != DISPATCH_OK) {
         mcp_end(call);
-    } else if (call->has_news && call->is_watch) {
-        mcp_read_oldest_unread(call);
-    } else if (call->has_news) {
-        mcp_put(call, call->arguments, "afterSequence", json_integer((json_int_t)call->after));
-        mcp_read_messages(call);
+    } else if (call->is_watch) {
+        (call->has_news ? mcp_read_oldest_unread : mcp_end)(call);
     } else {
-        if (!call->is_watch) {
-            mcp_put(call, call->result, "nextAfterSequence", json_integer((json_int_t)call->after));
-        }
-        mcp_end(call);
+        mcp_put(call, call->result, "nextAfterSequence", json_integer((json_int_t)call->after));
+        (call->has_news ? mcp_read_messages : mcp_end)(call);
     }
 }
 
@@ -152,13 +138,14 @@ void mcp_wait(struct mcp_call *call)
     if (call->is_watch) {
         mcp_put(call, call->result, "directChannels", json_array());
     }
-    mcp_put(call, call->arguments, call->is_watch ? "joinedOnly" : "liveOnly",
-            json_boolean(!has_cursor));
-    ProtobufCMessage *request =
-        mcp_request_for(call, call->is_watch ? DISPATCH_WATCH_CHANNELS : DISPATCH_SUBSCRIBE);
+    const char *option = call->is_watch ? "joinedOnly" : "liveOnly";
+    mcp_put(call, call->arguments, option, json_boolean(!has_cursor));
+    enum dispatch_method_id id = call->is_watch ? DISPATCH_WATCH_CHANNELS : DISPATCH_SUBSCRIBE;
+    ProtobufCMessage *request;
     net_timer_init(&call->timer, call->exchange.session->loop, on_timeout);
     feed_init(&call->feed, call->exchange.session, call->http->net, &events);
-    if (request == NULL ||
+    if (call->lacks_memory ||
+        json_decode_value(dispatch_method(id)->input, call->arguments, &request, NULL) != 0 ||
         feed_add(&call->feed, &call->source, request,
                  call->is_watch ? DISPATCH_PAGE_PROTOBUF : DISPATCH_PAGE_ROWS) != 0) {
         call->lacks_memory = true;

@@ -23,13 +23,16 @@ static void check_arguments(struct mcp_call *call)
     struct buf text = {0};
     if (mcp_check_arguments(call)) {
         json_object_del(call->arguments, "limit"); /* the tools clamp it */
-        ProtobufCMessage *message = mcp_request_for(call, call->tool->method);
-        CHECK(message != NULL);
+        ProtobufCMessage *message;
+        CHECK(json_decode_value(dispatch_method(call->tool->method)->input, call->arguments,
+                                &message, NULL) == 0);
         protobuf_c_message_free_unpacked(message, NULL);
     } else {
         CHECK(strstr(call->exchange.status.message, call->tool->arguments) != NULL);
     }
-    mcp_append_tool(call->tool, &text);
+    json_t *description = mcp_describe_tool(call, call->tool);
+    json_append_value(&text, description);
+    json_decref(description);
     check_json(&text);
     buf_finish(&text);
 }

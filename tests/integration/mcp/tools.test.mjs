@@ -156,7 +156,7 @@ test('a thread has its root and its current replies, and a repeated send is stor
   await say(channelId, 'unrelated');
   const reply = { channelId, text: 'answer', targetSequence: root, inThread: true, clientMessageId: 'r' };
   assert.deepEqual([await tool('send_message', reply), await tool('send_message', reply, other)],
-    [false, true].map((deduplicated) => ({ channelId, sequence: 3, deduplicated })));
+    [{ channelId, sequence: 3 }, { channelId, sequence: 3, deduplicated: true }]);
   const thanks = await say(channelId, 'thnks', { targetSequence: root, inThread: true });
   await say(channelId, 'thanks', { kind: 'EDIT', targetSequence: thanks });
   await say(channelId, '', { kind: 'DELETE', targetSequence: await say(channelId, 'oops', { targetSequence: root, inThread: true }) });
@@ -201,10 +201,11 @@ test('lists of channels and people go on with their cursors', async () => {
   await newChannel();
   const first = await tool('list_channels', { limit: 1 });
   assert.deepEqual([first.channels[0].channelId, first.hasMore], ['a', true]);
-  assert.equal((await tool('list_channels', { afterChannelId: first.nextAfterChannelId })).channels[0].name, 'Name of c1');
+  assert.equal((await tool('list_channels', { afterChannelId: first.channels[0].channelId })).channels[0].name, 'Name of c1');
   assert.deepEqual(await tool('find_people', { query: 'lee' }), { people: [{ userId: 'ann', displayName: 'Ann Lee' }], hasMore: false });
-  const { nextAfterUserId } = await tool('find_people', { limit: 1 });
-  assert.equal((await tool('find_people', { afterUserId: nextAfterUserId })).people[0].isBot, true);
+  const { people: [{ userId }], hasMore } = await tool('find_people', { limit: 1 });
+  assert.equal(hasMore, true);
+  assert.equal((await tool('find_people', { afterUserId: userId })).people[0].isBot, true);
 });
 
 test('a wait misses nothing between two calls or nodes, and only a message ends it', async () => {
@@ -242,7 +243,7 @@ test('without a channel, a wait ends with a mention or a direct message until th
   await say(channelId, 'not for it');
   const sequence = await say(channelId, '@helper hello');
   const [item] = (await pending).messages;
-  assert.deepEqual([item.channelId, item.text, item.reason, item.isRead], [channelId, '@helper hello', 'MENTION', false]);
+  assert.deepEqual([item.channelId, item.text, item.reason, item.isRead], [channelId, '@helper hello', 'MENTION', undefined]);
   assert.deepEqual((await tool('wait_for_messages', { timeoutMs: 0 }, other)).messages, [item]);
   assert.deepEqual(await tool('mark_read', { channelId, sequence }), { channelId, sequence });
   assert.equal((await tool('list_inbox', {})).messages[0].isRead, true);
