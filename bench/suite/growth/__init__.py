@@ -159,11 +159,12 @@ class Section(goals.Section):
 
     def cpu_us(self, service: Service, token: str, *flags: object) -> float:
         """Of all nodes for one send, until it is in the store and indexed."""
+        indexed = int(max(service.metrics("search_indexed_total", token))) if token else 0
         before = sum(service.cluster.cpu_seconds())
         result = self.load(service, "send", "-seconds", self.seconds, *flags)
         service.await_flush(token)
         if token:
-            search.await_index(service, token)
+            search.await_index(service, token, indexed + result["outcomes"]["ok"])
         return float((sum(service.cluster.cpu_seconds()) - before) * 1e6 / result["outcomes"]["ok"])
 
     def team(self) -> list[Result]:
