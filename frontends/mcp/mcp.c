@@ -91,9 +91,11 @@ static void run_tool(struct mcp_call *call)
         mcp_put(call, call->result, call->tool->list, json_incref(call->items));
     }
     call->exchange.sequence = mcp_number(call->arguments, "sequence", call->after);
-    if (call->exchange.sequence > 0 && call->tool->start != mcp_wait) {
+    call->exchange.channel_id = jsonrpc_text(call->arguments, "channelId");
+    if (call->exchange.sequence > 0 && call->tool->start != mcp_wait &&
+        strlen(call->exchange.channel_id) <= LOOKUP_ID_BYTES_MAX) {
         call->next = check_sequence;
-        lookup_channel(&call->exchange, jsonrpc_text(call->arguments, "channelId"));
+        lookup_channel(&call->exchange, call->exchange.channel_id);
     } else {
         call->tool->start(call);
     }

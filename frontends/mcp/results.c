@@ -114,24 +114,23 @@ json_t *mcp_add(struct mcp_call *call, json_t *list, const void *message)
 
 static json_t *error_of(const struct mcp_call *call)
 {
-    const struct dispatch_status *status = &call->exchange.status;
-    const char *code = dispatch_code_name(status->code);
+    struct dispatch_status status = call->exchange.status;
+    const char *code = dispatch_code_name(status.code);
     const char *hint = NULL;
-    char message[sizeof(status->message)];
-    memcpy(message, status->message, sizeof(message));
-    if (client_has_reason(status, "INVALID_FIELD") && strchr(message, '"') == NULL) {
-        json_camel_name(status->message, message); /* it names fields, and quotes nobody */
-    } else if (client_has_reason(status, "CHANNEL_NOT_FOUND")) {
+    if ((client_has_reason(&status, "INVALID_FIELD") || status.code == DISPATCH_OUT_OF_RANGE) &&
+        strchr(status.message, '"') == NULL) {
+        json_camel_name(call->exchange.status.message, status.message); /* as in arguments */
+    } else if (client_has_reason(&status, "CHANNEL_NOT_FOUND")) {
         hint = "Pass a channelId from list_channels, not a name";
-    } else if (client_has_reason(status, "FORBIDDEN") &&
+    } else if (client_has_reason(&status, "FORBIDDEN") &&
                json_object_get(call->arguments, "userId") != NULL) {
         hint = "To answer in a direct conversation, pass its channelId";
     }
     /* Whatever the last attempt of a send says, an earlier one may have been stored. */
     const char *id = jsonrpc_text(call->arguments, "clientMessageId");
     return json_pack("{ss,ss,so,ss*,ss*}", "status", code, "reason",
-                     status->reason != NULL ? status->reason : code, "message",
-                     json_string_nocheck(message), "hint", hint, "clientMessageId",
+                     status.reason != NULL ? status.reason : code, "message",
+                     json_string_nocheck(status.message), "hint", hint, "clientMessageId",
                      id[0] != '\0' ? id : NULL);
 }
 

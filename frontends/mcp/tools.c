@@ -33,9 +33,8 @@ static void on_message_to_mark(struct mcp_call *call)
 
 static void mark_read(struct mcp_call *call)
 {
-    const char *channel_id = jsonrpc_text(call->arguments, "channelId");
     call->next = on_message_to_mark;
-    lookup_before(&call->exchange, channel_id, call->exchange.sequence + 1, 1, NULL);
+    lookup_before(&call->exchange, call->exchange.channel_id, call->exchange.sequence + 1, 1, NULL);
 }
 
 static void on_direct(struct mcp_call *call)

@@ -94,8 +94,8 @@ bool json_is_written_number(const json_t *value);
 void json_set_key(uint64_t key);
 /* Appends a string, number, boolean or null, as for the `id` that JSON-RPC echoes. */
 void json_append_scalar(struct buf *out, const json_t *value);
-/* Appends any value as compact JSON, with strings as json_append_string() writes them. It is faster
- * than jansson's json_dump functions. A NULL value fails the buffer. */
+/* Appends a tree as compact JSON, faster than jansson's json_dump functions. A written number of
+ * json_parse() is a string here. A NULL value fails the buffer. */
 void json_append_value(struct buf *out, json_t *value);
 
 /* Functions for frontends. */

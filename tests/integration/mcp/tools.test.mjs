@@ -106,6 +106,8 @@ test('a wrong argument gets an error that says what would be right', async () =>
     ['read_messages', { channelId: 'a', afterSequence: -1 }, /"afterSequence" must be a whole number/],
     ['read_messages', { channelId: 'a', limit: 1.5 }, /"limit" must be a whole number/],
     ['read_messages', { channelId: 'a\0b' }, /"channelId" must be a string/],
+    ['read_messages', { channelId: 'x'.repeat(300), afterSequence: 1 }, /channelId is too long/],
+    ['mark_read', { channelId: 'x'.repeat(300), sequence: 1 }, /channelId is too long/],
     ['read_thread', { channelId: 'a', rootSequence: 0 }, /at least 1/],
     ['list_inbox', { unreadOnly: 'yes' }, /"unreadOnly" must be true or false/],
     ['list_inbox', [], /The arguments are/],
@@ -115,6 +117,7 @@ test('a wrong argument gets an error that says what would be right', async () =>
     ['list_inbox', { pageToken: 'x' }, /pageToken is not the nextPageToken/],
     ['wait_for_messages', { afterSequence: 1 }, /needs channelId/],
   ]) await assert.rejects(tool(name, args), { outcome: 'INVALID_ARGUMENT INVALID_FIELD', message: expected });
+  await assert.rejects(tool('wait_for_messages', { channelId: 'a', afterSequence: 9 }), /afterSequence is 9/);
   await assert.rejects(tool('read_messages', { channelId: '#a' }), /from list_channels/);
   await assert.rejects(callTool(node, bearer(team.issuer.token('reader', ['reader'])), 'send_message', { userId: 'ann', text: 'x' }), /pass its channelId/);
   assert.deepEqual(await tool('read_messages', { channelId: 'a', afterSequence: null, beforeSequence: '', limit: '5000' }),
