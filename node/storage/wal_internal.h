@@ -346,6 +346,8 @@ void wal_segment_end_write(struct wal *wal);
  * floor's segment is set here: the older segments no longer count, and are removed. */
 int wal_segment_roll(struct wal *wal, const struct wal_batch *batch, bool is_afresh,
                      struct wal_place *place);
+/* How to open a segment for the frames from `sequence` on, if they are like the last segment's. */
+enum fs_open_mode wal_segment_write_mode(const struct wal *wal, uint64_t sequence);
 /* Returns the file to read segment `sequence` from. */
 int wal_segment_reader(struct wal *wal, uint64_t sequence, struct fs_file **out);
 void wal_segment_close_files(struct wal *wal);

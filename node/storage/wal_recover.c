@@ -710,14 +710,15 @@ int wal_recover_scan(struct wal *wal, struct wal_report *report, struct wal_torn
 
 /* ---- completing what a crash interrupted ---- */
 
-static int open_segment(struct wal *wal, const struct wal_segment *segment, struct fs_file **out)
+static int open_segment(struct wal *wal, const struct wal_segment *segment, enum fs_open_mode mode,
+                        struct fs_file **out)
 {
     char path[WAL_PATH_BYTES_MAX];
     int rc = wal_segment_path(wal, segment->sequence, path);
     if (rc != 0) {
         return rc;
     }
-    return wal->fs->ops->open(wal->fs, path, FS_OPEN_READ_WRITE, out);
+    return wal->fs->ops->open(wal->fs, path, mode, out);
 }
 
 /* Writes back what was read. After a failed fsync the page cache holds bytes that the disk does not
@@ -770,7 +771,7 @@ static int complete_links(struct wal *wal)
             continue;
         }
         struct fs_file *file;
-        int rc = open_segment(wal, segment, &file);
+        int rc = open_segment(wal, segment, FS_OPEN_READ_WRITE, &file);
         if (rc != 0) {
             return rc;
         }
@@ -799,11 +800,21 @@ static int remove_leftover(struct wal *wal, const char *name)
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
+/* Only after the sync: a direct write drops cached pages, which the disk may have lacked. */
+static int reopen_current(struct wal *wal)
+{
+    wal->fs->ops->close(wal->fs, wal->current_file);
+    wal->current_file = NULL;
+    return open_segment(wal, &wal->segments[wal->segment_count - 1],
+                        wal_segment_write_mode(wal, wal->chain.next_sequence), &wal->current_file);
+}
+
 int wal_recover_finish(struct wal *wal, const struct wal_torn *torn)
 {
     int rc = 0;
     if (wal->segment_count > 0) {
-        rc = open_segment(wal, &wal->segments[wal->segment_count - 1], &wal->current_file);
+        rc = open_segment(wal, &wal->segments[wal->segment_count - 1], FS_OPEN_READ_WRITE,
+                          &wal->current_file);
         if (rc == 0 && torn->is_torn) {
             rc = zero_torn(wal, torn);
         }
@@ -819,6 +830,9 @@ int wal_recover_finish(struct wal *wal, const struct wal_torn *torn)
         }
         if (rc == 0) {
             rc = wal->fs->ops->sync(wal->fs, wal->current_file);
+        }
+        if (rc == 0) {
+            rc = reopen_current(wal);
         }
         if (rc == 0) {
             rc = wal->fs->ops->sync_dir(wal->fs, wal->dir);

@@ -663,8 +663,7 @@ static void append_segment_head(struct wal *wal, const struct segment_header *se
     }
 }
 
-/* Expects the frames of the segment that begins at `sequence` to be like those of the last one. */
-static enum fs_open_mode write_mode(const struct wal *wal, uint64_t sequence)
+enum fs_open_mode wal_segment_write_mode(const struct wal *wal, uint64_t sequence)
 {
     if (wal->segment_count == 0) {
         return FS_OPEN_DIRECT;
@@ -683,7 +682,8 @@ static int enter_segment(struct wal *wal, uint64_t size, const struct wal_roll *
     if (wal_path(wal, roll->name, path) != 0) {
         return ERR_INVALID;
     }
-    int rc = wal->fs->ops->open(wal->fs, path, write_mode(wal, roll->sequence), &wal->current_file);
+    int rc = wal->fs->ops->open(wal->fs, path, wal_segment_write_mode(wal, roll->sequence),
+                                &wal->current_file);
     if (rc != 0) {
         return rc;
     }

@@ -101,15 +101,34 @@ static struct wal_hard_state sample_state(uint64_t term)
     return state;
 }
 
+#define OPENED_MAX 64
+static struct opened {
+    struct fs_file *file;
+    enum fs_open_mode mode;
+} opened[OPENED_MAX];
+static size_t opened_count;
 static enum fs_open_mode last_write_mode;
 
 static int open_and_note(struct fs *fs, const char *path, enum fs_open_mode mode,
                          struct fs_file **out)
 {
-    if (mode == FS_OPEN_DIRECT || mode == FS_OPEN_READ_WRITE) {
-        last_write_mode = mode;
+    int rc = fs_posix()->ops->open(fs, path, mode, out);
+    if (rc == 0) {
+        opened[opened_count++ % OPENED_MAX] = (struct opened){*out, mode};
     }
-    return fs_posix()->ops->open(fs, path, mode, out);
+    return rc;
+}
+
+static int sync_and_note(struct fs *fs, struct fs_file *file)
+{
+    for (size_t i = 1; i <= OPENED_MAX; i++) {
+        const struct opened *each = &opened[(opened_count - i) % OPENED_MAX];
+        if (each->file == file) {
+            last_write_mode = each->mode;
+            break;
+        }
+    }
+    return fs_posix()->ops->sync(fs, file);
 }
 
 static void test_only_segments_of_small_commits_bypass_the_page_cache(void **state)
@@ -125,6 +144,7 @@ static void test_only_segments_of_small_commits_bypass_the_page_cache(void **sta
     struct place *place = *state;
     ops = *fs_posix()->ops;
     ops.open = open_and_note;
+    ops.sync = sync_and_note;
     place->options.fs = &fs;
     reopen(place, WAL_NEW);
     for (size_t i = 0; i < sizeof(phases) / sizeof(phases[0]); i++) {
@@ -137,9 +157,11 @@ static void test_only_segments_of_small_commits_bypass_the_page_cache(void **sta
         for (uint64_t index = first; index < first + phases[i].count; index++) {
             expect(place, index, 1, phases[i].size);
         }
+        reopen(place, WAL_CLEAN);
+        stage(place, first + phases[i].count, 1, 1);
+        assert_int_equal(wal_commit(place->wal), 0);
+        assert_int_equal(last_write_mode, phases[i].mode);
     }
-    reopen(place, WAL_CLEAN);
-    assert_int_equal(wal_last_index(place->wal), 380);
 }
 
 static void test_an_empty_directory_is_new_until_something_is_committed(void **state)
