@@ -156,9 +156,8 @@ static void test_a_tree_is_written_as_it_was_read(void **state)
 static void test_the_shortcut_accepts_only_what_jansson_reads_the_same(void **state)
 {
     static const char *const samples[] = {
-        " {\"a\": [0, 10, true,false,null, {}, []],\n\"b\":{\"b\":\"\xc3\xa9 long "
-        "enough\"},\"c\":\"\"} ",
-        "[123456789012345678 ,{\"\":1}]", "12"};
+        " {\"a\": [0, 10, true,false,null, {}, []],\n\"b\":{\"b\":\"\xc3\xa9 long enough\"}} ",
+        "{\"c\":\"\"}", "[123456789012345678 ,{\"\":1}]", "12"};
     for (size_t i = 0; i < sizeof(samples) / sizeof(samples[0]); i++) {
         size_t size = strlen(samples[i]);
         for (size_t edit = 0; edit < size * 512; edit++) {
