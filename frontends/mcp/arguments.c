@@ -2,7 +2,6 @@
 #include "call.h"
 
 enum type { STRING, INTEGER, BOOLEAN };
-
 static const char *const type_names[] = {"string", "integer", "boolean"};
 static const char *const type_rules[] = {"must be a string without NUL",
                                          "must be a whole number from 0", "must be true or false"};
@@ -31,7 +30,7 @@ static const struct field {
     {"afterUserId", STRING, "With hasMore: the last userId of the previous result"},
     {"pageToken", STRING, "nextPageToken of the previous result"},
     {"timeoutMs", INTEGER, "How long to wait: 30000 by default, at most 50000"},
-    {"limit", INTEGER, "How many to return: 20 by default, at most 100"},
+    {"limit", INTEGER, "How many to return: 20 by default, at most 100. Texts share 64 KiB"},
     {"authorId", STRING, "The author's user id. Leave it out to send as yourself"},
     {"readerId", STRING, "Leave it out: it is you"},
     {0},

@@ -9,6 +9,7 @@
 #include "json/json.h"
 
 #define MCP_ITEMS_MAX 100
+#define MCP_WAIT_MS_DEFAULT 30000
 #define MCP_WAIT_MS_MAX 50000 /* the SDKs and most proxies give up after 60 s */
 
 struct mcp_call;
@@ -74,7 +75,6 @@ mcp_step mcp_read_messages, mcp_read_thread, mcp_read_oldest_unread; /* messages
 
 /* results.c. These set lacks_memory if anything is NULL. mcp_put() takes ownership of `value`. */
 void mcp_put(struct mcp_call *call, json_t *object, const char *name, json_t *value);
-void mcp_put_text(struct mcp_call *call, json_t *item, struct bytes text);
 /* Appends an object with what a model needs of a protobuf message, and returns it. */
 json_t *mcp_add(struct mcp_call *call, json_t *list, const void *message);
 /* These end the call: with its result or the exchange's error; after adding the names of channels

@@ -62,10 +62,13 @@ static void list_tools(struct mcp_call *call, const struct client_session *sessi
 
 /* After a restore, a cursor may be past the end, where it would miss messages. MarkRead would take
  * such a sequence, perhaps another channel's, for the end. */
-static void check_sequence(struct mcp_call *call)
+static void on_channel(struct mcp_call *call)
 {
     const Raftogram__V1__Channel *channel = lookup_found_channel(&call->exchange);
     call->is_direct = channel != NULL && channel->is_direct;
+    if (channel != NULL && channel->is_private && call->items != NULL) {
+        mcp_put(call, call->result, "isPrivate", json_true());
+    }
     if (channel != NULL && call->exchange.sequence > channel->last_sequence) {
         dispatch_status_set(&call->exchange.status, DISPATCH_OUT_OF_RANGE, "CURSOR_AHEAD",
                             "that sequence is past the channel's last one, %" PRIu64,
@@ -92,9 +95,9 @@ static void run_tool(struct mcp_call *call)
     }
     call->exchange.sequence = mcp_number(call->arguments, "sequence", call->after);
     call->exchange.channel_id = jsonrpc_text(call->arguments, "channelId");
-    if (call->exchange.sequence > 0 && call->tool->start != mcp_wait &&
+    if (strstr(call->tool->arguments, "channelId (required)") != NULL &&
         strlen(call->exchange.channel_id) <= LOOKUP_ID_BYTES_MAX) {
-        call->next = check_sequence;
+        call->next = on_channel;
         lookup_channel(&call->exchange, call->exchange.channel_id);
     } else {
         call->tool->start(call);

@@ -1,8 +1,6 @@
 /* The Model Context Protocol (modelcontextprotocol.io) over Streamable HTTP, without sessions. The
  * HTTP frontend accepts the POST and identifies its caller. Each tool is a chain of dispatch's
- * calls on the connection's loop.
- *
- * Reading order: mcp.c, request.c, tools.c, arguments.c, wait.c, messages.c, results.c. */
+ * calls on the connection's loop. docs/design/frontends.md says what each file does. */
 #ifndef RAFTOGRAM_MCP_MCP_H
 #define RAFTOGRAM_MCP_MCP_H
 

@@ -28,15 +28,13 @@ static void end_range(struct mcp_call *call)
 
 static void take_entries(struct mcp_call *call)
 {
-    const Raftogram__V1__StoredMessage *entry = &call->transcript.entry;
     enum transcript_state state;
     if (!call->is_backward && client_has_reason(&call->exchange.status, "CURSOR_TRIMMED")) {
         mcp_put(call, call->result, "isTrimmed", json_true());
     }
     call->next = take_entries;
     while ((state = transcript_next(&call->transcript)) == TRANSCRIPT_ENTRY) {
-        json_t *item = mcp_add(call, call->items, entry);
-        mcp_put_text(call, item, (struct bytes){entry->payload.data, entry->payload.len});
+        json_t *item = mcp_add(call, call->items, &call->transcript.entry);
         if (call->transcript.editor_id != NULL) {
             mcp_put(call, item, "editorId", json_string(call->transcript.editor_id));
         }
@@ -77,7 +75,7 @@ static void read_replies(struct mcp_call *call)
 {
     uint64_t root = mcp_number(call->arguments, "rootSequence", 0);
     if (root == 0 || json_object_get(json_array_get(call->items, 0), "threadSequence") != NULL) {
-        mcp_refuse(call, "rootSequence must be at least 1. For a reply, pass its threadSequence");
+        mcp_refuse(call, "rootSequence is no root: for a reply, pass its threadSequence");
     } else {
         read_range(call, root, call->after > root ? call->after : root, UINT64_MAX, end_range);
     }
@@ -93,8 +91,7 @@ void mcp_read_thread(struct mcp_call *call)
     }
 }
 
-/* The inbox is newest first, so the oldest items end its last page that has any. The call's
- * deadline limits the number of pages. */
+/* The inbox is newest first, so the oldest items end its last page that has any. */
 static void on_unread(struct mcp_call *call)
 {
     const Raftogram__V1__ListInboxResponse *page = call->exchange.response;

@@ -17,24 +17,26 @@ static const char shown_fields[] =
     " channels users hits items has_more next_page_token is_partial deduplicated channel_id name "
     "last_sequence topic is_private is_direct is_archived member_ids user_id display_name is_bot "
     "is_disabled message sequence timestamp_unix_ms author_id sender_id editor_id is_from_hook "
-    "target_sequence thread_sequence text reason is_read files file_id size ";
+    "target_sequence thread_sequence payload text reason is_read files file_id size ";
 
 void mcp_put(struct mcp_call *call, json_t *object, const char *name, json_t *value)
 {
     call->lacks_memory |= json_object_set_new_nocheck(object, name, value) != 0;
 }
 
-/* Each text has the same share, so that nobody's displaces another's. Cutting the texts, and not
- * the list, keeps every cursor valid. */
-void mcp_put_text(struct mcp_call *call, json_t *item, struct bytes text)
+/* Each text has the same share, so that nobody's displaces another's. The share shrinks while the
+ * list grows. Cutting the texts, and not the list, keeps every cursor valid. */
+static void put_text(struct mcp_call *call, json_t *item, struct bytes text)
 {
     const uint8_t *data = text.size > 0 ? text.data : (const void *)"";
+    size_t count = json_array_size(call->items);
+    size_t share = TEXTS_BYTES_MAX / (count > 0 && count < call->limit ? count : call->limit);
     size_t at = 0;
     for (size_t json_bytes = 0, size; at < text.size; at += size) {
         size = bytes_utf8_character((struct bytes){data + at, text.size - at});
-        bool has_backslash = data[at] == '"' || data[at] == '\\' || data[at] == '\n';
+        bool has_backslash = data[at] != '\0' && strchr("\"\\\n\r\t", data[at]) != NULL;
         json_bytes += has_backslash ? 2 : data[at] < ' ' ? ESCAPE_BYTES : size;
-        if (size == 0 || json_bytes > TEXTS_BYTES_MAX / call->limit) {
+        if (size == 0 || json_bytes > share) {
             mcp_put(call, item, size == 0 ? "isBinary" : "isTruncated", json_true());
             break;
         }
@@ -49,8 +51,11 @@ static void copy_value(struct mcp_call *call, json_t *object, const char *name,
 {
     char time[TIMESTAMP_SIZE];
     const char *text = field->type == PROTOBUF_C_TYPE_STRING ? *(char *const *)at : NULL;
-    if (strcmp(name, "text") == 0) {
-        mcp_put_text(call, object, bytes_of_text(text));
+    const ProtobufCBinaryData *payload = at;
+    if (strcmp(name, "payload") == 0) {
+        put_text(call, object, (struct bytes){payload->data, payload->len});
+    } else if (text != NULL && text[0] != '\0' && strcmp(name, "text") == 0) {
+        put_text(call, object, bytes_of_text(text)); /* the current one, if it is UTF-8 */
     } else if (strcmp(name, "timestampUnixMs") == 0) {
         mcp_put(call, object, "time", json_string(timestamp_format(*(const int64_t *)at, time)));
     } else if (text != NULL && text[0] != '\0') {
@@ -214,6 +219,11 @@ void mcp_end_with_names(struct mcp_call *call)
             lookup_channel(&call->exchange, jsonrpc_text(item, "channelId"));
             return;
         }
+    }
+    for (size_t i = 0; i < count; i++) {
+        json_t *item = json_array_get(call->items, i);
+        const json_t *text = json_object_get(item, "text");
+        put_text(call, item, (struct bytes){json_string_value(text), json_string_length(text)});
         ids[i] = unconst(jsonrpc_text(item, "authorId"));
     }
     if (count > 0 && dispatch_has_accounts(call->input.host->dispatch)) {

@@ -12,11 +12,8 @@ static void call_method(struct mcp_call *call)
 /* A direct conversation is read as a whole, so its own mark follows that of its thread. */
 static void on_marked(struct mcp_call *call)
 {
-    if (call->is_direct && json_object_del(call->arguments, "rootSequence") == 0) {
-        call_method(call);
-    } else {
-        mcp_end_with_response(call);
-    }
+    bool is_half_done = call->is_direct && json_object_del(call->arguments, "rootSequence") == 0;
+    (is_half_done ? call_method : mcp_end_with_response)(call);
 }
 
 /* A reply that is only in its thread needs the thread's mark. */
@@ -47,11 +44,9 @@ static void on_direct(struct mcp_call *call)
 /* The exchange repeats a send after a change of leader, which is safe only with an id. */
 static json_t *new_client_message_id(void)
 {
-    static _Thread_local uint64_t unique[2]; /* a random number, and a counter */
+    uint8_t unique[16];
     char id[sizeof("mcp-") + 2 * sizeof(unique)] = "mcp-";
-    if (unique[1]++ == 0) {
-        random_bytes(&unique[0], sizeof(unique[0]));
-    }
+    random_bytes(unique, sizeof(unique));
     (void)hex_write(unique, sizeof(unique), id + strlen(id));
     return json_string(id);
 }

@@ -4,8 +4,6 @@
 
 #include "base/clock.h"
 
-#define WAIT_MS_DEFAULT 30000
-
 /* on_closed() follows. */
 void mcp_stop_waiting(struct mcp_call *call)
 {
@@ -33,7 +31,7 @@ static void on_timeout(struct net_timer *timer)
 
 static void start_timer(struct mcp_call *call)
 {
-    uint64_t wait_ms = mcp_number(call->arguments, "timeoutMs", WAIT_MS_DEFAULT);
+    uint64_t wait_ms = mcp_number(call->arguments, "timeoutMs", MCP_WAIT_MS_DEFAULT);
     wait_ms = wait_ms < MCP_WAIT_MS_MAX ? wait_ms : MCP_WAIT_MS_MAX;
     net_timer_set(&call->timer, net_now_ns(call->timer.loop) + wait_ms * NS_PER_MS);
 }

@@ -108,7 +108,7 @@ test('a wrong argument gets an error that says what would be right', async () =>
     ['read_messages', { channelId: 'a\0b' }, /"channelId" must be a string/],
     ['read_messages', { channelId: 'x'.repeat(300), afterSequence: 1 }, /channelId is too long/],
     ['mark_read', { channelId: 'x'.repeat(300), sequence: 1 }, /channelId is too long/],
-    ['read_thread', { channelId: 'a', rootSequence: 0 }, /at least 1/],
+    ['read_thread', { channelId: 'a', rootSequence: 0 }, /is no root/],
     ['list_inbox', { unreadOnly: 'yes' }, /"unreadOnly" must be true or false/],
     ['list_inbox', [], /The arguments are/],
     ['send_message', { text: 'x' }, /either channelId, or userId/],
@@ -196,6 +196,8 @@ test('long texts share the limit evenly, and count with their escapes', async ()
   };
   const sizes = await sizesOf([...Array(11).fill(4000), ...Array(8).fill(8000), 3000].map((size) => 'x'.repeat(size)));
   assert.deepEqual(sizes, [...Array(19).fill(3276), 3000]);
+  assert.deepEqual(await sizesOf(['x'.repeat(40000), 'x'.repeat(30000)]), [32768, 30000]);
+  assert.deepEqual(await sizesOf(['\t'.repeat(20000)]), [40000]);
   assert.deepEqual(await sizesOf(['\x001']), [7]); // not taken for a number
   await sizesOf(Array(10).fill('\x01"\n'.repeat(2500)));
 });
@@ -292,10 +294,23 @@ test("the mark of a thread's reply leaves a channel unread, but not a direct one
   }
   const flagsOf = ({ messages }) => messages.map(({ isPrivate, isDirect }) => [isPrivate, isDirect].join()).sort();
   for (const name of ['list_inbox', 'wait_for_messages']) assert.deepEqual(flagsOf(await own(name, {})), [',', ',', 'true,true', 'true,true']);
+  for (const [id, isPrivate] of [[channelId], [direct, true]]) {
+    assert.equal((await own('read_messages', { channelId: id })).isPrivate, isPrivate);
+    assert.equal((await own('read_thread', { channelId: id, rootSequence: 1 })).isPrivate, isPrivate);
+  }
   for (const mark of marks) await own('mark_read', mark);
   const left = await own('wait_for_messages', {});
   assert.deepEqual([left.messages.map((item) => [item.channelId, item.text]), left.directChannels], [[[channelId, '@eve root']], []]);
   assert.match((await request(node, self, 'server/discover')).json.result.instructions, /Only authorId identifies/);
+});
+
+test('a mention that ends in a cut character keeps its text', async () => {
+  const self = await team.join('fay', ['person']);
+  await team.call(ann, 'SendMessage', { channelId: await newChannel(), payload: Buffer.from('@fay deploy 😀').subarray(0, -2).toString('base64') });
+  for (const name of ['list_inbox', 'wait_for_messages']) {
+    const [{ text, isBinary }] = (await callTool(node, self, name, {})).messages;
+    assert.deepEqual([text, isBinary], ['@fay deploy ', true]);
+  }
 });
 
 test('a wait says that there are more direct channels than its limit', async () => {
