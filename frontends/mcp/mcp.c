@@ -66,7 +66,7 @@ static void on_channel(struct mcp_call *call)
 {
     const Raftogram__V1__Channel *channel = lookup_found_channel(&call->exchange);
     call->is_direct = channel != NULL && channel->is_direct;
-    if (channel != NULL && channel->is_private && call->items != NULL) {
+    if ((channel == NULL || channel->is_private) && call->items != NULL) {
         mcp_put(call, call->result, "isPrivate", json_true());
     }
     if (channel != NULL && call->exchange.sequence > channel->last_sequence) {
@@ -95,8 +95,9 @@ static void run_tool(struct mcp_call *call)
     }
     call->exchange.sequence = mcp_number(call->arguments, "sequence", call->after);
     call->exchange.channel_id = jsonrpc_text(call->arguments, "channelId");
-    if (strstr(call->tool->arguments, "channelId (required)") != NULL &&
-        strlen(call->exchange.channel_id) <= LOOKUP_ID_BYTES_MAX) {
+    size_t id_bytes = strlen(call->exchange.channel_id);
+    if (id_bytes > 0 && id_bytes <= LOOKUP_ID_BYTES_MAX &&
+        call->tool->method != DISPATCH_SEND_MESSAGE) {
         call->next = on_channel;
         lookup_channel(&call->exchange, call->exchange.channel_id);
     } else {

@@ -122,8 +122,7 @@ static json_t *error_of(const struct mcp_call *call)
     struct dispatch_status status = call->exchange.status;
     const char *code = dispatch_code_name(status.code);
     const char *hint = NULL;
-    if ((client_has_reason(&status, "INVALID_FIELD") || status.code == DISPATCH_OUT_OF_RANGE) &&
-        strchr(status.message, '"') == NULL) {
+    if (client_has_reason(&status, "INVALID_FIELD") && strchr(status.message, '"') == NULL) {
         json_camel_name(call->exchange.status.message, status.message); /* as in arguments */
     } else if (client_has_reason(&status, "CHANNEL_NOT_FOUND")) {
         hint = "Pass a channelId from list_channels, not a name";

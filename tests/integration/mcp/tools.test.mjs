@@ -117,7 +117,7 @@ test('a wrong argument gets an error that says what would be right', async () =>
     ['list_inbox', { pageToken: 'x' }, /pageToken is not the nextPageToken/],
     ['wait_for_messages', { afterSequence: 1 }, /needs channelId/],
   ]) await assert.rejects(tool(name, args), { outcome: 'INVALID_ARGUMENT INVALID_FIELD', message: expected });
-  await assert.rejects(tool('wait_for_messages', { channelId: 'a', afterSequence: 9 }), /afterSequence is 9/);
+  await assert.rejects(tool('wait_for_messages', { channelId: 'a', afterSequence: 9 }), /past the channel's last one, 0/);
   await assert.rejects(tool('read_messages', { channelId: '#a' }), /from list_channels/);
   await assert.rejects(callTool(node, bearer(team.issuer.token('reader', ['reader'])), 'send_message', { userId: 'ann', text: 'x' }), /pass its channelId/);
   assert.deepEqual(await tool('read_messages', { channelId: 'a', afterSequence: null, beforeSequence: '', limit: '5000' }),
@@ -296,6 +296,7 @@ test("the mark of a thread's reply leaves a channel unread, but not a direct one
   for (const name of ['list_inbox', 'wait_for_messages']) assert.deepEqual(flagsOf(await own(name, {})), [',', ',', 'true,true', 'true,true']);
   for (const [id, isPrivate] of [[channelId], [direct, true]]) {
     assert.equal((await own('read_messages', { channelId: id })).isPrivate, isPrivate);
+    assert.equal((await own('wait_for_messages', { channelId: id, afterSequence: 0 })).isPrivate, isPrivate);
     assert.equal((await own('read_thread', { channelId: id, rootSequence: 1 })).isPrivate, isPrivate);
   }
   for (const mark of marks) await own('mark_read', mark);
