@@ -79,7 +79,7 @@ static bool refuse(struct mcp_call *call, const char *name, const char *problem)
 static bool check_argument(struct mcp_call *call, const char *name, const json_t *value)
 {
     const struct field *field = fields;
-    while (field->name != NULL && strcmp(field->name, name) != 0) {
+    while (field->name != NULL && (field->name[0] != name[0] || strcmp(field->name, name) != 0)) {
         field++;
     }
     if (field->name == NULL || strstr(call->tool->arguments, name) == NULL) {

@@ -5,8 +5,6 @@
 #include "base/unconst.h"
 #include "common/timestamp.h"
 
-#include <stdio.h>
-
 #define TEXTS_BYTES_MAX (64u << 10) /* of all messages together, as JSON */
 #define ESCAPE_BYTES 6              /* of a control character */
 #define ITEM_BYTES 2048             /* the charge for a message, without its text */
@@ -90,7 +88,7 @@ static void copy_message(struct mcp_call *call, json_t *object, const ProtobufCM
         const void *at = (const char *)message + field->offset;
         const size_t *count = (const void *)((const char *)message + field->quantifier_offset);
         char name[NAME_BYTES_MAX];
-        (void)snprintf(name, sizeof(name), " %s ", field->name);
+        (void)stpcpy(stpcpy(stpcpy(name, " "), field->name), " ");
         bool is_list = field->label == PROTOBUF_C_LABEL_REPEATED;
         if (strstr(shown_fields, name) == NULL || (is_list && *count == 0)) {
             continue;
