@@ -1,4 +1,4 @@
-/* The tools' arguments: their schemas and their check. It needs no node. */
+/* The tools' arguments: their schemas, their check, and the request that is made of them. */
 #include "call.h"
 
 enum type { STRING, INTEGER, BOOLEAN };
@@ -113,4 +113,18 @@ bool mcp_check_arguments(struct mcp_call *call)
         }
     }
     return json_is_object(call->arguments) || refuse(call, "arguments", "must be an object");
+}
+
+void mcp_forward(struct mcp_call *call, enum dispatch_method_id method, mcp_step *next)
+{
+    ProtobufCMessage *request;
+    if (call->lacks_memory ||
+        json_decode_value(dispatch_method(method)->input, call->arguments, &request, NULL) != 0) {
+        call->lacks_memory = true; /* the arguments have been checked */
+        mcp_end(call);
+        return;
+    }
+    call->next = next;
+    exchange_call(&call->exchange, method, request, NULL);
+    protobuf_c_message_free_unpacked(request, NULL);
 }

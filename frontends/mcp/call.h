@@ -57,10 +57,6 @@ struct mcp_call {
     struct net_timer timer;
 };
 
-void mcp_respond(struct mcp_call *call, int http_status); /* ends it with call->response */
-/* Calls a method with the arguments as its request. `next` runs if it succeeds. */
-void mcp_forward(struct mcp_call *call, enum dispatch_method_id method, mcp_step *next);
-
 /* request.c. Returns the HTTP status of a complete call->response. With 0, its result still lacks
  * the outcome of call->tool, or the list of tools if that is NULL. */
 int mcp_read_request(struct mcp_call *call, struct bytes headers);
@@ -68,6 +64,8 @@ int mcp_read_request(struct mcp_call *call, struct bytes headers);
 /* arguments.c. The check removes empty arguments. If it fails, the exchange's status says why. */
 json_t *mcp_describe_tool(struct mcp_call *call, const struct mcp_tool *tool);
 bool mcp_check_arguments(struct mcp_call *call);
+/* Calls a method with the arguments as its request. `next` runs if it succeeds. */
+void mcp_forward(struct mcp_call *call, enum dispatch_method_id method, mcp_step *next);
 uint64_t mcp_number(const json_t *object, const char *name, uint64_t absent);
 
 mcp_step mcp_wait, mcp_stop_waiting; /* wait.c; a closed connection must stop its wait */
@@ -81,5 +79,6 @@ json_t *mcp_add(struct mcp_call *call, json_t *list, const void *message);
  * and authors; with the exchange's response as its result; with an error about an argument. */
 mcp_step mcp_end, mcp_end_with_names, mcp_end_with_response;
 void mcp_refuse(struct mcp_call *call, const char *message);
+void mcp_respond(struct mcp_call *call, int http_status); /* ends it with call->response */
 
 #endif

@@ -1,4 +1,4 @@
-/* The life of a call: from the body of a POST to its tool, its methods and its response. */
+/* From the body of a POST to its tool. */
 #include "call.h"
 
 #include "base/clock.h"
@@ -10,38 +10,6 @@
 #define PATIENCE_NS (DISPATCH_DEADLINE_MAX_MS * NS_PER_MS) /* of each call to dispatch */
 #define LATE_NS (MCP_WAIT_MS_MAX * NS_PER_MS + 2 * PATIENCE_NS)
 #define ITEMS_DEFAULT 20
-
-void mcp_respond(struct mcp_call *call, int http_status)
-{
-    struct client_session *session = call->exchange.session;
-    if (call->is_abandoned) {
-        buf_finish(&call->response);
-    } else {
-        call->respond(session, http_status, call->response);
-    }
-    exchange_finish(&call->exchange);
-    transcript_finish(&call->transcript);
-    json_decref(call->arguments);
-    json_decref(call->result);
-    json_decref(call->items);
-    budget_give(session->host->memory, call->charged_bytes);
-    free(call);
-    client_session_unref(session);
-}
-
-void mcp_forward(struct mcp_call *call, enum dispatch_method_id method, mcp_step *next)
-{
-    ProtobufCMessage *request;
-    if (call->lacks_memory ||
-        json_decode_value(dispatch_method(method)->input, call->arguments, &request, NULL) != 0) {
-        call->lacks_memory = true; /* the arguments have been checked */
-        mcp_end(call);
-        return;
-    }
-    call->next = next;
-    exchange_call(&call->exchange, method, request, NULL);
-    protobuf_c_message_free_unpacked(request, NULL);
-}
 
 static void list_tools(struct mcp_call *call, const struct client_session *session)
 {

@@ -66,8 +66,8 @@ static void read_range(struct mcp_call *call, uint64_t root, uint64_t after, uin
 void mcp_read_messages(struct mcp_call *call)
 {
     uint64_t before = mcp_number(call->arguments, "beforeSequence", 0);
-    call->is_backward =
-        call->tool->start != mcp_wait && json_object_get(call->arguments, "afterSequence") == NULL;
+    call->is_backward = call->tool->method == DISPATCH_READ_HISTORY &&
+                        json_object_get(call->arguments, "afterSequence") == NULL;
     read_range(call, 0, call->after, before != 0 ? before : UINT64_MAX, end_range);
 }
 

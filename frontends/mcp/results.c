@@ -5,6 +5,8 @@
 #include "base/unconst.h"
 #include "common/timestamp.h"
 
+#include <stdlib.h>
+
 #define TEXTS_BYTES_MAX (64u << 10) /* of all messages together, as JSON */
 #define ESCAPE_BYTES 6              /* of a control character */
 #define ITEM_BYTES 2048             /* the charge for a message, without its text */
@@ -134,6 +136,24 @@ static json_t *error_of(const struct mcp_call *call)
                      status.reason != NULL ? status.reason : code, "message",
                      json_string_nocheck(status.message), "hint", hint, "clientMessageId",
                      id[0] != '\0' ? id : NULL);
+}
+
+void mcp_respond(struct mcp_call *call, int http_status)
+{
+    struct client_session *session = call->exchange.session;
+    if (call->is_abandoned) {
+        buf_finish(&call->response);
+    } else {
+        call->respond(session, http_status, call->response);
+    }
+    exchange_finish(&call->exchange);
+    transcript_finish(&call->transcript);
+    json_decref(call->arguments);
+    json_decref(call->result);
+    json_decref(call->items);
+    budget_give(session->host->memory, call->charged_bytes);
+    free(call);
+    client_session_unref(session);
 }
 
 /* Clients without structured content get the same JSON as text, so people's words stay quoted. */
