@@ -18,7 +18,7 @@ from webhook_clients import post_rate
 ROWS = ("sends", "waiting")
 VERSION = "2026-07-28"
 CHANNEL = "agents"
-SEND_SLICES = 4  # of each case in a round
+SEND_TURNS = 4  # of each case in a round
 IN_FLIGHT = 64
 WAITING = 5000
 WAIT_MS = 50000
@@ -64,15 +64,15 @@ class Section(goals.Section):
             service.await_flush()
             return rate
 
-        def round_of_slices() -> Result:
+        def one_round() -> Result:
             """The speed of a shared machine drifts by more than the goal allows."""
             rates = {name: 0.0 for name, *_ in cases}
-            for number in range(SEND_SLICES):
+            for number in range(SEND_TURNS):
                 for name, path, body, headers in goals.alternating(cases, number):
-                    rates[name] += load(path, body, headers) / SEND_SLICES
+                    rates[name] += load(path, body, headers) / SEND_TURNS
             return rates
 
-        return [round_of_slices() for _ in range(self.arguments.rounds)]
+        return [one_round() for _ in range(self.arguments.rounds)]
 
     def waiting(self, service: Service, client: Client) -> list[Result]:
         """Each round is one whole wait, so it includes the end and the renewal of every call."""
