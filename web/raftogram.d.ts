@@ -230,6 +230,26 @@ export interface Channel {
   joinedCount?: number;
   /** Of a direct channel in ListChannels and WatchChannels: the time of `lastSequence`. */
   lastUnixMs?: string;
+  /** Absent or null until one is set. */
+  policy?: ChannelPolicy | null;
+  /** With a policy: present if the caller is one of the channel's managers. */
+  isManager?: boolean;
+  /** Present if a member is a guest. */
+  hasGuests?: boolean;
+}
+
+/** RESTRICTED leaves it to the channel's managers, `posterIds` and its incoming hooks. */
+export type ChannelRule = 'ANYONE' | 'RESTRICTED';
+
+export interface ChannelPolicy {
+  /** What shows in the channel, also a reply with `alsoInChannel`. */
+  posting: ChannelRule;
+  /** Thread-only replies. */
+  replying: ChannelRule;
+  mentioningEveryone: ChannelRule;
+  /** The topic and pins. */
+  curating: ChannelRule;
+  posterIds: string[];
 }
 
 export interface ChannelMember {
@@ -317,6 +337,10 @@ export interface User {
   isUnclaimed?: boolean;
   /** Another account's name or id looks the same as this one's. Absent on a node of an earlier release. */
   isNameShared?: boolean;
+  /** A guest uses only the channels that they are a member of. Absent on a node of an earlier release. */
+  isGuest?: boolean;
+  /** Filled like `roles`: when the guest's account is disabled; "0": never. */
+  guestUntilUnixMs?: string;
 }
 
 export interface LoginResult {
@@ -473,10 +497,11 @@ export interface Methods {
   SetProfile: [{ displayName?: string }, { user: User }];
   ChangePassword: [{ oldPassword?: string; newPassword?: string }, Empty];
   GetUsers: [{ userIds?: ReadonlyArray<string> }, { users: Array<User> }];
-  ListUsers: [{ prefix?: string; afterUserId?: string; limit?: number; query?: string }, { users: Array<User>;
-    hasMore: boolean }];
-  CreateInvite: [{ roles?: ReadonlyArray<string>; maxUses?: number; ttlMs?: string | number; userId?: string },
-    { code: string; url: string; tokenId: string; expiresUnixMs: string }];
+  ListUsers: [{ prefix?: string; afterUserId?: string; limit?: number; query?: string;
+    filter?: 'EVERYBODY' | 'GUESTS' | 'UNCLAIMED' | 'DISABLED' }, { users: Array<User>; hasMore: boolean }];
+  CreateInvite: [{ roles?: ReadonlyArray<string>; maxUses?: number; ttlMs?: string | number; userId?: string;
+    isGuest?: boolean; channelIds?: ReadonlyArray<string>; guestUntilUnixMs?: string | number }, { code: string;
+    url: string; tokenId: string; expiresUnixMs: string }];
   CreateBot: [{ userId?: string; displayName?: string; roles?: ReadonlyArray<string> }, { user: User }];
   SetRoles: [{ userId?: string; roles?: ReadonlyArray<string> }, { user: User }];
   SetDisabled: [{ userId?: string; isDisabled?: boolean }, { pausedHooks: Array<Hook>; hasMore: boolean }];
@@ -498,6 +523,17 @@ export interface Methods {
   ListHandovers: [{ userId?: string }, { channels: Array<{ channelId: string; name: string; memberCount: number;
     successorId: string }>; hiddenChannelCount: number; botTokens: Array<{ botId: string; token: Token;
     isCreatorKnown: boolean }>; hasMore: boolean }];
+  SetGuest: [{ userId?: string; isGuest?: boolean; untilUnixMs?: string | number }, { user: User }];
+  SetGroup: [{ groupId?: string; name?: string; memberIds?: ReadonlyArray<string> }, { group: { groupId: string;
+    name: string; memberIds: Array<string> } }];
+  DeleteGroup: [{ groupId?: string }, { group: { groupId: string; name: string; memberIds: Array<string> } }];
+  ListGroups: [{ afterGroupId?: string; limit?: number }, { groups: Array<{ groupId: string; name: string;
+    memberIds: Array<string> }>; hasMore: boolean }];
+  SetOrganization: [{ name?: string; logo?: string }, { name: string; logoUrl: string }];
+  GetOrganization: [Empty, { name: string; logoUrl: string }];
+  GetLogo: [Empty, { image: string; contentType: string; logoUrl: string }];
+  ListAdminEvents: [{ limit?: number; pageToken?: string }, { events: Array<{ unixMs: string; actorId: string;
+    method: string; target: string }>; nextPageToken: string }];
   Status: [Empty, { nodeId: string; role: string; leaderId: string; term: string; commitIndex: string;
     appliedIndex: string; firstIndex: string; lastIndex: string; snapshotIndex: string; clusterId: string;
     version: string; uptimeSeconds: string; hasQuorum: boolean; members: Array<{ nodeId: string; raftAddr: string;
@@ -548,13 +584,13 @@ export interface Methods {
   SendMessage: [{ channelId?: string; authorId?: string; payload?: string; clientMessageId?: string;
     kind?: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT'; targetSequence?: string | number;
     fileIds?: ReadonlyArray<string>; mentioned?: { userIds?: ReadonlyArray<string>; isEveryone?: boolean;
-    isHere?: boolean }; inThread?: boolean; alsoInChannel?: boolean; text?: string }, { sequence: string;
-    deduplicated: boolean }];
+    isHere?: boolean; groupIds?: ReadonlyArray<string> }; inThread?: boolean; alsoInChannel?: boolean; text?: string },
+    { sequence: string; deduplicated: boolean }];
   SendMessages: [{ messages?: ReadonlyArray<{ channelId?: string; authorId?: string; payload?: string;
     clientMessageId?: string; kind?: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
     targetSequence?: string | number; fileIds?: ReadonlyArray<string>; mentioned?: { userIds?: ReadonlyArray<string>;
-    isEveryone?: boolean; isHere?: boolean }; inThread?: boolean; alsoInChannel?: boolean; text?: string }> },
-    { results: Array<{ sequence: string; deduplicated: boolean }> }];
+    isEveryone?: boolean; isHere?: boolean; groupIds?: ReadonlyArray<string> }; inThread?: boolean;
+    alsoInChannel?: boolean; text?: string }> }, { results: Array<{ sequence: string; deduplicated: boolean }> }];
   ReadHistory: [{ channelId?: string; afterSequence?: string | number; limit?: number; beforeSequence?: string | number;
     fromTimeUnixMs?: string | number; skipThreads?: boolean; encoding?: string }, { messages: Array<StoredMessage>;
     hasMore: boolean; scannedSequence?: string }];
@@ -591,6 +627,14 @@ export interface Methods {
     isHidden?: boolean }, Empty];
   SetChannelDefault: [{ channelId?: string; isDefault?: boolean }, { channel: Channel }];
   ArchiveChannel: [{ channelId?: string; isArchived?: boolean }, { channel: Channel }];
+  SetChannelPolicy: [{ channelId?: string; policy?: { posting?: 'ANYONE' | 'RESTRICTED';
+    replying?: 'ANYONE' | 'RESTRICTED'; mentioningEveryone?: 'ANYONE' | 'RESTRICTED';
+    curating?: 'ANYONE' | 'RESTRICTED'; posterIds?: ReadonlyArray<string> } }, { channel: Channel }];
+  MakeChannelPrivate: [{ channelId?: string; memberIds?: ReadonlyArray<string> }, { channel: Channel }];
+  TrashChannel: [{ channelId?: string }, Empty];
+  RestoreChannel: [{ channelId?: string }, { channel: Channel }];
+  ListTrash: [{ afterChannelId?: string; limit?: number }, { channels: Array<{ channel: Channel; trashedBy: string;
+    deleteUnixMs: string }>; hasMore: boolean }];
   ReadThread: [{ channelId?: string; rootSequence?: string | number; afterSequence?: string | number; limit?: number },
     { messages: Array<StoredMessage>; hasMore: boolean }];
   GetThreads: [{ channelId?: string; rootSequences?: ReadonlyArray<string | number>; readerId?: string },
@@ -620,29 +664,29 @@ export interface Methods {
     hasFile?: boolean; encoding?: string }, { hits: Array<SearchHit>; nextPageToken: string; isPartial: boolean;
     matchedForms?: string }];
   ImportUser: [{ sourceKey?: string; userId?: string; displayName?: string; email?: string;
-    roles?: ReadonlyArray<string>; isBot?: boolean; isDisabled?: boolean; useExisting?: boolean; dryRun?: boolean },
-    { userId: string; created: boolean; isErased: boolean }];
+    roles?: ReadonlyArray<string>; isBot?: boolean; isDisabled?: boolean; useExisting?: boolean; dryRun?: boolean;
+    isGuest?: boolean }, { userId: string; created: boolean; isErased: boolean }];
   ImportChannel: [{ sourceKey?: string; kind?: 'PUBLIC' | 'PRIVATE' | 'DIRECT'; channelId?: string; name?: string;
     topic?: string; memberIds?: ReadonlyArray<string>; isArchived?: boolean; oldestUnixMs?: string | number;
     messageCount?: string | number; messageBytes?: string | number; dryRun?: boolean }, { channelId: string;
     kind: 'PUBLIC' | 'PRIVATE' | 'DIRECT'; created: boolean; isDeleted: boolean; refusedMemberCount: number;
     maxPayloadBytes: number; maxFileBytes: string; isComplete: boolean; webUrl: string; fileQuotaBytes: string;
-    storedFileBytes: string }];
+    storedFileBytes: string; isTrashed: boolean; isMadePrivate: boolean }];
   ImportMessages: [{ channelId?: string; messages?: ReadonlyArray<{ sourceKey?: string; authorId?: string;
     timestampUnixMs?: string | number; payload?: string; parentKey?: string; alsoInChannel?: boolean;
-    mentioned?: { userIds?: ReadonlyArray<string>; isEveryone?: boolean; isHere?: boolean };
-    fileIds?: ReadonlyArray<string>; reactions?: ReadonlyArray<{ authorId?: string; emoji?: string }>;
-    isPinned?: boolean }> },
+    mentioned?: { userIds?: ReadonlyArray<string>; isEveryone?: boolean; isHere?: boolean;
+    groupIds?: ReadonlyArray<string> }; fileIds?: ReadonlyArray<string>; reactions?: ReadonlyArray<{ authorId?: string;
+    emoji?: string }>; isPinned?: boolean }> },
     { results: Array<{ outcome: 'OUTCOME_UNSPECIFIED' | 'STORED' | 'EXISTS' | 'INVALID' | 'TOO_LARGE' | 'AUTHOR_ERASED' | 'FILE_NOT_FOUND';
     isOrphan: boolean; isLate: boolean; refusedReactionCount: number; isPinRefused: boolean }> }];
   FindImported: [{ channelId?: string; sourceKeys?: ReadonlyArray<string>; fileNames?: ReadonlyArray<string>;
     memberIds?: ReadonlyArray<string>; messages?: ReadonlyArray<{ sourceKey?: string; authorId?: string;
     timestampUnixMs?: string | number; payload?: string; parentKey?: string; alsoInChannel?: boolean;
-    mentioned?: { userIds?: ReadonlyArray<string>; isEveryone?: boolean; isHere?: boolean };
-    fileIds?: ReadonlyArray<string>; reactions?: ReadonlyArray<{ authorId?: string; emoji?: string }>;
-    isPinned?: boolean }> }, { exists: Array<boolean>; isFileMissing: Array<boolean>; isMemberListed: Array<boolean>;
-    listedMemberCount: number; hasImportedMessages: boolean; isComplete: Array<boolean>; earliestUnixMs: string;
-    sequences: Array<string> }];
+    mentioned?: { userIds?: ReadonlyArray<string>; isEveryone?: boolean; isHere?: boolean;
+    groupIds?: ReadonlyArray<string> }; fileIds?: ReadonlyArray<string>; reactions?: ReadonlyArray<{ authorId?: string;
+    emoji?: string }>; isPinned?: boolean }> }, { exists: Array<boolean>; isFileMissing: Array<boolean>;
+    isMemberListed: Array<boolean>; listedMemberCount: number; hasImportedMessages: boolean; isComplete: Array<boolean>;
+    earliestUnixMs: string; sequences: Array<string> }];
   GetPushKey: [Empty, { publicKey: string }];
   RegisterPush: [{ endpoint?: string; p256dh?: string; auth?: string }, Empty];
   UnregisterPush: [{ endpoint?: string }, Empty];

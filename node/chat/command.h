@@ -65,6 +65,7 @@
 #define COMMAND_ATTENTION_FORMAT 10
 #define COMMAND_FINALIZE_FORMAT 11
 #define COMMAND_UPKEEP_FORMAT 11
+#define COMMAND_TEAM_FORMAT 11 /* of policies, the trash, guests, groups and admin events */
 #define COMMAND_ID_BYTES_MAX STORE_ID_BYTES_MAX
 #define COMMAND_NAME_BYTES_MAX STORE_NAME_BYTES_MAX
 #define COMMAND_PAYLOAD_BYTES_MAX \
@@ -108,6 +109,9 @@ enum command_kind {
     COMMAND_ATTEND = 17,        /* channel_id, author_id; an enum attention_operation */
     COMMAND_UPKEEP = 18,        /* value (a struct upkeep_change) */
     COMMAND_CHANGE_JOINS = 19,  /* value (a struct join_change) */
+    COMMAND_SET_POLICY = 20,    /* value (policy/) */
+    COMMAND_TRASH = 21,         /* value (trash/) */
+    COMMAND_MAKE_PRIVATE = 22,  /* value (make_private/) */
     /* 15 belongs to channels too, 16 and more to what people do in them. */
     COMMAND_ACCOUNT = 32,        /* payload: a struct account_change */
     COMMAND_FILE = 33,           /* value (a struct file_change), channel_id, payload */
@@ -122,6 +126,9 @@ enum command_kind {
     COMMAND_IMPORT_MESSAGES = 40,  /* channel_id, payload (each a struct import_message) */
     COMMAND_ACCOUNT_EXTENDED = 46, /* payload: a struct account_change with is_extended */
     COMMAND_FINALIZE_UPGRADE = 47, /* value (a struct finalize) */
+    COMMAND_GUEST = 48,            /* value (guests/) */
+    COMMAND_GROUP = 49,            /* value (groups/) */
+    COMMAND_ORGANIZATION = 50,     /* value (organization/) */
 };
 
 /* Who a command is from, and when its node last knew that their credential and roles were valid.
@@ -341,8 +348,18 @@ enum command_outcome {
     COMMAND_RETENTION_TOO_SHORT,
     /* About files in S3. */
     COMMAND_OTHER_BUCKET,
+    /* About the managers of channels. */
+    COMMAND_CHANNEL_RESTRICTED,
+    COMMAND_OTHERS_HAVE_WRITTEN,
+    COMMAND_CHANNEL_IN_TRASH,
+    COMMAND_CHANNEL_MOVED,
+    COMMAND_DEFAULT_CHANNEL,
+    /* About guests and groups. */
+    COMMAND_TOO_MANY_GUEST_CHANNELS,
+    COMMAND_GROUP_NOT_FOUND,
+    COMMAND_TOO_MANY_GROUPS,
 };
-#define COMMAND_OUTCOME_LAST COMMAND_OTHER_BUCKET
+#define COMMAND_OUTCOME_LAST COMMAND_TOO_MANY_GROUPS
 
 /* A channel after an UPDATE_CHANNEL or a PURGE_CHANNEL. */
 struct command_channel {

@@ -75,6 +75,58 @@ func (TokenKind) EnumDescriptor() ([]byte, []int) {
 	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{0}
 }
 
+type ListUsersRequest_Filter int32
+
+const (
+	ListUsersRequest_EVERYBODY ListUsersRequest_Filter = 0
+	ListUsersRequest_GUESTS    ListUsersRequest_Filter = 1
+	ListUsersRequest_UNCLAIMED ListUsersRequest_Filter = 2
+	ListUsersRequest_DISABLED  ListUsersRequest_Filter = 3
+)
+
+// Enum value maps for ListUsersRequest_Filter.
+var (
+	ListUsersRequest_Filter_name = map[int32]string{
+		0: "EVERYBODY",
+		1: "GUESTS",
+		2: "UNCLAIMED",
+		3: "DISABLED",
+	}
+	ListUsersRequest_Filter_value = map[string]int32{
+		"EVERYBODY": 0,
+		"GUESTS":    1,
+		"UNCLAIMED": 2,
+		"DISABLED":  3,
+	}
+)
+
+func (x ListUsersRequest_Filter) Enum() *ListUsersRequest_Filter {
+	p := new(ListUsersRequest_Filter)
+	*p = x
+	return p
+}
+
+func (x ListUsersRequest_Filter) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ListUsersRequest_Filter) Descriptor() protoreflect.EnumDescriptor {
+	return file_raftogram_v1_accounts_proto_enumTypes[1].Descriptor()
+}
+
+func (ListUsersRequest_Filter) Type() protoreflect.EnumType {
+	return &file_raftogram_v1_accounts_proto_enumTypes[1]
+}
+
+func (x ListUsersRequest_Filter) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ListUsersRequest_Filter.Descriptor instead.
+func (ListUsersRequest_Filter) EnumDescriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{14, 0}
+}
+
 type User struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	UserId      string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // [a-z][a-z0-9_-]{0,31}; never changes
@@ -98,9 +150,11 @@ type User struct {
 	//	*User_IsUnclaimed
 	Claim isUser_Claim `protobuf_oneof:"claim"`
 	// Another account's name or id looks the same as this one's, so show the id beside the name.
-	IsNameShared  bool `protobuf:"varint,13,opt,name=is_name_shared,json=isNameShared,proto3" json:"is_name_shared,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	IsNameShared     bool  `protobuf:"varint,13,opt,name=is_name_shared,json=isNameShared,proto3" json:"is_name_shared,omitempty"`
+	IsGuest          bool  `protobuf:"varint,14,opt,name=is_guest,json=isGuest,proto3" json:"is_guest,omitempty"`
+	GuestUntilUnixMs int64 `protobuf:"varint,15,opt,name=guest_until_unix_ms,json=guestUntilUnixMs,proto3" json:"guest_until_unix_ms,omitempty"` // only for the user and for admins: the account is then disabled; 0: no end
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *User) Reset() {
@@ -231,6 +285,20 @@ func (x *User) GetIsNameShared() bool {
 		return x.IsNameShared
 	}
 	return false
+}
+
+func (x *User) GetIsGuest() bool {
+	if x != nil {
+		return x.IsGuest
+	}
+	return false
+}
+
+func (x *User) GetGuestUntilUnixMs() int64 {
+	if x != nil {
+		return x.GuestUntilUnixMs
+	}
+	return 0
 }
 
 type isUser_Claim interface {
@@ -869,7 +937,8 @@ type ListUsersRequest struct {
 	AfterUserId string                 `protobuf:"bytes,2,opt,name=after_user_id,json=afterUserId,proto3" json:"after_user_id,omitempty"`
 	Limit       uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"` // 0: 100; at most 1000
 	// In place of prefix: each of its words begins a word of the id or the display name, regardless of case and accents.
-	Query         string `protobuf:"bytes,4,opt,name=query,proto3" json:"query,omitempty"`
+	Query         string                  `protobuf:"bytes,4,opt,name=query,proto3" json:"query,omitempty"`
+	Filter        ListUsersRequest_Filter `protobuf:"varint,5,opt,name=filter,proto3,enum=raftogram.v1.ListUsersRequest_Filter" json:"filter,omitempty"` // for admins
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -932,6 +1001,13 @@ func (x *ListUsersRequest) GetQuery() string {
 	return ""
 }
 
+func (x *ListUsersRequest) GetFilter() ListUsersRequest_Filter {
+	if x != nil {
+		return x.Filter
+	}
+	return ListUsersRequest_EVERYBODY
+}
+
 type ListUsersResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Users         []*User                `protobuf:"bytes,1,rep,name=users,proto3" json:"users,omitempty"`
@@ -990,9 +1066,13 @@ type CreateInviteRequest struct {
 	MaxUses uint32                 `protobuf:"varint,2,opt,name=max_uses,json=maxUses,proto3" json:"max_uses,omitempty"` // 0: 1
 	TtlMs   uint64                 `protobuf:"varint,3,opt,name=ttl_ms,json=ttlMs,proto3" json:"ttl_ms,omitempty"`       // 0: 7 days
 	// If set, the invite resets this account's password, revokes its tokens and keeps its roles.
-	UserId        string `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	UserId  string `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	IsGuest bool   `protobuf:"varint,5,opt,name=is_guest,json=isGuest,proto3" json:"is_guest,omitempty"` // the new accounts are guests
+	// At most 50, of which the new accounts become members. The caller must be a member of a private one.
+	ChannelIds       []string `protobuf:"bytes,6,rep,name=channel_ids,json=channelIds,proto3" json:"channel_ids,omitempty"`
+	GuestUntilUnixMs int64    `protobuf:"varint,7,opt,name=guest_until_unix_ms,json=guestUntilUnixMs,proto3" json:"guest_until_unix_ms,omitempty"` // with is_guest; 0: no end
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *CreateInviteRequest) Reset() {
@@ -1051,6 +1131,27 @@ func (x *CreateInviteRequest) GetUserId() string {
 		return x.UserId
 	}
 	return ""
+}
+
+func (x *CreateInviteRequest) GetIsGuest() bool {
+	if x != nil {
+		return x.IsGuest
+	}
+	return false
+}
+
+func (x *CreateInviteRequest) GetChannelIds() []string {
+	if x != nil {
+		return x.ChannelIds
+	}
+	return nil
+}
+
+func (x *CreateInviteRequest) GetGuestUntilUnixMs() int64 {
+	if x != nil {
+		return x.GuestUntilUnixMs
+	}
+	return 0
 }
 
 type CreateInviteResponse struct {
@@ -2745,11 +2846,793 @@ func (x *ListHandoversResponse) GetHasMore() bool {
 	return false
 }
 
+type SetGuestRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	IsGuest       bool                   `protobuf:"varint,2,opt,name=is_guest,json=isGuest,proto3" json:"is_guest,omitempty"`
+	UntilUnixMs   int64                  `protobuf:"varint,3,opt,name=until_unix_ms,json=untilUnixMs,proto3" json:"until_unix_ms,omitempty"` // the leader then disables the account; 0: no end
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetGuestRequest) Reset() {
+	*x = SetGuestRequest{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetGuestRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetGuestRequest) ProtoMessage() {}
+
+func (x *SetGuestRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetGuestRequest.ProtoReflect.Descriptor instead.
+func (*SetGuestRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *SetGuestRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *SetGuestRequest) GetIsGuest() bool {
+	if x != nil {
+		return x.IsGuest
+	}
+	return false
+}
+
+func (x *SetGuestRequest) GetUntilUnixMs() int64 {
+	if x != nil {
+		return x.UntilUnixMs
+	}
+	return 0
+}
+
+type Group struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	GroupId       string                 `protobuf:"bytes,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"` // as a user id
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	MemberIds     []string               `protobuf:"bytes,3,rep,name=member_ids,json=memberIds,proto3" json:"member_ids,omitempty"` // sorted
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Group) Reset() {
+	*x = Group{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[50]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Group) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Group) ProtoMessage() {}
+
+func (x *Group) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[50]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Group.ProtoReflect.Descriptor instead.
+func (*Group) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{50}
+}
+
+func (x *Group) GetGroupId() string {
+	if x != nil {
+		return x.GroupId
+	}
+	return ""
+}
+
+func (x *Group) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Group) GetMemberIds() []string {
+	if x != nil {
+		return x.MemberIds
+	}
+	return nil
+}
+
+type GroupResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Group         *Group                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GroupResponse) Reset() {
+	*x = GroupResponse{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupResponse) ProtoMessage() {}
+
+func (x *GroupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupResponse.ProtoReflect.Descriptor instead.
+func (*GroupResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *GroupResponse) GetGroup() *Group {
+	if x != nil {
+		return x.Group
+	}
+	return nil
+}
+
+type SetGroupRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	GroupId       string                 `protobuf:"bytes,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`                            // at most 128 bytes; empty: the id
+	MemberIds     []string               `protobuf:"bytes,3,rep,name=member_ids,json=memberIds,proto3" json:"member_ids,omitempty"` // at most 1000 accounts
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetGroupRequest) Reset() {
+	*x = SetGroupRequest{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetGroupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetGroupRequest) ProtoMessage() {}
+
+func (x *SetGroupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetGroupRequest.ProtoReflect.Descriptor instead.
+func (*SetGroupRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *SetGroupRequest) GetGroupId() string {
+	if x != nil {
+		return x.GroupId
+	}
+	return ""
+}
+
+func (x *SetGroupRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SetGroupRequest) GetMemberIds() []string {
+	if x != nil {
+		return x.MemberIds
+	}
+	return nil
+}
+
+type DeleteGroupRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	GroupId       string                 `protobuf:"bytes,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteGroupRequest) Reset() {
+	*x = DeleteGroupRequest{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteGroupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteGroupRequest) ProtoMessage() {}
+
+func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteGroupRequest.ProtoReflect.Descriptor instead.
+func (*DeleteGroupRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{53}
+}
+
+func (x *DeleteGroupRequest) GetGroupId() string {
+	if x != nil {
+		return x.GroupId
+	}
+	return ""
+}
+
+type ListGroupsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	AfterGroupId  string                 `protobuf:"bytes,1,opt,name=after_group_id,json=afterGroupId,proto3" json:"after_group_id,omitempty"`
+	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"` // 0: 100; at most 1000
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListGroupsRequest) Reset() {
+	*x = ListGroupsRequest{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[54]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListGroupsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListGroupsRequest) ProtoMessage() {}
+
+func (x *ListGroupsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[54]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListGroupsRequest.ProtoReflect.Descriptor instead.
+func (*ListGroupsRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{54}
+}
+
+func (x *ListGroupsRequest) GetAfterGroupId() string {
+	if x != nil {
+		return x.AfterGroupId
+	}
+	return ""
+}
+
+func (x *ListGroupsRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+type ListGroupsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Groups        []*Group               `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"`
+	HasMore       bool                   `protobuf:"varint,2,opt,name=has_more,json=hasMore,proto3" json:"has_more,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListGroupsResponse) Reset() {
+	*x = ListGroupsResponse{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[55]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListGroupsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListGroupsResponse) ProtoMessage() {}
+
+func (x *ListGroupsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[55]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListGroupsResponse.ProtoReflect.Descriptor instead.
+func (*ListGroupsResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{55}
+}
+
+func (x *ListGroupsResponse) GetGroups() []*Group {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+func (x *ListGroupsResponse) GetHasMore() bool {
+	if x != nil {
+		return x.HasMore
+	}
+	return false
+}
+
+type SetOrganizationRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"` // at most 128 bytes; empty: none
+	Logo          []byte                 `protobuf:"bytes,2,opt,name=logo,proto3" json:"logo,omitempty"` // as the image of SetAvatar; empty: none
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetOrganizationRequest) Reset() {
+	*x = SetOrganizationRequest{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[56]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetOrganizationRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetOrganizationRequest) ProtoMessage() {}
+
+func (x *SetOrganizationRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[56]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetOrganizationRequest.ProtoReflect.Descriptor instead.
+func (*SetOrganizationRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{56}
+}
+
+func (x *SetOrganizationRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SetOrganizationRequest) GetLogo() []byte {
+	if x != nil {
+		return x.Logo
+	}
+	return nil
+}
+
+type GetOrganizationRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetOrganizationRequest) Reset() {
+	*x = GetOrganizationRequest{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[57]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetOrganizationRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetOrganizationRequest) ProtoMessage() {}
+
+func (x *GetOrganizationRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[57]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetOrganizationRequest.ProtoReflect.Descriptor instead.
+func (*GetOrganizationRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{57}
+}
+
+type OrganizationResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	LogoUrl       string                 `protobuf:"bytes,2,opt,name=logo_url,json=logoUrl,proto3" json:"logo_url,omitempty"` // empty without a logo. A path that changes with the image: "/v1/logo/VERSION".
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OrganizationResponse) Reset() {
+	*x = OrganizationResponse{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[58]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OrganizationResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OrganizationResponse) ProtoMessage() {}
+
+func (x *OrganizationResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[58]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OrganizationResponse.ProtoReflect.Descriptor instead.
+func (*OrganizationResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{58}
+}
+
+func (x *OrganizationResponse) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *OrganizationResponse) GetLogoUrl() string {
+	if x != nil {
+		return x.LogoUrl
+	}
+	return ""
+}
+
+type GetLogoRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetLogoRequest) Reset() {
+	*x = GetLogoRequest{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[59]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetLogoRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetLogoRequest) ProtoMessage() {}
+
+func (x *GetLogoRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[59]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetLogoRequest.ProtoReflect.Descriptor instead.
+func (*GetLogoRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{59}
+}
+
+type GetLogoResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Image         []byte                 `protobuf:"bytes,1,opt,name=image,proto3" json:"image,omitempty"`
+	ContentType   string                 `protobuf:"bytes,2,opt,name=content_type,json=contentType,proto3" json:"content_type,omitempty"`
+	LogoUrl       string                 `protobuf:"bytes,3,opt,name=logo_url,json=logoUrl,proto3" json:"logo_url,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetLogoResponse) Reset() {
+	*x = GetLogoResponse{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetLogoResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetLogoResponse) ProtoMessage() {}
+
+func (x *GetLogoResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetLogoResponse.ProtoReflect.Descriptor instead.
+func (*GetLogoResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{60}
+}
+
+func (x *GetLogoResponse) GetImage() []byte {
+	if x != nil {
+		return x.Image
+	}
+	return nil
+}
+
+func (x *GetLogoResponse) GetContentType() string {
+	if x != nil {
+		return x.ContentType
+	}
+	return ""
+}
+
+func (x *GetLogoResponse) GetLogoUrl() string {
+	if x != nil {
+		return x.LogoUrl
+	}
+	return ""
+}
+
+type ListAdminEventsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Limit         uint32                 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"`                         // 0: 100; at most 1000
+	PageToken     string                 `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"` // of the previous response, from any node
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListAdminEventsRequest) Reset() {
+	*x = ListAdminEventsRequest{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListAdminEventsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListAdminEventsRequest) ProtoMessage() {}
+
+func (x *ListAdminEventsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListAdminEventsRequest.ProtoReflect.Descriptor instead.
+func (*ListAdminEventsRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *ListAdminEventsRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *ListAdminEventsRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+type AdminEvent struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	UnixMs  int64                  `protobuf:"varint,1,opt,name=unix_ms,json=unixMs,proto3" json:"unix_ms,omitempty"`
+	ActorId string                 `protobuf:"bytes,2,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"` // empty: the server itself
+	Method  string                 `protobuf:"bytes,3,opt,name=method,proto3" json:"method,omitempty"`                  // such as "SetRoles"
+	// The id of an account, a group or a channel. That of a private channel is empty for a caller without
+	// `conversations: [manage]`.
+	Target        string `protobuf:"bytes,4,opt,name=target,proto3" json:"target,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AdminEvent) Reset() {
+	*x = AdminEvent{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AdminEvent) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AdminEvent) ProtoMessage() {}
+
+func (x *AdminEvent) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AdminEvent.ProtoReflect.Descriptor instead.
+func (*AdminEvent) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *AdminEvent) GetUnixMs() int64 {
+	if x != nil {
+		return x.UnixMs
+	}
+	return 0
+}
+
+func (x *AdminEvent) GetActorId() string {
+	if x != nil {
+		return x.ActorId
+	}
+	return ""
+}
+
+func (x *AdminEvent) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *AdminEvent) GetTarget() string {
+	if x != nil {
+		return x.Target
+	}
+	return ""
+}
+
+type ListAdminEventsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Events        []*AdminEvent          `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"`
+	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"` // empty: there are no more events
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListAdminEventsResponse) Reset() {
+	*x = ListAdminEventsResponse{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[63]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListAdminEventsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListAdminEventsResponse) ProtoMessage() {}
+
+func (x *ListAdminEventsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[63]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListAdminEventsResponse.ProtoReflect.Descriptor instead.
+func (*ListAdminEventsResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{63}
+}
+
+func (x *ListAdminEventsResponse) GetEvents() []*AdminEvent {
+	if x != nil {
+		return x.Events
+	}
+	return nil
+}
+
+func (x *ListAdminEventsResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
 var File_raftogram_v1_accounts_proto protoreflect.FileDescriptor
 
 const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\n" +
-	"\x1braftogram/v1/accounts.proto\x12\fraftogram.v1\x1a\x18raftogram/v1/hooks.proto\"\xa8\x03\n" +
+	"\x1braftogram/v1/accounts.proto\x12\fraftogram.v1\x1a\x18raftogram/v1/hooks.proto\"\xf2\x03\n" +
 	"\x04User\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12!\n" +
 	"\fdisplay_name\x18\x02 \x01(\tR\vdisplayName\x12\x15\n" +
@@ -2768,7 +3651,9 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\n" +
 	"is_erasing\x18\v \x01(\bR\tisErasing\x12#\n" +
 	"\fis_unclaimed\x18\f \x01(\bH\x00R\visUnclaimed\x12$\n" +
-	"\x0eis_name_shared\x18\r \x01(\bR\fisNameSharedB\a\n" +
+	"\x0eis_name_shared\x18\r \x01(\bR\fisNameShared\x12\x19\n" +
+	"\bis_guest\x18\x0e \x01(\bR\aisGuest\x12-\n" +
+	"\x13guest_until_unix_ms\x18\x0f \x01(\x03R\x10guestUntilUnixMsB\a\n" +
 	"\x05claim\"_\n" +
 	"\n" +
 	"UserStatus\x12\x12\n" +
@@ -2803,20 +3688,31 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x0fGetUsersRequest\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\"<\n" +
 	"\x10GetUsersResponse\x12(\n" +
-	"\x05users\x18\x01 \x03(\v2\x12.raftogram.v1.UserR\x05users\"z\n" +
+	"\x05users\x18\x01 \x03(\v2\x12.raftogram.v1.UserR\x05users\"\xfb\x01\n" +
 	"\x10ListUsersRequest\x12\x16\n" +
 	"\x06prefix\x18\x01 \x01(\tR\x06prefix\x12\"\n" +
 	"\rafter_user_id\x18\x02 \x01(\tR\vafterUserId\x12\x14\n" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\x12\x14\n" +
-	"\x05query\x18\x04 \x01(\tR\x05query\"X\n" +
+	"\x05query\x18\x04 \x01(\tR\x05query\x12=\n" +
+	"\x06filter\x18\x05 \x01(\x0e2%.raftogram.v1.ListUsersRequest.FilterR\x06filter\"@\n" +
+	"\x06Filter\x12\r\n" +
+	"\tEVERYBODY\x10\x00\x12\n" +
+	"\n" +
+	"\x06GUESTS\x10\x01\x12\r\n" +
+	"\tUNCLAIMED\x10\x02\x12\f\n" +
+	"\bDISABLED\x10\x03\"X\n" +
 	"\x11ListUsersResponse\x12(\n" +
 	"\x05users\x18\x01 \x03(\v2\x12.raftogram.v1.UserR\x05users\x12\x19\n" +
-	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"v\n" +
+	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"\xe1\x01\n" +
 	"\x13CreateInviteRequest\x12\x14\n" +
 	"\x05roles\x18\x01 \x03(\tR\x05roles\x12\x19\n" +
 	"\bmax_uses\x18\x02 \x01(\rR\amaxUses\x12\x15\n" +
 	"\x06ttl_ms\x18\x03 \x01(\x04R\x05ttlMs\x12\x17\n" +
-	"\auser_id\x18\x04 \x01(\tR\x06userId\"\x7f\n" +
+	"\auser_id\x18\x04 \x01(\tR\x06userId\x12\x19\n" +
+	"\bis_guest\x18\x05 \x01(\bR\aisGuest\x12\x1f\n" +
+	"\vchannel_ids\x18\x06 \x03(\tR\n" +
+	"channelIds\x12-\n" +
+	"\x13guest_until_unix_ms\x18\a \x01(\x03R\x10guestUntilUnixMs\"\x7f\n" +
 	"\x14CreateInviteResponse\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x19\n" +
@@ -2921,13 +3817,62 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x14hidden_channel_count\x18\x02 \x01(\rR\x12hiddenChannelCount\x125\n" +
 	"\n" +
 	"bot_tokens\x18\x03 \x03(\v2\x16.raftogram.v1.BotTokenR\tbotTokens\x12\x19\n" +
-	"\bhas_more\x18\x04 \x01(\bR\ahasMore*I\n" +
+	"\bhas_more\x18\x04 \x01(\bR\ahasMore\"i\n" +
+	"\x0fSetGuestRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x19\n" +
+	"\bis_guest\x18\x02 \x01(\bR\aisGuest\x12\"\n" +
+	"\runtil_unix_ms\x18\x03 \x01(\x03R\vuntilUnixMs\"U\n" +
+	"\x05Group\x12\x19\n" +
+	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1d\n" +
+	"\n" +
+	"member_ids\x18\x03 \x03(\tR\tmemberIds\":\n" +
+	"\rGroupResponse\x12)\n" +
+	"\x05group\x18\x01 \x01(\v2\x13.raftogram.v1.GroupR\x05group\"_\n" +
+	"\x0fSetGroupRequest\x12\x19\n" +
+	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1d\n" +
+	"\n" +
+	"member_ids\x18\x03 \x03(\tR\tmemberIds\"/\n" +
+	"\x12DeleteGroupRequest\x12\x19\n" +
+	"\bgroup_id\x18\x01 \x01(\tR\agroupId\"O\n" +
+	"\x11ListGroupsRequest\x12$\n" +
+	"\x0eafter_group_id\x18\x01 \x01(\tR\fafterGroupId\x12\x14\n" +
+	"\x05limit\x18\x02 \x01(\rR\x05limit\"\\\n" +
+	"\x12ListGroupsResponse\x12+\n" +
+	"\x06groups\x18\x01 \x03(\v2\x13.raftogram.v1.GroupR\x06groups\x12\x19\n" +
+	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"@\n" +
+	"\x16SetOrganizationRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04logo\x18\x02 \x01(\fR\x04logo\"\x18\n" +
+	"\x16GetOrganizationRequest\"E\n" +
+	"\x14OrganizationResponse\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
+	"\blogo_url\x18\x02 \x01(\tR\alogoUrl\"\x10\n" +
+	"\x0eGetLogoRequest\"e\n" +
+	"\x0fGetLogoResponse\x12\x14\n" +
+	"\x05image\x18\x01 \x01(\fR\x05image\x12!\n" +
+	"\fcontent_type\x18\x02 \x01(\tR\vcontentType\x12\x19\n" +
+	"\blogo_url\x18\x03 \x01(\tR\alogoUrl\"M\n" +
+	"\x16ListAdminEventsRequest\x12\x14\n" +
+	"\x05limit\x18\x01 \x01(\rR\x05limit\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x02 \x01(\tR\tpageToken\"p\n" +
+	"\n" +
+	"AdminEvent\x12\x17\n" +
+	"\aunix_ms\x18\x01 \x01(\x03R\x06unixMs\x12\x19\n" +
+	"\bactor_id\x18\x02 \x01(\tR\aactorId\x12\x16\n" +
+	"\x06method\x18\x03 \x01(\tR\x06method\x12\x16\n" +
+	"\x06target\x18\x04 \x01(\tR\x06target\"s\n" +
+	"\x17ListAdminEventsResponse\x120\n" +
+	"\x06events\x18\x01 \x03(\v2\x18.raftogram.v1.AdminEventR\x06events\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken*I\n" +
 	"\tTokenKind\x12\x1a\n" +
 	"\x16TOKEN_KIND_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aSESSION\x10\x01\x12\a\n" +
 	"\x03API\x10\x02\x12\n" +
 	"\n" +
-	"\x06INVITE\x10\x032\xcd\x10\n" +
+	"\x06INVITE\x10\x032\xf1\x15\n" +
 	"\bAccounts\x12F\n" +
 	"\bRegister\x12\x1d.raftogram.v1.RegisterRequest\x1a\x1b.raftogram.v1.LoginResponse\x12E\n" +
 	"\x05Login\x12\x1a.raftogram.v1.LoginRequest\x1a\x1b.raftogram.v1.LoginResponse\"\x03\x90\x02\x02\x12C\n" +
@@ -2957,7 +3902,16 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\tGetAvatar\x12\x1e.raftogram.v1.GetAvatarRequest\x1a\x1f.raftogram.v1.GetAvatarResponse\"\x03\x90\x02\x01\x12Q\n" +
 	"\tGetOnline\x12\x1e.raftogram.v1.GetOnlineRequest\x1a\x1f.raftogram.v1.GetOnlineResponse\"\x03\x90\x02\x01\x12L\n" +
 	"\tEraseUser\x12\x1e.raftogram.v1.EraseUserRequest\x1a\x1f.raftogram.v1.EraseUserResponse\x12]\n" +
-	"\rListHandovers\x12\".raftogram.v1.ListHandoversRequest\x1a#.raftogram.v1.ListHandoversResponse\"\x03\x90\x02\x01B3\n" +
+	"\rListHandovers\x12\".raftogram.v1.ListHandoversRequest\x1a#.raftogram.v1.ListHandoversResponse\"\x03\x90\x02\x01\x12E\n" +
+	"\bSetGuest\x12\x1d.raftogram.v1.SetGuestRequest\x1a\x1a.raftogram.v1.UserResponse\x12F\n" +
+	"\bSetGroup\x12\x1d.raftogram.v1.SetGroupRequest\x1a\x1b.raftogram.v1.GroupResponse\x12L\n" +
+	"\vDeleteGroup\x12 .raftogram.v1.DeleteGroupRequest\x1a\x1b.raftogram.v1.GroupResponse\x12T\n" +
+	"\n" +
+	"ListGroups\x12\x1f.raftogram.v1.ListGroupsRequest\x1a .raftogram.v1.ListGroupsResponse\"\x03\x90\x02\x01\x12[\n" +
+	"\x0fSetOrganization\x12$.raftogram.v1.SetOrganizationRequest\x1a\".raftogram.v1.OrganizationResponse\x12`\n" +
+	"\x0fGetOrganization\x12$.raftogram.v1.GetOrganizationRequest\x1a\".raftogram.v1.OrganizationResponse\"\x03\x90\x02\x01\x12K\n" +
+	"\aGetLogo\x12\x1c.raftogram.v1.GetLogoRequest\x1a\x1d.raftogram.v1.GetLogoResponse\"\x03\x90\x02\x01\x12c\n" +
+	"\x0fListAdminEvents\x12$.raftogram.v1.ListAdminEventsRequest\x1a%.raftogram.v1.ListAdminEventsResponse\"\x03\x90\x02\x01B3\n" +
 	"\fraftogram.v1Z#example.com/raftogram/clients/go/pbb\x06proto3"
 
 var (
@@ -2972,130 +3926,166 @@ func file_raftogram_v1_accounts_proto_rawDescGZIP() []byte {
 	return file_raftogram_v1_accounts_proto_rawDescData
 }
 
-var file_raftogram_v1_accounts_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_raftogram_v1_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_raftogram_v1_accounts_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_raftogram_v1_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 64)
 var file_raftogram_v1_accounts_proto_goTypes = []any{
 	(TokenKind)(0),                  // 0: raftogram.v1.TokenKind
-	(*User)(nil),                    // 1: raftogram.v1.User
-	(*UserStatus)(nil),              // 2: raftogram.v1.UserStatus
-	(*UserResponse)(nil),            // 3: raftogram.v1.UserResponse
-	(*RegisterRequest)(nil),         // 4: raftogram.v1.RegisterRequest
-	(*LoginRequest)(nil),            // 5: raftogram.v1.LoginRequest
-	(*LoginResponse)(nil),           // 6: raftogram.v1.LoginResponse
-	(*LogoutRequest)(nil),           // 7: raftogram.v1.LogoutRequest
-	(*LogoutResponse)(nil),          // 8: raftogram.v1.LogoutResponse
-	(*WhoAmIRequest)(nil),           // 9: raftogram.v1.WhoAmIRequest
-	(*SetProfileRequest)(nil),       // 10: raftogram.v1.SetProfileRequest
-	(*ChangePasswordRequest)(nil),   // 11: raftogram.v1.ChangePasswordRequest
-	(*ChangePasswordResponse)(nil),  // 12: raftogram.v1.ChangePasswordResponse
-	(*GetUsersRequest)(nil),         // 13: raftogram.v1.GetUsersRequest
-	(*GetUsersResponse)(nil),        // 14: raftogram.v1.GetUsersResponse
-	(*ListUsersRequest)(nil),        // 15: raftogram.v1.ListUsersRequest
-	(*ListUsersResponse)(nil),       // 16: raftogram.v1.ListUsersResponse
-	(*CreateInviteRequest)(nil),     // 17: raftogram.v1.CreateInviteRequest
-	(*CreateInviteResponse)(nil),    // 18: raftogram.v1.CreateInviteResponse
-	(*CreateBotRequest)(nil),        // 19: raftogram.v1.CreateBotRequest
-	(*SetRolesRequest)(nil),         // 20: raftogram.v1.SetRolesRequest
-	(*SetDisabledRequest)(nil),      // 21: raftogram.v1.SetDisabledRequest
-	(*SetDisabledResponse)(nil),     // 22: raftogram.v1.SetDisabledResponse
-	(*CreateTokenRequest)(nil),      // 23: raftogram.v1.CreateTokenRequest
-	(*CreateTokenResponse)(nil),     // 24: raftogram.v1.CreateTokenResponse
-	(*ListTokensRequest)(nil),       // 25: raftogram.v1.ListTokensRequest
-	(*Token)(nil),                   // 26: raftogram.v1.Token
-	(*ListTokensResponse)(nil),      // 27: raftogram.v1.ListTokensResponse
-	(*RevokeTokenRequest)(nil),      // 28: raftogram.v1.RevokeTokenRequest
-	(*RevokeTokenResponse)(nil),     // 29: raftogram.v1.RevokeTokenResponse
-	(*SuggestUserIdRequest)(nil),    // 30: raftogram.v1.SuggestUserIdRequest
-	(*SuggestUserIdResponse)(nil),   // 31: raftogram.v1.SuggestUserIdResponse
-	(*GetLoginOptionsRequest)(nil),  // 32: raftogram.v1.GetLoginOptionsRequest
-	(*GetLoginOptionsResponse)(nil), // 33: raftogram.v1.GetLoginOptionsResponse
-	(*CreateUserRequest)(nil),       // 34: raftogram.v1.CreateUserRequest
-	(*LinkIdentityRequest)(nil),     // 35: raftogram.v1.LinkIdentityRequest
-	(*ConnectIdentityRequest)(nil),  // 36: raftogram.v1.ConnectIdentityRequest
-	(*ConnectIdentityResponse)(nil), // 37: raftogram.v1.ConnectIdentityResponse
-	(*SetStatusRequest)(nil),        // 38: raftogram.v1.SetStatusRequest
-	(*SetAvatarRequest)(nil),        // 39: raftogram.v1.SetAvatarRequest
-	(*GetAvatarRequest)(nil),        // 40: raftogram.v1.GetAvatarRequest
-	(*GetAvatarResponse)(nil),       // 41: raftogram.v1.GetAvatarResponse
-	(*GetOnlineRequest)(nil),        // 42: raftogram.v1.GetOnlineRequest
-	(*GetOnlineResponse)(nil),       // 43: raftogram.v1.GetOnlineResponse
-	(*EraseUserRequest)(nil),        // 44: raftogram.v1.EraseUserRequest
-	(*EraseUserResponse)(nil),       // 45: raftogram.v1.EraseUserResponse
-	(*ListHandoversRequest)(nil),    // 46: raftogram.v1.ListHandoversRequest
-	(*OwnedChannel)(nil),            // 47: raftogram.v1.OwnedChannel
-	(*BotToken)(nil),                // 48: raftogram.v1.BotToken
-	(*ListHandoversResponse)(nil),   // 49: raftogram.v1.ListHandoversResponse
-	(*Hook)(nil),                    // 50: raftogram.v1.Hook
+	(ListUsersRequest_Filter)(0),    // 1: raftogram.v1.ListUsersRequest.Filter
+	(*User)(nil),                    // 2: raftogram.v1.User
+	(*UserStatus)(nil),              // 3: raftogram.v1.UserStatus
+	(*UserResponse)(nil),            // 4: raftogram.v1.UserResponse
+	(*RegisterRequest)(nil),         // 5: raftogram.v1.RegisterRequest
+	(*LoginRequest)(nil),            // 6: raftogram.v1.LoginRequest
+	(*LoginResponse)(nil),           // 7: raftogram.v1.LoginResponse
+	(*LogoutRequest)(nil),           // 8: raftogram.v1.LogoutRequest
+	(*LogoutResponse)(nil),          // 9: raftogram.v1.LogoutResponse
+	(*WhoAmIRequest)(nil),           // 10: raftogram.v1.WhoAmIRequest
+	(*SetProfileRequest)(nil),       // 11: raftogram.v1.SetProfileRequest
+	(*ChangePasswordRequest)(nil),   // 12: raftogram.v1.ChangePasswordRequest
+	(*ChangePasswordResponse)(nil),  // 13: raftogram.v1.ChangePasswordResponse
+	(*GetUsersRequest)(nil),         // 14: raftogram.v1.GetUsersRequest
+	(*GetUsersResponse)(nil),        // 15: raftogram.v1.GetUsersResponse
+	(*ListUsersRequest)(nil),        // 16: raftogram.v1.ListUsersRequest
+	(*ListUsersResponse)(nil),       // 17: raftogram.v1.ListUsersResponse
+	(*CreateInviteRequest)(nil),     // 18: raftogram.v1.CreateInviteRequest
+	(*CreateInviteResponse)(nil),    // 19: raftogram.v1.CreateInviteResponse
+	(*CreateBotRequest)(nil),        // 20: raftogram.v1.CreateBotRequest
+	(*SetRolesRequest)(nil),         // 21: raftogram.v1.SetRolesRequest
+	(*SetDisabledRequest)(nil),      // 22: raftogram.v1.SetDisabledRequest
+	(*SetDisabledResponse)(nil),     // 23: raftogram.v1.SetDisabledResponse
+	(*CreateTokenRequest)(nil),      // 24: raftogram.v1.CreateTokenRequest
+	(*CreateTokenResponse)(nil),     // 25: raftogram.v1.CreateTokenResponse
+	(*ListTokensRequest)(nil),       // 26: raftogram.v1.ListTokensRequest
+	(*Token)(nil),                   // 27: raftogram.v1.Token
+	(*ListTokensResponse)(nil),      // 28: raftogram.v1.ListTokensResponse
+	(*RevokeTokenRequest)(nil),      // 29: raftogram.v1.RevokeTokenRequest
+	(*RevokeTokenResponse)(nil),     // 30: raftogram.v1.RevokeTokenResponse
+	(*SuggestUserIdRequest)(nil),    // 31: raftogram.v1.SuggestUserIdRequest
+	(*SuggestUserIdResponse)(nil),   // 32: raftogram.v1.SuggestUserIdResponse
+	(*GetLoginOptionsRequest)(nil),  // 33: raftogram.v1.GetLoginOptionsRequest
+	(*GetLoginOptionsResponse)(nil), // 34: raftogram.v1.GetLoginOptionsResponse
+	(*CreateUserRequest)(nil),       // 35: raftogram.v1.CreateUserRequest
+	(*LinkIdentityRequest)(nil),     // 36: raftogram.v1.LinkIdentityRequest
+	(*ConnectIdentityRequest)(nil),  // 37: raftogram.v1.ConnectIdentityRequest
+	(*ConnectIdentityResponse)(nil), // 38: raftogram.v1.ConnectIdentityResponse
+	(*SetStatusRequest)(nil),        // 39: raftogram.v1.SetStatusRequest
+	(*SetAvatarRequest)(nil),        // 40: raftogram.v1.SetAvatarRequest
+	(*GetAvatarRequest)(nil),        // 41: raftogram.v1.GetAvatarRequest
+	(*GetAvatarResponse)(nil),       // 42: raftogram.v1.GetAvatarResponse
+	(*GetOnlineRequest)(nil),        // 43: raftogram.v1.GetOnlineRequest
+	(*GetOnlineResponse)(nil),       // 44: raftogram.v1.GetOnlineResponse
+	(*EraseUserRequest)(nil),        // 45: raftogram.v1.EraseUserRequest
+	(*EraseUserResponse)(nil),       // 46: raftogram.v1.EraseUserResponse
+	(*ListHandoversRequest)(nil),    // 47: raftogram.v1.ListHandoversRequest
+	(*OwnedChannel)(nil),            // 48: raftogram.v1.OwnedChannel
+	(*BotToken)(nil),                // 49: raftogram.v1.BotToken
+	(*ListHandoversResponse)(nil),   // 50: raftogram.v1.ListHandoversResponse
+	(*SetGuestRequest)(nil),         // 51: raftogram.v1.SetGuestRequest
+	(*Group)(nil),                   // 52: raftogram.v1.Group
+	(*GroupResponse)(nil),           // 53: raftogram.v1.GroupResponse
+	(*SetGroupRequest)(nil),         // 54: raftogram.v1.SetGroupRequest
+	(*DeleteGroupRequest)(nil),      // 55: raftogram.v1.DeleteGroupRequest
+	(*ListGroupsRequest)(nil),       // 56: raftogram.v1.ListGroupsRequest
+	(*ListGroupsResponse)(nil),      // 57: raftogram.v1.ListGroupsResponse
+	(*SetOrganizationRequest)(nil),  // 58: raftogram.v1.SetOrganizationRequest
+	(*GetOrganizationRequest)(nil),  // 59: raftogram.v1.GetOrganizationRequest
+	(*OrganizationResponse)(nil),    // 60: raftogram.v1.OrganizationResponse
+	(*GetLogoRequest)(nil),          // 61: raftogram.v1.GetLogoRequest
+	(*GetLogoResponse)(nil),         // 62: raftogram.v1.GetLogoResponse
+	(*ListAdminEventsRequest)(nil),  // 63: raftogram.v1.ListAdminEventsRequest
+	(*AdminEvent)(nil),              // 64: raftogram.v1.AdminEvent
+	(*ListAdminEventsResponse)(nil), // 65: raftogram.v1.ListAdminEventsResponse
+	(*Hook)(nil),                    // 66: raftogram.v1.Hook
 }
 var file_raftogram_v1_accounts_proto_depIdxs = []int32{
-	2,  // 0: raftogram.v1.User.status:type_name -> raftogram.v1.UserStatus
-	1,  // 1: raftogram.v1.UserResponse.user:type_name -> raftogram.v1.User
-	1,  // 2: raftogram.v1.LoginResponse.user:type_name -> raftogram.v1.User
-	1,  // 3: raftogram.v1.GetUsersResponse.users:type_name -> raftogram.v1.User
-	1,  // 4: raftogram.v1.ListUsersResponse.users:type_name -> raftogram.v1.User
-	50, // 5: raftogram.v1.SetDisabledResponse.paused_hooks:type_name -> raftogram.v1.Hook
-	0,  // 6: raftogram.v1.Token.kind:type_name -> raftogram.v1.TokenKind
-	26, // 7: raftogram.v1.ListTokensResponse.tokens:type_name -> raftogram.v1.Token
-	26, // 8: raftogram.v1.BotToken.token:type_name -> raftogram.v1.Token
-	47, // 9: raftogram.v1.ListHandoversResponse.channels:type_name -> raftogram.v1.OwnedChannel
-	48, // 10: raftogram.v1.ListHandoversResponse.bot_tokens:type_name -> raftogram.v1.BotToken
-	4,  // 11: raftogram.v1.Accounts.Register:input_type -> raftogram.v1.RegisterRequest
-	5,  // 12: raftogram.v1.Accounts.Login:input_type -> raftogram.v1.LoginRequest
-	7,  // 13: raftogram.v1.Accounts.Logout:input_type -> raftogram.v1.LogoutRequest
-	9,  // 14: raftogram.v1.Accounts.WhoAmI:input_type -> raftogram.v1.WhoAmIRequest
-	10, // 15: raftogram.v1.Accounts.SetProfile:input_type -> raftogram.v1.SetProfileRequest
-	11, // 16: raftogram.v1.Accounts.ChangePassword:input_type -> raftogram.v1.ChangePasswordRequest
-	13, // 17: raftogram.v1.Accounts.GetUsers:input_type -> raftogram.v1.GetUsersRequest
-	15, // 18: raftogram.v1.Accounts.ListUsers:input_type -> raftogram.v1.ListUsersRequest
-	17, // 19: raftogram.v1.Accounts.CreateInvite:input_type -> raftogram.v1.CreateInviteRequest
-	19, // 20: raftogram.v1.Accounts.CreateBot:input_type -> raftogram.v1.CreateBotRequest
-	20, // 21: raftogram.v1.Accounts.SetRoles:input_type -> raftogram.v1.SetRolesRequest
-	21, // 22: raftogram.v1.Accounts.SetDisabled:input_type -> raftogram.v1.SetDisabledRequest
-	23, // 23: raftogram.v1.Accounts.CreateToken:input_type -> raftogram.v1.CreateTokenRequest
-	25, // 24: raftogram.v1.Accounts.ListTokens:input_type -> raftogram.v1.ListTokensRequest
-	28, // 25: raftogram.v1.Accounts.RevokeToken:input_type -> raftogram.v1.RevokeTokenRequest
-	30, // 26: raftogram.v1.Accounts.SuggestUserId:input_type -> raftogram.v1.SuggestUserIdRequest
-	32, // 27: raftogram.v1.Accounts.GetLoginOptions:input_type -> raftogram.v1.GetLoginOptionsRequest
-	34, // 28: raftogram.v1.Accounts.CreateUser:input_type -> raftogram.v1.CreateUserRequest
-	35, // 29: raftogram.v1.Accounts.LinkIdentity:input_type -> raftogram.v1.LinkIdentityRequest
-	36, // 30: raftogram.v1.Accounts.ConnectIdentity:input_type -> raftogram.v1.ConnectIdentityRequest
-	38, // 31: raftogram.v1.Accounts.SetStatus:input_type -> raftogram.v1.SetStatusRequest
-	39, // 32: raftogram.v1.Accounts.SetAvatar:input_type -> raftogram.v1.SetAvatarRequest
-	40, // 33: raftogram.v1.Accounts.GetAvatar:input_type -> raftogram.v1.GetAvatarRequest
-	42, // 34: raftogram.v1.Accounts.GetOnline:input_type -> raftogram.v1.GetOnlineRequest
-	44, // 35: raftogram.v1.Accounts.EraseUser:input_type -> raftogram.v1.EraseUserRequest
-	46, // 36: raftogram.v1.Accounts.ListHandovers:input_type -> raftogram.v1.ListHandoversRequest
-	6,  // 37: raftogram.v1.Accounts.Register:output_type -> raftogram.v1.LoginResponse
-	6,  // 38: raftogram.v1.Accounts.Login:output_type -> raftogram.v1.LoginResponse
-	8,  // 39: raftogram.v1.Accounts.Logout:output_type -> raftogram.v1.LogoutResponse
-	3,  // 40: raftogram.v1.Accounts.WhoAmI:output_type -> raftogram.v1.UserResponse
-	3,  // 41: raftogram.v1.Accounts.SetProfile:output_type -> raftogram.v1.UserResponse
-	12, // 42: raftogram.v1.Accounts.ChangePassword:output_type -> raftogram.v1.ChangePasswordResponse
-	14, // 43: raftogram.v1.Accounts.GetUsers:output_type -> raftogram.v1.GetUsersResponse
-	16, // 44: raftogram.v1.Accounts.ListUsers:output_type -> raftogram.v1.ListUsersResponse
-	18, // 45: raftogram.v1.Accounts.CreateInvite:output_type -> raftogram.v1.CreateInviteResponse
-	3,  // 46: raftogram.v1.Accounts.CreateBot:output_type -> raftogram.v1.UserResponse
-	3,  // 47: raftogram.v1.Accounts.SetRoles:output_type -> raftogram.v1.UserResponse
-	22, // 48: raftogram.v1.Accounts.SetDisabled:output_type -> raftogram.v1.SetDisabledResponse
-	24, // 49: raftogram.v1.Accounts.CreateToken:output_type -> raftogram.v1.CreateTokenResponse
-	27, // 50: raftogram.v1.Accounts.ListTokens:output_type -> raftogram.v1.ListTokensResponse
-	29, // 51: raftogram.v1.Accounts.RevokeToken:output_type -> raftogram.v1.RevokeTokenResponse
-	31, // 52: raftogram.v1.Accounts.SuggestUserId:output_type -> raftogram.v1.SuggestUserIdResponse
-	33, // 53: raftogram.v1.Accounts.GetLoginOptions:output_type -> raftogram.v1.GetLoginOptionsResponse
-	3,  // 54: raftogram.v1.Accounts.CreateUser:output_type -> raftogram.v1.UserResponse
-	3,  // 55: raftogram.v1.Accounts.LinkIdentity:output_type -> raftogram.v1.UserResponse
-	37, // 56: raftogram.v1.Accounts.ConnectIdentity:output_type -> raftogram.v1.ConnectIdentityResponse
-	3,  // 57: raftogram.v1.Accounts.SetStatus:output_type -> raftogram.v1.UserResponse
-	3,  // 58: raftogram.v1.Accounts.SetAvatar:output_type -> raftogram.v1.UserResponse
-	41, // 59: raftogram.v1.Accounts.GetAvatar:output_type -> raftogram.v1.GetAvatarResponse
-	43, // 60: raftogram.v1.Accounts.GetOnline:output_type -> raftogram.v1.GetOnlineResponse
-	45, // 61: raftogram.v1.Accounts.EraseUser:output_type -> raftogram.v1.EraseUserResponse
-	49, // 62: raftogram.v1.Accounts.ListHandovers:output_type -> raftogram.v1.ListHandoversResponse
-	37, // [37:63] is the sub-list for method output_type
-	11, // [11:37] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	3,  // 0: raftogram.v1.User.status:type_name -> raftogram.v1.UserStatus
+	2,  // 1: raftogram.v1.UserResponse.user:type_name -> raftogram.v1.User
+	2,  // 2: raftogram.v1.LoginResponse.user:type_name -> raftogram.v1.User
+	2,  // 3: raftogram.v1.GetUsersResponse.users:type_name -> raftogram.v1.User
+	1,  // 4: raftogram.v1.ListUsersRequest.filter:type_name -> raftogram.v1.ListUsersRequest.Filter
+	2,  // 5: raftogram.v1.ListUsersResponse.users:type_name -> raftogram.v1.User
+	66, // 6: raftogram.v1.SetDisabledResponse.paused_hooks:type_name -> raftogram.v1.Hook
+	0,  // 7: raftogram.v1.Token.kind:type_name -> raftogram.v1.TokenKind
+	27, // 8: raftogram.v1.ListTokensResponse.tokens:type_name -> raftogram.v1.Token
+	27, // 9: raftogram.v1.BotToken.token:type_name -> raftogram.v1.Token
+	48, // 10: raftogram.v1.ListHandoversResponse.channels:type_name -> raftogram.v1.OwnedChannel
+	49, // 11: raftogram.v1.ListHandoversResponse.bot_tokens:type_name -> raftogram.v1.BotToken
+	52, // 12: raftogram.v1.GroupResponse.group:type_name -> raftogram.v1.Group
+	52, // 13: raftogram.v1.ListGroupsResponse.groups:type_name -> raftogram.v1.Group
+	64, // 14: raftogram.v1.ListAdminEventsResponse.events:type_name -> raftogram.v1.AdminEvent
+	5,  // 15: raftogram.v1.Accounts.Register:input_type -> raftogram.v1.RegisterRequest
+	6,  // 16: raftogram.v1.Accounts.Login:input_type -> raftogram.v1.LoginRequest
+	8,  // 17: raftogram.v1.Accounts.Logout:input_type -> raftogram.v1.LogoutRequest
+	10, // 18: raftogram.v1.Accounts.WhoAmI:input_type -> raftogram.v1.WhoAmIRequest
+	11, // 19: raftogram.v1.Accounts.SetProfile:input_type -> raftogram.v1.SetProfileRequest
+	12, // 20: raftogram.v1.Accounts.ChangePassword:input_type -> raftogram.v1.ChangePasswordRequest
+	14, // 21: raftogram.v1.Accounts.GetUsers:input_type -> raftogram.v1.GetUsersRequest
+	16, // 22: raftogram.v1.Accounts.ListUsers:input_type -> raftogram.v1.ListUsersRequest
+	18, // 23: raftogram.v1.Accounts.CreateInvite:input_type -> raftogram.v1.CreateInviteRequest
+	20, // 24: raftogram.v1.Accounts.CreateBot:input_type -> raftogram.v1.CreateBotRequest
+	21, // 25: raftogram.v1.Accounts.SetRoles:input_type -> raftogram.v1.SetRolesRequest
+	22, // 26: raftogram.v1.Accounts.SetDisabled:input_type -> raftogram.v1.SetDisabledRequest
+	24, // 27: raftogram.v1.Accounts.CreateToken:input_type -> raftogram.v1.CreateTokenRequest
+	26, // 28: raftogram.v1.Accounts.ListTokens:input_type -> raftogram.v1.ListTokensRequest
+	29, // 29: raftogram.v1.Accounts.RevokeToken:input_type -> raftogram.v1.RevokeTokenRequest
+	31, // 30: raftogram.v1.Accounts.SuggestUserId:input_type -> raftogram.v1.SuggestUserIdRequest
+	33, // 31: raftogram.v1.Accounts.GetLoginOptions:input_type -> raftogram.v1.GetLoginOptionsRequest
+	35, // 32: raftogram.v1.Accounts.CreateUser:input_type -> raftogram.v1.CreateUserRequest
+	36, // 33: raftogram.v1.Accounts.LinkIdentity:input_type -> raftogram.v1.LinkIdentityRequest
+	37, // 34: raftogram.v1.Accounts.ConnectIdentity:input_type -> raftogram.v1.ConnectIdentityRequest
+	39, // 35: raftogram.v1.Accounts.SetStatus:input_type -> raftogram.v1.SetStatusRequest
+	40, // 36: raftogram.v1.Accounts.SetAvatar:input_type -> raftogram.v1.SetAvatarRequest
+	41, // 37: raftogram.v1.Accounts.GetAvatar:input_type -> raftogram.v1.GetAvatarRequest
+	43, // 38: raftogram.v1.Accounts.GetOnline:input_type -> raftogram.v1.GetOnlineRequest
+	45, // 39: raftogram.v1.Accounts.EraseUser:input_type -> raftogram.v1.EraseUserRequest
+	47, // 40: raftogram.v1.Accounts.ListHandovers:input_type -> raftogram.v1.ListHandoversRequest
+	51, // 41: raftogram.v1.Accounts.SetGuest:input_type -> raftogram.v1.SetGuestRequest
+	54, // 42: raftogram.v1.Accounts.SetGroup:input_type -> raftogram.v1.SetGroupRequest
+	55, // 43: raftogram.v1.Accounts.DeleteGroup:input_type -> raftogram.v1.DeleteGroupRequest
+	56, // 44: raftogram.v1.Accounts.ListGroups:input_type -> raftogram.v1.ListGroupsRequest
+	58, // 45: raftogram.v1.Accounts.SetOrganization:input_type -> raftogram.v1.SetOrganizationRequest
+	59, // 46: raftogram.v1.Accounts.GetOrganization:input_type -> raftogram.v1.GetOrganizationRequest
+	61, // 47: raftogram.v1.Accounts.GetLogo:input_type -> raftogram.v1.GetLogoRequest
+	63, // 48: raftogram.v1.Accounts.ListAdminEvents:input_type -> raftogram.v1.ListAdminEventsRequest
+	7,  // 49: raftogram.v1.Accounts.Register:output_type -> raftogram.v1.LoginResponse
+	7,  // 50: raftogram.v1.Accounts.Login:output_type -> raftogram.v1.LoginResponse
+	9,  // 51: raftogram.v1.Accounts.Logout:output_type -> raftogram.v1.LogoutResponse
+	4,  // 52: raftogram.v1.Accounts.WhoAmI:output_type -> raftogram.v1.UserResponse
+	4,  // 53: raftogram.v1.Accounts.SetProfile:output_type -> raftogram.v1.UserResponse
+	13, // 54: raftogram.v1.Accounts.ChangePassword:output_type -> raftogram.v1.ChangePasswordResponse
+	15, // 55: raftogram.v1.Accounts.GetUsers:output_type -> raftogram.v1.GetUsersResponse
+	17, // 56: raftogram.v1.Accounts.ListUsers:output_type -> raftogram.v1.ListUsersResponse
+	19, // 57: raftogram.v1.Accounts.CreateInvite:output_type -> raftogram.v1.CreateInviteResponse
+	4,  // 58: raftogram.v1.Accounts.CreateBot:output_type -> raftogram.v1.UserResponse
+	4,  // 59: raftogram.v1.Accounts.SetRoles:output_type -> raftogram.v1.UserResponse
+	23, // 60: raftogram.v1.Accounts.SetDisabled:output_type -> raftogram.v1.SetDisabledResponse
+	25, // 61: raftogram.v1.Accounts.CreateToken:output_type -> raftogram.v1.CreateTokenResponse
+	28, // 62: raftogram.v1.Accounts.ListTokens:output_type -> raftogram.v1.ListTokensResponse
+	30, // 63: raftogram.v1.Accounts.RevokeToken:output_type -> raftogram.v1.RevokeTokenResponse
+	32, // 64: raftogram.v1.Accounts.SuggestUserId:output_type -> raftogram.v1.SuggestUserIdResponse
+	34, // 65: raftogram.v1.Accounts.GetLoginOptions:output_type -> raftogram.v1.GetLoginOptionsResponse
+	4,  // 66: raftogram.v1.Accounts.CreateUser:output_type -> raftogram.v1.UserResponse
+	4,  // 67: raftogram.v1.Accounts.LinkIdentity:output_type -> raftogram.v1.UserResponse
+	38, // 68: raftogram.v1.Accounts.ConnectIdentity:output_type -> raftogram.v1.ConnectIdentityResponse
+	4,  // 69: raftogram.v1.Accounts.SetStatus:output_type -> raftogram.v1.UserResponse
+	4,  // 70: raftogram.v1.Accounts.SetAvatar:output_type -> raftogram.v1.UserResponse
+	42, // 71: raftogram.v1.Accounts.GetAvatar:output_type -> raftogram.v1.GetAvatarResponse
+	44, // 72: raftogram.v1.Accounts.GetOnline:output_type -> raftogram.v1.GetOnlineResponse
+	46, // 73: raftogram.v1.Accounts.EraseUser:output_type -> raftogram.v1.EraseUserResponse
+	50, // 74: raftogram.v1.Accounts.ListHandovers:output_type -> raftogram.v1.ListHandoversResponse
+	4,  // 75: raftogram.v1.Accounts.SetGuest:output_type -> raftogram.v1.UserResponse
+	53, // 76: raftogram.v1.Accounts.SetGroup:output_type -> raftogram.v1.GroupResponse
+	53, // 77: raftogram.v1.Accounts.DeleteGroup:output_type -> raftogram.v1.GroupResponse
+	57, // 78: raftogram.v1.Accounts.ListGroups:output_type -> raftogram.v1.ListGroupsResponse
+	60, // 79: raftogram.v1.Accounts.SetOrganization:output_type -> raftogram.v1.OrganizationResponse
+	60, // 80: raftogram.v1.Accounts.GetOrganization:output_type -> raftogram.v1.OrganizationResponse
+	62, // 81: raftogram.v1.Accounts.GetLogo:output_type -> raftogram.v1.GetLogoResponse
+	65, // 82: raftogram.v1.Accounts.ListAdminEvents:output_type -> raftogram.v1.ListAdminEventsResponse
+	49, // [49:83] is the sub-list for method output_type
+	15, // [15:49] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_accounts_proto_init() }
@@ -3112,8 +4102,8 @@ func file_raftogram_v1_accounts_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_accounts_proto_rawDesc), len(file_raftogram_v1_accounts_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   49,
+			NumEnums:      2,
+			NumMessages:   64,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -47,6 +47,14 @@ const (
 	Accounts_GetOnline_FullMethodName       = "/raftogram.v1.Accounts/GetOnline"
 	Accounts_EraseUser_FullMethodName       = "/raftogram.v1.Accounts/EraseUser"
 	Accounts_ListHandovers_FullMethodName   = "/raftogram.v1.Accounts/ListHandovers"
+	Accounts_SetGuest_FullMethodName        = "/raftogram.v1.Accounts/SetGuest"
+	Accounts_SetGroup_FullMethodName        = "/raftogram.v1.Accounts/SetGroup"
+	Accounts_DeleteGroup_FullMethodName     = "/raftogram.v1.Accounts/DeleteGroup"
+	Accounts_ListGroups_FullMethodName      = "/raftogram.v1.Accounts/ListGroups"
+	Accounts_SetOrganization_FullMethodName = "/raftogram.v1.Accounts/SetOrganization"
+	Accounts_GetOrganization_FullMethodName = "/raftogram.v1.Accounts/GetOrganization"
+	Accounts_GetLogo_FullMethodName         = "/raftogram.v1.Accounts/GetLogo"
+	Accounts_ListAdminEvents_FullMethodName = "/raftogram.v1.Accounts/ListAdminEvents"
 )
 
 // AccountsClient is the client API for Accounts service.
@@ -130,6 +138,24 @@ type AccountsClient interface {
 	// Admins. Lists what has to be handed over when a person leaves. Hooks.ListHooks with `creator_id` has their
 	// hooks, and ListTokens their open invites, which end when they are disabled.
 	ListHandovers(ctx context.Context, in *ListHandoversRequest, opts ...grpc.CallOption) (*ListHandoversResponse, error)
+	// Admins. A guest reads and sends in exactly the channels that they are a member of, and their roles count for
+	// nothing. A new guest keeps the public channels that they have joined and may read now. LAST_ADMIN as above.
+	SetGuest(ctx context.Context, in *SetGuestRequest, opts ...grpc.CallOption) (*UserResponse, error)
+	// Admins. Creates or replaces a group, which can be mentioned. Groups and accounts share their ids: ALREADY_EXISTS,
+	// USER_EXISTS.
+	SetGroup(ctx context.Context, in *SetGroupRequest, opts ...grpc.CallOption) (*GroupResponse, error)
+	// Admins. Responds with the group as it was. NOT_FOUND, GROUP_NOT_FOUND.
+	DeleteGroup(ctx context.Context, in *DeleteGroupRequest, opts ...grpc.CallOption) (*GroupResponse, error)
+	// Any account but a guest. Ascending by id.
+	ListGroups(ctx context.Context, in *ListGroupsRequest, opts ...grpc.CallOption) (*ListGroupsResponse, error)
+	// Admins. Replaces the name and the logo, which everybody who can reach the server sees.
+	SetOrganization(ctx context.Context, in *SetOrganizationRequest, opts ...grpc.CallOption) (*OrganizationResponse, error)
+	// Needs no credential.
+	GetOrganization(ctx context.Context, in *GetOrganizationRequest, opts ...grpc.CallOption) (*OrganizationResponse, error)
+	// Needs no credential. NOT_FOUND, AVATAR_NOT_FOUND. Over HTTP, a GET of logo_url returns the image itself.
+	GetLogo(ctx context.Context, in *GetLogoRequest, opts ...grpc.CallOption) (*GetLogoResponse, error)
+	// Admins. Who has changed roles, accounts, groups and channels, newest first. Linearizable on every node.
+	ListAdminEvents(ctx context.Context, in *ListAdminEventsRequest, opts ...grpc.CallOption) (*ListAdminEventsResponse, error)
 }
 
 type accountsClient struct {
@@ -400,6 +426,86 @@ func (c *accountsClient) ListHandovers(ctx context.Context, in *ListHandoversReq
 	return out, nil
 }
 
+func (c *accountsClient) SetGuest(ctx context.Context, in *SetGuestRequest, opts ...grpc.CallOption) (*UserResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(UserResponse)
+	err := c.cc.Invoke(ctx, Accounts_SetGuest_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *accountsClient) SetGroup(ctx context.Context, in *SetGroupRequest, opts ...grpc.CallOption) (*GroupResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GroupResponse)
+	err := c.cc.Invoke(ctx, Accounts_SetGroup_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *accountsClient) DeleteGroup(ctx context.Context, in *DeleteGroupRequest, opts ...grpc.CallOption) (*GroupResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GroupResponse)
+	err := c.cc.Invoke(ctx, Accounts_DeleteGroup_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *accountsClient) ListGroups(ctx context.Context, in *ListGroupsRequest, opts ...grpc.CallOption) (*ListGroupsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListGroupsResponse)
+	err := c.cc.Invoke(ctx, Accounts_ListGroups_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *accountsClient) SetOrganization(ctx context.Context, in *SetOrganizationRequest, opts ...grpc.CallOption) (*OrganizationResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(OrganizationResponse)
+	err := c.cc.Invoke(ctx, Accounts_SetOrganization_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *accountsClient) GetOrganization(ctx context.Context, in *GetOrganizationRequest, opts ...grpc.CallOption) (*OrganizationResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(OrganizationResponse)
+	err := c.cc.Invoke(ctx, Accounts_GetOrganization_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *accountsClient) GetLogo(ctx context.Context, in *GetLogoRequest, opts ...grpc.CallOption) (*GetLogoResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetLogoResponse)
+	err := c.cc.Invoke(ctx, Accounts_GetLogo_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *accountsClient) ListAdminEvents(ctx context.Context, in *ListAdminEventsRequest, opts ...grpc.CallOption) (*ListAdminEventsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListAdminEventsResponse)
+	err := c.cc.Invoke(ctx, Accounts_ListAdminEvents_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AccountsServer is the server API for Accounts service.
 // All implementations must embed UnimplementedAccountsServer
 // for forward compatibility.
@@ -481,6 +587,24 @@ type AccountsServer interface {
 	// Admins. Lists what has to be handed over when a person leaves. Hooks.ListHooks with `creator_id` has their
 	// hooks, and ListTokens their open invites, which end when they are disabled.
 	ListHandovers(context.Context, *ListHandoversRequest) (*ListHandoversResponse, error)
+	// Admins. A guest reads and sends in exactly the channels that they are a member of, and their roles count for
+	// nothing. A new guest keeps the public channels that they have joined and may read now. LAST_ADMIN as above.
+	SetGuest(context.Context, *SetGuestRequest) (*UserResponse, error)
+	// Admins. Creates or replaces a group, which can be mentioned. Groups and accounts share their ids: ALREADY_EXISTS,
+	// USER_EXISTS.
+	SetGroup(context.Context, *SetGroupRequest) (*GroupResponse, error)
+	// Admins. Responds with the group as it was. NOT_FOUND, GROUP_NOT_FOUND.
+	DeleteGroup(context.Context, *DeleteGroupRequest) (*GroupResponse, error)
+	// Any account but a guest. Ascending by id.
+	ListGroups(context.Context, *ListGroupsRequest) (*ListGroupsResponse, error)
+	// Admins. Replaces the name and the logo, which everybody who can reach the server sees.
+	SetOrganization(context.Context, *SetOrganizationRequest) (*OrganizationResponse, error)
+	// Needs no credential.
+	GetOrganization(context.Context, *GetOrganizationRequest) (*OrganizationResponse, error)
+	// Needs no credential. NOT_FOUND, AVATAR_NOT_FOUND. Over HTTP, a GET of logo_url returns the image itself.
+	GetLogo(context.Context, *GetLogoRequest) (*GetLogoResponse, error)
+	// Admins. Who has changed roles, accounts, groups and channels, newest first. Linearizable on every node.
+	ListAdminEvents(context.Context, *ListAdminEventsRequest) (*ListAdminEventsResponse, error)
 	mustEmbedUnimplementedAccountsServer()
 }
 
@@ -568,6 +692,30 @@ func (UnimplementedAccountsServer) EraseUser(context.Context, *EraseUserRequest)
 }
 func (UnimplementedAccountsServer) ListHandovers(context.Context, *ListHandoversRequest) (*ListHandoversResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListHandovers not implemented")
+}
+func (UnimplementedAccountsServer) SetGuest(context.Context, *SetGuestRequest) (*UserResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetGuest not implemented")
+}
+func (UnimplementedAccountsServer) SetGroup(context.Context, *SetGroupRequest) (*GroupResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetGroup not implemented")
+}
+func (UnimplementedAccountsServer) DeleteGroup(context.Context, *DeleteGroupRequest) (*GroupResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method DeleteGroup not implemented")
+}
+func (UnimplementedAccountsServer) ListGroups(context.Context, *ListGroupsRequest) (*ListGroupsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListGroups not implemented")
+}
+func (UnimplementedAccountsServer) SetOrganization(context.Context, *SetOrganizationRequest) (*OrganizationResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetOrganization not implemented")
+}
+func (UnimplementedAccountsServer) GetOrganization(context.Context, *GetOrganizationRequest) (*OrganizationResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetOrganization not implemented")
+}
+func (UnimplementedAccountsServer) GetLogo(context.Context, *GetLogoRequest) (*GetLogoResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetLogo not implemented")
+}
+func (UnimplementedAccountsServer) ListAdminEvents(context.Context, *ListAdminEventsRequest) (*ListAdminEventsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListAdminEvents not implemented")
 }
 func (UnimplementedAccountsServer) mustEmbedUnimplementedAccountsServer() {}
 func (UnimplementedAccountsServer) testEmbeddedByValue()                  {}
@@ -1058,6 +1206,150 @@ func _Accounts_ListHandovers_Handler(srv interface{}, ctx context.Context, dec f
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Accounts_SetGuest_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SetGuestRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountsServer).SetGuest(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounts_SetGuest_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountsServer).SetGuest(ctx, req.(*SetGuestRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Accounts_SetGroup_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SetGroupRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountsServer).SetGroup(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounts_SetGroup_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountsServer).SetGroup(ctx, req.(*SetGroupRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Accounts_DeleteGroup_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DeleteGroupRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountsServer).DeleteGroup(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounts_DeleteGroup_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountsServer).DeleteGroup(ctx, req.(*DeleteGroupRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Accounts_ListGroups_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListGroupsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountsServer).ListGroups(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounts_ListGroups_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountsServer).ListGroups(ctx, req.(*ListGroupsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Accounts_SetOrganization_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SetOrganizationRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountsServer).SetOrganization(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounts_SetOrganization_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountsServer).SetOrganization(ctx, req.(*SetOrganizationRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Accounts_GetOrganization_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetOrganizationRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountsServer).GetOrganization(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounts_GetOrganization_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountsServer).GetOrganization(ctx, req.(*GetOrganizationRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Accounts_GetLogo_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetLogoRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountsServer).GetLogo(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounts_GetLogo_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountsServer).GetLogo(ctx, req.(*GetLogoRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Accounts_ListAdminEvents_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListAdminEventsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountsServer).ListAdminEvents(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounts_ListAdminEvents_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountsServer).ListAdminEvents(ctx, req.(*ListAdminEventsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Accounts_ServiceDesc is the grpc.ServiceDesc for Accounts service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -1168,6 +1460,38 @@ var Accounts_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListHandovers",
 			Handler:    _Accounts_ListHandovers_Handler,
+		},
+		{
+			MethodName: "SetGuest",
+			Handler:    _Accounts_SetGuest_Handler,
+		},
+		{
+			MethodName: "SetGroup",
+			Handler:    _Accounts_SetGroup_Handler,
+		},
+		{
+			MethodName: "DeleteGroup",
+			Handler:    _Accounts_DeleteGroup_Handler,
+		},
+		{
+			MethodName: "ListGroups",
+			Handler:    _Accounts_ListGroups_Handler,
+		},
+		{
+			MethodName: "SetOrganization",
+			Handler:    _Accounts_SetOrganization_Handler,
+		},
+		{
+			MethodName: "GetOrganization",
+			Handler:    _Accounts_GetOrganization_Handler,
+		},
+		{
+			MethodName: "GetLogo",
+			Handler:    _Accounts_GetLogo_Handler,
+		},
+		{
+			MethodName: "ListAdminEvents",
+			Handler:    _Accounts_ListAdminEvents_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

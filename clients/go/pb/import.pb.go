@@ -145,6 +145,7 @@ type ImportUserRequest struct {
 	IsDisabled    bool                   `protobuf:"varint,7,opt,name=is_disabled,json=isDisabled,proto3" json:"is_disabled,omitempty"`
 	UseExisting   bool                   `protobuf:"varint,8,opt,name=use_existing,json=useExisting,proto3" json:"use_existing,omitempty"` // a new source key stands for the existing account `user_id`, and nothing is created
 	DryRun        bool                   `protobuf:"varint,9,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`                // writes nothing, and responds as the call would. It knows nothing of other dry runs.
+	IsGuest       bool                   `protobuf:"varint,10,opt,name=is_guest,json=isGuest,proto3" json:"is_guest,omitempty"`            // a new account is a guest, who gets the channels that ImportChannel lists them in
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -238,6 +239,13 @@ func (x *ImportUserRequest) GetUseExisting() bool {
 func (x *ImportUserRequest) GetDryRun() bool {
 	if x != nil {
 		return x.DryRun
+	}
+	return false
+}
+
+func (x *ImportUserRequest) GetIsGuest() bool {
+	if x != nil {
+		return x.IsGuest
 	}
 	return false
 }
@@ -451,8 +459,11 @@ type ImportChannelResponse struct {
 	WebUrl          string `protobuf:"bytes,9,opt,name=web_url,json=webUrl,proto3" json:"web_url,omitempty"`                                // of the web UI, for links to messages: http.public_url, or else this node's. May be empty.
 	FileQuotaBytes  uint64 `protobuf:"varint,10,opt,name=file_quota_bytes,json=fileQuotaBytes,proto3" json:"file_quota_bytes,omitempty"`    // files.quota
 	StoredFileBytes uint64 `protobuf:"varint,11,opt,name=stored_file_bytes,json=storedFileBytes,proto3" json:"stored_file_bytes,omitempty"` // only in a dry run: what counts against it now
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Skip this channel too: it is in the trash, or was made private here.
+	IsTrashed     bool `protobuf:"varint,12,opt,name=is_trashed,json=isTrashed,proto3" json:"is_trashed,omitempty"`
+	IsMadePrivate bool `protobuf:"varint,13,opt,name=is_made_private,json=isMadePrivate,proto3" json:"is_made_private,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ImportChannelResponse) Reset() {
@@ -560,6 +571,20 @@ func (x *ImportChannelResponse) GetStoredFileBytes() uint64 {
 		return x.StoredFileBytes
 	}
 	return 0
+}
+
+func (x *ImportChannelResponse) GetIsTrashed() bool {
+	if x != nil {
+		return x.IsTrashed
+	}
+	return false
+}
+
+func (x *ImportChannelResponse) GetIsMadePrivate() bool {
+	if x != nil {
+		return x.IsMadePrivate
+	}
+	return false
 }
 
 type ImportedReaction struct {
@@ -1097,7 +1122,7 @@ var File_raftogram_v1_import_proto protoreflect.FileDescriptor
 
 const file_raftogram_v1_import_proto_rawDesc = "" +
 	"\n" +
-	"\x19raftogram/v1/import.proto\x12\fraftogram.v1\x1a\x1craftogram/v1/messaging.proto\"\x8e\x02\n" +
+	"\x19raftogram/v1/import.proto\x12\fraftogram.v1\x1a\x1craftogram/v1/messaging.proto\"\xa9\x02\n" +
 	"\x11ImportUserRequest\x12\x1d\n" +
 	"\n" +
 	"source_key\x18\x01 \x01(\tR\tsourceKey\x12\x17\n" +
@@ -1109,7 +1134,9 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"\vis_disabled\x18\a \x01(\bR\n" +
 	"isDisabled\x12!\n" +
 	"\fuse_existing\x18\b \x01(\bR\vuseExisting\x12\x17\n" +
-	"\adry_run\x18\t \x01(\bR\x06dryRun\"d\n" +
+	"\adry_run\x18\t \x01(\bR\x06dryRun\x12\x19\n" +
+	"\bis_guest\x18\n" +
+	" \x01(\bR\aisGuest\"d\n" +
 	"\x12ImportUserResponse\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x18\n" +
 	"\acreated\x18\x02 \x01(\bR\acreated\x12\x1b\n" +
@@ -1136,7 +1163,7 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"\x06PUBLIC\x10\x00\x12\v\n" +
 	"\aPRIVATE\x10\x01\x12\n" +
 	"\n" +
-	"\x06DIRECT\x10\x02\"\xc0\x03\n" +
+	"\x06DIRECT\x10\x02\"\x87\x04\n" +
 	"\x15ImportChannelResponse\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12;\n" +
@@ -1152,7 +1179,10 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"\aweb_url\x18\t \x01(\tR\x06webUrl\x12(\n" +
 	"\x10file_quota_bytes\x18\n" +
 	" \x01(\x04R\x0efileQuotaBytes\x12*\n" +
-	"\x11stored_file_bytes\x18\v \x01(\x04R\x0fstoredFileBytes\"E\n" +
+	"\x11stored_file_bytes\x18\v \x01(\x04R\x0fstoredFileBytes\x12\x1d\n" +
+	"\n" +
+	"is_trashed\x18\f \x01(\bR\tisTrashed\x12&\n" +
+	"\x0fis_made_private\x18\r \x01(\bR\risMadePrivate\"E\n" +
 	"\x10ImportedReaction\x12\x1b\n" +
 	"\tauthor_id\x18\x01 \x01(\tR\bauthorId\x12\x14\n" +
 	"\x05emoji\x18\x02 \x01(\tR\x05emoji\"\x87\x03\n" +

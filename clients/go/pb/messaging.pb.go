@@ -130,6 +130,52 @@ func (History) EnumDescriptor() ([]byte, []int) {
 	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{1}
 }
 
+type ChannelPolicy_Rule int32
+
+const (
+	ChannelPolicy_ANYONE     ChannelPolicy_Rule = 0
+	ChannelPolicy_RESTRICTED ChannelPolicy_Rule = 1 // the channel's managers, poster_ids and its incoming hooks
+)
+
+// Enum value maps for ChannelPolicy_Rule.
+var (
+	ChannelPolicy_Rule_name = map[int32]string{
+		0: "ANYONE",
+		1: "RESTRICTED",
+	}
+	ChannelPolicy_Rule_value = map[string]int32{
+		"ANYONE":     0,
+		"RESTRICTED": 1,
+	}
+)
+
+func (x ChannelPolicy_Rule) Enum() *ChannelPolicy_Rule {
+	p := new(ChannelPolicy_Rule)
+	*p = x
+	return p
+}
+
+func (x ChannelPolicy_Rule) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ChannelPolicy_Rule) Descriptor() protoreflect.EnumDescriptor {
+	return file_raftogram_v1_messaging_proto_enumTypes[2].Descriptor()
+}
+
+func (ChannelPolicy_Rule) Type() protoreflect.EnumType {
+	return &file_raftogram_v1_messaging_proto_enumTypes[2]
+}
+
+func (x ChannelPolicy_Rule) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ChannelPolicy_Rule.Descriptor instead.
+func (ChannelPolicy_Rule) EnumDescriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{31, 0}
+}
+
 type SetChannelSettingsRequest_Notify int32
 
 const (
@@ -163,11 +209,11 @@ func (x SetChannelSettingsRequest_Notify) String() string {
 }
 
 func (SetChannelSettingsRequest_Notify) Descriptor() protoreflect.EnumDescriptor {
-	return file_raftogram_v1_messaging_proto_enumTypes[2].Descriptor()
+	return file_raftogram_v1_messaging_proto_enumTypes[3].Descriptor()
 }
 
 func (SetChannelSettingsRequest_Notify) Type() protoreflect.EnumType {
-	return &file_raftogram_v1_messaging_proto_enumTypes[2]
+	return &file_raftogram_v1_messaging_proto_enumTypes[3]
 }
 
 func (x SetChannelSettingsRequest_Notify) Number() protoreflect.EnumNumber {
@@ -176,7 +222,7 @@ func (x SetChannelSettingsRequest_Notify) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SetChannelSettingsRequest_Notify.Descriptor instead.
 func (SetChannelSettingsRequest_Notify) EnumDescriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{68, 0}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{77, 0}
 }
 
 // The first that applies.
@@ -216,11 +262,11 @@ func (x InboxItem_Reason) String() string {
 }
 
 func (InboxItem_Reason) Descriptor() protoreflect.EnumDescriptor {
-	return file_raftogram_v1_messaging_proto_enumTypes[3].Descriptor()
+	return file_raftogram_v1_messaging_proto_enumTypes[4].Descriptor()
 }
 
 func (InboxItem_Reason) Type() protoreflect.EnumType {
-	return &file_raftogram_v1_messaging_proto_enumTypes[3]
+	return &file_raftogram_v1_messaging_proto_enumTypes[4]
 }
 
 func (x InboxItem_Reason) Number() protoreflect.EnumNumber {
@@ -229,7 +275,7 @@ func (x InboxItem_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use InboxItem_Reason.Descriptor instead.
 func (InboxItem_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{83, 0}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{92, 0}
 }
 
 type CreateChannelRequest struct {
@@ -475,7 +521,9 @@ type Mentioned struct {
 	IsEveryone bool                   `protobuf:"varint,2,opt,name=is_everyone,json=isEveryone,proto3" json:"is_everyone,omitempty"`
 	// With is_everyone: "@here", which counts as a mention but sends no push or mail. The node never reads it from the
 	// text, and does not store it while the cluster does not use format 11.
-	IsHere        bool `protobuf:"varint,3,opt,name=is_here,json=isHere,proto3" json:"is_here,omitempty"`
+	IsHere bool `protobuf:"varint,3,opt,name=is_here,json=isHere,proto3" json:"is_here,omitempty"`
+	// Groups, whose members of that moment are mentioned: at most 1000 people in all. A guest's count for nothing.
+	GroupIds      []string `protobuf:"bytes,4,rep,name=group_ids,json=groupIds,proto3" json:"group_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -529,6 +577,13 @@ func (x *Mentioned) GetIsHere() bool {
 		return x.IsHere
 	}
 	return false
+}
+
+func (x *Mentioned) GetGroupIds() []string {
+	if x != nil {
+		return x.GroupIds
+	}
+	return nil
 }
 
 type SendMessageResponse struct {
@@ -2442,7 +2497,20 @@ type Channel struct {
 	// Types that are valid to be assigned to Activity:
 	//
 	//	*Channel_LastUnixMs
-	Activity      isChannel_Activity `protobuf_oneof:"activity"`
+	Activity isChannel_Activity `protobuf_oneof:"activity"`
+	Policy   *ChannelPolicy     `protobuf:"bytes,17,opt,name=policy,proto3" json:"policy,omitempty"` // absent until one is set
+	// With a policy, set if the caller is one of the channel's managers. Absent otherwise.
+	//
+	// Types that are valid to be assigned to Manager:
+	//
+	//	*Channel_IsManager
+	Manager isChannel_Manager `protobuf_oneof:"manager"`
+	// Set if a member is a guest. Absent otherwise.
+	//
+	// Types that are valid to be assigned to Guests:
+	//
+	//	*Channel_HasGuests
+	Guests        isChannel_Guests `protobuf_oneof:"guests"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2598,6 +2666,45 @@ func (x *Channel) GetLastUnixMs() int64 {
 	return 0
 }
 
+func (x *Channel) GetPolicy() *ChannelPolicy {
+	if x != nil {
+		return x.Policy
+	}
+	return nil
+}
+
+func (x *Channel) GetManager() isChannel_Manager {
+	if x != nil {
+		return x.Manager
+	}
+	return nil
+}
+
+func (x *Channel) GetIsManager() bool {
+	if x != nil {
+		if x, ok := x.Manager.(*Channel_IsManager); ok {
+			return x.IsManager
+		}
+	}
+	return false
+}
+
+func (x *Channel) GetGuests() isChannel_Guests {
+	if x != nil {
+		return x.Guests
+	}
+	return nil
+}
+
+func (x *Channel) GetHasGuests() bool {
+	if x != nil {
+		if x, ok := x.Guests.(*Channel_HasGuests); ok {
+			return x.HasGuests
+		}
+	}
+	return false
+}
+
 type isChannel_Activity interface {
 	isChannel_Activity()
 }
@@ -2608,6 +2715,496 @@ type Channel_LastUnixMs struct {
 
 func (*Channel_LastUnixMs) isChannel_Activity() {}
 
+type isChannel_Manager interface {
+	isChannel_Manager()
+}
+
+type Channel_IsManager struct {
+	IsManager bool `protobuf:"varint,18,opt,name=is_manager,json=isManager,proto3,oneof"`
+}
+
+func (*Channel_IsManager) isChannel_Manager() {}
+
+type isChannel_Guests interface {
+	isChannel_Guests()
+}
+
+type Channel_HasGuests struct {
+	HasGuests bool `protobuf:"varint,19,opt,name=has_guests,json=hasGuests,proto3,oneof"`
+}
+
+func (*Channel_HasGuests) isChannel_Guests() {}
+
+// Who may do what in a channel. Reactions, and editing or deleting one's own messages, are always open.
+type ChannelPolicy struct {
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	Posting            ChannelPolicy_Rule     `protobuf:"varint,1,opt,name=posting,proto3,enum=raftogram.v1.ChannelPolicy_Rule" json:"posting,omitempty"`                                                 // what shows in the channel, also a reply with also_in_channel
+	Replying           ChannelPolicy_Rule     `protobuf:"varint,2,opt,name=replying,proto3,enum=raftogram.v1.ChannelPolicy_Rule" json:"replying,omitempty"`                                               // thread-only replies
+	MentioningEveryone ChannelPolicy_Rule     `protobuf:"varint,3,opt,name=mentioning_everyone,json=mentioningEveryone,proto3,enum=raftogram.v1.ChannelPolicy_Rule" json:"mentioning_everyone,omitempty"` // a restricted mention is stored without is_everyone
+	Curating           ChannelPolicy_Rule     `protobuf:"varint,4,opt,name=curating,proto3,enum=raftogram.v1.ChannelPolicy_Rule" json:"curating,omitempty"`                                               // the topic and pins
+	PosterIds          []string               `protobuf:"bytes,5,rep,name=poster_ids,json=posterIds,proto3" json:"poster_ids,omitempty"`                                                                  // at most 100
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
+}
+
+func (x *ChannelPolicy) Reset() {
+	*x = ChannelPolicy{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChannelPolicy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChannelPolicy) ProtoMessage() {}
+
+func (x *ChannelPolicy) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChannelPolicy.ProtoReflect.Descriptor instead.
+func (*ChannelPolicy) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *ChannelPolicy) GetPosting() ChannelPolicy_Rule {
+	if x != nil {
+		return x.Posting
+	}
+	return ChannelPolicy_ANYONE
+}
+
+func (x *ChannelPolicy) GetReplying() ChannelPolicy_Rule {
+	if x != nil {
+		return x.Replying
+	}
+	return ChannelPolicy_ANYONE
+}
+
+func (x *ChannelPolicy) GetMentioningEveryone() ChannelPolicy_Rule {
+	if x != nil {
+		return x.MentioningEveryone
+	}
+	return ChannelPolicy_ANYONE
+}
+
+func (x *ChannelPolicy) GetCurating() ChannelPolicy_Rule {
+	if x != nil {
+		return x.Curating
+	}
+	return ChannelPolicy_ANYONE
+}
+
+func (x *ChannelPolicy) GetPosterIds() []string {
+	if x != nil {
+		return x.PosterIds
+	}
+	return nil
+}
+
+type SetChannelPolicyRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ChannelId     string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	Policy        *ChannelPolicy         `protobuf:"bytes,2,opt,name=policy,proto3" json:"policy,omitempty"` // absent: anyone may do everything
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetChannelPolicyRequest) Reset() {
+	*x = SetChannelPolicyRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetChannelPolicyRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetChannelPolicyRequest) ProtoMessage() {}
+
+func (x *SetChannelPolicyRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetChannelPolicyRequest.ProtoReflect.Descriptor instead.
+func (*SetChannelPolicyRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *SetChannelPolicyRequest) GetChannelId() string {
+	if x != nil {
+		return x.ChannelId
+	}
+	return ""
+}
+
+func (x *SetChannelPolicyRequest) GetPolicy() *ChannelPolicy {
+	if x != nil {
+		return x.Policy
+	}
+	return nil
+}
+
+type MakeChannelPrivateRequest struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	ChannelId string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"` // of a public channel that is no default
+	// At most 1000, beside the caller. Empty: those who have joined it and may read it now.
+	MemberIds     []string `protobuf:"bytes,2,rep,name=member_ids,json=memberIds,proto3" json:"member_ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MakeChannelPrivateRequest) Reset() {
+	*x = MakeChannelPrivateRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MakeChannelPrivateRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MakeChannelPrivateRequest) ProtoMessage() {}
+
+func (x *MakeChannelPrivateRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MakeChannelPrivateRequest.ProtoReflect.Descriptor instead.
+func (*MakeChannelPrivateRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *MakeChannelPrivateRequest) GetChannelId() string {
+	if x != nil {
+		return x.ChannelId
+	}
+	return ""
+}
+
+func (x *MakeChannelPrivateRequest) GetMemberIds() []string {
+	if x != nil {
+		return x.MemberIds
+	}
+	return nil
+}
+
+type TrashChannelRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ChannelId     string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TrashChannelRequest) Reset() {
+	*x = TrashChannelRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TrashChannelRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TrashChannelRequest) ProtoMessage() {}
+
+func (x *TrashChannelRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TrashChannelRequest.ProtoReflect.Descriptor instead.
+func (*TrashChannelRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *TrashChannelRequest) GetChannelId() string {
+	if x != nil {
+		return x.ChannelId
+	}
+	return ""
+}
+
+type TrashChannelResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TrashChannelResponse) Reset() {
+	*x = TrashChannelResponse{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TrashChannelResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TrashChannelResponse) ProtoMessage() {}
+
+func (x *TrashChannelResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TrashChannelResponse.ProtoReflect.Descriptor instead.
+func (*TrashChannelResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{35}
+}
+
+type RestoreChannelRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ChannelId     string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestoreChannelRequest) Reset() {
+	*x = RestoreChannelRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreChannelRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreChannelRequest) ProtoMessage() {}
+
+func (x *RestoreChannelRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreChannelRequest.ProtoReflect.Descriptor instead.
+func (*RestoreChannelRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *RestoreChannelRequest) GetChannelId() string {
+	if x != nil {
+		return x.ChannelId
+	}
+	return ""
+}
+
+type ListTrashRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	AfterChannelId string                 `protobuf:"bytes,1,opt,name=after_channel_id,json=afterChannelId,proto3" json:"after_channel_id,omitempty"`
+	Limit          uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"` // 0 means 100; at most 1000
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ListTrashRequest) Reset() {
+	*x = ListTrashRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListTrashRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListTrashRequest) ProtoMessage() {}
+
+func (x *ListTrashRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListTrashRequest.ProtoReflect.Descriptor instead.
+func (*ListTrashRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *ListTrashRequest) GetAfterChannelId() string {
+	if x != nil {
+		return x.AfterChannelId
+	}
+	return ""
+}
+
+func (x *ListTrashRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+type TrashedChannel struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Channel       *Channel               `protobuf:"bytes,1,opt,name=channel,proto3" json:"channel,omitempty"`
+	TrashedBy     string                 `protobuf:"bytes,2,opt,name=trashed_by,json=trashedBy,proto3" json:"trashed_by,omitempty"`             // empty without logins
+	DeleteUnixMs  int64                  `protobuf:"varint,3,opt,name=delete_unix_ms,json=deleteUnixMs,proto3" json:"delete_unix_ms,omitempty"` // when the leader deletes it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TrashedChannel) Reset() {
+	*x = TrashedChannel{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TrashedChannel) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TrashedChannel) ProtoMessage() {}
+
+func (x *TrashedChannel) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TrashedChannel.ProtoReflect.Descriptor instead.
+func (*TrashedChannel) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *TrashedChannel) GetChannel() *Channel {
+	if x != nil {
+		return x.Channel
+	}
+	return nil
+}
+
+func (x *TrashedChannel) GetTrashedBy() string {
+	if x != nil {
+		return x.TrashedBy
+	}
+	return ""
+}
+
+func (x *TrashedChannel) GetDeleteUnixMs() int64 {
+	if x != nil {
+		return x.DeleteUnixMs
+	}
+	return 0
+}
+
+type ListTrashResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Channels      []*TrashedChannel      `protobuf:"bytes,1,rep,name=channels,proto3" json:"channels,omitempty"`
+	HasMore       bool                   `protobuf:"varint,2,opt,name=has_more,json=hasMore,proto3" json:"has_more,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListTrashResponse) Reset() {
+	*x = ListTrashResponse{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListTrashResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListTrashResponse) ProtoMessage() {}
+
+func (x *ListTrashResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListTrashResponse.ProtoReflect.Descriptor instead.
+func (*ListTrashResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *ListTrashResponse) GetChannels() []*TrashedChannel {
+	if x != nil {
+		return x.Channels
+	}
+	return nil
+}
+
+func (x *ListTrashResponse) GetHasMore() bool {
+	if x != nil {
+		return x.HasMore
+	}
+	return false
+}
+
 type ChannelResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Channel       *Channel               `protobuf:"bytes,1,opt,name=channel,proto3" json:"channel,omitempty"`
@@ -2617,7 +3214,7 @@ type ChannelResponse struct {
 
 func (x *ChannelResponse) Reset() {
 	*x = ChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2629,7 +3226,7 @@ func (x *ChannelResponse) String() string {
 func (*ChannelResponse) ProtoMessage() {}
 
 func (x *ChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2642,7 +3239,7 @@ func (x *ChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelResponse.ProtoReflect.Descriptor instead.
 func (*ChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{31}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ChannelResponse) GetChannel() *Channel {
@@ -2665,7 +3262,7 @@ type CreatePrivateChannelRequest struct {
 
 func (x *CreatePrivateChannelRequest) Reset() {
 	*x = CreatePrivateChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2677,7 +3274,7 @@ func (x *CreatePrivateChannelRequest) String() string {
 func (*CreatePrivateChannelRequest) ProtoMessage() {}
 
 func (x *CreatePrivateChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2690,7 +3287,7 @@ func (x *CreatePrivateChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatePrivateChannelRequest.ProtoReflect.Descriptor instead.
 func (*CreatePrivateChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{32}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *CreatePrivateChannelRequest) GetName() string {
@@ -2737,7 +3334,7 @@ type OpenDirectRequest struct {
 
 func (x *OpenDirectRequest) Reset() {
 	*x = OpenDirectRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2749,7 +3346,7 @@ func (x *OpenDirectRequest) String() string {
 func (*OpenDirectRequest) ProtoMessage() {}
 
 func (x *OpenDirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2762,7 +3359,7 @@ func (x *OpenDirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenDirectRequest.ProtoReflect.Descriptor instead.
 func (*OpenDirectRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{33}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *OpenDirectRequest) GetUserIds() []string {
@@ -2782,7 +3379,7 @@ type OpenDirectResponse struct {
 
 func (x *OpenDirectResponse) Reset() {
 	*x = OpenDirectResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2794,7 +3391,7 @@ func (x *OpenDirectResponse) String() string {
 func (*OpenDirectResponse) ProtoMessage() {}
 
 func (x *OpenDirectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2807,7 +3404,7 @@ func (x *OpenDirectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenDirectResponse.ProtoReflect.Descriptor instead.
 func (*OpenDirectResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{34}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *OpenDirectResponse) GetChannel() *Channel {
@@ -2834,7 +3431,7 @@ type AddChannelMembersRequest struct {
 
 func (x *AddChannelMembersRequest) Reset() {
 	*x = AddChannelMembersRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2846,7 +3443,7 @@ func (x *AddChannelMembersRequest) String() string {
 func (*AddChannelMembersRequest) ProtoMessage() {}
 
 func (x *AddChannelMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2859,7 +3456,7 @@ func (x *AddChannelMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddChannelMembersRequest.ProtoReflect.Descriptor instead.
 func (*AddChannelMembersRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{35}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *AddChannelMembersRequest) GetChannelId() string {
@@ -2886,7 +3483,7 @@ type RemoveChannelMemberRequest struct {
 
 func (x *RemoveChannelMemberRequest) Reset() {
 	*x = RemoveChannelMemberRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2898,7 +3495,7 @@ func (x *RemoveChannelMemberRequest) String() string {
 func (*RemoveChannelMemberRequest) ProtoMessage() {}
 
 func (x *RemoveChannelMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2911,7 +3508,7 @@ func (x *RemoveChannelMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveChannelMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveChannelMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{36}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RemoveChannelMemberRequest) GetChannelId() string {
@@ -2936,7 +3533,7 @@ type RemoveChannelMemberResponse struct {
 
 func (x *RemoveChannelMemberResponse) Reset() {
 	*x = RemoveChannelMemberResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2948,7 +3545,7 @@ func (x *RemoveChannelMemberResponse) String() string {
 func (*RemoveChannelMemberResponse) ProtoMessage() {}
 
 func (x *RemoveChannelMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2961,7 +3558,7 @@ func (x *RemoveChannelMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveChannelMemberResponse.ProtoReflect.Descriptor instead.
 func (*RemoveChannelMemberResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{37}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{46}
 }
 
 type ListChannelMembersRequest struct {
@@ -2975,7 +3572,7 @@ type ListChannelMembersRequest struct {
 
 func (x *ListChannelMembersRequest) Reset() {
 	*x = ListChannelMembersRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2987,7 +3584,7 @@ func (x *ListChannelMembersRequest) String() string {
 func (*ListChannelMembersRequest) ProtoMessage() {}
 
 func (x *ListChannelMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3000,7 +3597,7 @@ func (x *ListChannelMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelMembersRequest.ProtoReflect.Descriptor instead.
 func (*ListChannelMembersRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{38}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ListChannelMembersRequest) GetChannelId() string {
@@ -3035,7 +3632,7 @@ type ChannelMember struct {
 
 func (x *ChannelMember) Reset() {
 	*x = ChannelMember{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3047,7 +3644,7 @@ func (x *ChannelMember) String() string {
 func (*ChannelMember) ProtoMessage() {}
 
 func (x *ChannelMember) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3060,7 +3657,7 @@ func (x *ChannelMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelMember.ProtoReflect.Descriptor instead.
 func (*ChannelMember) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{39}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ChannelMember) GetUserId() string {
@@ -3094,7 +3691,7 @@ type ListChannelMembersResponse struct {
 
 func (x *ListChannelMembersResponse) Reset() {
 	*x = ListChannelMembersResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3106,7 +3703,7 @@ func (x *ListChannelMembersResponse) String() string {
 func (*ListChannelMembersResponse) ProtoMessage() {}
 
 func (x *ListChannelMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3119,7 +3716,7 @@ func (x *ListChannelMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelMembersResponse.ProtoReflect.Descriptor instead.
 func (*ListChannelMembersResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{40}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ListChannelMembersResponse) GetMembers() []*ChannelMember {
@@ -3146,7 +3743,7 @@ type SetChannelOwnerRequest struct {
 
 func (x *SetChannelOwnerRequest) Reset() {
 	*x = SetChannelOwnerRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3158,7 +3755,7 @@ func (x *SetChannelOwnerRequest) String() string {
 func (*SetChannelOwnerRequest) ProtoMessage() {}
 
 func (x *SetChannelOwnerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3171,7 +3768,7 @@ func (x *SetChannelOwnerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelOwnerRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelOwnerRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{41}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SetChannelOwnerRequest) GetChannelId() string {
@@ -3198,7 +3795,7 @@ type SetTopicRequest struct {
 
 func (x *SetTopicRequest) Reset() {
 	*x = SetTopicRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3210,7 +3807,7 @@ func (x *SetTopicRequest) String() string {
 func (*SetTopicRequest) ProtoMessage() {}
 
 func (x *SetTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3223,7 +3820,7 @@ func (x *SetTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTopicRequest.ProtoReflect.Descriptor instead.
 func (*SetTopicRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{42}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SetTopicRequest) GetChannelId() string {
@@ -3254,7 +3851,7 @@ type WatchChannelsRequest struct {
 
 func (x *WatchChannelsRequest) Reset() {
 	*x = WatchChannelsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3266,7 +3863,7 @@ func (x *WatchChannelsRequest) String() string {
 func (*WatchChannelsRequest) ProtoMessage() {}
 
 func (x *WatchChannelsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3279,7 +3876,7 @@ func (x *WatchChannelsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchChannelsRequest.ProtoReflect.Descriptor instead.
 func (*WatchChannelsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{43}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *WatchChannelsRequest) GetReaderId() string {
@@ -3311,17 +3908,23 @@ func (x *WatchChannelsRequest) GetBadgesOnly() bool {
 }
 
 type ChannelChange struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Channel       *Channel               `protobuf:"bytes,1,opt,name=channel,proto3" json:"channel,omitempty"`              // with is_gone, only its id
-	Unread        *UnreadRow             `protobuf:"bytes,2,opt,name=unread,proto3" json:"unread,omitempty"`                // absent if the node could not count the channel's messages within 2 s
-	IsGone        bool                   `protobuf:"varint,3,opt,name=is_gone,json=isGone,proto3" json:"is_gone,omitempty"` // it was deleted, or the reader may no longer read it
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Channel *Channel               `protobuf:"bytes,1,opt,name=channel,proto3" json:"channel,omitempty"`              // with is_gone, only its id
+	Unread  *UnreadRow             `protobuf:"bytes,2,opt,name=unread,proto3" json:"unread,omitempty"`                // absent if the node could not count the channel's messages within 2 s
+	IsGone  bool                   `protobuf:"varint,3,opt,name=is_gone,json=isGone,proto3" json:"is_gone,omitempty"` // it was deleted or trashed, or the reader may no longer read it
+	// With is_gone, for a member of a channel that was made private: its new id. Absent otherwise.
+	//
+	// Types that are valid to be assigned to Move:
+	//
+	//	*ChannelChange_MovedTo
+	Move          isChannelChange_Move `protobuf_oneof:"move"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ChannelChange) Reset() {
 	*x = ChannelChange{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3333,7 +3936,7 @@ func (x *ChannelChange) String() string {
 func (*ChannelChange) ProtoMessage() {}
 
 func (x *ChannelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3346,7 +3949,7 @@ func (x *ChannelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelChange.ProtoReflect.Descriptor instead.
 func (*ChannelChange) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{44}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ChannelChange) GetChannel() *Channel {
@@ -3370,6 +3973,32 @@ func (x *ChannelChange) GetIsGone() bool {
 	return false
 }
 
+func (x *ChannelChange) GetMove() isChannelChange_Move {
+	if x != nil {
+		return x.Move
+	}
+	return nil
+}
+
+func (x *ChannelChange) GetMovedTo() string {
+	if x != nil {
+		if x, ok := x.Move.(*ChannelChange_MovedTo); ok {
+			return x.MovedTo
+		}
+	}
+	return ""
+}
+
+type isChannelChange_Move interface {
+	isChannelChange_Move()
+}
+
+type ChannelChange_MovedTo struct {
+	MovedTo string `protobuf:"bytes,4,opt,name=moved_to,json=movedTo,proto3,oneof"`
+}
+
+func (*ChannelChange_MovedTo) isChannelChange_Move() {}
+
 // Changes are merged into at most four responses a second. Each has the channel's current state.
 type WatchChannelsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3382,7 +4011,7 @@ type WatchChannelsResponse struct {
 
 func (x *WatchChannelsResponse) Reset() {
 	*x = WatchChannelsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3394,7 +4023,7 @@ func (x *WatchChannelsResponse) String() string {
 func (*WatchChannelsResponse) ProtoMessage() {}
 
 func (x *WatchChannelsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3407,7 +4036,7 @@ func (x *WatchChannelsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchChannelsResponse.ProtoReflect.Descriptor instead.
 func (*WatchChannelsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{45}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *WatchChannelsResponse) GetChanges() []*ChannelChange {
@@ -3446,7 +4075,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3458,7 +4087,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3471,7 +4100,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{46}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Retention) GetMaxMessages() uint64 {
@@ -3520,7 +4149,7 @@ type UpdateChannelRequest struct {
 
 func (x *UpdateChannelRequest) Reset() {
 	*x = UpdateChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3532,7 +4161,7 @@ func (x *UpdateChannelRequest) String() string {
 func (*UpdateChannelRequest) ProtoMessage() {}
 
 func (x *UpdateChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3545,7 +4174,7 @@ func (x *UpdateChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateChannelRequest.ProtoReflect.Descriptor instead.
 func (*UpdateChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{47}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *UpdateChannelRequest) GetChannelId() string {
@@ -3578,7 +4207,7 @@ type UpdateChannelResponse struct {
 
 func (x *UpdateChannelResponse) Reset() {
 	*x = UpdateChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3590,7 +4219,7 @@ func (x *UpdateChannelResponse) String() string {
 func (*UpdateChannelResponse) ProtoMessage() {}
 
 func (x *UpdateChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3603,7 +4232,7 @@ func (x *UpdateChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateChannelResponse.ProtoReflect.Descriptor instead.
 func (*UpdateChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{48}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *UpdateChannelResponse) GetChannel() *Channel {
@@ -3623,7 +4252,7 @@ type PurgeChannelRequest struct {
 
 func (x *PurgeChannelRequest) Reset() {
 	*x = PurgeChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3635,7 +4264,7 @@ func (x *PurgeChannelRequest) String() string {
 func (*PurgeChannelRequest) ProtoMessage() {}
 
 func (x *PurgeChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3648,7 +4277,7 @@ func (x *PurgeChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeChannelRequest.ProtoReflect.Descriptor instead.
 func (*PurgeChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{49}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *PurgeChannelRequest) GetChannelId() string {
@@ -3674,7 +4303,7 @@ type PurgeChannelResponse struct {
 
 func (x *PurgeChannelResponse) Reset() {
 	*x = PurgeChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3686,7 +4315,7 @@ func (x *PurgeChannelResponse) String() string {
 func (*PurgeChannelResponse) ProtoMessage() {}
 
 func (x *PurgeChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3699,7 +4328,7 @@ func (x *PurgeChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeChannelResponse.ProtoReflect.Descriptor instead.
 func (*PurgeChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{50}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *PurgeChannelResponse) GetFirstSequence() uint64 {
@@ -3718,7 +4347,7 @@ type DeleteChannelRequest struct {
 
 func (x *DeleteChannelRequest) Reset() {
 	*x = DeleteChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3730,7 +4359,7 @@ func (x *DeleteChannelRequest) String() string {
 func (*DeleteChannelRequest) ProtoMessage() {}
 
 func (x *DeleteChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3743,7 +4372,7 @@ func (x *DeleteChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteChannelRequest.ProtoReflect.Descriptor instead.
 func (*DeleteChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{51}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *DeleteChannelRequest) GetChannelId() string {
@@ -3761,7 +4390,7 @@ type DeleteChannelResponse struct {
 
 func (x *DeleteChannelResponse) Reset() {
 	*x = DeleteChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3773,7 +4402,7 @@ func (x *DeleteChannelResponse) String() string {
 func (*DeleteChannelResponse) ProtoMessage() {}
 
 func (x *DeleteChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3786,7 +4415,7 @@ func (x *DeleteChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteChannelResponse.ProtoReflect.Descriptor instead.
 func (*DeleteChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{52}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{61}
 }
 
 type GetPresenceRequest struct {
@@ -3798,7 +4427,7 @@ type GetPresenceRequest struct {
 
 func (x *GetPresenceRequest) Reset() {
 	*x = GetPresenceRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3810,7 +4439,7 @@ func (x *GetPresenceRequest) String() string {
 func (*GetPresenceRequest) ProtoMessage() {}
 
 func (x *GetPresenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3823,7 +4452,7 @@ func (x *GetPresenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPresenceRequest.ProtoReflect.Descriptor instead.
 func (*GetPresenceRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{53}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *GetPresenceRequest) GetChannelId() string {
@@ -3843,7 +4472,7 @@ type GetPresenceResponse struct {
 
 func (x *GetPresenceResponse) Reset() {
 	*x = GetPresenceResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3855,7 +4484,7 @@ func (x *GetPresenceResponse) String() string {
 func (*GetPresenceResponse) ProtoMessage() {}
 
 func (x *GetPresenceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3868,7 +4497,7 @@ func (x *GetPresenceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPresenceResponse.ProtoReflect.Descriptor instead.
 func (*GetPresenceResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{54}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *GetPresenceResponse) GetUserIds() []string {
@@ -3897,7 +4526,7 @@ type SendSignalRequest struct {
 
 func (x *SendSignalRequest) Reset() {
 	*x = SendSignalRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3909,7 +4538,7 @@ func (x *SendSignalRequest) String() string {
 func (*SendSignalRequest) ProtoMessage() {}
 
 func (x *SendSignalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3922,7 +4551,7 @@ func (x *SendSignalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendSignalRequest.ProtoReflect.Descriptor instead.
 func (*SendSignalRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{55}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *SendSignalRequest) GetChannelId() string {
@@ -3961,7 +4590,7 @@ type SendSignalResponse struct {
 
 func (x *SendSignalResponse) Reset() {
 	*x = SendSignalResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3973,7 +4602,7 @@ func (x *SendSignalResponse) String() string {
 func (*SendSignalResponse) ProtoMessage() {}
 
 func (x *SendSignalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3986,7 +4615,7 @@ func (x *SendSignalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendSignalResponse.ProtoReflect.Descriptor instead.
 func (*SendSignalResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{56}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{65}
 }
 
 type ReadRelatedRequest struct {
@@ -4000,7 +4629,7 @@ type ReadRelatedRequest struct {
 
 func (x *ReadRelatedRequest) Reset() {
 	*x = ReadRelatedRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4012,7 +4641,7 @@ func (x *ReadRelatedRequest) String() string {
 func (*ReadRelatedRequest) ProtoMessage() {}
 
 func (x *ReadRelatedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4025,7 +4654,7 @@ func (x *ReadRelatedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRelatedRequest.ProtoReflect.Descriptor instead.
 func (*ReadRelatedRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{57}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ReadRelatedRequest) GetChannelId() string {
@@ -4060,7 +4689,7 @@ type ReadRelatedResponse struct {
 
 func (x *ReadRelatedResponse) Reset() {
 	*x = ReadRelatedResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4072,7 +4701,7 @@ func (x *ReadRelatedResponse) String() string {
 func (*ReadRelatedResponse) ProtoMessage() {}
 
 func (x *ReadRelatedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4085,7 +4714,7 @@ func (x *ReadRelatedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRelatedResponse.ProtoReflect.Descriptor instead.
 func (*ReadRelatedResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{58}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ReadRelatedResponse) GetMessages() []*StoredMessage {
@@ -4121,7 +4750,7 @@ type ReadRepliesRequest struct {
 
 func (x *ReadRepliesRequest) Reset() {
 	*x = ReadRepliesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4133,7 +4762,7 @@ func (x *ReadRepliesRequest) String() string {
 func (*ReadRepliesRequest) ProtoMessage() {}
 
 func (x *ReadRepliesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4146,7 +4775,7 @@ func (x *ReadRepliesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepliesRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepliesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{59}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ReadRepliesRequest) GetChannelId() string {
@@ -4188,7 +4817,7 @@ type ReadRepliesResponse struct {
 
 func (x *ReadRepliesResponse) Reset() {
 	*x = ReadRepliesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4200,7 +4829,7 @@ func (x *ReadRepliesResponse) String() string {
 func (*ReadRepliesResponse) ProtoMessage() {}
 
 func (x *ReadRepliesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4213,7 +4842,7 @@ func (x *ReadRepliesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepliesResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepliesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{60}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ReadRepliesResponse) GetMessages() []*StoredMessage {
@@ -4249,7 +4878,7 @@ type MarkReadRequest struct {
 
 func (x *MarkReadRequest) Reset() {
 	*x = MarkReadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4261,7 +4890,7 @@ func (x *MarkReadRequest) String() string {
 func (*MarkReadRequest) ProtoMessage() {}
 
 func (x *MarkReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4274,7 +4903,7 @@ func (x *MarkReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkReadRequest.ProtoReflect.Descriptor instead.
 func (*MarkReadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{61}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *MarkReadRequest) GetChannelId() string {
@@ -4314,7 +4943,7 @@ type MarkReadResponse struct {
 
 func (x *MarkReadResponse) Reset() {
 	*x = MarkReadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4326,7 +4955,7 @@ func (x *MarkReadResponse) String() string {
 func (*MarkReadResponse) ProtoMessage() {}
 
 func (x *MarkReadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4339,7 +4968,7 @@ func (x *MarkReadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkReadResponse.ProtoReflect.Descriptor instead.
 func (*MarkReadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{62}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *MarkReadResponse) GetSequence() uint64 {
@@ -4361,7 +4990,7 @@ type ListUnreadRequest struct {
 
 func (x *ListUnreadRequest) Reset() {
 	*x = ListUnreadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4373,7 +5002,7 @@ func (x *ListUnreadRequest) String() string {
 func (*ListUnreadRequest) ProtoMessage() {}
 
 func (x *ListUnreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4386,7 +5015,7 @@ func (x *ListUnreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUnreadRequest.ProtoReflect.Descriptor instead.
 func (*ListUnreadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{63}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ListUnreadRequest) GetReaderId() string {
@@ -4427,7 +5056,7 @@ type ListUnreadResponse struct {
 
 func (x *ListUnreadResponse) Reset() {
 	*x = ListUnreadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4439,7 +5068,7 @@ func (x *ListUnreadResponse) String() string {
 func (*ListUnreadResponse) ProtoMessage() {}
 
 func (x *ListUnreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4452,7 +5081,7 @@ func (x *ListUnreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUnreadResponse.ProtoReflect.Descriptor instead.
 func (*ListUnreadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{64}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ListUnreadResponse) GetRows() []*UnreadRow {
@@ -4489,7 +5118,7 @@ type UnreadRow struct {
 
 func (x *UnreadRow) Reset() {
 	*x = UnreadRow{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4501,7 +5130,7 @@ func (x *UnreadRow) String() string {
 func (*UnreadRow) ProtoMessage() {}
 
 func (x *UnreadRow) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4514,7 +5143,7 @@ func (x *UnreadRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadRow.ProtoReflect.Descriptor instead.
 func (*UnreadRow) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{65}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *UnreadRow) GetChannelId() string {
@@ -4595,7 +5224,7 @@ type JoinChannelRequest struct {
 
 func (x *JoinChannelRequest) Reset() {
 	*x = JoinChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[66]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4607,7 +5236,7 @@ func (x *JoinChannelRequest) String() string {
 func (*JoinChannelRequest) ProtoMessage() {}
 
 func (x *JoinChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[66]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4620,7 +5249,7 @@ func (x *JoinChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinChannelRequest.ProtoReflect.Descriptor instead.
 func (*JoinChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{66}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *JoinChannelRequest) GetChannelId() string {
@@ -4647,7 +5276,7 @@ type LeaveChannelRequest struct {
 
 func (x *LeaveChannelRequest) Reset() {
 	*x = LeaveChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[67]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4659,7 +5288,7 @@ func (x *LeaveChannelRequest) String() string {
 func (*LeaveChannelRequest) ProtoMessage() {}
 
 func (x *LeaveChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[67]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4672,7 +5301,7 @@ func (x *LeaveChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveChannelRequest.ProtoReflect.Descriptor instead.
 func (*LeaveChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{67}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *LeaveChannelRequest) GetChannelId() string {
@@ -4701,7 +5330,7 @@ type SetChannelSettingsRequest struct {
 
 func (x *SetChannelSettingsRequest) Reset() {
 	*x = SetChannelSettingsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[68]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4713,7 +5342,7 @@ func (x *SetChannelSettingsRequest) String() string {
 func (*SetChannelSettingsRequest) ProtoMessage() {}
 
 func (x *SetChannelSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[68]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4726,7 +5355,7 @@ func (x *SetChannelSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelSettingsRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{68}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *SetChannelSettingsRequest) GetChannelId() string {
@@ -4765,7 +5394,7 @@ type SetChannelSettingsResponse struct {
 
 func (x *SetChannelSettingsResponse) Reset() {
 	*x = SetChannelSettingsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[69]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4777,7 +5406,7 @@ func (x *SetChannelSettingsResponse) String() string {
 func (*SetChannelSettingsResponse) ProtoMessage() {}
 
 func (x *SetChannelSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[69]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4790,7 +5419,7 @@ func (x *SetChannelSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelSettingsResponse.ProtoReflect.Descriptor instead.
 func (*SetChannelSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{69}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{78}
 }
 
 type SetChannelDefaultRequest struct {
@@ -4803,7 +5432,7 @@ type SetChannelDefaultRequest struct {
 
 func (x *SetChannelDefaultRequest) Reset() {
 	*x = SetChannelDefaultRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[70]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4815,7 +5444,7 @@ func (x *SetChannelDefaultRequest) String() string {
 func (*SetChannelDefaultRequest) ProtoMessage() {}
 
 func (x *SetChannelDefaultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[70]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4828,7 +5457,7 @@ func (x *SetChannelDefaultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelDefaultRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelDefaultRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{70}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *SetChannelDefaultRequest) GetChannelId() string {
@@ -4855,7 +5484,7 @@ type ArchiveChannelRequest struct {
 
 func (x *ArchiveChannelRequest) Reset() {
 	*x = ArchiveChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[71]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4867,7 +5496,7 @@ func (x *ArchiveChannelRequest) String() string {
 func (*ArchiveChannelRequest) ProtoMessage() {}
 
 func (x *ArchiveChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[71]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4880,7 +5509,7 @@ func (x *ArchiveChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ArchiveChannelRequest.ProtoReflect.Descriptor instead.
 func (*ArchiveChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{71}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ArchiveChannelRequest) GetChannelId() string {
@@ -4909,7 +5538,7 @@ type ReadThreadRequest struct {
 
 func (x *ReadThreadRequest) Reset() {
 	*x = ReadThreadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[72]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4921,7 +5550,7 @@ func (x *ReadThreadRequest) String() string {
 func (*ReadThreadRequest) ProtoMessage() {}
 
 func (x *ReadThreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[72]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4934,7 +5563,7 @@ func (x *ReadThreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadThreadRequest.ProtoReflect.Descriptor instead.
 func (*ReadThreadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{72}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ReadThreadRequest) GetChannelId() string {
@@ -4975,7 +5604,7 @@ type ReadThreadResponse struct {
 
 func (x *ReadThreadResponse) Reset() {
 	*x = ReadThreadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[73]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4987,7 +5616,7 @@ func (x *ReadThreadResponse) String() string {
 func (*ReadThreadResponse) ProtoMessage() {}
 
 func (x *ReadThreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[73]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5000,7 +5629,7 @@ func (x *ReadThreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadThreadResponse.ProtoReflect.Descriptor instead.
 func (*ReadThreadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{73}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ReadThreadResponse) GetMessages() []*StoredMessage {
@@ -5028,7 +5657,7 @@ type GetThreadsRequest struct {
 
 func (x *GetThreadsRequest) Reset() {
 	*x = GetThreadsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[74]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5040,7 +5669,7 @@ func (x *GetThreadsRequest) String() string {
 func (*GetThreadsRequest) ProtoMessage() {}
 
 func (x *GetThreadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[74]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5053,7 +5682,7 @@ func (x *GetThreadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetThreadsRequest.ProtoReflect.Descriptor instead.
 func (*GetThreadsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{74}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *GetThreadsRequest) GetChannelId() string {
@@ -5092,7 +5721,7 @@ type Thread struct {
 
 func (x *Thread) Reset() {
 	*x = Thread{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[75]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5104,7 +5733,7 @@ func (x *Thread) String() string {
 func (*Thread) ProtoMessage() {}
 
 func (x *Thread) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[75]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5117,7 +5746,7 @@ func (x *Thread) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Thread.ProtoReflect.Descriptor instead.
 func (*Thread) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{75}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Thread) GetRootSequence() uint64 {
@@ -5178,7 +5807,7 @@ type GetThreadsResponse struct {
 
 func (x *GetThreadsResponse) Reset() {
 	*x = GetThreadsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[76]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5190,7 +5819,7 @@ func (x *GetThreadsResponse) String() string {
 func (*GetThreadsResponse) ProtoMessage() {}
 
 func (x *GetThreadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[76]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5203,7 +5832,7 @@ func (x *GetThreadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetThreadsResponse.ProtoReflect.Descriptor instead.
 func (*GetThreadsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{76}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *GetThreadsResponse) GetThreads() []*Thread {
@@ -5225,7 +5854,7 @@ type ListThreadsRequest struct {
 
 func (x *ListThreadsRequest) Reset() {
 	*x = ListThreadsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[77]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5237,7 +5866,7 @@ func (x *ListThreadsRequest) String() string {
 func (*ListThreadsRequest) ProtoMessage() {}
 
 func (x *ListThreadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[77]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5250,7 +5879,7 @@ func (x *ListThreadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListThreadsRequest.ProtoReflect.Descriptor instead.
 func (*ListThreadsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{77}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ListThreadsRequest) GetReaderId() string {
@@ -5299,7 +5928,7 @@ type FollowedThread struct {
 
 func (x *FollowedThread) Reset() {
 	*x = FollowedThread{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[78]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5311,7 +5940,7 @@ func (x *FollowedThread) String() string {
 func (*FollowedThread) ProtoMessage() {}
 
 func (x *FollowedThread) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[78]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5324,7 +5953,7 @@ func (x *FollowedThread) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowedThread.ProtoReflect.Descriptor instead.
 func (*FollowedThread) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{78}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *FollowedThread) GetChannelId() string {
@@ -5394,7 +6023,7 @@ type ListThreadsResponse struct {
 
 func (x *ListThreadsResponse) Reset() {
 	*x = ListThreadsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[79]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5406,7 +6035,7 @@ func (x *ListThreadsResponse) String() string {
 func (*ListThreadsResponse) ProtoMessage() {}
 
 func (x *ListThreadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[79]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5419,7 +6048,7 @@ func (x *ListThreadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListThreadsResponse.ProtoReflect.Descriptor instead.
 func (*ListThreadsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{79}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ListThreadsResponse) GetThreads() []*FollowedThread {
@@ -5455,7 +6084,7 @@ type FollowThreadRequest struct {
 
 func (x *FollowThreadRequest) Reset() {
 	*x = FollowThreadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[80]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5467,7 +6096,7 @@ func (x *FollowThreadRequest) String() string {
 func (*FollowThreadRequest) ProtoMessage() {}
 
 func (x *FollowThreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[80]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5480,7 +6109,7 @@ func (x *FollowThreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowThreadRequest.ProtoReflect.Descriptor instead.
 func (*FollowThreadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{80}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *FollowThreadRequest) GetChannelId() string {
@@ -5519,7 +6148,7 @@ type FollowThreadResponse struct {
 
 func (x *FollowThreadResponse) Reset() {
 	*x = FollowThreadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[81]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5531,7 +6160,7 @@ func (x *FollowThreadResponse) String() string {
 func (*FollowThreadResponse) ProtoMessage() {}
 
 func (x *FollowThreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[81]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5544,7 +6173,7 @@ func (x *FollowThreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowThreadResponse.ProtoReflect.Descriptor instead.
 func (*FollowThreadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{81}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{90}
 }
 
 type ListInboxRequest struct {
@@ -5559,7 +6188,7 @@ type ListInboxRequest struct {
 
 func (x *ListInboxRequest) Reset() {
 	*x = ListInboxRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[82]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5571,7 +6200,7 @@ func (x *ListInboxRequest) String() string {
 func (*ListInboxRequest) ProtoMessage() {}
 
 func (x *ListInboxRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[82]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5584,7 +6213,7 @@ func (x *ListInboxRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInboxRequest.ProtoReflect.Descriptor instead.
 func (*ListInboxRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{82}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *ListInboxRequest) GetReaderId() string {
@@ -5634,7 +6263,7 @@ type InboxItem struct {
 
 func (x *InboxItem) Reset() {
 	*x = InboxItem{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[83]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5646,7 +6275,7 @@ func (x *InboxItem) String() string {
 func (*InboxItem) ProtoMessage() {}
 
 func (x *InboxItem) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[83]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5659,7 +6288,7 @@ func (x *InboxItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InboxItem.ProtoReflect.Descriptor instead.
 func (*InboxItem) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{83}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *InboxItem) GetChannelId() string {
@@ -5733,7 +6362,7 @@ type ListInboxResponse struct {
 
 func (x *ListInboxResponse) Reset() {
 	*x = ListInboxResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[84]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5745,7 +6374,7 @@ func (x *ListInboxResponse) String() string {
 func (*ListInboxResponse) ProtoMessage() {}
 
 func (x *ListInboxResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[84]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5758,7 +6387,7 @@ func (x *ListInboxResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInboxResponse.ProtoReflect.Descriptor instead.
 func (*ListInboxResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{84}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *ListInboxResponse) GetItems() []*InboxItem {
@@ -5786,7 +6415,7 @@ type SetPinnedRequest struct {
 
 func (x *SetPinnedRequest) Reset() {
 	*x = SetPinnedRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[85]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5798,7 +6427,7 @@ func (x *SetPinnedRequest) String() string {
 func (*SetPinnedRequest) ProtoMessage() {}
 
 func (x *SetPinnedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[85]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5811,7 +6440,7 @@ func (x *SetPinnedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPinnedRequest.ProtoReflect.Descriptor instead.
 func (*SetPinnedRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{85}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *SetPinnedRequest) GetChannelId() string {
@@ -5843,7 +6472,7 @@ type SetPinnedResponse struct {
 
 func (x *SetPinnedResponse) Reset() {
 	*x = SetPinnedResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[86]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5855,7 +6484,7 @@ func (x *SetPinnedResponse) String() string {
 func (*SetPinnedResponse) ProtoMessage() {}
 
 func (x *SetPinnedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[86]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5868,7 +6497,7 @@ func (x *SetPinnedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPinnedResponse.ProtoReflect.Descriptor instead.
 func (*SetPinnedResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{86}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{95}
 }
 
 type ListPinsRequest struct {
@@ -5880,7 +6509,7 @@ type ListPinsRequest struct {
 
 func (x *ListPinsRequest) Reset() {
 	*x = ListPinsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[87]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5892,7 +6521,7 @@ func (x *ListPinsRequest) String() string {
 func (*ListPinsRequest) ProtoMessage() {}
 
 func (x *ListPinsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[87]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5905,7 +6534,7 @@ func (x *ListPinsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPinsRequest.ProtoReflect.Descriptor instead.
 func (*ListPinsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{87}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *ListPinsRequest) GetChannelId() string {
@@ -5930,7 +6559,7 @@ type Pin struct {
 
 func (x *Pin) Reset() {
 	*x = Pin{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[88]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5942,7 +6571,7 @@ func (x *Pin) String() string {
 func (*Pin) ProtoMessage() {}
 
 func (x *Pin) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[88]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5955,7 +6584,7 @@ func (x *Pin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pin.ProtoReflect.Descriptor instead.
 func (*Pin) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{88}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *Pin) GetMessage() *StoredMessage {
@@ -6014,7 +6643,7 @@ type ListPinsResponse struct {
 
 func (x *ListPinsResponse) Reset() {
 	*x = ListPinsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[89]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6026,7 +6655,7 @@ func (x *ListPinsResponse) String() string {
 func (*ListPinsResponse) ProtoMessage() {}
 
 func (x *ListPinsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[89]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6039,7 +6668,7 @@ func (x *ListPinsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPinsResponse.ProtoReflect.Descriptor instead.
 func (*ListPinsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{89}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *ListPinsResponse) GetPins() []*Pin {
@@ -6059,7 +6688,7 @@ type SetPreferenceRequest struct {
 
 func (x *SetPreferenceRequest) Reset() {
 	*x = SetPreferenceRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[90]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6071,7 +6700,7 @@ func (x *SetPreferenceRequest) String() string {
 func (*SetPreferenceRequest) ProtoMessage() {}
 
 func (x *SetPreferenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[90]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6084,7 +6713,7 @@ func (x *SetPreferenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPreferenceRequest.ProtoReflect.Descriptor instead.
 func (*SetPreferenceRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{90}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *SetPreferenceRequest) GetKey() string {
@@ -6109,7 +6738,7 @@ type SetPreferenceResponse struct {
 
 func (x *SetPreferenceResponse) Reset() {
 	*x = SetPreferenceResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[91]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6121,7 +6750,7 @@ func (x *SetPreferenceResponse) String() string {
 func (*SetPreferenceResponse) ProtoMessage() {}
 
 func (x *SetPreferenceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[91]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6134,7 +6763,7 @@ func (x *SetPreferenceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPreferenceResponse.ProtoReflect.Descriptor instead.
 func (*SetPreferenceResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{91}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{100}
 }
 
 type ListPreferencesRequest struct {
@@ -6145,7 +6774,7 @@ type ListPreferencesRequest struct {
 
 func (x *ListPreferencesRequest) Reset() {
 	*x = ListPreferencesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[92]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6157,7 +6786,7 @@ func (x *ListPreferencesRequest) String() string {
 func (*ListPreferencesRequest) ProtoMessage() {}
 
 func (x *ListPreferencesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[92]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6170,7 +6799,7 @@ func (x *ListPreferencesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPreferencesRequest.ProtoReflect.Descriptor instead.
 func (*ListPreferencesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{92}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{101}
 }
 
 type Preference struct {
@@ -6183,7 +6812,7 @@ type Preference struct {
 
 func (x *Preference) Reset() {
 	*x = Preference{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[93]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6195,7 +6824,7 @@ func (x *Preference) String() string {
 func (*Preference) ProtoMessage() {}
 
 func (x *Preference) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[93]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6208,7 +6837,7 @@ func (x *Preference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preference.ProtoReflect.Descriptor instead.
 func (*Preference) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{93}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *Preference) GetKey() string {
@@ -6234,7 +6863,7 @@ type ListPreferencesResponse struct {
 
 func (x *ListPreferencesResponse) Reset() {
 	*x = ListPreferencesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[94]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6246,7 +6875,7 @@ func (x *ListPreferencesResponse) String() string {
 func (*ListPreferencesResponse) ProtoMessage() {}
 
 func (x *ListPreferencesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[94]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6259,7 +6888,7 @@ func (x *ListPreferencesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPreferencesResponse.ProtoReflect.Descriptor instead.
 func (*ListPreferencesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{94}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *ListPreferencesResponse) GetPreferences() []*Preference {
@@ -6280,7 +6909,7 @@ type NotLeader struct {
 
 func (x *NotLeader) Reset() {
 	*x = NotLeader{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[95]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6292,7 +6921,7 @@ func (x *NotLeader) String() string {
 func (*NotLeader) ProtoMessage() {}
 
 func (x *NotLeader) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[95]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6305,7 +6934,7 @@ func (x *NotLeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotLeader.ProtoReflect.Descriptor instead.
 func (*NotLeader) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{95}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *NotLeader) GetLeaderGrpcTarget() string {
@@ -6349,12 +6978,13 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\tmentioned\x18\b \x01(\v2\x17.raftogram.v1.MentionedR\tmentioned\x12\x1b\n" +
 	"\tin_thread\x18\t \x01(\bR\binThread\x12&\n" +
 	"\x0falso_in_channel\x18\n" +
-	" \x01(\bR\ralsoInChannel\"`\n" +
+	" \x01(\bR\ralsoInChannel\"}\n" +
 	"\tMentioned\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x1f\n" +
 	"\vis_everyone\x18\x02 \x01(\bR\n" +
 	"isEveryone\x12\x17\n" +
-	"\ais_here\x18\x03 \x01(\bR\x06isHere\"U\n" +
+	"\ais_here\x18\x03 \x01(\bR\x06isHere\x12\x1b\n" +
+	"\tgroup_ids\x18\x04 \x03(\tR\bgroupIds\"U\n" +
 	"\x13SendMessageResponse\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\"\n" +
 	"\fdeduplicated\x18\x02 \x01(\bR\fdeduplicated\"S\n" +
@@ -6500,7 +7130,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\treader_id\x18\x06 \x01(\tR\breaderId\"d\n" +
 	"\x14ListChannelsResponse\x121\n" +
 	"\bchannels\x18\x01 \x03(\v2\x15.raftogram.v1.ChannelR\bchannels\x12\x19\n" +
-	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"\xa8\x04\n" +
+	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"\xb4\x05\n" +
 	"\aChannel\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x12\n" +
@@ -6525,9 +7155,55 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"creator_id\x18\x0e \x01(\tR\tcreatorId\x12!\n" +
 	"\fjoined_count\x18\x0f \x01(\rR\vjoinedCount\x12\"\n" +
 	"\flast_unix_ms\x18\x10 \x01(\x03H\x00R\n" +
-	"lastUnixMsB\n" +
+	"lastUnixMs\x123\n" +
+	"\x06policy\x18\x11 \x01(\v2\x1b.raftogram.v1.ChannelPolicyR\x06policy\x12\x1f\n" +
 	"\n" +
-	"\bactivity\"B\n" +
+	"is_manager\x18\x12 \x01(\bH\x01R\tisManager\x12\x1f\n" +
+	"\n" +
+	"has_guests\x18\x13 \x01(\bH\x02R\thasGuestsB\n" +
+	"\n" +
+	"\bactivityB\t\n" +
+	"\amanagerB\b\n" +
+	"\x06guests\"\xdd\x02\n" +
+	"\rChannelPolicy\x12:\n" +
+	"\aposting\x18\x01 \x01(\x0e2 .raftogram.v1.ChannelPolicy.RuleR\aposting\x12<\n" +
+	"\breplying\x18\x02 \x01(\x0e2 .raftogram.v1.ChannelPolicy.RuleR\breplying\x12Q\n" +
+	"\x13mentioning_everyone\x18\x03 \x01(\x0e2 .raftogram.v1.ChannelPolicy.RuleR\x12mentioningEveryone\x12<\n" +
+	"\bcurating\x18\x04 \x01(\x0e2 .raftogram.v1.ChannelPolicy.RuleR\bcurating\x12\x1d\n" +
+	"\n" +
+	"poster_ids\x18\x05 \x03(\tR\tposterIds\"\"\n" +
+	"\x04Rule\x12\n" +
+	"\n" +
+	"\x06ANYONE\x10\x00\x12\x0e\n" +
+	"\n" +
+	"RESTRICTED\x10\x01\"m\n" +
+	"\x17SetChannelPolicyRequest\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18\x01 \x01(\tR\tchannelId\x123\n" +
+	"\x06policy\x18\x02 \x01(\v2\x1b.raftogram.v1.ChannelPolicyR\x06policy\"Y\n" +
+	"\x19MakeChannelPrivateRequest\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x1d\n" +
+	"\n" +
+	"member_ids\x18\x02 \x03(\tR\tmemberIds\"4\n" +
+	"\x13TrashChannelRequest\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18\x01 \x01(\tR\tchannelId\"\x16\n" +
+	"\x14TrashChannelResponse\"6\n" +
+	"\x15RestoreChannelRequest\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18\x01 \x01(\tR\tchannelId\"R\n" +
+	"\x10ListTrashRequest\x12(\n" +
+	"\x10after_channel_id\x18\x01 \x01(\tR\x0eafterChannelId\x12\x14\n" +
+	"\x05limit\x18\x02 \x01(\rR\x05limit\"\x86\x01\n" +
+	"\x0eTrashedChannel\x12/\n" +
+	"\achannel\x18\x01 \x01(\v2\x15.raftogram.v1.ChannelR\achannel\x12\x1d\n" +
+	"\n" +
+	"trashed_by\x18\x02 \x01(\tR\ttrashedBy\x12$\n" +
+	"\x0edelete_unix_ms\x18\x03 \x01(\x03R\fdeleteUnixMs\"h\n" +
+	"\x11ListTrashResponse\x128\n" +
+	"\bchannels\x18\x01 \x03(\v2\x1c.raftogram.v1.TrashedChannelR\bchannels\x12\x19\n" +
+	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"B\n" +
 	"\x0fChannelResponse\x12/\n" +
 	"\achannel\x18\x01 \x01(\v2\x15.raftogram.v1.ChannelR\achannel\"\xce\x01\n" +
 	"\x1bCreatePrivateChannelRequest\x12\x12\n" +
@@ -6577,11 +7253,13 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\vjoined_only\x18\x03 \x01(\bR\n" +
 	"joinedOnly\x12\x1f\n" +
 	"\vbadges_only\x18\x04 \x01(\bR\n" +
-	"badgesOnly\"\x8a\x01\n" +
+	"badgesOnly\"\xaf\x01\n" +
 	"\rChannelChange\x12/\n" +
 	"\achannel\x18\x01 \x01(\v2\x15.raftogram.v1.ChannelR\achannel\x12/\n" +
 	"\x06unread\x18\x02 \x01(\v2\x17.raftogram.v1.UnreadRowR\x06unread\x12\x17\n" +
-	"\ais_gone\x18\x03 \x01(\bR\x06isGone\"\x92\x01\n" +
+	"\ais_gone\x18\x03 \x01(\bR\x06isGone\x12\x1b\n" +
+	"\bmoved_to\x18\x04 \x01(\tH\x00R\amovedToB\x06\n" +
+	"\x04move\"\x92\x01\n" +
 	"\x15WatchChannelsResponse\x125\n" +
 	"\achanges\x18\x01 \x03(\v2\x1b.raftogram.v1.ChannelChangeR\achanges\x12\x1f\n" +
 	"\vis_complete\x18\x02 \x01(\bR\n" +
@@ -6823,7 +7501,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\aHistory\x12\a\n" +
 	"\x03ALL\x10\x00\x12\x0e\n" +
 	"\n" +
-	"SINCE_JOIN\x10\x012\xd7\x1e\n" +
+	"SINCE_JOIN\x10\x012\x8f\"\n" +
 	"\tMessenger\x12X\n" +
 	"\rCreateChannel\x12\".raftogram.v1.CreateChannelRequest\x1a#.raftogram.v1.CreateChannelResponse\x12R\n" +
 	"\vSendMessage\x12 .raftogram.v1.SendMessageRequest\x1a!.raftogram.v1.SendMessageResponse\x12U\n" +
@@ -6856,7 +7534,12 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\fLeaveChannel\x12!.raftogram.v1.LeaveChannelRequest\x1a\x1d.raftogram.v1.ChannelResponse\"\x03\x90\x02\x02\x12l\n" +
 	"\x12SetChannelSettings\x12'.raftogram.v1.SetChannelSettingsRequest\x1a(.raftogram.v1.SetChannelSettingsResponse\"\x03\x90\x02\x02\x12Z\n" +
 	"\x11SetChannelDefault\x12&.raftogram.v1.SetChannelDefaultRequest\x1a\x1d.raftogram.v1.ChannelResponse\x12T\n" +
-	"\x0eArchiveChannel\x12#.raftogram.v1.ArchiveChannelRequest\x1a\x1d.raftogram.v1.ChannelResponse\x12T\n" +
+	"\x0eArchiveChannel\x12#.raftogram.v1.ArchiveChannelRequest\x1a\x1d.raftogram.v1.ChannelResponse\x12X\n" +
+	"\x10SetChannelPolicy\x12%.raftogram.v1.SetChannelPolicyRequest\x1a\x1d.raftogram.v1.ChannelResponse\x12\\\n" +
+	"\x12MakeChannelPrivate\x12'.raftogram.v1.MakeChannelPrivateRequest\x1a\x1d.raftogram.v1.ChannelResponse\x12U\n" +
+	"\fTrashChannel\x12!.raftogram.v1.TrashChannelRequest\x1a\".raftogram.v1.TrashChannelResponse\x12T\n" +
+	"\x0eRestoreChannel\x12#.raftogram.v1.RestoreChannelRequest\x1a\x1d.raftogram.v1.ChannelResponse\x12Q\n" +
+	"\tListTrash\x12\x1e.raftogram.v1.ListTrashRequest\x1a\x1f.raftogram.v1.ListTrashResponse\"\x03\x90\x02\x01\x12T\n" +
 	"\n" +
 	"ReadThread\x12\x1f.raftogram.v1.ReadThreadRequest\x1a .raftogram.v1.ReadThreadResponse\"\x03\x90\x02\x01\x12T\n" +
 	"\n" +
@@ -6889,248 +7572,276 @@ func file_raftogram_v1_messaging_proto_rawDescGZIP() []byte {
 	return file_raftogram_v1_messaging_proto_rawDescData
 }
 
-var file_raftogram_v1_messaging_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_raftogram_v1_messaging_proto_msgTypes = make([]protoimpl.MessageInfo, 96)
+var file_raftogram_v1_messaging_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
+var file_raftogram_v1_messaging_proto_msgTypes = make([]protoimpl.MessageInfo, 105)
 var file_raftogram_v1_messaging_proto_goTypes = []any{
 	(MessageKind)(0),                      // 0: raftogram.v1.MessageKind
 	(History)(0),                          // 1: raftogram.v1.History
-	(SetChannelSettingsRequest_Notify)(0), // 2: raftogram.v1.SetChannelSettingsRequest.Notify
-	(InboxItem_Reason)(0),                 // 3: raftogram.v1.InboxItem.Reason
-	(*CreateChannelRequest)(nil),          // 4: raftogram.v1.CreateChannelRequest
-	(*CreateChannelResponse)(nil),         // 5: raftogram.v1.CreateChannelResponse
-	(*SendMessageRequest)(nil),            // 6: raftogram.v1.SendMessageRequest
-	(*Mentioned)(nil),                     // 7: raftogram.v1.Mentioned
-	(*SendMessageResponse)(nil),           // 8: raftogram.v1.SendMessageResponse
-	(*SendMessagesRequest)(nil),           // 9: raftogram.v1.SendMessagesRequest
-	(*SendMessagesResponse)(nil),          // 10: raftogram.v1.SendMessagesResponse
-	(*PublishRequest)(nil),                // 11: raftogram.v1.PublishRequest
-	(*PublishResponse)(nil),               // 12: raftogram.v1.PublishResponse
-	(*ReadHistoryRequest)(nil),            // 13: raftogram.v1.ReadHistoryRequest
-	(*ReadHistoryResponse)(nil),           // 14: raftogram.v1.ReadHistoryResponse
-	(*SubscribeRequest)(nil),              // 15: raftogram.v1.SubscribeRequest
-	(*SubscribeChunk)(nil),                // 16: raftogram.v1.SubscribeChunk
-	(*StoredMessage)(nil),                 // 17: raftogram.v1.StoredMessage
-	(*File)(nil),                          // 18: raftogram.v1.File
-	(*UploadFileRequest)(nil),             // 19: raftogram.v1.UploadFileRequest
-	(*DiscardUploadRequest)(nil),          // 20: raftogram.v1.DiscardUploadRequest
-	(*DiscardUploadResponse)(nil),         // 21: raftogram.v1.DiscardUploadResponse
-	(*ListFileUsageRequest)(nil),          // 22: raftogram.v1.ListFileUsageRequest
-	(*FileUsage)(nil),                     // 23: raftogram.v1.FileUsage
-	(*ListFileUsageResponse)(nil),         // 24: raftogram.v1.ListFileUsageResponse
-	(*DeleteUserFilesRequest)(nil),        // 25: raftogram.v1.DeleteUserFilesRequest
-	(*DeleteUserFilesResponse)(nil),       // 26: raftogram.v1.DeleteUserFilesResponse
-	(*DownloadFileRequest)(nil),           // 27: raftogram.v1.DownloadFileRequest
-	(*DownloadFileResponse)(nil),          // 28: raftogram.v1.DownloadFileResponse
-	(*SearchMessagesRequest)(nil),         // 29: raftogram.v1.SearchMessagesRequest
-	(*SearchHit)(nil),                     // 30: raftogram.v1.SearchHit
-	(*SearchMessagesResponse)(nil),        // 31: raftogram.v1.SearchMessagesResponse
-	(*ListChannelsRequest)(nil),           // 32: raftogram.v1.ListChannelsRequest
-	(*ListChannelsResponse)(nil),          // 33: raftogram.v1.ListChannelsResponse
-	(*Channel)(nil),                       // 34: raftogram.v1.Channel
-	(*ChannelResponse)(nil),               // 35: raftogram.v1.ChannelResponse
-	(*CreatePrivateChannelRequest)(nil),   // 36: raftogram.v1.CreatePrivateChannelRequest
-	(*OpenDirectRequest)(nil),             // 37: raftogram.v1.OpenDirectRequest
-	(*OpenDirectResponse)(nil),            // 38: raftogram.v1.OpenDirectResponse
-	(*AddChannelMembersRequest)(nil),      // 39: raftogram.v1.AddChannelMembersRequest
-	(*RemoveChannelMemberRequest)(nil),    // 40: raftogram.v1.RemoveChannelMemberRequest
-	(*RemoveChannelMemberResponse)(nil),   // 41: raftogram.v1.RemoveChannelMemberResponse
-	(*ListChannelMembersRequest)(nil),     // 42: raftogram.v1.ListChannelMembersRequest
-	(*ChannelMember)(nil),                 // 43: raftogram.v1.ChannelMember
-	(*ListChannelMembersResponse)(nil),    // 44: raftogram.v1.ListChannelMembersResponse
-	(*SetChannelOwnerRequest)(nil),        // 45: raftogram.v1.SetChannelOwnerRequest
-	(*SetTopicRequest)(nil),               // 46: raftogram.v1.SetTopicRequest
-	(*WatchChannelsRequest)(nil),          // 47: raftogram.v1.WatchChannelsRequest
-	(*ChannelChange)(nil),                 // 48: raftogram.v1.ChannelChange
-	(*WatchChannelsResponse)(nil),         // 49: raftogram.v1.WatchChannelsResponse
-	(*Retention)(nil),                     // 50: raftogram.v1.Retention
-	(*UpdateChannelRequest)(nil),          // 51: raftogram.v1.UpdateChannelRequest
-	(*UpdateChannelResponse)(nil),         // 52: raftogram.v1.UpdateChannelResponse
-	(*PurgeChannelRequest)(nil),           // 53: raftogram.v1.PurgeChannelRequest
-	(*PurgeChannelResponse)(nil),          // 54: raftogram.v1.PurgeChannelResponse
-	(*DeleteChannelRequest)(nil),          // 55: raftogram.v1.DeleteChannelRequest
-	(*DeleteChannelResponse)(nil),         // 56: raftogram.v1.DeleteChannelResponse
-	(*GetPresenceRequest)(nil),            // 57: raftogram.v1.GetPresenceRequest
-	(*GetPresenceResponse)(nil),           // 58: raftogram.v1.GetPresenceResponse
-	(*SendSignalRequest)(nil),             // 59: raftogram.v1.SendSignalRequest
-	(*SendSignalResponse)(nil),            // 60: raftogram.v1.SendSignalResponse
-	(*ReadRelatedRequest)(nil),            // 61: raftogram.v1.ReadRelatedRequest
-	(*ReadRelatedResponse)(nil),           // 62: raftogram.v1.ReadRelatedResponse
-	(*ReadRepliesRequest)(nil),            // 63: raftogram.v1.ReadRepliesRequest
-	(*ReadRepliesResponse)(nil),           // 64: raftogram.v1.ReadRepliesResponse
-	(*MarkReadRequest)(nil),               // 65: raftogram.v1.MarkReadRequest
-	(*MarkReadResponse)(nil),              // 66: raftogram.v1.MarkReadResponse
-	(*ListUnreadRequest)(nil),             // 67: raftogram.v1.ListUnreadRequest
-	(*ListUnreadResponse)(nil),            // 68: raftogram.v1.ListUnreadResponse
-	(*UnreadRow)(nil),                     // 69: raftogram.v1.UnreadRow
-	(*JoinChannelRequest)(nil),            // 70: raftogram.v1.JoinChannelRequest
-	(*LeaveChannelRequest)(nil),           // 71: raftogram.v1.LeaveChannelRequest
-	(*SetChannelSettingsRequest)(nil),     // 72: raftogram.v1.SetChannelSettingsRequest
-	(*SetChannelSettingsResponse)(nil),    // 73: raftogram.v1.SetChannelSettingsResponse
-	(*SetChannelDefaultRequest)(nil),      // 74: raftogram.v1.SetChannelDefaultRequest
-	(*ArchiveChannelRequest)(nil),         // 75: raftogram.v1.ArchiveChannelRequest
-	(*ReadThreadRequest)(nil),             // 76: raftogram.v1.ReadThreadRequest
-	(*ReadThreadResponse)(nil),            // 77: raftogram.v1.ReadThreadResponse
-	(*GetThreadsRequest)(nil),             // 78: raftogram.v1.GetThreadsRequest
-	(*Thread)(nil),                        // 79: raftogram.v1.Thread
-	(*GetThreadsResponse)(nil),            // 80: raftogram.v1.GetThreadsResponse
-	(*ListThreadsRequest)(nil),            // 81: raftogram.v1.ListThreadsRequest
-	(*FollowedThread)(nil),                // 82: raftogram.v1.FollowedThread
-	(*ListThreadsResponse)(nil),           // 83: raftogram.v1.ListThreadsResponse
-	(*FollowThreadRequest)(nil),           // 84: raftogram.v1.FollowThreadRequest
-	(*FollowThreadResponse)(nil),          // 85: raftogram.v1.FollowThreadResponse
-	(*ListInboxRequest)(nil),              // 86: raftogram.v1.ListInboxRequest
-	(*InboxItem)(nil),                     // 87: raftogram.v1.InboxItem
-	(*ListInboxResponse)(nil),             // 88: raftogram.v1.ListInboxResponse
-	(*SetPinnedRequest)(nil),              // 89: raftogram.v1.SetPinnedRequest
-	(*SetPinnedResponse)(nil),             // 90: raftogram.v1.SetPinnedResponse
-	(*ListPinsRequest)(nil),               // 91: raftogram.v1.ListPinsRequest
-	(*Pin)(nil),                           // 92: raftogram.v1.Pin
-	(*ListPinsResponse)(nil),              // 93: raftogram.v1.ListPinsResponse
-	(*SetPreferenceRequest)(nil),          // 94: raftogram.v1.SetPreferenceRequest
-	(*SetPreferenceResponse)(nil),         // 95: raftogram.v1.SetPreferenceResponse
-	(*ListPreferencesRequest)(nil),        // 96: raftogram.v1.ListPreferencesRequest
-	(*Preference)(nil),                    // 97: raftogram.v1.Preference
-	(*ListPreferencesResponse)(nil),       // 98: raftogram.v1.ListPreferencesResponse
-	(*NotLeader)(nil),                     // 99: raftogram.v1.NotLeader
+	(ChannelPolicy_Rule)(0),               // 2: raftogram.v1.ChannelPolicy.Rule
+	(SetChannelSettingsRequest_Notify)(0), // 3: raftogram.v1.SetChannelSettingsRequest.Notify
+	(InboxItem_Reason)(0),                 // 4: raftogram.v1.InboxItem.Reason
+	(*CreateChannelRequest)(nil),          // 5: raftogram.v1.CreateChannelRequest
+	(*CreateChannelResponse)(nil),         // 6: raftogram.v1.CreateChannelResponse
+	(*SendMessageRequest)(nil),            // 7: raftogram.v1.SendMessageRequest
+	(*Mentioned)(nil),                     // 8: raftogram.v1.Mentioned
+	(*SendMessageResponse)(nil),           // 9: raftogram.v1.SendMessageResponse
+	(*SendMessagesRequest)(nil),           // 10: raftogram.v1.SendMessagesRequest
+	(*SendMessagesResponse)(nil),          // 11: raftogram.v1.SendMessagesResponse
+	(*PublishRequest)(nil),                // 12: raftogram.v1.PublishRequest
+	(*PublishResponse)(nil),               // 13: raftogram.v1.PublishResponse
+	(*ReadHistoryRequest)(nil),            // 14: raftogram.v1.ReadHistoryRequest
+	(*ReadHistoryResponse)(nil),           // 15: raftogram.v1.ReadHistoryResponse
+	(*SubscribeRequest)(nil),              // 16: raftogram.v1.SubscribeRequest
+	(*SubscribeChunk)(nil),                // 17: raftogram.v1.SubscribeChunk
+	(*StoredMessage)(nil),                 // 18: raftogram.v1.StoredMessage
+	(*File)(nil),                          // 19: raftogram.v1.File
+	(*UploadFileRequest)(nil),             // 20: raftogram.v1.UploadFileRequest
+	(*DiscardUploadRequest)(nil),          // 21: raftogram.v1.DiscardUploadRequest
+	(*DiscardUploadResponse)(nil),         // 22: raftogram.v1.DiscardUploadResponse
+	(*ListFileUsageRequest)(nil),          // 23: raftogram.v1.ListFileUsageRequest
+	(*FileUsage)(nil),                     // 24: raftogram.v1.FileUsage
+	(*ListFileUsageResponse)(nil),         // 25: raftogram.v1.ListFileUsageResponse
+	(*DeleteUserFilesRequest)(nil),        // 26: raftogram.v1.DeleteUserFilesRequest
+	(*DeleteUserFilesResponse)(nil),       // 27: raftogram.v1.DeleteUserFilesResponse
+	(*DownloadFileRequest)(nil),           // 28: raftogram.v1.DownloadFileRequest
+	(*DownloadFileResponse)(nil),          // 29: raftogram.v1.DownloadFileResponse
+	(*SearchMessagesRequest)(nil),         // 30: raftogram.v1.SearchMessagesRequest
+	(*SearchHit)(nil),                     // 31: raftogram.v1.SearchHit
+	(*SearchMessagesResponse)(nil),        // 32: raftogram.v1.SearchMessagesResponse
+	(*ListChannelsRequest)(nil),           // 33: raftogram.v1.ListChannelsRequest
+	(*ListChannelsResponse)(nil),          // 34: raftogram.v1.ListChannelsResponse
+	(*Channel)(nil),                       // 35: raftogram.v1.Channel
+	(*ChannelPolicy)(nil),                 // 36: raftogram.v1.ChannelPolicy
+	(*SetChannelPolicyRequest)(nil),       // 37: raftogram.v1.SetChannelPolicyRequest
+	(*MakeChannelPrivateRequest)(nil),     // 38: raftogram.v1.MakeChannelPrivateRequest
+	(*TrashChannelRequest)(nil),           // 39: raftogram.v1.TrashChannelRequest
+	(*TrashChannelResponse)(nil),          // 40: raftogram.v1.TrashChannelResponse
+	(*RestoreChannelRequest)(nil),         // 41: raftogram.v1.RestoreChannelRequest
+	(*ListTrashRequest)(nil),              // 42: raftogram.v1.ListTrashRequest
+	(*TrashedChannel)(nil),                // 43: raftogram.v1.TrashedChannel
+	(*ListTrashResponse)(nil),             // 44: raftogram.v1.ListTrashResponse
+	(*ChannelResponse)(nil),               // 45: raftogram.v1.ChannelResponse
+	(*CreatePrivateChannelRequest)(nil),   // 46: raftogram.v1.CreatePrivateChannelRequest
+	(*OpenDirectRequest)(nil),             // 47: raftogram.v1.OpenDirectRequest
+	(*OpenDirectResponse)(nil),            // 48: raftogram.v1.OpenDirectResponse
+	(*AddChannelMembersRequest)(nil),      // 49: raftogram.v1.AddChannelMembersRequest
+	(*RemoveChannelMemberRequest)(nil),    // 50: raftogram.v1.RemoveChannelMemberRequest
+	(*RemoveChannelMemberResponse)(nil),   // 51: raftogram.v1.RemoveChannelMemberResponse
+	(*ListChannelMembersRequest)(nil),     // 52: raftogram.v1.ListChannelMembersRequest
+	(*ChannelMember)(nil),                 // 53: raftogram.v1.ChannelMember
+	(*ListChannelMembersResponse)(nil),    // 54: raftogram.v1.ListChannelMembersResponse
+	(*SetChannelOwnerRequest)(nil),        // 55: raftogram.v1.SetChannelOwnerRequest
+	(*SetTopicRequest)(nil),               // 56: raftogram.v1.SetTopicRequest
+	(*WatchChannelsRequest)(nil),          // 57: raftogram.v1.WatchChannelsRequest
+	(*ChannelChange)(nil),                 // 58: raftogram.v1.ChannelChange
+	(*WatchChannelsResponse)(nil),         // 59: raftogram.v1.WatchChannelsResponse
+	(*Retention)(nil),                     // 60: raftogram.v1.Retention
+	(*UpdateChannelRequest)(nil),          // 61: raftogram.v1.UpdateChannelRequest
+	(*UpdateChannelResponse)(nil),         // 62: raftogram.v1.UpdateChannelResponse
+	(*PurgeChannelRequest)(nil),           // 63: raftogram.v1.PurgeChannelRequest
+	(*PurgeChannelResponse)(nil),          // 64: raftogram.v1.PurgeChannelResponse
+	(*DeleteChannelRequest)(nil),          // 65: raftogram.v1.DeleteChannelRequest
+	(*DeleteChannelResponse)(nil),         // 66: raftogram.v1.DeleteChannelResponse
+	(*GetPresenceRequest)(nil),            // 67: raftogram.v1.GetPresenceRequest
+	(*GetPresenceResponse)(nil),           // 68: raftogram.v1.GetPresenceResponse
+	(*SendSignalRequest)(nil),             // 69: raftogram.v1.SendSignalRequest
+	(*SendSignalResponse)(nil),            // 70: raftogram.v1.SendSignalResponse
+	(*ReadRelatedRequest)(nil),            // 71: raftogram.v1.ReadRelatedRequest
+	(*ReadRelatedResponse)(nil),           // 72: raftogram.v1.ReadRelatedResponse
+	(*ReadRepliesRequest)(nil),            // 73: raftogram.v1.ReadRepliesRequest
+	(*ReadRepliesResponse)(nil),           // 74: raftogram.v1.ReadRepliesResponse
+	(*MarkReadRequest)(nil),               // 75: raftogram.v1.MarkReadRequest
+	(*MarkReadResponse)(nil),              // 76: raftogram.v1.MarkReadResponse
+	(*ListUnreadRequest)(nil),             // 77: raftogram.v1.ListUnreadRequest
+	(*ListUnreadResponse)(nil),            // 78: raftogram.v1.ListUnreadResponse
+	(*UnreadRow)(nil),                     // 79: raftogram.v1.UnreadRow
+	(*JoinChannelRequest)(nil),            // 80: raftogram.v1.JoinChannelRequest
+	(*LeaveChannelRequest)(nil),           // 81: raftogram.v1.LeaveChannelRequest
+	(*SetChannelSettingsRequest)(nil),     // 82: raftogram.v1.SetChannelSettingsRequest
+	(*SetChannelSettingsResponse)(nil),    // 83: raftogram.v1.SetChannelSettingsResponse
+	(*SetChannelDefaultRequest)(nil),      // 84: raftogram.v1.SetChannelDefaultRequest
+	(*ArchiveChannelRequest)(nil),         // 85: raftogram.v1.ArchiveChannelRequest
+	(*ReadThreadRequest)(nil),             // 86: raftogram.v1.ReadThreadRequest
+	(*ReadThreadResponse)(nil),            // 87: raftogram.v1.ReadThreadResponse
+	(*GetThreadsRequest)(nil),             // 88: raftogram.v1.GetThreadsRequest
+	(*Thread)(nil),                        // 89: raftogram.v1.Thread
+	(*GetThreadsResponse)(nil),            // 90: raftogram.v1.GetThreadsResponse
+	(*ListThreadsRequest)(nil),            // 91: raftogram.v1.ListThreadsRequest
+	(*FollowedThread)(nil),                // 92: raftogram.v1.FollowedThread
+	(*ListThreadsResponse)(nil),           // 93: raftogram.v1.ListThreadsResponse
+	(*FollowThreadRequest)(nil),           // 94: raftogram.v1.FollowThreadRequest
+	(*FollowThreadResponse)(nil),          // 95: raftogram.v1.FollowThreadResponse
+	(*ListInboxRequest)(nil),              // 96: raftogram.v1.ListInboxRequest
+	(*InboxItem)(nil),                     // 97: raftogram.v1.InboxItem
+	(*ListInboxResponse)(nil),             // 98: raftogram.v1.ListInboxResponse
+	(*SetPinnedRequest)(nil),              // 99: raftogram.v1.SetPinnedRequest
+	(*SetPinnedResponse)(nil),             // 100: raftogram.v1.SetPinnedResponse
+	(*ListPinsRequest)(nil),               // 101: raftogram.v1.ListPinsRequest
+	(*Pin)(nil),                           // 102: raftogram.v1.Pin
+	(*ListPinsResponse)(nil),              // 103: raftogram.v1.ListPinsResponse
+	(*SetPreferenceRequest)(nil),          // 104: raftogram.v1.SetPreferenceRequest
+	(*SetPreferenceResponse)(nil),         // 105: raftogram.v1.SetPreferenceResponse
+	(*ListPreferencesRequest)(nil),        // 106: raftogram.v1.ListPreferencesRequest
+	(*Preference)(nil),                    // 107: raftogram.v1.Preference
+	(*ListPreferencesResponse)(nil),       // 108: raftogram.v1.ListPreferencesResponse
+	(*NotLeader)(nil),                     // 109: raftogram.v1.NotLeader
 }
 var file_raftogram_v1_messaging_proto_depIdxs = []int32{
-	50, // 0: raftogram.v1.CreateChannelRequest.retention:type_name -> raftogram.v1.Retention
-	0,  // 1: raftogram.v1.SendMessageRequest.kind:type_name -> raftogram.v1.MessageKind
-	7,  // 2: raftogram.v1.SendMessageRequest.mentioned:type_name -> raftogram.v1.Mentioned
-	6,  // 3: raftogram.v1.SendMessagesRequest.messages:type_name -> raftogram.v1.SendMessageRequest
-	8,  // 4: raftogram.v1.SendMessagesResponse.results:type_name -> raftogram.v1.SendMessageResponse
-	6,  // 5: raftogram.v1.PublishRequest.messages:type_name -> raftogram.v1.SendMessageRequest
-	8,  // 6: raftogram.v1.PublishResponse.results:type_name -> raftogram.v1.SendMessageResponse
-	17, // 7: raftogram.v1.ReadHistoryResponse.messages:type_name -> raftogram.v1.StoredMessage
-	17, // 8: raftogram.v1.SubscribeChunk.messages:type_name -> raftogram.v1.StoredMessage
-	0,  // 9: raftogram.v1.StoredMessage.kind:type_name -> raftogram.v1.MessageKind
-	18, // 10: raftogram.v1.StoredMessage.files:type_name -> raftogram.v1.File
-	7,  // 11: raftogram.v1.StoredMessage.mentioned:type_name -> raftogram.v1.Mentioned
-	23, // 12: raftogram.v1.ListFileUsageResponse.users:type_name -> raftogram.v1.FileUsage
-	18, // 13: raftogram.v1.DownloadFileResponse.file:type_name -> raftogram.v1.File
-	17, // 14: raftogram.v1.SearchHit.message:type_name -> raftogram.v1.StoredMessage
-	30, // 15: raftogram.v1.SearchMessagesResponse.hits:type_name -> raftogram.v1.SearchHit
-	34, // 16: raftogram.v1.ListChannelsResponse.channels:type_name -> raftogram.v1.Channel
-	50, // 17: raftogram.v1.Channel.retention:type_name -> raftogram.v1.Retention
-	34, // 18: raftogram.v1.ChannelResponse.channel:type_name -> raftogram.v1.Channel
-	1,  // 19: raftogram.v1.CreatePrivateChannelRequest.history:type_name -> raftogram.v1.History
-	50, // 20: raftogram.v1.CreatePrivateChannelRequest.retention:type_name -> raftogram.v1.Retention
-	34, // 21: raftogram.v1.OpenDirectResponse.channel:type_name -> raftogram.v1.Channel
-	43, // 22: raftogram.v1.ListChannelMembersResponse.members:type_name -> raftogram.v1.ChannelMember
-	34, // 23: raftogram.v1.ChannelChange.channel:type_name -> raftogram.v1.Channel
-	69, // 24: raftogram.v1.ChannelChange.unread:type_name -> raftogram.v1.UnreadRow
-	48, // 25: raftogram.v1.WatchChannelsResponse.changes:type_name -> raftogram.v1.ChannelChange
-	50, // 26: raftogram.v1.UpdateChannelRequest.retention:type_name -> raftogram.v1.Retention
-	34, // 27: raftogram.v1.UpdateChannelResponse.channel:type_name -> raftogram.v1.Channel
-	17, // 28: raftogram.v1.ReadRelatedResponse.messages:type_name -> raftogram.v1.StoredMessage
-	17, // 29: raftogram.v1.ReadRepliesResponse.messages:type_name -> raftogram.v1.StoredMessage
-	69, // 30: raftogram.v1.ListUnreadResponse.rows:type_name -> raftogram.v1.UnreadRow
-	2,  // 31: raftogram.v1.UnreadRow.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
-	2,  // 32: raftogram.v1.SetChannelSettingsRequest.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
-	17, // 33: raftogram.v1.ReadThreadResponse.messages:type_name -> raftogram.v1.StoredMessage
-	79, // 34: raftogram.v1.GetThreadsResponse.threads:type_name -> raftogram.v1.Thread
-	17, // 35: raftogram.v1.FollowedThread.root:type_name -> raftogram.v1.StoredMessage
-	79, // 36: raftogram.v1.FollowedThread.thread:type_name -> raftogram.v1.Thread
-	82, // 37: raftogram.v1.ListThreadsResponse.threads:type_name -> raftogram.v1.FollowedThread
-	17, // 38: raftogram.v1.InboxItem.message:type_name -> raftogram.v1.StoredMessage
-	3,  // 39: raftogram.v1.InboxItem.reason:type_name -> raftogram.v1.InboxItem.Reason
-	87, // 40: raftogram.v1.ListInboxResponse.items:type_name -> raftogram.v1.InboxItem
-	17, // 41: raftogram.v1.Pin.message:type_name -> raftogram.v1.StoredMessage
-	92, // 42: raftogram.v1.ListPinsResponse.pins:type_name -> raftogram.v1.Pin
-	97, // 43: raftogram.v1.ListPreferencesResponse.preferences:type_name -> raftogram.v1.Preference
-	4,  // 44: raftogram.v1.Messenger.CreateChannel:input_type -> raftogram.v1.CreateChannelRequest
-	6,  // 45: raftogram.v1.Messenger.SendMessage:input_type -> raftogram.v1.SendMessageRequest
-	9,  // 46: raftogram.v1.Messenger.SendMessages:input_type -> raftogram.v1.SendMessagesRequest
-	11, // 47: raftogram.v1.Messenger.Publish:input_type -> raftogram.v1.PublishRequest
-	13, // 48: raftogram.v1.Messenger.ReadHistory:input_type -> raftogram.v1.ReadHistoryRequest
-	32, // 49: raftogram.v1.Messenger.ListChannels:input_type -> raftogram.v1.ListChannelsRequest
-	15, // 50: raftogram.v1.Messenger.Subscribe:input_type -> raftogram.v1.SubscribeRequest
-	61, // 51: raftogram.v1.Messenger.ReadRelated:input_type -> raftogram.v1.ReadRelatedRequest
-	63, // 52: raftogram.v1.Messenger.ReadReplies:input_type -> raftogram.v1.ReadRepliesRequest
-	65, // 53: raftogram.v1.Messenger.MarkRead:input_type -> raftogram.v1.MarkReadRequest
-	67, // 54: raftogram.v1.Messenger.ListUnread:input_type -> raftogram.v1.ListUnreadRequest
-	57, // 55: raftogram.v1.Messenger.GetPresence:input_type -> raftogram.v1.GetPresenceRequest
-	59, // 56: raftogram.v1.Messenger.SendSignal:input_type -> raftogram.v1.SendSignalRequest
-	51, // 57: raftogram.v1.Messenger.UpdateChannel:input_type -> raftogram.v1.UpdateChannelRequest
-	53, // 58: raftogram.v1.Messenger.PurgeChannel:input_type -> raftogram.v1.PurgeChannelRequest
-	55, // 59: raftogram.v1.Messenger.DeleteChannel:input_type -> raftogram.v1.DeleteChannelRequest
-	36, // 60: raftogram.v1.Messenger.CreatePrivateChannel:input_type -> raftogram.v1.CreatePrivateChannelRequest
-	37, // 61: raftogram.v1.Messenger.OpenDirect:input_type -> raftogram.v1.OpenDirectRequest
-	39, // 62: raftogram.v1.Messenger.AddChannelMembers:input_type -> raftogram.v1.AddChannelMembersRequest
-	40, // 63: raftogram.v1.Messenger.RemoveChannelMember:input_type -> raftogram.v1.RemoveChannelMemberRequest
-	42, // 64: raftogram.v1.Messenger.ListChannelMembers:input_type -> raftogram.v1.ListChannelMembersRequest
-	45, // 65: raftogram.v1.Messenger.SetChannelOwner:input_type -> raftogram.v1.SetChannelOwnerRequest
-	46, // 66: raftogram.v1.Messenger.SetTopic:input_type -> raftogram.v1.SetTopicRequest
-	47, // 67: raftogram.v1.Messenger.WatchChannels:input_type -> raftogram.v1.WatchChannelsRequest
-	70, // 68: raftogram.v1.Messenger.JoinChannel:input_type -> raftogram.v1.JoinChannelRequest
-	71, // 69: raftogram.v1.Messenger.LeaveChannel:input_type -> raftogram.v1.LeaveChannelRequest
-	72, // 70: raftogram.v1.Messenger.SetChannelSettings:input_type -> raftogram.v1.SetChannelSettingsRequest
-	74, // 71: raftogram.v1.Messenger.SetChannelDefault:input_type -> raftogram.v1.SetChannelDefaultRequest
-	75, // 72: raftogram.v1.Messenger.ArchiveChannel:input_type -> raftogram.v1.ArchiveChannelRequest
-	76, // 73: raftogram.v1.Messenger.ReadThread:input_type -> raftogram.v1.ReadThreadRequest
-	78, // 74: raftogram.v1.Messenger.GetThreads:input_type -> raftogram.v1.GetThreadsRequest
-	81, // 75: raftogram.v1.Messenger.ListThreads:input_type -> raftogram.v1.ListThreadsRequest
-	84, // 76: raftogram.v1.Messenger.FollowThread:input_type -> raftogram.v1.FollowThreadRequest
-	86, // 77: raftogram.v1.Messenger.ListInbox:input_type -> raftogram.v1.ListInboxRequest
-	89, // 78: raftogram.v1.Messenger.SetPinned:input_type -> raftogram.v1.SetPinnedRequest
-	91, // 79: raftogram.v1.Messenger.ListPins:input_type -> raftogram.v1.ListPinsRequest
-	94, // 80: raftogram.v1.Messenger.SetPreference:input_type -> raftogram.v1.SetPreferenceRequest
-	96, // 81: raftogram.v1.Messenger.ListPreferences:input_type -> raftogram.v1.ListPreferencesRequest
-	19, // 82: raftogram.v1.Messenger.UploadFile:input_type -> raftogram.v1.UploadFileRequest
-	20, // 83: raftogram.v1.Messenger.DiscardUpload:input_type -> raftogram.v1.DiscardUploadRequest
-	27, // 84: raftogram.v1.Messenger.DownloadFile:input_type -> raftogram.v1.DownloadFileRequest
-	22, // 85: raftogram.v1.Messenger.ListFileUsage:input_type -> raftogram.v1.ListFileUsageRequest
-	25, // 86: raftogram.v1.Messenger.DeleteUserFiles:input_type -> raftogram.v1.DeleteUserFilesRequest
-	29, // 87: raftogram.v1.Messenger.SearchMessages:input_type -> raftogram.v1.SearchMessagesRequest
-	5,  // 88: raftogram.v1.Messenger.CreateChannel:output_type -> raftogram.v1.CreateChannelResponse
-	8,  // 89: raftogram.v1.Messenger.SendMessage:output_type -> raftogram.v1.SendMessageResponse
-	10, // 90: raftogram.v1.Messenger.SendMessages:output_type -> raftogram.v1.SendMessagesResponse
-	12, // 91: raftogram.v1.Messenger.Publish:output_type -> raftogram.v1.PublishResponse
-	14, // 92: raftogram.v1.Messenger.ReadHistory:output_type -> raftogram.v1.ReadHistoryResponse
-	33, // 93: raftogram.v1.Messenger.ListChannels:output_type -> raftogram.v1.ListChannelsResponse
-	16, // 94: raftogram.v1.Messenger.Subscribe:output_type -> raftogram.v1.SubscribeChunk
-	62, // 95: raftogram.v1.Messenger.ReadRelated:output_type -> raftogram.v1.ReadRelatedResponse
-	64, // 96: raftogram.v1.Messenger.ReadReplies:output_type -> raftogram.v1.ReadRepliesResponse
-	66, // 97: raftogram.v1.Messenger.MarkRead:output_type -> raftogram.v1.MarkReadResponse
-	68, // 98: raftogram.v1.Messenger.ListUnread:output_type -> raftogram.v1.ListUnreadResponse
-	58, // 99: raftogram.v1.Messenger.GetPresence:output_type -> raftogram.v1.GetPresenceResponse
-	60, // 100: raftogram.v1.Messenger.SendSignal:output_type -> raftogram.v1.SendSignalResponse
-	52, // 101: raftogram.v1.Messenger.UpdateChannel:output_type -> raftogram.v1.UpdateChannelResponse
-	54, // 102: raftogram.v1.Messenger.PurgeChannel:output_type -> raftogram.v1.PurgeChannelResponse
-	56, // 103: raftogram.v1.Messenger.DeleteChannel:output_type -> raftogram.v1.DeleteChannelResponse
-	35, // 104: raftogram.v1.Messenger.CreatePrivateChannel:output_type -> raftogram.v1.ChannelResponse
-	38, // 105: raftogram.v1.Messenger.OpenDirect:output_type -> raftogram.v1.OpenDirectResponse
-	35, // 106: raftogram.v1.Messenger.AddChannelMembers:output_type -> raftogram.v1.ChannelResponse
-	41, // 107: raftogram.v1.Messenger.RemoveChannelMember:output_type -> raftogram.v1.RemoveChannelMemberResponse
-	44, // 108: raftogram.v1.Messenger.ListChannelMembers:output_type -> raftogram.v1.ListChannelMembersResponse
-	35, // 109: raftogram.v1.Messenger.SetChannelOwner:output_type -> raftogram.v1.ChannelResponse
-	35, // 110: raftogram.v1.Messenger.SetTopic:output_type -> raftogram.v1.ChannelResponse
-	49, // 111: raftogram.v1.Messenger.WatchChannels:output_type -> raftogram.v1.WatchChannelsResponse
-	35, // 112: raftogram.v1.Messenger.JoinChannel:output_type -> raftogram.v1.ChannelResponse
-	35, // 113: raftogram.v1.Messenger.LeaveChannel:output_type -> raftogram.v1.ChannelResponse
-	73, // 114: raftogram.v1.Messenger.SetChannelSettings:output_type -> raftogram.v1.SetChannelSettingsResponse
-	35, // 115: raftogram.v1.Messenger.SetChannelDefault:output_type -> raftogram.v1.ChannelResponse
-	35, // 116: raftogram.v1.Messenger.ArchiveChannel:output_type -> raftogram.v1.ChannelResponse
-	77, // 117: raftogram.v1.Messenger.ReadThread:output_type -> raftogram.v1.ReadThreadResponse
-	80, // 118: raftogram.v1.Messenger.GetThreads:output_type -> raftogram.v1.GetThreadsResponse
-	83, // 119: raftogram.v1.Messenger.ListThreads:output_type -> raftogram.v1.ListThreadsResponse
-	85, // 120: raftogram.v1.Messenger.FollowThread:output_type -> raftogram.v1.FollowThreadResponse
-	88, // 121: raftogram.v1.Messenger.ListInbox:output_type -> raftogram.v1.ListInboxResponse
-	90, // 122: raftogram.v1.Messenger.SetPinned:output_type -> raftogram.v1.SetPinnedResponse
-	93, // 123: raftogram.v1.Messenger.ListPins:output_type -> raftogram.v1.ListPinsResponse
-	95, // 124: raftogram.v1.Messenger.SetPreference:output_type -> raftogram.v1.SetPreferenceResponse
-	98, // 125: raftogram.v1.Messenger.ListPreferences:output_type -> raftogram.v1.ListPreferencesResponse
-	18, // 126: raftogram.v1.Messenger.UploadFile:output_type -> raftogram.v1.File
-	21, // 127: raftogram.v1.Messenger.DiscardUpload:output_type -> raftogram.v1.DiscardUploadResponse
-	28, // 128: raftogram.v1.Messenger.DownloadFile:output_type -> raftogram.v1.DownloadFileResponse
-	24, // 129: raftogram.v1.Messenger.ListFileUsage:output_type -> raftogram.v1.ListFileUsageResponse
-	26, // 130: raftogram.v1.Messenger.DeleteUserFiles:output_type -> raftogram.v1.DeleteUserFilesResponse
-	31, // 131: raftogram.v1.Messenger.SearchMessages:output_type -> raftogram.v1.SearchMessagesResponse
-	88, // [88:132] is the sub-list for method output_type
-	44, // [44:88] is the sub-list for method input_type
-	44, // [44:44] is the sub-list for extension type_name
-	44, // [44:44] is the sub-list for extension extendee
-	0,  // [0:44] is the sub-list for field type_name
+	60,  // 0: raftogram.v1.CreateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	0,   // 1: raftogram.v1.SendMessageRequest.kind:type_name -> raftogram.v1.MessageKind
+	8,   // 2: raftogram.v1.SendMessageRequest.mentioned:type_name -> raftogram.v1.Mentioned
+	7,   // 3: raftogram.v1.SendMessagesRequest.messages:type_name -> raftogram.v1.SendMessageRequest
+	9,   // 4: raftogram.v1.SendMessagesResponse.results:type_name -> raftogram.v1.SendMessageResponse
+	7,   // 5: raftogram.v1.PublishRequest.messages:type_name -> raftogram.v1.SendMessageRequest
+	9,   // 6: raftogram.v1.PublishResponse.results:type_name -> raftogram.v1.SendMessageResponse
+	18,  // 7: raftogram.v1.ReadHistoryResponse.messages:type_name -> raftogram.v1.StoredMessage
+	18,  // 8: raftogram.v1.SubscribeChunk.messages:type_name -> raftogram.v1.StoredMessage
+	0,   // 9: raftogram.v1.StoredMessage.kind:type_name -> raftogram.v1.MessageKind
+	19,  // 10: raftogram.v1.StoredMessage.files:type_name -> raftogram.v1.File
+	8,   // 11: raftogram.v1.StoredMessage.mentioned:type_name -> raftogram.v1.Mentioned
+	24,  // 12: raftogram.v1.ListFileUsageResponse.users:type_name -> raftogram.v1.FileUsage
+	19,  // 13: raftogram.v1.DownloadFileResponse.file:type_name -> raftogram.v1.File
+	18,  // 14: raftogram.v1.SearchHit.message:type_name -> raftogram.v1.StoredMessage
+	31,  // 15: raftogram.v1.SearchMessagesResponse.hits:type_name -> raftogram.v1.SearchHit
+	35,  // 16: raftogram.v1.ListChannelsResponse.channels:type_name -> raftogram.v1.Channel
+	60,  // 17: raftogram.v1.Channel.retention:type_name -> raftogram.v1.Retention
+	36,  // 18: raftogram.v1.Channel.policy:type_name -> raftogram.v1.ChannelPolicy
+	2,   // 19: raftogram.v1.ChannelPolicy.posting:type_name -> raftogram.v1.ChannelPolicy.Rule
+	2,   // 20: raftogram.v1.ChannelPolicy.replying:type_name -> raftogram.v1.ChannelPolicy.Rule
+	2,   // 21: raftogram.v1.ChannelPolicy.mentioning_everyone:type_name -> raftogram.v1.ChannelPolicy.Rule
+	2,   // 22: raftogram.v1.ChannelPolicy.curating:type_name -> raftogram.v1.ChannelPolicy.Rule
+	36,  // 23: raftogram.v1.SetChannelPolicyRequest.policy:type_name -> raftogram.v1.ChannelPolicy
+	35,  // 24: raftogram.v1.TrashedChannel.channel:type_name -> raftogram.v1.Channel
+	43,  // 25: raftogram.v1.ListTrashResponse.channels:type_name -> raftogram.v1.TrashedChannel
+	35,  // 26: raftogram.v1.ChannelResponse.channel:type_name -> raftogram.v1.Channel
+	1,   // 27: raftogram.v1.CreatePrivateChannelRequest.history:type_name -> raftogram.v1.History
+	60,  // 28: raftogram.v1.CreatePrivateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	35,  // 29: raftogram.v1.OpenDirectResponse.channel:type_name -> raftogram.v1.Channel
+	53,  // 30: raftogram.v1.ListChannelMembersResponse.members:type_name -> raftogram.v1.ChannelMember
+	35,  // 31: raftogram.v1.ChannelChange.channel:type_name -> raftogram.v1.Channel
+	79,  // 32: raftogram.v1.ChannelChange.unread:type_name -> raftogram.v1.UnreadRow
+	58,  // 33: raftogram.v1.WatchChannelsResponse.changes:type_name -> raftogram.v1.ChannelChange
+	60,  // 34: raftogram.v1.UpdateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	35,  // 35: raftogram.v1.UpdateChannelResponse.channel:type_name -> raftogram.v1.Channel
+	18,  // 36: raftogram.v1.ReadRelatedResponse.messages:type_name -> raftogram.v1.StoredMessage
+	18,  // 37: raftogram.v1.ReadRepliesResponse.messages:type_name -> raftogram.v1.StoredMessage
+	79,  // 38: raftogram.v1.ListUnreadResponse.rows:type_name -> raftogram.v1.UnreadRow
+	3,   // 39: raftogram.v1.UnreadRow.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
+	3,   // 40: raftogram.v1.SetChannelSettingsRequest.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
+	18,  // 41: raftogram.v1.ReadThreadResponse.messages:type_name -> raftogram.v1.StoredMessage
+	89,  // 42: raftogram.v1.GetThreadsResponse.threads:type_name -> raftogram.v1.Thread
+	18,  // 43: raftogram.v1.FollowedThread.root:type_name -> raftogram.v1.StoredMessage
+	89,  // 44: raftogram.v1.FollowedThread.thread:type_name -> raftogram.v1.Thread
+	92,  // 45: raftogram.v1.ListThreadsResponse.threads:type_name -> raftogram.v1.FollowedThread
+	18,  // 46: raftogram.v1.InboxItem.message:type_name -> raftogram.v1.StoredMessage
+	4,   // 47: raftogram.v1.InboxItem.reason:type_name -> raftogram.v1.InboxItem.Reason
+	97,  // 48: raftogram.v1.ListInboxResponse.items:type_name -> raftogram.v1.InboxItem
+	18,  // 49: raftogram.v1.Pin.message:type_name -> raftogram.v1.StoredMessage
+	102, // 50: raftogram.v1.ListPinsResponse.pins:type_name -> raftogram.v1.Pin
+	107, // 51: raftogram.v1.ListPreferencesResponse.preferences:type_name -> raftogram.v1.Preference
+	5,   // 52: raftogram.v1.Messenger.CreateChannel:input_type -> raftogram.v1.CreateChannelRequest
+	7,   // 53: raftogram.v1.Messenger.SendMessage:input_type -> raftogram.v1.SendMessageRequest
+	10,  // 54: raftogram.v1.Messenger.SendMessages:input_type -> raftogram.v1.SendMessagesRequest
+	12,  // 55: raftogram.v1.Messenger.Publish:input_type -> raftogram.v1.PublishRequest
+	14,  // 56: raftogram.v1.Messenger.ReadHistory:input_type -> raftogram.v1.ReadHistoryRequest
+	33,  // 57: raftogram.v1.Messenger.ListChannels:input_type -> raftogram.v1.ListChannelsRequest
+	16,  // 58: raftogram.v1.Messenger.Subscribe:input_type -> raftogram.v1.SubscribeRequest
+	71,  // 59: raftogram.v1.Messenger.ReadRelated:input_type -> raftogram.v1.ReadRelatedRequest
+	73,  // 60: raftogram.v1.Messenger.ReadReplies:input_type -> raftogram.v1.ReadRepliesRequest
+	75,  // 61: raftogram.v1.Messenger.MarkRead:input_type -> raftogram.v1.MarkReadRequest
+	77,  // 62: raftogram.v1.Messenger.ListUnread:input_type -> raftogram.v1.ListUnreadRequest
+	67,  // 63: raftogram.v1.Messenger.GetPresence:input_type -> raftogram.v1.GetPresenceRequest
+	69,  // 64: raftogram.v1.Messenger.SendSignal:input_type -> raftogram.v1.SendSignalRequest
+	61,  // 65: raftogram.v1.Messenger.UpdateChannel:input_type -> raftogram.v1.UpdateChannelRequest
+	63,  // 66: raftogram.v1.Messenger.PurgeChannel:input_type -> raftogram.v1.PurgeChannelRequest
+	65,  // 67: raftogram.v1.Messenger.DeleteChannel:input_type -> raftogram.v1.DeleteChannelRequest
+	46,  // 68: raftogram.v1.Messenger.CreatePrivateChannel:input_type -> raftogram.v1.CreatePrivateChannelRequest
+	47,  // 69: raftogram.v1.Messenger.OpenDirect:input_type -> raftogram.v1.OpenDirectRequest
+	49,  // 70: raftogram.v1.Messenger.AddChannelMembers:input_type -> raftogram.v1.AddChannelMembersRequest
+	50,  // 71: raftogram.v1.Messenger.RemoveChannelMember:input_type -> raftogram.v1.RemoveChannelMemberRequest
+	52,  // 72: raftogram.v1.Messenger.ListChannelMembers:input_type -> raftogram.v1.ListChannelMembersRequest
+	55,  // 73: raftogram.v1.Messenger.SetChannelOwner:input_type -> raftogram.v1.SetChannelOwnerRequest
+	56,  // 74: raftogram.v1.Messenger.SetTopic:input_type -> raftogram.v1.SetTopicRequest
+	57,  // 75: raftogram.v1.Messenger.WatchChannels:input_type -> raftogram.v1.WatchChannelsRequest
+	80,  // 76: raftogram.v1.Messenger.JoinChannel:input_type -> raftogram.v1.JoinChannelRequest
+	81,  // 77: raftogram.v1.Messenger.LeaveChannel:input_type -> raftogram.v1.LeaveChannelRequest
+	82,  // 78: raftogram.v1.Messenger.SetChannelSettings:input_type -> raftogram.v1.SetChannelSettingsRequest
+	84,  // 79: raftogram.v1.Messenger.SetChannelDefault:input_type -> raftogram.v1.SetChannelDefaultRequest
+	85,  // 80: raftogram.v1.Messenger.ArchiveChannel:input_type -> raftogram.v1.ArchiveChannelRequest
+	37,  // 81: raftogram.v1.Messenger.SetChannelPolicy:input_type -> raftogram.v1.SetChannelPolicyRequest
+	38,  // 82: raftogram.v1.Messenger.MakeChannelPrivate:input_type -> raftogram.v1.MakeChannelPrivateRequest
+	39,  // 83: raftogram.v1.Messenger.TrashChannel:input_type -> raftogram.v1.TrashChannelRequest
+	41,  // 84: raftogram.v1.Messenger.RestoreChannel:input_type -> raftogram.v1.RestoreChannelRequest
+	42,  // 85: raftogram.v1.Messenger.ListTrash:input_type -> raftogram.v1.ListTrashRequest
+	86,  // 86: raftogram.v1.Messenger.ReadThread:input_type -> raftogram.v1.ReadThreadRequest
+	88,  // 87: raftogram.v1.Messenger.GetThreads:input_type -> raftogram.v1.GetThreadsRequest
+	91,  // 88: raftogram.v1.Messenger.ListThreads:input_type -> raftogram.v1.ListThreadsRequest
+	94,  // 89: raftogram.v1.Messenger.FollowThread:input_type -> raftogram.v1.FollowThreadRequest
+	96,  // 90: raftogram.v1.Messenger.ListInbox:input_type -> raftogram.v1.ListInboxRequest
+	99,  // 91: raftogram.v1.Messenger.SetPinned:input_type -> raftogram.v1.SetPinnedRequest
+	101, // 92: raftogram.v1.Messenger.ListPins:input_type -> raftogram.v1.ListPinsRequest
+	104, // 93: raftogram.v1.Messenger.SetPreference:input_type -> raftogram.v1.SetPreferenceRequest
+	106, // 94: raftogram.v1.Messenger.ListPreferences:input_type -> raftogram.v1.ListPreferencesRequest
+	20,  // 95: raftogram.v1.Messenger.UploadFile:input_type -> raftogram.v1.UploadFileRequest
+	21,  // 96: raftogram.v1.Messenger.DiscardUpload:input_type -> raftogram.v1.DiscardUploadRequest
+	28,  // 97: raftogram.v1.Messenger.DownloadFile:input_type -> raftogram.v1.DownloadFileRequest
+	23,  // 98: raftogram.v1.Messenger.ListFileUsage:input_type -> raftogram.v1.ListFileUsageRequest
+	26,  // 99: raftogram.v1.Messenger.DeleteUserFiles:input_type -> raftogram.v1.DeleteUserFilesRequest
+	30,  // 100: raftogram.v1.Messenger.SearchMessages:input_type -> raftogram.v1.SearchMessagesRequest
+	6,   // 101: raftogram.v1.Messenger.CreateChannel:output_type -> raftogram.v1.CreateChannelResponse
+	9,   // 102: raftogram.v1.Messenger.SendMessage:output_type -> raftogram.v1.SendMessageResponse
+	11,  // 103: raftogram.v1.Messenger.SendMessages:output_type -> raftogram.v1.SendMessagesResponse
+	13,  // 104: raftogram.v1.Messenger.Publish:output_type -> raftogram.v1.PublishResponse
+	15,  // 105: raftogram.v1.Messenger.ReadHistory:output_type -> raftogram.v1.ReadHistoryResponse
+	34,  // 106: raftogram.v1.Messenger.ListChannels:output_type -> raftogram.v1.ListChannelsResponse
+	17,  // 107: raftogram.v1.Messenger.Subscribe:output_type -> raftogram.v1.SubscribeChunk
+	72,  // 108: raftogram.v1.Messenger.ReadRelated:output_type -> raftogram.v1.ReadRelatedResponse
+	74,  // 109: raftogram.v1.Messenger.ReadReplies:output_type -> raftogram.v1.ReadRepliesResponse
+	76,  // 110: raftogram.v1.Messenger.MarkRead:output_type -> raftogram.v1.MarkReadResponse
+	78,  // 111: raftogram.v1.Messenger.ListUnread:output_type -> raftogram.v1.ListUnreadResponse
+	68,  // 112: raftogram.v1.Messenger.GetPresence:output_type -> raftogram.v1.GetPresenceResponse
+	70,  // 113: raftogram.v1.Messenger.SendSignal:output_type -> raftogram.v1.SendSignalResponse
+	62,  // 114: raftogram.v1.Messenger.UpdateChannel:output_type -> raftogram.v1.UpdateChannelResponse
+	64,  // 115: raftogram.v1.Messenger.PurgeChannel:output_type -> raftogram.v1.PurgeChannelResponse
+	66,  // 116: raftogram.v1.Messenger.DeleteChannel:output_type -> raftogram.v1.DeleteChannelResponse
+	45,  // 117: raftogram.v1.Messenger.CreatePrivateChannel:output_type -> raftogram.v1.ChannelResponse
+	48,  // 118: raftogram.v1.Messenger.OpenDirect:output_type -> raftogram.v1.OpenDirectResponse
+	45,  // 119: raftogram.v1.Messenger.AddChannelMembers:output_type -> raftogram.v1.ChannelResponse
+	51,  // 120: raftogram.v1.Messenger.RemoveChannelMember:output_type -> raftogram.v1.RemoveChannelMemberResponse
+	54,  // 121: raftogram.v1.Messenger.ListChannelMembers:output_type -> raftogram.v1.ListChannelMembersResponse
+	45,  // 122: raftogram.v1.Messenger.SetChannelOwner:output_type -> raftogram.v1.ChannelResponse
+	45,  // 123: raftogram.v1.Messenger.SetTopic:output_type -> raftogram.v1.ChannelResponse
+	59,  // 124: raftogram.v1.Messenger.WatchChannels:output_type -> raftogram.v1.WatchChannelsResponse
+	45,  // 125: raftogram.v1.Messenger.JoinChannel:output_type -> raftogram.v1.ChannelResponse
+	45,  // 126: raftogram.v1.Messenger.LeaveChannel:output_type -> raftogram.v1.ChannelResponse
+	83,  // 127: raftogram.v1.Messenger.SetChannelSettings:output_type -> raftogram.v1.SetChannelSettingsResponse
+	45,  // 128: raftogram.v1.Messenger.SetChannelDefault:output_type -> raftogram.v1.ChannelResponse
+	45,  // 129: raftogram.v1.Messenger.ArchiveChannel:output_type -> raftogram.v1.ChannelResponse
+	45,  // 130: raftogram.v1.Messenger.SetChannelPolicy:output_type -> raftogram.v1.ChannelResponse
+	45,  // 131: raftogram.v1.Messenger.MakeChannelPrivate:output_type -> raftogram.v1.ChannelResponse
+	40,  // 132: raftogram.v1.Messenger.TrashChannel:output_type -> raftogram.v1.TrashChannelResponse
+	45,  // 133: raftogram.v1.Messenger.RestoreChannel:output_type -> raftogram.v1.ChannelResponse
+	44,  // 134: raftogram.v1.Messenger.ListTrash:output_type -> raftogram.v1.ListTrashResponse
+	87,  // 135: raftogram.v1.Messenger.ReadThread:output_type -> raftogram.v1.ReadThreadResponse
+	90,  // 136: raftogram.v1.Messenger.GetThreads:output_type -> raftogram.v1.GetThreadsResponse
+	93,  // 137: raftogram.v1.Messenger.ListThreads:output_type -> raftogram.v1.ListThreadsResponse
+	95,  // 138: raftogram.v1.Messenger.FollowThread:output_type -> raftogram.v1.FollowThreadResponse
+	98,  // 139: raftogram.v1.Messenger.ListInbox:output_type -> raftogram.v1.ListInboxResponse
+	100, // 140: raftogram.v1.Messenger.SetPinned:output_type -> raftogram.v1.SetPinnedResponse
+	103, // 141: raftogram.v1.Messenger.ListPins:output_type -> raftogram.v1.ListPinsResponse
+	105, // 142: raftogram.v1.Messenger.SetPreference:output_type -> raftogram.v1.SetPreferenceResponse
+	108, // 143: raftogram.v1.Messenger.ListPreferences:output_type -> raftogram.v1.ListPreferencesResponse
+	19,  // 144: raftogram.v1.Messenger.UploadFile:output_type -> raftogram.v1.File
+	22,  // 145: raftogram.v1.Messenger.DiscardUpload:output_type -> raftogram.v1.DiscardUploadResponse
+	29,  // 146: raftogram.v1.Messenger.DownloadFile:output_type -> raftogram.v1.DownloadFileResponse
+	25,  // 147: raftogram.v1.Messenger.ListFileUsage:output_type -> raftogram.v1.ListFileUsageResponse
+	27,  // 148: raftogram.v1.Messenger.DeleteUserFiles:output_type -> raftogram.v1.DeleteUserFilesResponse
+	32,  // 149: raftogram.v1.Messenger.SearchMessages:output_type -> raftogram.v1.SearchMessagesResponse
+	101, // [101:150] is the sub-list for method output_type
+	52,  // [52:101] is the sub-list for method input_type
+	52,  // [52:52] is the sub-list for extension type_name
+	52,  // [52:52] is the sub-list for extension extendee
+	0,   // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_messaging_proto_init() }
@@ -7157,17 +7868,22 @@ func file_raftogram_v1_messaging_proto_init() {
 	}
 	file_raftogram_v1_messaging_proto_msgTypes[30].OneofWrappers = []any{
 		(*Channel_LastUnixMs)(nil),
+		(*Channel_IsManager)(nil),
+		(*Channel_HasGuests)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[65].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[53].OneofWrappers = []any{
+		(*ChannelChange_MovedTo)(nil),
+	}
+	file_raftogram_v1_messaging_proto_msgTypes[74].OneofWrappers = []any{
 		(*UnreadRow_Mentions)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[78].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[87].OneofWrappers = []any{
 		(*FollowedThread_EditorId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[83].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[92].OneofWrappers = []any{
 		(*InboxItem_EditorId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[88].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[97].OneofWrappers = []any{
 		(*Pin_EditorId)(nil),
 	}
 	type x struct{}
@@ -7175,8 +7891,8 @@ func file_raftogram_v1_messaging_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_messaging_proto_rawDesc), len(file_raftogram_v1_messaging_proto_rawDesc)),
-			NumEnums:      4,
-			NumMessages:   96,
+			NumEnums:      5,
+			NumMessages:   105,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

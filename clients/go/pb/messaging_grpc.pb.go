@@ -50,6 +50,11 @@ const (
 	Messenger_SetChannelSettings_FullMethodName   = "/raftogram.v1.Messenger/SetChannelSettings"
 	Messenger_SetChannelDefault_FullMethodName    = "/raftogram.v1.Messenger/SetChannelDefault"
 	Messenger_ArchiveChannel_FullMethodName       = "/raftogram.v1.Messenger/ArchiveChannel"
+	Messenger_SetChannelPolicy_FullMethodName     = "/raftogram.v1.Messenger/SetChannelPolicy"
+	Messenger_MakeChannelPrivate_FullMethodName   = "/raftogram.v1.Messenger/MakeChannelPrivate"
+	Messenger_TrashChannel_FullMethodName         = "/raftogram.v1.Messenger/TrashChannel"
+	Messenger_RestoreChannel_FullMethodName       = "/raftogram.v1.Messenger/RestoreChannel"
+	Messenger_ListTrash_FullMethodName            = "/raftogram.v1.Messenger/ListTrash"
 	Messenger_ReadThread_FullMethodName           = "/raftogram.v1.Messenger/ReadThread"
 	Messenger_GetThreads_FullMethodName           = "/raftogram.v1.Messenger/GetThreads"
 	Messenger_ListThreads_FullMethodName          = "/raftogram.v1.Messenger/ListThreads"
@@ -114,7 +119,7 @@ type MessengerClient interface {
 	OpenDirect(ctx context.Context, in *OpenDirectRequest, opts ...grpc.CallOption) (*OpenDirectResponse, error)
 	// Any member may add others. Each new member gets a JOINED message. In a public channel it needs the permission to
 	// send, joins them as JoinChannel does, and writes no message. FAILED_PRECONDITION, CANNOT_READ: one of them is
-	// disabled, or has no role that may read it. NOT_FINALIZED: the upgrade is not finalized.
+	// disabled, or has no role that may read it. Adding a guest to a public channel needs `read` and `manage`.
 	AddChannelMembers(ctx context.Context, in *AddChannelMembersRequest, opts ...grpc.CallOption) (*ChannelResponse, error)
 	// A member may leave, and the owner may remove others. The channel is deleted with its last member.
 	// From a public channel, a holder of manage may remove others, and its creator unless it is a default. It stays.
@@ -137,6 +142,23 @@ type MessengerClient interface {
 	SetChannelDefault(ctx context.Context, in *SetChannelDefaultRequest, opts ...grpc.CallOption) (*ChannelResponse, error)
 	// An archived channel can be read and searched. Whatever adds to it gets FAILED_PRECONDITION, CHANNEL_ARCHIVED.
 	ArchiveChannel(ctx context.Context, in *ArchiveChannelRequest, opts ...grpc.CallOption) (*ChannelResponse, error)
+	// The next five are for a channel's managers. Those of a public channel hold `manage`, or have created it and hold
+	// `create`, unless it is a default. Those of a private one are its owner and holders of `conversations: [manage]`.
+	// A creator cannot undo what a holder of `manage` has set. Without `manage`, a creator may trash a public channel,
+	// make it private or restrict its posting only while nobody else has written there.
+	//
+	// Replaces the policy. What it forbids gets PERMISSION_DENIED, CHANNEL_RESTRICTED.
+	SetChannelPolicy(ctx context.Context, in *SetChannelPolicyRequest, opts ...grpc.CallOption) (*ChannelResponse, error)
+	// Gives a public channel a private id, with all its history, and makes the caller its owner. There is no way back.
+	// Also needs `read` and `conversations: [create]`. Members who use the old id get NOT_FOUND, CHANNEL_MOVED, with the
+	// new one in the metadata `channel_id`. For everybody else it is as if deleted.
+	MakeChannelPrivate(ctx context.Context, in *MakeChannelPrivateRequest, opts ...grpc.CallOption) (*ChannelResponse, error)
+	// The channel is absent for every caller until it is restored, and is deleted after defaults.trash. Meanwhile
+	// CreateChannel with its id gets ALREADY_EXISTS, CHANNEL_IN_TRASH.
+	TrashChannel(ctx context.Context, in *TrashChannelRequest, opts ...grpc.CallOption) (*TrashChannelResponse, error)
+	RestoreChannel(ctx context.Context, in *RestoreChannelRequest, opts ...grpc.CallOption) (*ChannelResponse, error)
+	// What the caller could restore, ascending by id. Linearizable on every node.
+	ListTrash(ctx context.Context, in *ListTrashRequest, opts ...grpc.CallOption) (*ListTrashResponse, error)
 	// The replies of one thread, also after its root was deleted or trimmed. Linearizable on every node.
 	ReadThread(ctx context.Context, in *ReadThreadRequest, opts ...grpc.CallOption) (*ReadThreadResponse, error)
 	GetThreads(ctx context.Context, in *GetThreadsRequest, opts ...grpc.CallOption) (*GetThreadsResponse, error)
@@ -487,6 +509,56 @@ func (c *messengerClient) ArchiveChannel(ctx context.Context, in *ArchiveChannel
 	return out, nil
 }
 
+func (c *messengerClient) SetChannelPolicy(ctx context.Context, in *SetChannelPolicyRequest, opts ...grpc.CallOption) (*ChannelResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ChannelResponse)
+	err := c.cc.Invoke(ctx, Messenger_SetChannelPolicy_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *messengerClient) MakeChannelPrivate(ctx context.Context, in *MakeChannelPrivateRequest, opts ...grpc.CallOption) (*ChannelResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ChannelResponse)
+	err := c.cc.Invoke(ctx, Messenger_MakeChannelPrivate_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *messengerClient) TrashChannel(ctx context.Context, in *TrashChannelRequest, opts ...grpc.CallOption) (*TrashChannelResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(TrashChannelResponse)
+	err := c.cc.Invoke(ctx, Messenger_TrashChannel_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *messengerClient) RestoreChannel(ctx context.Context, in *RestoreChannelRequest, opts ...grpc.CallOption) (*ChannelResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ChannelResponse)
+	err := c.cc.Invoke(ctx, Messenger_RestoreChannel_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *messengerClient) ListTrash(ctx context.Context, in *ListTrashRequest, opts ...grpc.CallOption) (*ListTrashResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListTrashResponse)
+	err := c.cc.Invoke(ctx, Messenger_ListTrash_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *messengerClient) ReadThread(ctx context.Context, in *ReadThreadRequest, opts ...grpc.CallOption) (*ReadThreadResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ReadThreadResponse)
@@ -696,7 +768,7 @@ type MessengerServer interface {
 	OpenDirect(context.Context, *OpenDirectRequest) (*OpenDirectResponse, error)
 	// Any member may add others. Each new member gets a JOINED message. In a public channel it needs the permission to
 	// send, joins them as JoinChannel does, and writes no message. FAILED_PRECONDITION, CANNOT_READ: one of them is
-	// disabled, or has no role that may read it. NOT_FINALIZED: the upgrade is not finalized.
+	// disabled, or has no role that may read it. Adding a guest to a public channel needs `read` and `manage`.
 	AddChannelMembers(context.Context, *AddChannelMembersRequest) (*ChannelResponse, error)
 	// A member may leave, and the owner may remove others. The channel is deleted with its last member.
 	// From a public channel, a holder of manage may remove others, and its creator unless it is a default. It stays.
@@ -719,6 +791,23 @@ type MessengerServer interface {
 	SetChannelDefault(context.Context, *SetChannelDefaultRequest) (*ChannelResponse, error)
 	// An archived channel can be read and searched. Whatever adds to it gets FAILED_PRECONDITION, CHANNEL_ARCHIVED.
 	ArchiveChannel(context.Context, *ArchiveChannelRequest) (*ChannelResponse, error)
+	// The next five are for a channel's managers. Those of a public channel hold `manage`, or have created it and hold
+	// `create`, unless it is a default. Those of a private one are its owner and holders of `conversations: [manage]`.
+	// A creator cannot undo what a holder of `manage` has set. Without `manage`, a creator may trash a public channel,
+	// make it private or restrict its posting only while nobody else has written there.
+	//
+	// Replaces the policy. What it forbids gets PERMISSION_DENIED, CHANNEL_RESTRICTED.
+	SetChannelPolicy(context.Context, *SetChannelPolicyRequest) (*ChannelResponse, error)
+	// Gives a public channel a private id, with all its history, and makes the caller its owner. There is no way back.
+	// Also needs `read` and `conversations: [create]`. Members who use the old id get NOT_FOUND, CHANNEL_MOVED, with the
+	// new one in the metadata `channel_id`. For everybody else it is as if deleted.
+	MakeChannelPrivate(context.Context, *MakeChannelPrivateRequest) (*ChannelResponse, error)
+	// The channel is absent for every caller until it is restored, and is deleted after defaults.trash. Meanwhile
+	// CreateChannel with its id gets ALREADY_EXISTS, CHANNEL_IN_TRASH.
+	TrashChannel(context.Context, *TrashChannelRequest) (*TrashChannelResponse, error)
+	RestoreChannel(context.Context, *RestoreChannelRequest) (*ChannelResponse, error)
+	// What the caller could restore, ascending by id. Linearizable on every node.
+	ListTrash(context.Context, *ListTrashRequest) (*ListTrashResponse, error)
 	// The replies of one thread, also after its root was deleted or trimmed. Linearizable on every node.
 	ReadThread(context.Context, *ReadThreadRequest) (*ReadThreadResponse, error)
 	GetThreads(context.Context, *GetThreadsRequest) (*GetThreadsResponse, error)
@@ -844,6 +933,21 @@ func (UnimplementedMessengerServer) SetChannelDefault(context.Context, *SetChann
 }
 func (UnimplementedMessengerServer) ArchiveChannel(context.Context, *ArchiveChannelRequest) (*ChannelResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ArchiveChannel not implemented")
+}
+func (UnimplementedMessengerServer) SetChannelPolicy(context.Context, *SetChannelPolicyRequest) (*ChannelResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetChannelPolicy not implemented")
+}
+func (UnimplementedMessengerServer) MakeChannelPrivate(context.Context, *MakeChannelPrivateRequest) (*ChannelResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method MakeChannelPrivate not implemented")
+}
+func (UnimplementedMessengerServer) TrashChannel(context.Context, *TrashChannelRequest) (*TrashChannelResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method TrashChannel not implemented")
+}
+func (UnimplementedMessengerServer) RestoreChannel(context.Context, *RestoreChannelRequest) (*ChannelResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method RestoreChannel not implemented")
+}
+func (UnimplementedMessengerServer) ListTrash(context.Context, *ListTrashRequest) (*ListTrashResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListTrash not implemented")
 }
 func (UnimplementedMessengerServer) ReadThread(context.Context, *ReadThreadRequest) (*ReadThreadResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ReadThread not implemented")
@@ -1408,6 +1512,96 @@ func _Messenger_ArchiveChannel_Handler(srv interface{}, ctx context.Context, dec
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Messenger_SetChannelPolicy_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SetChannelPolicyRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).SetChannelPolicy(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_SetChannelPolicy_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).SetChannelPolicy(ctx, req.(*SetChannelPolicyRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Messenger_MakeChannelPrivate_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(MakeChannelPrivateRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).MakeChannelPrivate(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_MakeChannelPrivate_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).MakeChannelPrivate(ctx, req.(*MakeChannelPrivateRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Messenger_TrashChannel_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(TrashChannelRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).TrashChannel(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_TrashChannel_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).TrashChannel(ctx, req.(*TrashChannelRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Messenger_RestoreChannel_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RestoreChannelRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).RestoreChannel(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_RestoreChannel_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).RestoreChannel(ctx, req.(*RestoreChannelRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Messenger_ListTrash_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListTrashRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).ListTrash(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_ListTrash_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).ListTrash(ctx, req.(*ListTrashRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Messenger_ReadThread_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ReadThreadRequest)
 	if err := dec(in); err != nil {
@@ -1770,6 +1964,26 @@ var Messenger_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ArchiveChannel",
 			Handler:    _Messenger_ArchiveChannel_Handler,
+		},
+		{
+			MethodName: "SetChannelPolicy",
+			Handler:    _Messenger_SetChannelPolicy_Handler,
+		},
+		{
+			MethodName: "MakeChannelPrivate",
+			Handler:    _Messenger_MakeChannelPrivate_Handler,
+		},
+		{
+			MethodName: "TrashChannel",
+			Handler:    _Messenger_TrashChannel_Handler,
+		},
+		{
+			MethodName: "RestoreChannel",
+			Handler:    _Messenger_RestoreChannel_Handler,
+		},
+		{
+			MethodName: "ListTrash",
+			Handler:    _Messenger_ListTrash_Handler,
 		},
 		{
 			MethodName: "ReadThread",

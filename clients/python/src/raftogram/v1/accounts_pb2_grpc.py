@@ -146,6 +146,46 @@ class AccountsStub(object):
                 request_serializer=raftogram_dot_v1_dot_accounts__pb2.ListHandoversRequest.SerializeToString,
                 response_deserializer=raftogram_dot_v1_dot_accounts__pb2.ListHandoversResponse.FromString,
                 )
+        self.SetGuest = channel.unary_unary(
+                '/raftogram.v1.Accounts/SetGuest',
+                request_serializer=raftogram_dot_v1_dot_accounts__pb2.SetGuestRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_accounts__pb2.UserResponse.FromString,
+                )
+        self.SetGroup = channel.unary_unary(
+                '/raftogram.v1.Accounts/SetGroup',
+                request_serializer=raftogram_dot_v1_dot_accounts__pb2.SetGroupRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_accounts__pb2.GroupResponse.FromString,
+                )
+        self.DeleteGroup = channel.unary_unary(
+                '/raftogram.v1.Accounts/DeleteGroup',
+                request_serializer=raftogram_dot_v1_dot_accounts__pb2.DeleteGroupRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_accounts__pb2.GroupResponse.FromString,
+                )
+        self.ListGroups = channel.unary_unary(
+                '/raftogram.v1.Accounts/ListGroups',
+                request_serializer=raftogram_dot_v1_dot_accounts__pb2.ListGroupsRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_accounts__pb2.ListGroupsResponse.FromString,
+                )
+        self.SetOrganization = channel.unary_unary(
+                '/raftogram.v1.Accounts/SetOrganization',
+                request_serializer=raftogram_dot_v1_dot_accounts__pb2.SetOrganizationRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_accounts__pb2.OrganizationResponse.FromString,
+                )
+        self.GetOrganization = channel.unary_unary(
+                '/raftogram.v1.Accounts/GetOrganization',
+                request_serializer=raftogram_dot_v1_dot_accounts__pb2.GetOrganizationRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_accounts__pb2.OrganizationResponse.FromString,
+                )
+        self.GetLogo = channel.unary_unary(
+                '/raftogram.v1.Accounts/GetLogo',
+                request_serializer=raftogram_dot_v1_dot_accounts__pb2.GetLogoRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_accounts__pb2.GetLogoResponse.FromString,
+                )
+        self.ListAdminEvents = channel.unary_unary(
+                '/raftogram.v1.Accounts/ListAdminEvents',
+                request_serializer=raftogram_dot_v1_dot_accounts__pb2.ListAdminEventsRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_accounts__pb2.ListAdminEventsResponse.FromString,
+                )
 
 
 class AccountsServicer(object):
@@ -357,6 +397,64 @@ class AccountsServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def SetGuest(self, request, context):
+        """Admins. A guest reads and sends in exactly the channels that they are a member of, and their roles count for
+        nothing. A new guest keeps the public channels that they have joined and may read now. LAST_ADMIN as above.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def SetGroup(self, request, context):
+        """Admins. Creates or replaces a group, which can be mentioned. Groups and accounts share their ids: ALREADY_EXISTS,
+        USER_EXISTS.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def DeleteGroup(self, request, context):
+        """Admins. Responds with the group as it was. NOT_FOUND, GROUP_NOT_FOUND.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ListGroups(self, request, context):
+        """Any account but a guest. Ascending by id.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def SetOrganization(self, request, context):
+        """Admins. Replaces the name and the logo, which everybody who can reach the server sees.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def GetOrganization(self, request, context):
+        """Needs no credential.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def GetLogo(self, request, context):
+        """Needs no credential. NOT_FOUND, AVATAR_NOT_FOUND. Over HTTP, a GET of logo_url returns the image itself.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ListAdminEvents(self, request, context):
+        """Admins. Who has changed roles, accounts, groups and channels, newest first. Linearizable on every node.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_AccountsServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -489,6 +587,46 @@ def add_AccountsServicer_to_server(servicer, server):
                     servicer.ListHandovers,
                     request_deserializer=raftogram_dot_v1_dot_accounts__pb2.ListHandoversRequest.FromString,
                     response_serializer=raftogram_dot_v1_dot_accounts__pb2.ListHandoversResponse.SerializeToString,
+            ),
+            'SetGuest': grpc.unary_unary_rpc_method_handler(
+                    servicer.SetGuest,
+                    request_deserializer=raftogram_dot_v1_dot_accounts__pb2.SetGuestRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_accounts__pb2.UserResponse.SerializeToString,
+            ),
+            'SetGroup': grpc.unary_unary_rpc_method_handler(
+                    servicer.SetGroup,
+                    request_deserializer=raftogram_dot_v1_dot_accounts__pb2.SetGroupRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_accounts__pb2.GroupResponse.SerializeToString,
+            ),
+            'DeleteGroup': grpc.unary_unary_rpc_method_handler(
+                    servicer.DeleteGroup,
+                    request_deserializer=raftogram_dot_v1_dot_accounts__pb2.DeleteGroupRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_accounts__pb2.GroupResponse.SerializeToString,
+            ),
+            'ListGroups': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListGroups,
+                    request_deserializer=raftogram_dot_v1_dot_accounts__pb2.ListGroupsRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_accounts__pb2.ListGroupsResponse.SerializeToString,
+            ),
+            'SetOrganization': grpc.unary_unary_rpc_method_handler(
+                    servicer.SetOrganization,
+                    request_deserializer=raftogram_dot_v1_dot_accounts__pb2.SetOrganizationRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_accounts__pb2.OrganizationResponse.SerializeToString,
+            ),
+            'GetOrganization': grpc.unary_unary_rpc_method_handler(
+                    servicer.GetOrganization,
+                    request_deserializer=raftogram_dot_v1_dot_accounts__pb2.GetOrganizationRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_accounts__pb2.OrganizationResponse.SerializeToString,
+            ),
+            'GetLogo': grpc.unary_unary_rpc_method_handler(
+                    servicer.GetLogo,
+                    request_deserializer=raftogram_dot_v1_dot_accounts__pb2.GetLogoRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_accounts__pb2.GetLogoResponse.SerializeToString,
+            ),
+            'ListAdminEvents': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListAdminEvents,
+                    request_deserializer=raftogram_dot_v1_dot_accounts__pb2.ListAdminEventsRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_accounts__pb2.ListAdminEventsResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -941,5 +1079,141 @@ class Accounts(object):
         return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/ListHandovers',
             raftogram_dot_v1_dot_accounts__pb2.ListHandoversRequest.SerializeToString,
             raftogram_dot_v1_dot_accounts__pb2.ListHandoversResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def SetGuest(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/SetGuest',
+            raftogram_dot_v1_dot_accounts__pb2.SetGuestRequest.SerializeToString,
+            raftogram_dot_v1_dot_accounts__pb2.UserResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def SetGroup(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/SetGroup',
+            raftogram_dot_v1_dot_accounts__pb2.SetGroupRequest.SerializeToString,
+            raftogram_dot_v1_dot_accounts__pb2.GroupResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def DeleteGroup(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/DeleteGroup',
+            raftogram_dot_v1_dot_accounts__pb2.DeleteGroupRequest.SerializeToString,
+            raftogram_dot_v1_dot_accounts__pb2.GroupResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ListGroups(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/ListGroups',
+            raftogram_dot_v1_dot_accounts__pb2.ListGroupsRequest.SerializeToString,
+            raftogram_dot_v1_dot_accounts__pb2.ListGroupsResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def SetOrganization(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/SetOrganization',
+            raftogram_dot_v1_dot_accounts__pb2.SetOrganizationRequest.SerializeToString,
+            raftogram_dot_v1_dot_accounts__pb2.OrganizationResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def GetOrganization(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/GetOrganization',
+            raftogram_dot_v1_dot_accounts__pb2.GetOrganizationRequest.SerializeToString,
+            raftogram_dot_v1_dot_accounts__pb2.OrganizationResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def GetLogo(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/GetLogo',
+            raftogram_dot_v1_dot_accounts__pb2.GetLogoRequest.SerializeToString,
+            raftogram_dot_v1_dot_accounts__pb2.GetLogoResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ListAdminEvents(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/ListAdminEvents',
+            raftogram_dot_v1_dot_accounts__pb2.ListAdminEventsRequest.SerializeToString,
+            raftogram_dot_v1_dot_accounts__pb2.ListAdminEventsResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

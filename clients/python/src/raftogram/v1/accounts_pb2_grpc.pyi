@@ -118,6 +118,26 @@ class AccountsStub:
     """Admins. Lists what has to be handed over when a person leaves. Hooks.ListHooks with `creator_id` has their
     hooks, and ListTokens their open invites, which end when they are disabled.
     """
+    SetGuest: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SetGuestRequest, _accounts_pb2.UserResponse]
+    """Admins. A guest reads and sends in exactly the channels that they are a member of, and their roles count for
+    nothing. A new guest keeps the public channels that they have joined and may read now. LAST_ADMIN as above.
+    """
+    SetGroup: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SetGroupRequest, _accounts_pb2.GroupResponse]
+    """Admins. Creates or replaces a group, which can be mentioned. Groups and accounts share their ids: ALREADY_EXISTS,
+    USER_EXISTS.
+    """
+    DeleteGroup: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.DeleteGroupRequest, _accounts_pb2.GroupResponse]
+    """Admins. Responds with the group as it was. NOT_FOUND, GROUP_NOT_FOUND."""
+    ListGroups: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.ListGroupsRequest, _accounts_pb2.ListGroupsResponse]
+    """Any account but a guest. Ascending by id."""
+    SetOrganization: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SetOrganizationRequest, _accounts_pb2.OrganizationResponse]
+    """Admins. Replaces the name and the logo, which everybody who can reach the server sees."""
+    GetOrganization: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.GetOrganizationRequest, _accounts_pb2.OrganizationResponse]
+    """Needs no credential."""
+    GetLogo: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.GetLogoRequest, _accounts_pb2.GetLogoResponse]
+    """Needs no credential. NOT_FOUND, AVATAR_NOT_FOUND. Over HTTP, a GET of logo_url returns the image itself."""
+    ListAdminEvents: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.ListAdminEventsRequest, _accounts_pb2.ListAdminEventsResponse]
+    """Admins. Who has changed roles, accounts, groups and channels, newest first. Linearizable on every node."""
 
 @_typing.type_check_only
 class AccountsAsyncStub(AccountsStub):
@@ -209,6 +229,26 @@ class AccountsAsyncStub(AccountsStub):
     """Admins. Lists what has to be handed over when a person leaves. Hooks.ListHooks with `creator_id` has their
     hooks, and ListTokens their open invites, which end when they are disabled.
     """
+    SetGuest: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SetGuestRequest, _accounts_pb2.UserResponse]  # type: ignore[assignment]
+    """Admins. A guest reads and sends in exactly the channels that they are a member of, and their roles count for
+    nothing. A new guest keeps the public channels that they have joined and may read now. LAST_ADMIN as above.
+    """
+    SetGroup: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SetGroupRequest, _accounts_pb2.GroupResponse]  # type: ignore[assignment]
+    """Admins. Creates or replaces a group, which can be mentioned. Groups and accounts share their ids: ALREADY_EXISTS,
+    USER_EXISTS.
+    """
+    DeleteGroup: _aio.UnaryUnaryMultiCallable[_accounts_pb2.DeleteGroupRequest, _accounts_pb2.GroupResponse]  # type: ignore[assignment]
+    """Admins. Responds with the group as it was. NOT_FOUND, GROUP_NOT_FOUND."""
+    ListGroups: _aio.UnaryUnaryMultiCallable[_accounts_pb2.ListGroupsRequest, _accounts_pb2.ListGroupsResponse]  # type: ignore[assignment]
+    """Any account but a guest. Ascending by id."""
+    SetOrganization: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SetOrganizationRequest, _accounts_pb2.OrganizationResponse]  # type: ignore[assignment]
+    """Admins. Replaces the name and the logo, which everybody who can reach the server sees."""
+    GetOrganization: _aio.UnaryUnaryMultiCallable[_accounts_pb2.GetOrganizationRequest, _accounts_pb2.OrganizationResponse]  # type: ignore[assignment]
+    """Needs no credential."""
+    GetLogo: _aio.UnaryUnaryMultiCallable[_accounts_pb2.GetLogoRequest, _accounts_pb2.GetLogoResponse]  # type: ignore[assignment]
+    """Needs no credential. NOT_FOUND, AVATAR_NOT_FOUND. Over HTTP, a GET of logo_url returns the image itself."""
+    ListAdminEvents: _aio.UnaryUnaryMultiCallable[_accounts_pb2.ListAdminEventsRequest, _accounts_pb2.ListAdminEventsResponse]  # type: ignore[assignment]
+    """Admins. Who has changed roles, accounts, groups and channels, newest first. Linearizable on every node."""
 
 class AccountsServicer(metaclass=_abc_1.ABCMeta):
     """Every method but WhoAmI needs auth.accounts.enabled: FAILED_PRECONDITION, ACCOUNTS_DISABLED.
@@ -453,5 +493,73 @@ class AccountsServicer(metaclass=_abc_1.ABCMeta):
         """Admins. Lists what has to be handed over when a person leaves. Hooks.ListHooks with `creator_id` has their
         hooks, and ListTokens their open invites, which end when they are disabled.
         """
+
+    @_abc_1.abstractmethod
+    def SetGuest(
+        self,
+        request: _accounts_pb2.SetGuestRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_accounts_pb2.UserResponse, _abc.Awaitable[_accounts_pb2.UserResponse]]:
+        """Admins. A guest reads and sends in exactly the channels that they are a member of, and their roles count for
+        nothing. A new guest keeps the public channels that they have joined and may read now. LAST_ADMIN as above.
+        """
+
+    @_abc_1.abstractmethod
+    def SetGroup(
+        self,
+        request: _accounts_pb2.SetGroupRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_accounts_pb2.GroupResponse, _abc.Awaitable[_accounts_pb2.GroupResponse]]:
+        """Admins. Creates or replaces a group, which can be mentioned. Groups and accounts share their ids: ALREADY_EXISTS,
+        USER_EXISTS.
+        """
+
+    @_abc_1.abstractmethod
+    def DeleteGroup(
+        self,
+        request: _accounts_pb2.DeleteGroupRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_accounts_pb2.GroupResponse, _abc.Awaitable[_accounts_pb2.GroupResponse]]:
+        """Admins. Responds with the group as it was. NOT_FOUND, GROUP_NOT_FOUND."""
+
+    @_abc_1.abstractmethod
+    def ListGroups(
+        self,
+        request: _accounts_pb2.ListGroupsRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_accounts_pb2.ListGroupsResponse, _abc.Awaitable[_accounts_pb2.ListGroupsResponse]]:
+        """Any account but a guest. Ascending by id."""
+
+    @_abc_1.abstractmethod
+    def SetOrganization(
+        self,
+        request: _accounts_pb2.SetOrganizationRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_accounts_pb2.OrganizationResponse, _abc.Awaitable[_accounts_pb2.OrganizationResponse]]:
+        """Admins. Replaces the name and the logo, which everybody who can reach the server sees."""
+
+    @_abc_1.abstractmethod
+    def GetOrganization(
+        self,
+        request: _accounts_pb2.GetOrganizationRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_accounts_pb2.OrganizationResponse, _abc.Awaitable[_accounts_pb2.OrganizationResponse]]:
+        """Needs no credential."""
+
+    @_abc_1.abstractmethod
+    def GetLogo(
+        self,
+        request: _accounts_pb2.GetLogoRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_accounts_pb2.GetLogoResponse, _abc.Awaitable[_accounts_pb2.GetLogoResponse]]:
+        """Needs no credential. NOT_FOUND, AVATAR_NOT_FOUND. Over HTTP, a GET of logo_url returns the image itself."""
+
+    @_abc_1.abstractmethod
+    def ListAdminEvents(
+        self,
+        request: _accounts_pb2.ListAdminEventsRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_accounts_pb2.ListAdminEventsResponse, _abc.Awaitable[_accounts_pb2.ListAdminEventsResponse]]:
+        """Admins. Who has changed roles, accounts, groups and channels, newest first. Linearizable on every node."""
 
 def add_AccountsServicer_to_server(servicer: AccountsServicer, server: _typing.Union[_grpc.Server, _aio.Server]) -> None: ...

@@ -33,6 +33,7 @@ class ImportUserRequest(_message.Message):
     IS_DISABLED_FIELD_NUMBER: _builtins.int
     USE_EXISTING_FIELD_NUMBER: _builtins.int
     DRY_RUN_FIELD_NUMBER: _builtins.int
+    IS_GUEST_FIELD_NUMBER: _builtins.int
     source_key: _builtins.str
     user_id: _builtins.str
     """the preferred one, as from SuggestUserId. If it is taken, it gets a number: "ann2"."""
@@ -46,6 +47,8 @@ class ImportUserRequest(_message.Message):
     """a new source key stands for the existing account `user_id`, and nothing is created"""
     dry_run: _builtins.bool
     """writes nothing, and responds as the call would. It knows nothing of other dry runs."""
+    is_guest: _builtins.bool
+    """a new account is a guest, who gets the channels that ImportChannel lists them in"""
     @_builtins.property
     def roles(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """may be empty"""
@@ -62,10 +65,11 @@ class ImportUserRequest(_message.Message):
         is_disabled: _builtins.bool = ...,
         use_existing: _builtins.bool = ...,
         dry_run: _builtins.bool = ...,
+        is_guest: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["display_name", b"display_name", "dry_run", b"dry_run", "email", b"email", "is_bot", b"is_bot", "is_disabled", b"is_disabled", "roles", b"roles", "source_key", b"source_key", "use_existing", b"use_existing", "user_id", b"user_id"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["display_name", b"display_name", "dry_run", b"dry_run", "email", b"email", "is_bot", b"is_bot", "is_disabled", b"is_disabled", "is_guest", b"is_guest", "roles", b"roles", "source_key", b"source_key", "use_existing", b"use_existing", "user_id", b"user_id"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -194,6 +198,8 @@ class ImportChannelResponse(_message.Message):
     WEB_URL_FIELD_NUMBER: _builtins.int
     FILE_QUOTA_BYTES_FIELD_NUMBER: _builtins.int
     STORED_FILE_BYTES_FIELD_NUMBER: _builtins.int
+    IS_TRASHED_FIELD_NUMBER: _builtins.int
+    IS_MADE_PRIVATE_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     """may differ from the request's. Empty with is_deleted, and if a dry run would create it."""
     kind: Global___ImportChannelRequest.Kind.ValueType
@@ -219,6 +225,9 @@ class ImportChannelResponse(_message.Message):
     """files.quota"""
     stored_file_bytes: _builtins.int
     """only in a dry run: what counts against it now"""
+    is_trashed: _builtins.bool
+    """Skip this channel too: it is in the trash, or was made private here."""
+    is_made_private: _builtins.bool
     def __init__(
         self,
         *,
@@ -233,10 +242,12 @@ class ImportChannelResponse(_message.Message):
         web_url: _builtins.str = ...,
         file_quota_bytes: _builtins.int = ...,
         stored_file_bytes: _builtins.int = ...,
+        is_trashed: _builtins.bool = ...,
+        is_made_private: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "created", b"created", "file_quota_bytes", b"file_quota_bytes", "is_complete", b"is_complete", "is_deleted", b"is_deleted", "kind", b"kind", "max_file_bytes", b"max_file_bytes", "max_payload_bytes", b"max_payload_bytes", "refused_member_count", b"refused_member_count", "stored_file_bytes", b"stored_file_bytes", "web_url", b"web_url"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "created", b"created", "file_quota_bytes", b"file_quota_bytes", "is_complete", b"is_complete", "is_deleted", b"is_deleted", "is_made_private", b"is_made_private", "is_trashed", b"is_trashed", "kind", b"kind", "max_file_bytes", b"max_file_bytes", "max_payload_bytes", b"max_payload_bytes", "refused_member_count", b"refused_member_count", "stored_file_bytes", b"stored_file_bytes", "web_url", b"web_url"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

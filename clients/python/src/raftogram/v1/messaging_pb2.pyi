@@ -191,6 +191,7 @@ class Mentioned(_message.Message):
     USER_IDS_FIELD_NUMBER: _builtins.int
     IS_EVERYONE_FIELD_NUMBER: _builtins.int
     IS_HERE_FIELD_NUMBER: _builtins.int
+    GROUP_IDS_FIELD_NUMBER: _builtins.int
     is_everyone: _builtins.bool
     is_here: _builtins.bool
     """With is_everyone: "@here", which counts as a mention but sends no push or mail. The node never reads it from the
@@ -200,16 +201,21 @@ class Mentioned(_message.Message):
     def user_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """at most 64; only accounts are stored"""
 
+    @_builtins.property
+    def group_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """Groups, whose members of that moment are mentioned: at most 1000 people in all. A guest's count for nothing."""
+
     def __init__(
         self,
         *,
         user_ids: _abc.Iterable[_builtins.str] | None = ...,
         is_everyone: _builtins.bool = ...,
         is_here: _builtins.bool = ...,
+        group_ids: _abc.Iterable[_builtins.str] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["is_everyone", b"is_everyone", "is_here", b"is_here", "user_ids", b"user_ids"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["group_ids", b"group_ids", "is_everyone", b"is_everyone", "is_here", b"is_here", "user_ids", b"user_ids"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -1022,6 +1028,9 @@ class Channel(_message.Message):
     CREATOR_ID_FIELD_NUMBER: _builtins.int
     JOINED_COUNT_FIELD_NUMBER: _builtins.int
     LAST_UNIX_MS_FIELD_NUMBER: _builtins.int
+    POLICY_FIELD_NUMBER: _builtins.int
+    IS_MANAGER_FIELD_NUMBER: _builtins.int
+    HAS_GUESTS_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     name: _builtins.str
     last_sequence: _builtins.int
@@ -1041,11 +1050,17 @@ class Channel(_message.Message):
     joined_count: _builtins.int
     """of a private channel: its members"""
     last_unix_ms: _builtins.int
+    is_manager: _builtins.bool
+    has_guests: _builtins.bool
     @_builtins.property
     def retention(self) -> Global___Retention: ...
     @_builtins.property
     def member_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """of a direct channel, sorted"""
+
+    @_builtins.property
+    def policy(self) -> Global___ChannelPolicy:
+        """absent until one is set"""
 
     def __init__(
         self,
@@ -1066,16 +1081,261 @@ class Channel(_message.Message):
         creator_id: _builtins.str = ...,
         joined_count: _builtins.int = ...,
         last_unix_ms: _builtins.int = ...,
+        policy: Global___ChannelPolicy | None = ...,
+        is_manager: _builtins.bool = ...,
+        has_guests: _builtins.bool = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "last_unix_ms", b"last_unix_ms", "retention", b"retention"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "guests", b"guests", "has_guests", b"has_guests", "is_manager", b"is_manager", "last_unix_ms", b"last_unix_ms", "manager", b"manager", "policy", b"policy", "retention", b"retention"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "channel_id", b"channel_id", "creator_id", b"creator_id", "first_sequence", b"first_sequence", "is_archived", b"is_archived", "is_default", b"is_default", "is_direct", b"is_direct", "is_private", b"is_private", "joined_count", b"joined_count", "last_sequence", b"last_sequence", "last_unix_ms", b"last_unix_ms", "member_count", b"member_count", "member_ids", b"member_ids", "name", b"name", "retention", b"retention", "stored_bytes", b"stored_bytes", "topic", b"topic"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "channel_id", b"channel_id", "creator_id", b"creator_id", "first_sequence", b"first_sequence", "guests", b"guests", "has_guests", b"has_guests", "is_archived", b"is_archived", "is_default", b"is_default", "is_direct", b"is_direct", "is_manager", b"is_manager", "is_private", b"is_private", "joined_count", b"joined_count", "last_sequence", b"last_sequence", "last_unix_ms", b"last_unix_ms", "manager", b"manager", "member_count", b"member_count", "member_ids", b"member_ids", "name", b"name", "policy", b"policy", "retention", b"retention", "stored_bytes", b"stored_bytes", "topic", b"topic"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType_activity: _TypeAlias = _typing.Literal["last_unix_ms"]  # noqa: Y015
     _WhichOneofArgType_activity: _TypeAlias = _typing.Literal["activity", b"activity"]  # noqa: Y015
+    _WhichOneofReturnType_guests: _TypeAlias = _typing.Literal["has_guests"]  # noqa: Y015
+    _WhichOneofArgType_guests: _TypeAlias = _typing.Literal["guests", b"guests"]  # noqa: Y015
+    _WhichOneofReturnType_manager: _TypeAlias = _typing.Literal["is_manager"]  # noqa: Y015
+    _WhichOneofArgType_manager: _TypeAlias = _typing.Literal["manager", b"manager"]  # noqa: Y015
+    @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_activity) -> _WhichOneofReturnType_activity | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_guests) -> _WhichOneofReturnType_guests | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_manager) -> _WhichOneofReturnType_manager | None: ...
 
 Global___Channel: _TypeAlias = Channel  # noqa: Y015
+
+@_typing.final
+class ChannelPolicy(_message.Message):
+    """Who may do what in a channel. Reactions, and editing or deleting one's own messages, are always open."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    class _Rule:
+        ValueType = _typing.NewType("ValueType", _builtins.int)
+        V: _TypeAlias = ValueType  # noqa: Y015
+
+    class _RuleEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[ChannelPolicy._Rule.ValueType], _builtins.type):
+        DESCRIPTOR: _descriptor.EnumDescriptor
+        ANYONE: ChannelPolicy._Rule.ValueType  # 0
+        RESTRICTED: ChannelPolicy._Rule.ValueType  # 1
+        """the channel's managers, poster_ids and its incoming hooks"""
+
+    class Rule(_Rule, metaclass=_RuleEnumTypeWrapper): ...
+    ANYONE: ChannelPolicy.Rule.ValueType  # 0
+    RESTRICTED: ChannelPolicy.Rule.ValueType  # 1
+    """the channel's managers, poster_ids and its incoming hooks"""
+
+    POSTING_FIELD_NUMBER: _builtins.int
+    REPLYING_FIELD_NUMBER: _builtins.int
+    MENTIONING_EVERYONE_FIELD_NUMBER: _builtins.int
+    CURATING_FIELD_NUMBER: _builtins.int
+    POSTER_IDS_FIELD_NUMBER: _builtins.int
+    posting: Global___ChannelPolicy.Rule.ValueType
+    """what shows in the channel, also a reply with also_in_channel"""
+    replying: Global___ChannelPolicy.Rule.ValueType
+    """thread-only replies"""
+    mentioning_everyone: Global___ChannelPolicy.Rule.ValueType
+    """a restricted mention is stored without is_everyone"""
+    curating: Global___ChannelPolicy.Rule.ValueType
+    """the topic and pins"""
+    @_builtins.property
+    def poster_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """at most 100"""
+
+    def __init__(
+        self,
+        *,
+        posting: Global___ChannelPolicy.Rule.ValueType = ...,
+        replying: Global___ChannelPolicy.Rule.ValueType = ...,
+        mentioning_everyone: Global___ChannelPolicy.Rule.ValueType = ...,
+        curating: Global___ChannelPolicy.Rule.ValueType = ...,
+        poster_ids: _abc.Iterable[_builtins.str] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["curating", b"curating", "mentioning_everyone", b"mentioning_everyone", "poster_ids", b"poster_ids", "posting", b"posting", "replying", b"replying"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ChannelPolicy: _TypeAlias = ChannelPolicy  # noqa: Y015
+
+@_typing.final
+class SetChannelPolicyRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    POLICY_FIELD_NUMBER: _builtins.int
+    channel_id: _builtins.str
+    @_builtins.property
+    def policy(self) -> Global___ChannelPolicy:
+        """absent: anyone may do everything"""
+
+    def __init__(
+        self,
+        *,
+        channel_id: _builtins.str = ...,
+        policy: Global___ChannelPolicy | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["policy", b"policy"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "policy", b"policy"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___SetChannelPolicyRequest: _TypeAlias = SetChannelPolicyRequest  # noqa: Y015
+
+@_typing.final
+class MakeChannelPrivateRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    MEMBER_IDS_FIELD_NUMBER: _builtins.int
+    channel_id: _builtins.str
+    """of a public channel that is no default"""
+    @_builtins.property
+    def member_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """At most 1000, beside the caller. Empty: those who have joined it and may read it now."""
+
+    def __init__(
+        self,
+        *,
+        channel_id: _builtins.str = ...,
+        member_ids: _abc.Iterable[_builtins.str] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "member_ids", b"member_ids"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___MakeChannelPrivateRequest: _TypeAlias = MakeChannelPrivateRequest  # noqa: Y015
+
+@_typing.final
+class TrashChannelRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    channel_id: _builtins.str
+    def __init__(
+        self,
+        *,
+        channel_id: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___TrashChannelRequest: _TypeAlias = TrashChannelRequest  # noqa: Y015
+
+@_typing.final
+class TrashChannelResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    def __init__(
+        self,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___TrashChannelResponse: _TypeAlias = TrashChannelResponse  # noqa: Y015
+
+@_typing.final
+class RestoreChannelRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    channel_id: _builtins.str
+    def __init__(
+        self,
+        *,
+        channel_id: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___RestoreChannelRequest: _TypeAlias = RestoreChannelRequest  # noqa: Y015
+
+@_typing.final
+class ListTrashRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    AFTER_CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    LIMIT_FIELD_NUMBER: _builtins.int
+    after_channel_id: _builtins.str
+    limit: _builtins.int
+    """0 means 100; at most 1000"""
+    def __init__(
+        self,
+        *,
+        after_channel_id: _builtins.str = ...,
+        limit: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_channel_id", b"after_channel_id", "limit", b"limit"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListTrashRequest: _TypeAlias = ListTrashRequest  # noqa: Y015
+
+@_typing.final
+class TrashedChannel(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    CHANNEL_FIELD_NUMBER: _builtins.int
+    TRASHED_BY_FIELD_NUMBER: _builtins.int
+    DELETE_UNIX_MS_FIELD_NUMBER: _builtins.int
+    trashed_by: _builtins.str
+    """empty without logins"""
+    delete_unix_ms: _builtins.int
+    """when the leader deletes it"""
+    @_builtins.property
+    def channel(self) -> Global___Channel: ...
+    def __init__(
+        self,
+        *,
+        channel: Global___Channel | None = ...,
+        trashed_by: _builtins.str = ...,
+        delete_unix_ms: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel", "delete_unix_ms", b"delete_unix_ms", "trashed_by", b"trashed_by"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___TrashedChannel: _TypeAlias = TrashedChannel  # noqa: Y015
+
+@_typing.final
+class ListTrashResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    CHANNELS_FIELD_NUMBER: _builtins.int
+    HAS_MORE_FIELD_NUMBER: _builtins.int
+    has_more: _builtins.bool
+    @_builtins.property
+    def channels(self) -> _containers.RepeatedCompositeFieldContainer[Global___TrashedChannel]: ...
+    def __init__(
+        self,
+        *,
+        channels: _abc.Iterable[Global___TrashedChannel] | None = ...,
+        has_more: _builtins.bool = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channels", b"channels", "has_more", b"has_more"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListTrashResponse: _TypeAlias = ListTrashResponse  # noqa: Y015
 
 @_typing.final
 class ChannelResponse(_message.Message):
@@ -1405,8 +1665,10 @@ class ChannelChange(_message.Message):
     CHANNEL_FIELD_NUMBER: _builtins.int
     UNREAD_FIELD_NUMBER: _builtins.int
     IS_GONE_FIELD_NUMBER: _builtins.int
+    MOVED_TO_FIELD_NUMBER: _builtins.int
     is_gone: _builtins.bool
-    """it was deleted, or the reader may no longer read it"""
+    """it was deleted or trashed, or the reader may no longer read it"""
+    moved_to: _builtins.str
     @_builtins.property
     def channel(self) -> Global___Channel:
         """with is_gone, only its id"""
@@ -1421,12 +1683,15 @@ class ChannelChange(_message.Message):
         channel: Global___Channel | None = ...,
         unread: Global___UnreadRow | None = ...,
         is_gone: _builtins.bool = ...,
+        moved_to: _builtins.str = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel", "unread", b"unread"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel", "move", b"move", "moved_to", b"moved_to", "unread", b"unread"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel", "is_gone", b"is_gone", "unread", b"unread"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel", "is_gone", b"is_gone", "move", b"move", "moved_to", b"moved_to", "unread", b"unread"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    def WhichOneof(self, oneof_group: _Never) -> None: ...
+    _WhichOneofReturnType_move: _TypeAlias = _typing.Literal["moved_to"]  # noqa: Y015
+    _WhichOneofArgType_move: _TypeAlias = _typing.Literal["move", b"move"]  # noqa: Y015
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_move) -> _WhichOneofReturnType_move | None: ...
 
 Global___ChannelChange: _TypeAlias = ChannelChange  # noqa: Y015
 

@@ -161,6 +161,31 @@ class MessengerStub(object):
                 request_serializer=raftogram_dot_v1_dot_messaging__pb2.ArchiveChannelRequest.SerializeToString,
                 response_deserializer=raftogram_dot_v1_dot_messaging__pb2.ChannelResponse.FromString,
                 )
+        self.SetChannelPolicy = channel.unary_unary(
+                '/raftogram.v1.Messenger/SetChannelPolicy',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.SetChannelPolicyRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.ChannelResponse.FromString,
+                )
+        self.MakeChannelPrivate = channel.unary_unary(
+                '/raftogram.v1.Messenger/MakeChannelPrivate',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.MakeChannelPrivateRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.ChannelResponse.FromString,
+                )
+        self.TrashChannel = channel.unary_unary(
+                '/raftogram.v1.Messenger/TrashChannel',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.TrashChannelRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.TrashChannelResponse.FromString,
+                )
+        self.RestoreChannel = channel.unary_unary(
+                '/raftogram.v1.Messenger/RestoreChannel',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.RestoreChannelRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.ChannelResponse.FromString,
+                )
+        self.ListTrash = channel.unary_unary(
+                '/raftogram.v1.Messenger/ListTrash',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.ListTrashRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.ListTrashResponse.FromString,
+                )
         self.ReadThread = channel.unary_unary(
                 '/raftogram.v1.Messenger/ReadThread',
                 request_serializer=raftogram_dot_v1_dot_messaging__pb2.ReadThreadRequest.SerializeToString,
@@ -374,7 +399,7 @@ class MessengerServicer(object):
     def AddChannelMembers(self, request, context):
         """Any member may add others. Each new member gets a JOINED message. In a public channel it needs the permission to
         send, joins them as JoinChannel does, and writes no message. FAILED_PRECONDITION, CANNOT_READ: one of them is
-        disabled, or has no role that may read it. NOT_FINALIZED: the upgrade is not finalized.
+        disabled, or has no role that may read it. Adding a guest to a public channel needs `read` and `manage`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -446,6 +471,48 @@ class MessengerServicer(object):
 
     def ArchiveChannel(self, request, context):
         """An archived channel can be read and searched. Whatever adds to it gets FAILED_PRECONDITION, CHANNEL_ARCHIVED.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def SetChannelPolicy(self, request, context):
+        """The next five are for a channel's managers. Those of a public channel hold `manage`, or have created it and hold
+        `create`, unless it is a default. Those of a private one are its owner and holders of `conversations: [manage]`.
+        A creator cannot undo what a holder of `manage` has set. Without `manage`, a creator may trash a public channel,
+        make it private or restrict its posting only while nobody else has written there.
+
+        Replaces the policy. What it forbids gets PERMISSION_DENIED, CHANNEL_RESTRICTED.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def MakeChannelPrivate(self, request, context):
+        """Gives a public channel a private id, with all its history, and makes the caller its owner. There is no way back.
+        Also needs `read` and `conversations: [create]`. Members who use the old id get NOT_FOUND, CHANNEL_MOVED, with the
+        new one in the metadata `channel_id`. For everybody else it is as if deleted.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def TrashChannel(self, request, context):
+        """The channel is absent for every caller until it is restored, and is deleted after defaults.trash. Meanwhile
+        CreateChannel with its id gets ALREADY_EXISTS, CHANNEL_IN_TRASH.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def RestoreChannel(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ListTrash(self, request, context):
+        """What the caller could restore, ascending by id. Linearizable on every node.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -702,6 +769,31 @@ def add_MessengerServicer_to_server(servicer, server):
                     servicer.ArchiveChannel,
                     request_deserializer=raftogram_dot_v1_dot_messaging__pb2.ArchiveChannelRequest.FromString,
                     response_serializer=raftogram_dot_v1_dot_messaging__pb2.ChannelResponse.SerializeToString,
+            ),
+            'SetChannelPolicy': grpc.unary_unary_rpc_method_handler(
+                    servicer.SetChannelPolicy,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.SetChannelPolicyRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.ChannelResponse.SerializeToString,
+            ),
+            'MakeChannelPrivate': grpc.unary_unary_rpc_method_handler(
+                    servicer.MakeChannelPrivate,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.MakeChannelPrivateRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.ChannelResponse.SerializeToString,
+            ),
+            'TrashChannel': grpc.unary_unary_rpc_method_handler(
+                    servicer.TrashChannel,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.TrashChannelRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.TrashChannelResponse.SerializeToString,
+            ),
+            'RestoreChannel': grpc.unary_unary_rpc_method_handler(
+                    servicer.RestoreChannel,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.RestoreChannelRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.ChannelResponse.SerializeToString,
+            ),
+            'ListTrash': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListTrash,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.ListTrashRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.ListTrashResponse.SerializeToString,
             ),
             'ReadThread': grpc.unary_unary_rpc_method_handler(
                     servicer.ReadThread,
@@ -1280,6 +1372,91 @@ class Messenger(object):
         return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/ArchiveChannel',
             raftogram_dot_v1_dot_messaging__pb2.ArchiveChannelRequest.SerializeToString,
             raftogram_dot_v1_dot_messaging__pb2.ChannelResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def SetChannelPolicy(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/SetChannelPolicy',
+            raftogram_dot_v1_dot_messaging__pb2.SetChannelPolicyRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.ChannelResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def MakeChannelPrivate(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/MakeChannelPrivate',
+            raftogram_dot_v1_dot_messaging__pb2.MakeChannelPrivateRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.ChannelResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def TrashChannel(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/TrashChannel',
+            raftogram_dot_v1_dot_messaging__pb2.TrashChannelRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.TrashChannelResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def RestoreChannel(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/RestoreChannel',
+            raftogram_dot_v1_dot_messaging__pb2.RestoreChannelRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.ChannelResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ListTrash(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/ListTrash',
+            raftogram_dot_v1_dot_messaging__pb2.ListTrashRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.ListTrashResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

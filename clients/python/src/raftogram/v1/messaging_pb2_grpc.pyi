@@ -79,7 +79,7 @@ class MessengerStub:
     AddChannelMembers: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.AddChannelMembersRequest, _messaging_pb2.ChannelResponse]
     """Any member may add others. Each new member gets a JOINED message. In a public channel it needs the permission to
     send, joins them as JoinChannel does, and writes no message. FAILED_PRECONDITION, CANNOT_READ: one of them is
-    disabled, or has no role that may read it. NOT_FINALIZED: the upgrade is not finalized.
+    disabled, or has no role that may read it. Adding a guest to a public channel needs `read` and `manage`.
     """
     RemoveChannelMember: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.RemoveChannelMemberRequest, _messaging_pb2.RemoveChannelMemberResponse]
     """A member may leave, and the owner may remove others. The channel is deleted with its last member.
@@ -104,6 +104,26 @@ class MessengerStub:
     """New accounts join the default channels. For public channels. Needs `manage`."""
     ArchiveChannel: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.ArchiveChannelRequest, _messaging_pb2.ChannelResponse]
     """An archived channel can be read and searched. Whatever adds to it gets FAILED_PRECONDITION, CHANNEL_ARCHIVED."""
+    SetChannelPolicy: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.SetChannelPolicyRequest, _messaging_pb2.ChannelResponse]
+    """The next five are for a channel's managers. Those of a public channel hold `manage`, or have created it and hold
+    `create`, unless it is a default. Those of a private one are its owner and holders of `conversations: [manage]`.
+    A creator cannot undo what a holder of `manage` has set. Without `manage`, a creator may trash a public channel,
+    make it private or restrict its posting only while nobody else has written there.
+
+    Replaces the policy. What it forbids gets PERMISSION_DENIED, CHANNEL_RESTRICTED.
+    """
+    MakeChannelPrivate: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.MakeChannelPrivateRequest, _messaging_pb2.ChannelResponse]
+    """Gives a public channel a private id, with all its history, and makes the caller its owner. There is no way back.
+    Also needs `read` and `conversations: [create]`. Members who use the old id get NOT_FOUND, CHANNEL_MOVED, with the
+    new one in the metadata `channel_id`. For everybody else it is as if deleted.
+    """
+    TrashChannel: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.TrashChannelRequest, _messaging_pb2.TrashChannelResponse]
+    """The channel is absent for every caller until it is restored, and is deleted after defaults.trash. Meanwhile
+    CreateChannel with its id gets ALREADY_EXISTS, CHANNEL_IN_TRASH.
+    """
+    RestoreChannel: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.RestoreChannelRequest, _messaging_pb2.ChannelResponse]
+    ListTrash: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.ListTrashRequest, _messaging_pb2.ListTrashResponse]
+    """What the caller could restore, ascending by id. Linearizable on every node."""
     ReadThread: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.ReadThreadRequest, _messaging_pb2.ReadThreadResponse]
     """The replies of one thread, also after its root was deleted or trimmed. Linearizable on every node."""
     GetThreads: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.GetThreadsRequest, _messaging_pb2.GetThreadsResponse]
@@ -188,7 +208,7 @@ class MessengerAsyncStub(MessengerStub):
     AddChannelMembers: _aio.UnaryUnaryMultiCallable[_messaging_pb2.AddChannelMembersRequest, _messaging_pb2.ChannelResponse]  # type: ignore[assignment]
     """Any member may add others. Each new member gets a JOINED message. In a public channel it needs the permission to
     send, joins them as JoinChannel does, and writes no message. FAILED_PRECONDITION, CANNOT_READ: one of them is
-    disabled, or has no role that may read it. NOT_FINALIZED: the upgrade is not finalized.
+    disabled, or has no role that may read it. Adding a guest to a public channel needs `read` and `manage`.
     """
     RemoveChannelMember: _aio.UnaryUnaryMultiCallable[_messaging_pb2.RemoveChannelMemberRequest, _messaging_pb2.RemoveChannelMemberResponse]  # type: ignore[assignment]
     """A member may leave, and the owner may remove others. The channel is deleted with its last member.
@@ -213,6 +233,26 @@ class MessengerAsyncStub(MessengerStub):
     """New accounts join the default channels. For public channels. Needs `manage`."""
     ArchiveChannel: _aio.UnaryUnaryMultiCallable[_messaging_pb2.ArchiveChannelRequest, _messaging_pb2.ChannelResponse]  # type: ignore[assignment]
     """An archived channel can be read and searched. Whatever adds to it gets FAILED_PRECONDITION, CHANNEL_ARCHIVED."""
+    SetChannelPolicy: _aio.UnaryUnaryMultiCallable[_messaging_pb2.SetChannelPolicyRequest, _messaging_pb2.ChannelResponse]  # type: ignore[assignment]
+    """The next five are for a channel's managers. Those of a public channel hold `manage`, or have created it and hold
+    `create`, unless it is a default. Those of a private one are its owner and holders of `conversations: [manage]`.
+    A creator cannot undo what a holder of `manage` has set. Without `manage`, a creator may trash a public channel,
+    make it private or restrict its posting only while nobody else has written there.
+
+    Replaces the policy. What it forbids gets PERMISSION_DENIED, CHANNEL_RESTRICTED.
+    """
+    MakeChannelPrivate: _aio.UnaryUnaryMultiCallable[_messaging_pb2.MakeChannelPrivateRequest, _messaging_pb2.ChannelResponse]  # type: ignore[assignment]
+    """Gives a public channel a private id, with all its history, and makes the caller its owner. There is no way back.
+    Also needs `read` and `conversations: [create]`. Members who use the old id get NOT_FOUND, CHANNEL_MOVED, with the
+    new one in the metadata `channel_id`. For everybody else it is as if deleted.
+    """
+    TrashChannel: _aio.UnaryUnaryMultiCallable[_messaging_pb2.TrashChannelRequest, _messaging_pb2.TrashChannelResponse]  # type: ignore[assignment]
+    """The channel is absent for every caller until it is restored, and is deleted after defaults.trash. Meanwhile
+    CreateChannel with its id gets ALREADY_EXISTS, CHANNEL_IN_TRASH.
+    """
+    RestoreChannel: _aio.UnaryUnaryMultiCallable[_messaging_pb2.RestoreChannelRequest, _messaging_pb2.ChannelResponse]  # type: ignore[assignment]
+    ListTrash: _aio.UnaryUnaryMultiCallable[_messaging_pb2.ListTrashRequest, _messaging_pb2.ListTrashResponse]  # type: ignore[assignment]
+    """What the caller could restore, ascending by id. Linearizable on every node."""
     ReadThread: _aio.UnaryUnaryMultiCallable[_messaging_pb2.ReadThreadRequest, _messaging_pb2.ReadThreadResponse]  # type: ignore[assignment]
     """The replies of one thread, also after its root was deleted or trimmed. Linearizable on every node."""
     GetThreads: _aio.UnaryUnaryMultiCallable[_messaging_pb2.GetThreadsRequest, _messaging_pb2.GetThreadsResponse]  # type: ignore[assignment]
@@ -408,7 +448,7 @@ class MessengerServicer(metaclass=_abc_1.ABCMeta):
     ) -> _typing.Union[_messaging_pb2.ChannelResponse, _abc.Awaitable[_messaging_pb2.ChannelResponse]]:
         """Any member may add others. Each new member gets a JOINED message. In a public channel it needs the permission to
         send, joins them as JoinChannel does, and writes no message. FAILED_PRECONDITION, CANNOT_READ: one of them is
-        disabled, or has no role that may read it. NOT_FINALIZED: the upgrade is not finalized.
+        disabled, or has no role that may read it. Adding a guest to a public channel needs `read` and `manage`.
         """
 
     @_abc_1.abstractmethod
@@ -493,6 +533,56 @@ class MessengerServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_messaging_pb2.ChannelResponse, _abc.Awaitable[_messaging_pb2.ChannelResponse]]:
         """An archived channel can be read and searched. Whatever adds to it gets FAILED_PRECONDITION, CHANNEL_ARCHIVED."""
+
+    @_abc_1.abstractmethod
+    def SetChannelPolicy(
+        self,
+        request: _messaging_pb2.SetChannelPolicyRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.ChannelResponse, _abc.Awaitable[_messaging_pb2.ChannelResponse]]:
+        """The next five are for a channel's managers. Those of a public channel hold `manage`, or have created it and hold
+        `create`, unless it is a default. Those of a private one are its owner and holders of `conversations: [manage]`.
+        A creator cannot undo what a holder of `manage` has set. Without `manage`, a creator may trash a public channel,
+        make it private or restrict its posting only while nobody else has written there.
+
+        Replaces the policy. What it forbids gets PERMISSION_DENIED, CHANNEL_RESTRICTED.
+        """
+
+    @_abc_1.abstractmethod
+    def MakeChannelPrivate(
+        self,
+        request: _messaging_pb2.MakeChannelPrivateRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.ChannelResponse, _abc.Awaitable[_messaging_pb2.ChannelResponse]]:
+        """Gives a public channel a private id, with all its history, and makes the caller its owner. There is no way back.
+        Also needs `read` and `conversations: [create]`. Members who use the old id get NOT_FOUND, CHANNEL_MOVED, with the
+        new one in the metadata `channel_id`. For everybody else it is as if deleted.
+        """
+
+    @_abc_1.abstractmethod
+    def TrashChannel(
+        self,
+        request: _messaging_pb2.TrashChannelRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.TrashChannelResponse, _abc.Awaitable[_messaging_pb2.TrashChannelResponse]]:
+        """The channel is absent for every caller until it is restored, and is deleted after defaults.trash. Meanwhile
+        CreateChannel with its id gets ALREADY_EXISTS, CHANNEL_IN_TRASH.
+        """
+
+    @_abc_1.abstractmethod
+    def RestoreChannel(
+        self,
+        request: _messaging_pb2.RestoreChannelRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.ChannelResponse, _abc.Awaitable[_messaging_pb2.ChannelResponse]]: ...
+
+    @_abc_1.abstractmethod
+    def ListTrash(
+        self,
+        request: _messaging_pb2.ListTrashRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.ListTrashResponse, _abc.Awaitable[_messaging_pb2.ListTrashResponse]]:
+        """What the caller could restore, ascending by id. Linearizable on every node."""
 
     @_abc_1.abstractmethod
     def ReadThread(
