@@ -146,6 +146,8 @@ int chat_read_begin_locked(struct chat *chat, struct chat_read *out);
 void chat_read_end(struct chat *chat, struct chat_read *read);
 /* Returns `rc`. Records ERR_CORRUPT as damage of the store. */
 int chat_note_damage(struct chat *chat, int rc);
+/* Finds a channel's published state, also that of a deleted one. Errors: as chat_find_channel(). */
+int chat_find_channel_state(struct chat *chat, struct bytes id, struct store_channel_state *out);
 
 static inline void chat_count(atomic_uint_fast64_t *counter)
 {

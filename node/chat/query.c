@@ -82,19 +82,20 @@ int chat_find_channel(struct chat *chat, struct bytes id, struct channel_info *o
     return chat_note_damage(chat, find_stored_channel(chat, id, out));
 }
 
-int chat_find_channel_time(struct chat *chat, struct bytes id, int64_t *out)
+int chat_find_channel_state(struct chat *chat, struct bytes id, struct store_channel_state *out)
 {
     if (id.size == 0 || id.size > COMMAND_ID_BYTES_MAX) {
         return ERR_NOT_FOUND;
     }
     pthread_mutex_lock(&chat->lock);
     const struct overlay_channel *channel = overlay_find_channel(&chat->overlay, id);
-    if (channel != NULL) {
-        *out = channel->state.last_timestamp_ms;
+    const bool is_published = channel != NULL && channel->is_published;
+    if (is_published) {
+        *out = channel->published;
     }
     pthread_mutex_unlock(&chat->lock);
     if (channel != NULL) {
-        return 0;
+        return is_published ? 0 : ERR_NOT_FOUND;
     }
     struct chat_read read;
     int rc = chat_read_begin(chat, &read);
@@ -102,11 +103,21 @@ int chat_find_channel_time(struct chat *chat, struct bytes id, int64_t *out)
         struct store_channel row;
         rc = chat->ops->get_channel(read.read, id, &row);
         if (rc == 0) {
-            *out = row.state.last_timestamp_ms;
+            *out = row.state;
         }
         chat_read_end(chat, &read);
     }
     return chat_note_damage(chat, rc);
+}
+
+int chat_find_channel_time(struct chat *chat, struct bytes id, int64_t *out)
+{
+    struct store_channel_state state;
+    const int rc = chat_find_channel_state(chat, id, &state);
+    if (rc == 0) {
+        *out = state.last_timestamp_ms;
+    }
+    return rc;
 }
 
 /* ---- pages ---- */

@@ -254,36 +254,13 @@ static int find_state(struct chat *chat, struct bytes channel_id, struct channel
     return rc;
 }
 
-static int find_channel_state(struct chat *chat, struct bytes stored_id,
-                              struct store_channel_state *out)
-{
-    pthread_mutex_lock(&chat->lock);
-    const struct overlay_channel *channel = overlay_find_channel(&chat->overlay, stored_id);
-    if (channel != NULL) {
-        *out = channel->published;
-    }
-    pthread_mutex_unlock(&chat->lock);
-    if (channel != NULL) {
-        return 0;
-    }
-    struct chat_read read;
-    int rc = chat_read_begin(chat, &read);
-    if (rc == 0) {
-        struct store_channel row = {0};
-        rc = chat->ops->get_channel(read.read, stored_id, &row);
-        *out = row.state;
-        chat_read_end(chat, &read);
-    }
-    return chat_note_damage(chat, rc);
-}
-
 int chat_begin_import_lookup(struct chat *chat, struct bytes channel_id, int64_t now_ms,
                              struct import_lookup *out)
 {
     struct import_state state = {0};
     struct store_channel_state channel = {0};
     int rc = find_state(chat, channel_id, &out->info, &state);
-    rc = rc == 0 ? find_channel_state(chat, bytes_of_text(out->info.id), &channel) : rc;
+    rc = rc == 0 ? chat_find_channel_state(chat, bytes_of_text(out->info.id), &channel) : rc;
     if (rc != 0) {
         return rc;
     }

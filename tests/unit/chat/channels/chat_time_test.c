@@ -63,6 +63,30 @@ static void test_only_resets_time_takes_a_channel_back_in_time(void **state)
     }
 }
 
+static void test_readers_see_no_time_of_an_open_batch(void **state)
+{
+    struct fixture f;
+    fixture_open(&f);
+    apply(&f, create_command("a", "A"));
+    send_at(&f, "", 5000);
+    struct command send = send_command("a", "", "text");
+    send.timestamp_ms = 9000;
+    const struct command create = create_command("b", "B");
+    const uint64_t index = next_index(&f);
+    struct command_result result;
+    int64_t time_ms = 0;
+    chat_apply_begin(f.chat);
+    assert_int_equal(try_apply_at(&f, index, &send, &result), 0);
+    assert_int_equal(try_apply_at(&f, index + 1, &create, &result), 0);
+    assert_int_equal(chat_find_channel_time(f.chat, bytes_of_text("a"), &time_ms), 0);
+    assert_int_equal(time_ms, 5000);
+    assert_int_equal(chat_find_channel_time(f.chat, bytes_of_text("b"), &time_ms), ERR_NOT_FOUND);
+    chat_apply_end(f.chat);
+    assert_int_equal(chat_find_channel_time(f.chat, bytes_of_text("a"), &time_ms), 0);
+    assert_int_equal(time_ms, 9000);
+    fixture_close(&f);
+}
+
 static void test_a_command_has_format_4_exactly_when_it_needs_it(void **state)
 {
     for (int i = 0; i < 3; i++) {
@@ -88,6 +112,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_expire_newest_applies_to_the_age_limit_only),
         cmocka_unit_test(test_only_resets_time_takes_a_channel_back_in_time),
+        cmocka_unit_test(test_readers_see_no_time_of_an_open_batch),
         cmocka_unit_test(test_a_command_has_format_4_exactly_when_it_needs_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
