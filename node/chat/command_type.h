@@ -75,8 +75,9 @@ struct command_type {
      */
     void (*describe)(const struct command *command, struct buf *out);
 
-    /* True if later sends to its channel_id may fail because of it. NULL: never. */
-    bool (*closes_channel)(const struct command *command);
+    /* Returns the id of a channel to which later sends may fail because of it, or an empty one. The
+     * command has been decoded, but not checked. NULL: never. */
+    struct bytes (*closes_channel)(const struct command *command);
     /* 0: it creates no channel with the cluster's default retention and a caller's allowance. */
     enum command_creation creates;
     bool is_of_files; /* it counts as file data in flight, and the leader writes its quota */

@@ -313,6 +313,8 @@ bool work_refuse_result(struct work *work)
         return false;
     case COMMAND_FORBIDDEN:
     case COMMAND_AUTHOR_MISMATCH:
+    case COMMAND_OTHERS_HAVE_WRITTEN:
+    case COMMAND_CHANNEL_RESTRICTED:
         refuse_member(work);
         return true;
     case COMMAND_CHANNEL_NOT_FOUND:

@@ -20,9 +20,9 @@ static enum command_fault check_attend(const struct command *command, uint32_t p
                : COMMAND_FAULT_READER_ID;
 }
 
-static bool is_archiving(const struct command *command)
+static struct bytes archived_channel(const struct command *command)
 {
-    return command->operation == ATTENTION_ARCHIVE;
+    return command->operation == ATTENTION_ARCHIVE ? command->channel_id : (struct bytes){0};
 }
 
 static enum command_fault check_preference(const struct command *command,
@@ -90,7 +90,7 @@ const struct command_type attention_commands[] = {
         .check = check_attend,
         .apply = apply_attend,
         .footprint = command_adds_row,
-        .closes_channel = is_archiving,
+        .closes_channel = archived_channel,
     },
     {
         .number = COMMAND_SET_PREFERENCE,

@@ -152,9 +152,9 @@ static struct command_footprint removal_footprint(const struct command *command)
 
 /* ---- rows ---- */
 
-static bool always(const struct command *command)
+static struct bytes its_channel(const struct command *command)
 {
-    return true;
+    return command->channel_id;
 }
 
 const struct command_type channels_commands[] = {
@@ -197,7 +197,7 @@ const struct command_type channels_commands[] = {
         .check = command_check_channel,
         .apply = apply_delete_channel,
         .footprint = purge_footprint,
-        .closes_channel = always,
+        .closes_channel = its_channel,
     },
     {
         .number = COMMAND_TRIM_CHANNELS,
@@ -243,7 +243,7 @@ const struct command_type channels_commands[] = {
         .check = check_member,
         .apply = apply_change_conversation,
         .footprint = removal_footprint,
-        .closes_channel = always, /* to that member */
+        .closes_channel = its_channel, /* to that member */
     },
     {
         .number = COMMAND_SET_OWNER,

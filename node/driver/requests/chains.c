@@ -26,9 +26,12 @@ static void note_deletions(struct node *node, const struct node_request *request
     struct command command;
     const struct command_type *type =
         command_type_of((struct bytes){request->command, request->command_size});
-    if (type != NULL && type->closes_channel != NULL && decode(request, &command) &&
-        type->closes_channel(&command)) {
-        *bucket_of(node, command.channel_id) = index;
+    const struct bytes closed =
+        type != NULL && type->closes_channel != NULL && decode(request, &command)
+            ? type->closes_channel(&command)
+            : (struct bytes){0};
+    if (closed.size > 0) {
+        *bucket_of(node, closed) = index;
         node->deletions.last_index = index;
     }
 }

@@ -22,6 +22,9 @@ const struct refusal_row channels_refusals[] = {
     {COMMAND_AUTHOR_MISMATCH, DISPATCH_PERMISSION_DENIED, "AUTHOR_MISMATCH",
      "naming someone else in a private channel needs the "
      "permission conversations: [access]"},
+    {COMMAND_OTHERS_HAVE_WRITTEN, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
+     "a channel's creator may do this only while nobody else has written there, and it has at most "
+     "4096 messages and 8 MiB: ask a holder of manage"},
     {COMMAND_NOT_PRIVATE, DISPATCH_FAILED_PRECONDITION, "NOT_PRIVATE",
      "a public channel has no owner: roles decide who may read and manage it"},
     {COMMAND_DIRECT_CHANNEL, DISPATCH_FAILED_PRECONDITION, "DIRECT_CHANNEL",
