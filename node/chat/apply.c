@@ -193,8 +193,11 @@ static void publish(struct chat *chat)
         struct touched_channel *touched = &applier->touched[i];
         struct overlay_channel *channel = touched->channel;
         channel->is_touched = false;
+        /* Readers hear nothing of what happens in the trash. */
+        const bool stays_absent = channel->published.is_trashed &&
+                                  (channel->state.is_trashed || channel->state.is_deleted);
         /* It may have been created again in the same batch. */
-        touched->is_deleted = channel->state.is_deleted ||
+        touched->is_deleted = channel->state.is_deleted || channel->state.is_trashed ||
                               channel->state.created_index != channel->published.created_index;
         if (channel_news_is_wanted(arrivals) && channel->arrivals_round != arrivals->round + 1 &&
             channel->state.last_sequence > channel->published.last_sequence) {
@@ -206,7 +209,9 @@ static void publish(struct chat *chat)
         overlay_publish_channel(&chat->overlay, channel);
         touched->number = channel->number;
         touched->last_sequence = channel->state.last_sequence;
-        add_news(news, channel, touched->is_deleted);
+        if (!stays_absent) {
+            add_news(news, channel, touched->is_deleted);
+        }
         if (channel_news_is_wanted(changes) && channel->changes_round != changes->round + 1) {
             channel->changes_round = changes->round + 1;
             channel_news_add(changes, (struct channel_news_item){.stored_id = channel_id(channel)});

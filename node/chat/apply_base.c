@@ -60,10 +60,16 @@ int apply_find_channel(struct chat *chat, struct bytes id, struct overlay_channe
     return rc == 0 ? overlay_load_channel(&chat->overlay, &row, out) : rc;
 }
 
-int apply_find_live_channel(struct chat *chat, struct bytes id, struct overlay_channel **out)
+int apply_find_kept_channel(struct chat *chat, struct bytes id, struct overlay_channel **out)
 {
     int rc = apply_find_channel(chat, id, out);
     return rc == 0 && (*out)->state.is_deleted ? ERR_NOT_FOUND : rc;
+}
+
+int apply_find_live_channel(struct chat *chat, struct bytes id, struct overlay_channel **out)
+{
+    int rc = apply_find_kept_channel(chat, id, out);
+    return rc == 0 && (*out)->state.is_trashed ? ERR_NOT_FOUND : rc;
 }
 
 int apply_find_client_id(struct chat *chat, struct overlay_channel *channel,
@@ -360,7 +366,7 @@ int apply_next_channel(struct chat *chat, struct buf *id)
     struct overlay_channel *channel;
     int rc;
     while ((rc = step_channel(chat, id)) == 0 &&
-           (rc = apply_find_live_channel(chat, buf_bytes(id), &channel)) == ERR_NOT_FOUND) {
+           (rc = apply_find_kept_channel(chat, buf_bytes(id), &channel)) == ERR_NOT_FOUND) {
     }
     return rc;
 }

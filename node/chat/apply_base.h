@@ -18,7 +18,9 @@ static inline uint64_t apply_index(const struct chat *chat)
 
 /* Also a deleted channel. */
 int apply_find_channel(struct chat *chat, struct bytes id, struct overlay_channel **out);
-/* Not a deleted one. */
+/* Not a deleted one, but one in the trash. */
+int apply_find_kept_channel(struct chat *chat, struct bytes id, struct overlay_channel **out);
+/* Neither. */
 int apply_find_live_channel(struct chat *chat, struct bytes id, struct overlay_channel **out);
 /* The newest message's sequence, whether or not the id is forgotten by now. */
 int apply_find_client_id(struct chat *chat, struct overlay_channel *channel,
@@ -49,7 +51,7 @@ int apply_get_record(struct chat *chat, struct bytes key, struct buf *out);
 /* Replaces `key` with the next one that has the prefix, and `value` with its value. The command's
  * own changes are not seen. */
 int apply_next_record(struct chat *chat, struct bytes prefix, struct buf *key, struct buf *value);
-/* Replaces `id` with the stored id of the next channel that is not deleted. */
+/* Replaces `id` with the stored id of the next channel that is not deleted, also in the trash. */
 int apply_next_channel(struct chat *chat, struct buf *id);
 /* Prepares the change of a record. An empty value removes it. Errors: ERR_NOMEM. */
 int apply_change_record(struct chat *chat, struct bytes key, struct bytes value);

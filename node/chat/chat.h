@@ -176,6 +176,7 @@ struct channel_info {
     uint64_t stored_bytes;      /* payloads, authors and client ids */
     uint64_t total_bytes;       /* the same of all messages that it ever had */
     struct store_retention retention;
+    bool is_trashed; /* only the look-ups of kept channels find such a one */
     /* Set by chat_find_private() for a member. */
     bool is_member;
     bool is_direct;
@@ -204,22 +205,38 @@ struct channel_key {
     /* For a member: as page_restrict(). What is before the floor counts as trimmed. */
     uint64_t floor;
     uint64_t end;
+    bool reads_trash; /* otherwise a channel in the trash is as good as deleted */
 };
 /* `info` must outlive the key. */
 static inline struct channel_key channel_key_of(const struct channel_info *info)
 {
-    return (struct channel_key){info->number, info->created_index, bytes_of_text(info->id),
-                                info->floor, info->is_member ? info->last_sequence + 1 : 0};
+    return (struct channel_key){.number = info->number,
+                                .created_index = info->created_index,
+                                .id = bytes_of_text(info->id),
+                                .floor = info->floor,
+                                .end = info->is_member ? info->last_sequence + 1 : 0};
 }
 
 /* The same without a member's limits, for what all readers share. */
 static inline struct channel_key channel_whole_key_of(const struct channel_info *info)
 {
-    return (struct channel_key){info->number, info->created_index, bytes_of_text(info->id), 0, 0};
+    return (struct channel_key){.number = info->number,
+                                .created_index = info->created_index,
+                                .id = bytes_of_text(info->id)};
 }
 
-/* Errors: ERR_NOT_FOUND, ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
+/* The same for the server's own work, which goes on in the trash. */
+static inline struct channel_key channel_kept_key_of(const struct channel_info *info)
+{
+    struct channel_key key = channel_whole_key_of(info);
+    key.reads_trash = true;
+    return key;
+}
+
+/* Not one in the trash. Errors: ERR_NOT_FOUND, ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
 int chat_find_channel(struct chat *chat, struct bytes id, struct channel_info *out);
+/* A *kept* channel is any that is not deleted, also one in the trash. */
+int chat_find_kept_channel(struct chat *chat, struct bytes id, struct channel_info *out);
 /* Finds the earliest time that the channel's next message can get, also for a deleted channel.
  * Errors: as chat_find_channel(). */
 int chat_find_channel_time(struct chat *chat, struct bytes id, int64_t *out);
@@ -238,6 +255,10 @@ int chat_read_oldest_page(struct chat *chat, const struct channel_key *channel, 
  * that starts with PRIVATE_MARK. */
 int chat_list_channels(struct chat *chat, struct bytes after, struct bytes prefix, size_t limit,
                        struct channel_info *out, size_t *out_count, bool *has_more);
+/* The same with those in the trash. */
+int chat_list_kept_channels(struct chat *chat, struct bytes after, struct bytes prefix,
+                            size_t limit, struct channel_info *out, size_t *out_count,
+                            bool *has_more);
 /* Appends the value to `out`. Errors: ERR_NOT_FOUND … */
 int chat_get_value(struct chat *chat, struct bytes key, struct buf *out);
 /* Walks the keys with the prefix in key order, starting after `after` (empty: at the first), over

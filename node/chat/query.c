@@ -26,6 +26,7 @@ static void fill_info(struct bytes id, struct bytes name, uint64_t number,
     out->stored_bytes = state->total_bytes - state->trimmed_bytes;
     out->total_bytes = state->total_bytes;
     out->retention = state->retention;
+    out->is_trashed = state->is_trashed;
     out->is_member = out->is_direct = false;
     out->floor = 0;
 }
@@ -62,7 +63,7 @@ static int find_stored_channel(struct chat *chat, struct bytes id, struct channe
     return rc;
 }
 
-int chat_find_channel(struct chat *chat, struct bytes id, struct channel_info *out)
+int chat_find_kept_channel(struct chat *chat, struct bytes id, struct channel_info *out)
 {
     if (id.size == 0 || id.size > COMMAND_ID_BYTES_MAX) {
         return ERR_NOT_FOUND;
@@ -80,6 +81,12 @@ int chat_find_channel(struct chat *chat, struct bytes id, struct channel_info *o
     }
     /* A read that begins now sees everything that the overlay had dropped by then. */
     return chat_note_damage(chat, find_stored_channel(chat, id, out));
+}
+
+int chat_find_channel(struct chat *chat, struct bytes id, struct channel_info *out)
+{
+    const int rc = chat_find_kept_channel(chat, id, out);
+    return rc == 0 && out->is_trashed ? ERR_NOT_FOUND : rc;
 }
 
 int chat_find_channel_state(struct chat *chat, struct bytes id, struct store_channel_state *out)
@@ -243,7 +250,8 @@ struct position {
 static int find_position(const struct store_channel_state *state, const struct position *position,
                          uint64_t *after_sequence)
 {
-    if (state->is_deleted || state->created_index != position->key->created_index) {
+    if (state->is_deleted || state->created_index != position->key->created_index ||
+        (state->is_trashed && !position->key->reads_trash)) {
         return ERR_NOT_FOUND;
     }
     uint64_t floor = position->key->floor;
@@ -457,7 +465,7 @@ int chat_read_oldest_page(struct chat *chat, const struct channel_key *channel, 
 struct listed_infos {
     struct listed_info {
         struct channel_info info;
-        bool is_deleted; /* hides a row of the store */
+        bool is_absent; /* hides a row of the store */
     } * rows;
     size_t count;
     size_t capacity;
@@ -468,6 +476,7 @@ struct channel_list {
     struct bytes from;
     bool is_exclusive;
     struct bytes prefix;
+    bool has_trash;
     struct chat_read read;
     struct store_channel row;
     bool has_row;
@@ -480,7 +489,12 @@ static bool is_in_list(const struct channel_list *list, struct bytes id)
            conversation_is_marked(id) == conversation_is_marked(list->prefix);
 }
 
-/* Copies the first `max` published channels in memory of the list, and the deleted ones among them.
+static bool is_absent(const struct channel_list *list, const struct store_channel_state *state)
+{
+    return state->is_deleted || (state->is_trashed && !list->has_trash);
+}
+
+/* Copies the first `max` published channels in memory of the list, and the absent ones among them.
  * Under the lock. */
 static int take_listed(struct chat *chat, const struct channel_list *list, size_t max,
                        struct listed_infos *out)
@@ -499,8 +513,8 @@ static int take_listed(struct chat *chat, const struct channel_list *list, size_
         if (rc == 0) {
             struct listed_info *row = &out->rows[out->count++];
             fill_info_of_channel(channel, &row->info);
-            row->is_deleted = channel->published.is_deleted;
-            live += !row->is_deleted;
+            row->is_absent = is_absent(list, &channel->published);
+            live += !row->is_absent;
         }
     }
     return rc;
@@ -536,7 +550,7 @@ static int merge_channels(struct chat *chat, struct channel_list *list,
         int order = row == NULL      ? 1
                     : !list->has_row ? -1
                                      : bytes_compare(bytes_of_text(row->info.id), list->row.id);
-        bool is_shown = order > 0 || !row->is_deleted;
+        bool is_shown = order > 0 ? !is_absent(list, &list->row.state) : !row->is_absent;
         if (is_shown && count == limit) {
             break;
         }
@@ -560,8 +574,8 @@ static int merge_channels(struct chat *chat, struct channel_list *list,
     return rc;
 }
 
-int chat_list_channels(struct chat *chat, struct bytes after, struct bytes prefix, size_t limit,
-                       struct channel_info *out, size_t *out_count, bool *has_more)
+static int list_channels(struct chat *chat, bool has_trash, struct bytes after, struct bytes prefix,
+                         size_t limit, struct channel_info *out, size_t *out_count, bool *has_more)
 {
     struct listed_infos listed = {0};
     bool is_after = bytes_compare(after, prefix) >= 0;
@@ -569,6 +583,7 @@ int chat_list_channels(struct chat *chat, struct bytes after, struct bytes prefi
         .from = is_after ? after : prefix,
         .is_exclusive = is_after && after.size > 0,
         .prefix = prefix,
+        .has_trash = has_trash,
     };
     pthread_mutex_lock(&chat->lock);
     /* Begins under the lock, so that overlay and transaction show the same moment. */
@@ -586,6 +601,19 @@ int chat_list_channels(struct chat *chat, struct bytes after, struct bytes prefi
     }
     free(listed.rows);
     return chat_note_damage(chat, rc);
+}
+
+int chat_list_channels(struct chat *chat, struct bytes after, struct bytes prefix, size_t limit,
+                       struct channel_info *out, size_t *out_count, bool *has_more)
+{
+    return list_channels(chat, false, after, prefix, limit, out, out_count, has_more);
+}
+
+int chat_list_kept_channels(struct chat *chat, struct bytes after, struct bytes prefix,
+                            size_t limit, struct channel_info *out, size_t *out_count,
+                            bool *has_more)
+{
+    return list_channels(chat, true, after, prefix, limit, out, out_count, has_more);
 }
 
 /* ---- values ---- */

@@ -173,8 +173,8 @@ static int walk_prefix(struct channels *channels, struct bytes prefix)
     int rc = infos == NULL ? ERR_NOMEM : 0;
     for (bool has_more = true; rc == 0 && has_more;) {
         size_t count = 0;
-        rc = chat_list_channels(channels->chat, bytes_of_text(after), prefix, LISTED_AT_ONCE, infos,
-                                &count, &has_more);
+        rc = chat_list_kept_channels(channels->chat, bytes_of_text(after), prefix, LISTED_AT_ONCE,
+                                     infos, &count, &has_more);
         for (size_t i = 0; i < count && rc == 0; i++) {
             const struct bytes id = bytes_of_text(infos[i].id);
             memcpy(after, id.data, id.size + 1);
@@ -208,7 +208,7 @@ static int follow(struct channels *channels, struct bytes news)
     while (rc == 0 && channel_news_next(&news, &item)) {
         struct channel_info info;
         if (is_selected(channels, item.stored_id)) {
-            rc = chat_find_channel(channels->chat, item.stored_id, &info);
+            rc = chat_find_kept_channel(channels->chat, item.stored_id, &info);
             if (rc == 0 || rc == ERR_NOT_FOUND) {
                 rc = note(channels, item.stored_id, rc == 0 ? &info : NULL);
             }

@@ -85,7 +85,8 @@ static inline struct channel_key channel_key_in(const struct indexed_channel *ch
 {
     return (struct channel_key){.number = channel->extent.number,
                                 .created_index = channel->extent.created_index,
-                                .id = bytes_of_text(channel->id)};
+                                .id = bytes_of_text(channel->id),
+                                .reads_trash = true};
 }
 
 #endif

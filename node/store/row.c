@@ -80,6 +80,7 @@ enum {
     CHANNEL_FORGOTTEN_SEQUENCE = 11,
     CHANNEL_IS_DELETED = 12,
     CHANNEL_EXPIRE_NEWEST = 13,
+    CHANNEL_IS_TRASHED = 14,
     CHANNEL_MARKS = 20, /* sequence and timestamp of each, oldest first */
     CHANNEL_MARKS_END = CHANNEL_MARKS + 2 * STORE_MARKS_MAX,
 };
@@ -126,6 +127,7 @@ static size_t put_state(uint8_t *out, const struct store_channel_state *state)
     }
     size += fields_put(out + size, CHANNEL_IS_DELETED, state->is_deleted);
     size += fields_put(out + size, CHANNEL_EXPIRE_NEWEST, state->retention.expire_newest);
+    size += fields_put(out + size, CHANNEL_IS_TRASHED, state->is_trashed);
     CHECK(state->mark_count <= STORE_MARKS_MAX);
     for (uint32_t i = 0; i < state->mark_count; i++) {
         const struct store_mark *mark = &state->marks[i];
@@ -148,6 +150,8 @@ static int set_state_field(struct store_channel_state *state, uint64_t number, u
         state->is_deleted = true;
     } else if (number == CHANNEL_EXPIRE_NEWEST && value == 1) {
         state->retention.expire_newest = 1;
+    } else if (number == CHANNEL_IS_TRASHED && value == 1) {
+        state->is_trashed = true;
     } else if (number >= CHANNEL_MARKS && number < CHANNEL_MARKS_END) {
         uint32_t position = (uint32_t)(number - CHANNEL_MARKS) / 2;
         state->mark_count = position + 1;

@@ -74,6 +74,7 @@ struct store_channel_state {
     uint64_t forgotten_sequence;
     uint32_t mark_count;
     bool is_deleted;                          /* only its sequences are remembered */
+    bool is_trashed;                          /* all of it is kept, but no client can reach it */
     struct store_mark marks[STORE_MARKS_MAX]; /* ascending; with a dedupe_window_ms */
 };
 

@@ -41,6 +41,9 @@ static void hash_state(struct store_meta *working, const struct overlay_channel 
     if (retention->expire_newest != 0) {
         apply_hash_numbers(working, retention->expire_newest, 0, 0, 0);
     }
+    if (state->is_trashed) {
+        apply_hash_numbers(working, 0, state->is_trashed, 0, 0);
+    }
     apply_hash_bytes(working, name.data, name.size);
 }
 
@@ -180,6 +183,10 @@ int apply_create_channel(struct chat *chat, uint64_t index, const struct command
         }
         id = bytes_of_text(chosen);
     }
+    if (rc == 0 && channel->state.is_trashed) {
+        out->outcome = COMMAND_CHANNEL_IN_TRASH;
+        return 0;
+    }
     bool is_there = rc == 0 && !channel->state.is_deleted;
     if (!is_there && (rc == 0 || rc == ERR_NOT_FOUND) && command->sender_id.size > 0) {
         int noted =
@@ -273,6 +280,13 @@ int apply_touch_channel(struct chat *chat, struct overlay_channel *channel)
     return change(chat, channel, &state, NULL);
 }
 
+int apply_set_trashed(struct chat *chat, struct overlay_channel *channel, bool is_trashed)
+{
+    struct store_channel_state state = channel->state;
+    state.is_trashed = is_trashed;
+    return change(chat, channel, &state, NULL);
+}
+
 int apply_remove_channel(struct chat *chat, struct overlay_channel *channel)
 {
     const struct store_channel_state *old = &channel->state;
@@ -302,8 +316,9 @@ int apply_delete_channel(struct chat *chat, const struct command *command,
                          struct command_result *out)
 {
     struct reached reached;
-    int rc = apply_reach(chat, command->guard.subject, command, REACH_FOR_OWNER | REACH_FOR_MANAGER,
-                         &reached, &out->outcome);
+    int rc = apply_reach(chat, command->guard.subject, command,
+                         REACH_FOR_OWNER | REACH_FOR_MANAGER | REACH_INTO_TRASH, &reached,
+                         &out->outcome);
     return reached.channel == NULL ? rc : apply_remove_channel(chat, reached.channel);
 }
 
@@ -313,7 +328,7 @@ int apply_trim_channels(struct chat *chat, const struct command *command)
     struct bytes id;
     while (command_trim_next(&ids, &id)) {
         struct overlay_channel *channel;
-        int rc = apply_find_live_channel(chat, id, &channel);
+        int rc = apply_find_kept_channel(chat, id, &channel);
         if (rc == ERR_NOT_FOUND) {
             continue;
         }

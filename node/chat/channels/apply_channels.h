@@ -22,6 +22,8 @@ int apply_add_channel(struct chat *chat, uint64_t index, const struct command *c
                       struct bytes id, struct overlay_channel **out);
 /* Has watchers look at a channel whose records have changed. */
 int apply_touch_channel(struct chat *chat, struct overlay_channel *channel);
+/* Moves it into the trash, or out of it. */
+int apply_set_trashed(struct chat *chat, struct overlay_channel *channel, bool is_trashed);
 int apply_remove_channel(struct chat *chat, struct overlay_channel *channel);
 /* Sets the result's channel_id, name and channel, as the sender sees them. */
 void apply_answer_channel(struct chat *chat, const struct reached *reached,

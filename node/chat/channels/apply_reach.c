@@ -62,6 +62,12 @@ static enum command_outcome decide(unsigned reach, unsigned need, struct reached
     return (reach & REACH_NAMES_OTHER) != 0 ? COMMAND_AUTHOR_MISMATCH : COMMAND_OK;
 }
 
+static int find(struct chat *chat, struct bytes id, unsigned need, struct overlay_channel **out)
+{
+    return (need & REACH_INTO_TRASH) != 0 ? apply_find_kept_channel(chat, id, out)
+                                          : apply_find_live_channel(chat, id, out);
+}
+
 int apply_reach(struct chat *chat, const uint8_t sender[ACCOUNT_KEY_BYTES],
                 const struct command *command, unsigned need, struct reached *out,
                 enum command_outcome *outcome)
@@ -71,15 +77,14 @@ int apply_reach(struct chat *chat, const uint8_t sender[ACCOUNT_KEY_BYTES],
     *out = (struct reached){0};
     *outcome = COMMAND_OK;
     if ((command->reach & REACH_PRIVATE) != 0 && conversation_may_be_private(command->channel_id)) {
-        rc = apply_find_live_channel(chat, conversation_mark_id(command->channel_id, &memory),
-                                     &out->channel);
+        rc = find(chat, conversation_mark_id(command->channel_id, &memory), need, &out->channel);
         out->is_private = rc == 0;
     }
     if (out->is_private) {
         rc = find_member(chat, sender, need, out);
         *outcome = decide(command->reach, need, out);
     } else if (rc == ERR_NOT_FOUND && (command->reach & REACH_NOT_PUBLIC) == 0) {
-        rc = apply_find_live_channel(chat, command->channel_id, &out->channel);
+        rc = find(chat, command->channel_id, need, &out->channel);
     }
     if (rc == ERR_NOT_FOUND) {
         *outcome = COMMAND_CHANNEL_NOT_FOUND;

@@ -14,6 +14,8 @@ enum reach_need {
     REACH_FOR_MANAGER = 1 << 2,
     /* Not a need: says whether a member is the owner. */
     REACH_ASKS_OWNER = 1 << 3,
+    /* Not a need: also finds a channel in the trash, public or private. */
+    REACH_INTO_TRASH = 1 << 4,
 };
 
 struct reached {

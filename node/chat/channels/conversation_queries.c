@@ -31,14 +31,14 @@ static void restrict_to(const struct channel_member *member, struct channel_info
 }
 
 /* The channel is read first: the subject was then still a member after its last message. */
-int chat_find_private(struct chat *chat, struct bytes id, const uint8_t *subject,
-                      struct channel_info *out)
+int chat_find_kept_private(struct chat *chat, struct bytes id, const uint8_t *subject,
+                           struct channel_info *out)
 {
     struct private_id memory;
     if (!conversation_may_be_private(id)) {
         return ERR_NOT_FOUND;
     }
-    int rc = chat_find_channel(chat, conversation_mark_id(id, &memory), out);
+    int rc = chat_find_kept_channel(chat, conversation_mark_id(id, &memory), out);
     if (rc != 0 || subject == NULL) {
         return rc;
     }
@@ -49,6 +49,13 @@ int chat_find_private(struct chat *chat, struct bytes id, const uint8_t *subject
         memcpy(out->member, subject, sizeof(out->member));
     }
     return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
+int chat_find_private(struct chat *chat, struct bytes id, const uint8_t *subject,
+                      struct channel_info *out)
+{
+    const int rc = chat_find_kept_private(chat, id, subject, out);
+    return rc == 0 && out->is_trashed ? ERR_NOT_FOUND : rc;
 }
 
 int chat_find_direct(struct chat *chat, struct bytes people)

@@ -14,6 +14,9 @@ bool chat_has_conversations(const struct chat *chat);
  * its key have nothing from before the member's floor, or from after this moment. */
 int chat_find_private(struct chat *chat, struct bytes id, const uint8_t *subject,
                       struct channel_info *out);
+/* The same, also in the trash. */
+int chat_find_kept_private(struct chat *chat, struct bytes id, const uint8_t *subject,
+                           struct channel_info *out);
 /* Returns 0 if the subject is a member of the private channel. */
 int chat_find_membership(struct chat *chat, const uint8_t subject[ACCOUNT_KEY_BYTES],
                          struct bytes id);
@@ -32,7 +35,8 @@ int chat_find_member(struct chat *chat, const struct channel_info *channel, stru
                      struct buf *memory, struct channel_member *out);
 
 /* Appends up to `limit` ids with the prefix, after `after`, ascending, to a list (account.h): those
- * of the subject's private channels, or of all if `subject` is NULL. */
+ * of the subject's private channels, also in the trash, or of all outside it if `subject` is NULL.
+ */
 int chat_list_private(struct chat *chat, const uint8_t *subject, struct bytes after,
                       struct bytes prefix, size_t limit, struct buf *out);
 

@@ -157,7 +157,7 @@ static int erase_messages(struct step *step)
     struct overlay_channel *channel = NULL;
     step->erasure.channel_id = step->change.channel_id;
     step->erasure.sequence = step->change.sequence;
-    int rc = apply_find_live_channel(chat, step->change.channel_id, &channel);
+    int rc = apply_find_kept_channel(chat, step->change.channel_id, &channel);
     if (rc != 0 || items.size == 0) {
         put_erasure(step);
         return rc == ERR_NOT_FOUND ? 0 : rc;

@@ -129,7 +129,7 @@ static int look_at_memberships(struct step *step)
     while (rc == 0 && step->command->size == 0 && account_list_next(&ids, &id)) {
         struct channel_info channel;
         copy_text(walk->channel_id, id);
-        rc = chat_find_private(step->chat, id, step->subject, &channel);
+        rc = chat_find_kept_private(step->chat, id, step->subject, &channel);
         if (rc == 0 && channel.is_member && !channel.is_direct) {
             const struct command command = {
                 .kind = COMMAND_REMOVE_MEMBER,
@@ -163,12 +163,12 @@ static int begin_next_channel(struct step *step)
     bool has_more;
     int rc = 0;
     if (!conversation_is_marked(after)) {
-        rc = chat_list_channels(step->chat, after, (struct bytes){0}, 1, &channel, &count,
-                                &has_more);
+        rc = chat_list_kept_channels(step->chat, after, (struct bytes){0}, 1, &channel, &count,
+                                     &has_more);
     }
     if (rc == 0 && count == 0) {
-        rc = chat_list_channels(step->chat, after, bytes_of_text(PRIVATE_MARK), 1, &channel, &count,
-                                &has_more);
+        rc = chat_list_kept_channels(step->chat, after, bytes_of_text(PRIVATE_MARK), 1, &channel,
+                                     &count, &has_more);
     }
     if (rc == 0 && count == 0) {
         end_stage(walk);
@@ -186,9 +186,9 @@ static int read_page(struct step *step, size_t *bytes)
     struct erasure_walk *walk = step->walk;
     struct channel_info channel;
     struct message_page *page = NULL;
-    int rc = chat_find_channel(step->chat, bytes_of_text(walk->channel_id), &channel);
+    int rc = chat_find_kept_channel(step->chat, bytes_of_text(walk->channel_id), &channel);
     if (rc == 0) {
-        const struct channel_key key = channel_whole_key_of(&channel);
+        const struct channel_key key = channel_kept_key_of(&channel);
         if (walk->sequence < channel.first_sequence) {
             walk->sequence = channel.first_sequence - 1;
         }
@@ -219,7 +219,7 @@ static int resume(struct step *step, const struct erasure *erasure)
     int rc = 0;
     if (!bytes_equal(erasure->channel_id, bytes_of_text(walk->channel_id))) {
         copy_text(walk->channel_id, erasure->channel_id);
-        rc = chat_find_channel(step->chat, erasure->channel_id, &channel);
+        rc = chat_find_kept_channel(step->chat, erasure->channel_id, &channel);
         walk->end_sequence = rc == 0 ? channel.last_sequence : 0;
     }
     walk->sequence = erasure->sequence;

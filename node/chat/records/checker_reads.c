@@ -191,6 +191,7 @@ void checker_load_channels(struct checker *checker)
             .trimmed_sequence = row.state.trimmed_sequence,
             .last_sequence = row.state.last_sequence,
             .id = id,
+            .is_trashed = row.state.is_trashed,
         };
     }
     if (checker->channels.count > 0) {

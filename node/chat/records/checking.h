@@ -66,6 +66,7 @@ struct checked_channel {
     uint64_t trimmed_sequence;
     uint64_t last_sequence;
     struct bytes id; /* as it is stored (channels/conversation.h) */
+    bool is_trashed;
 };
 /* These return NULL if there is none. */
 const struct checked_channel *checker_channel_at(struct checker *checker, size_t index);

@@ -77,9 +77,9 @@ static bool look(const struct job_step *step, struct findings *found)
     size_t old = 0;
     bool has_more = false;
     bool is_private = ageing->after[0] == PRIVATE_MARK[0];
-    int rc = chat_list_channels(step->chat, bytes_of_text(ageing->after),
-                                bytes_of_text(is_private ? PRIVATE_MARK : ""), AGEING_CHANNELS,
-                                ageing->infos, &count, &has_more);
+    int rc = chat_list_kept_channels(step->chat, bytes_of_text(ageing->after),
+                                     bytes_of_text(is_private ? PRIVATE_MARK : ""), AGEING_CHANNELS,
+                                     ageing->infos, &count, &has_more);
     if (rc != 0) {
         found->rc = rc;
         return false;
