@@ -126,7 +126,14 @@ struct principal {
      * auth_recheck() to map again. With `data` NULL the roles are kept by name. */
     struct bytes role_values;
     struct principal_standing standing;
+    struct principal_guest *guest; /* see guest.h; NULL: the roles decide */
 };
+
+/* Accepts NULL. The principal must be one that dispatch has compared with the accounts. */
+static inline bool principal_is_guest(const struct principal *principal)
+{
+    return principal != NULL && principal->guest != NULL;
+}
 
 struct principal *principal_keep(struct principal *principal);
 /* Accepts NULL. */

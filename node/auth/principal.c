@@ -1,6 +1,7 @@
 /* Principals: who a client is, counted by reference. */
 #include "auth/auth_internal.h"
 
+#include "auth/guest.h"
 #include "base/references.h"
 #include "base/sha256.h"
 
@@ -83,8 +84,12 @@ struct principal *principal_keep(struct principal *principal)
 
 void principal_drop(struct principal *principal)
 {
-    if (principal != NULL && references_drop(&principal->references)) {
+    while (principal != NULL && references_drop(&principal->references)) {
+        struct principal *credential =
+            principal->guest != NULL ? principal->guest->credential : NULL;
+        free(principal->guest);
         free(principal);
+        principal = credential;
     }
 }
 

@@ -1,6 +1,7 @@
 /* Where the names lie that a caller has a right on, so that a list need not look at all others. */
 #include "auth/ranges.h"
 #include "auth/auth_internal.h"
+#include "auth/guest.h"
 
 #include <string.h>
 
@@ -46,10 +47,26 @@ static void consider(const struct auth_rule *rule, struct bytes prefix, struct b
     }
 }
 
+static bool next_of_guest(const struct principal_guest *guest, struct bytes prefix,
+                          struct bytes after, struct auth_range *out)
+{
+    size_t at = auth_guest_seek(guest, bytes_compare(after, prefix) < 0 ? prefix : after);
+    at += at < guest->channel_count && bytes_equal(guest->channels[at], after);
+    if (at == guest->channel_count || !bytes_has_prefix(guest->channels[at], prefix)) {
+        return false;
+    }
+    *out = (struct auth_range){guest->channels[at], false};
+    return true;
+}
+
 bool auth_next_range(const struct auth_rules *rules, const struct principal *principal,
                      enum auth_right right, struct bytes prefix, struct bytes after,
                      struct auth_range *out)
 {
+    if (principal->guest != NULL) {
+        return (right & AUTH_GUEST_CHANNEL_RIGHTS) != 0 &&
+               next_of_guest(principal->guest, prefix, after, out);
+    }
     struct auth_range best = {{NULL, 0}, false};
     struct bytes begin = {NULL, 0};
     bool is_key = (right & AUTH_KV_RIGHTS) != 0;

@@ -1,5 +1,6 @@
 /* Roles: compiled from the settings, and what they allow. */
 #include "auth/auth_internal.h"
+#include "auth/guest.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -162,6 +163,9 @@ uint32_t auth_rights_on(const struct auth_rules *rules, const struct principal *
         return all;
     }
     CHECK(principal != NULL);
+    if (principal->guest != NULL) {
+        return !is_key && auth_guest_has(principal->guest, target) ? AUTH_GUEST_CHANNEL_RIGHTS : 0;
+    }
     uint64_t bits = bits_of(rules, principal);
     uint32_t rights = 0;
     for (size_t i = 0; i < rules->role_count; i++) {
@@ -181,6 +185,9 @@ uint32_t auth_cluster_rights(const struct auth_rules *rules, const struct princi
         return AUTH_CLUSTER_RIGHTS;
     }
     CHECK(principal != NULL);
+    if (principal->guest != NULL) {
+        return AUTH_GUEST_CLUSTER_RIGHTS;
+    }
     uint64_t bits = bits_of(rules, principal);
     uint32_t rights = 0;
     for (size_t i = 0; i < rules->role_count; i++) {

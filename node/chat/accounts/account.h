@@ -29,6 +29,13 @@
 #define ACCOUNT_CHANGE_BYTES_MAX 32768
 #define ACCOUNT_EXTENDED_BYTES_MAX (ACCOUNT_CHANGE_BYTES_MAX + ACCOUNT_AVATAR_BYTES_MAX)
 #define ACCOUNT_RESULT_BYTES_MAX 8192
+#define ACCOUNT_CHANNEL_ID_BYTES_MAX 256
+#define ACCOUNT_INVITE_CHANNELS_MAX 50
+#define ACCOUNT_INVITE_CHANNELS_BYTES_MAX \
+    (ACCOUNT_INVITE_CHANNELS_MAX * (sizeof(uint64_t) + ACCOUNT_CHANNEL_ID_BYTES_MAX + 1))
+#define ACCOUNT_GUEST_CHANNELS_MAX 1000 /* the public ones of one guest */
+#define ACCOUNT_CHANNELS_BYTES_MAX \
+    ((size_t)ACCOUNT_GUEST_CHANNELS_MAX * (ACCOUNT_CHANNEL_ID_BYTES_MAX + 1))
 
 /* ---- lists of names: each is followed by a 0 byte ---- */
 
@@ -64,6 +71,7 @@ enum account_flag {
     ACCOUNT_IS_UNCLAIMED = 1 << 5, /* a person who has had no password or identity yet */
     ACCOUNT_IS_QUIET = 1 << 6,     /* "do not disturb", until status_until_ms */
     ACCOUNT_IS_ERASING = 1 << 7,   /* the leader still removes what was theirs (people/erasure.h) */
+    ACCOUNT_IS_GUEST = 1 << 8,     /* the roles count for nothing (guests/guest.h) */
 };
 
 struct account {
@@ -82,18 +90,31 @@ struct account {
     struct bytes status;
     uint64_t status_until_ms;    /* 0: no end */
     struct bytes avatar_version; /* empty: no picture */
+    /* Since command format 11. Without it, the record ends here. */
+    uint64_t guest_until_ms; /* the leader then disables a guest; 0: never */
 };
 RECORD_TYPE(account_record, struct account, struct bytes user_id);
 RECORD_TYPE(avatar_record, struct bytes, struct bytes user_id);
 /* For each prefix of the folded display name that the id does not have. */
 RECORD_TYPE(name_index_record, struct bytes, struct bytes prefix, struct bytes user_id);
-/* How many enabled accounts have the role, apart from unclaimed ones. */
+/* How many accounts have the role: see account_has_active_roles(). */
 RECORD_TYPE(role_count_record, struct bytes, struct bytes role);
 /* The user id that an OpenID Connect issuer and sub log in to. */
 RECORD_TYPE(identity_record, struct bytes, const uint8_t hash[ACCOUNT_HASH_BYTES]);
 RECORD_TYPE(used_setup_code_record, struct bytes, const uint8_t hash[ACCOUNT_HASH_BYTES]);
 /* The log has had an account command. */
 RECORD_TYPE(accounts_marker_record, struct bytes, void);
+
+static inline bool account_is_guest(const struct account *account)
+{
+    return (account->flags & ACCOUNT_IS_GUEST) != 0;
+}
+
+/* False for an unclaimed account too, because nobody may ever log in to it. */
+static inline bool account_has_active_roles(const struct account *account)
+{
+    return (account->flags & (ACCOUNT_IS_DISABLED | ACCOUNT_IS_UNCLAIMED | ACCOUNT_IS_GUEST)) == 0;
+}
 
 /* True if the identity, whose record names the account, has not been replaced by another. */
 bool account_has_identity(const struct account *account, const uint8_t hash[ACCOUNT_HASH_BYTES]);
@@ -145,6 +166,10 @@ struct account_token {
     uint64_t is_owner_configured; /* the users file or certificate_roles had the creator */
     /* Of a bot's token, since command format 10. Without it, the record ends before. */
     struct bytes creator;
+    /* Of an invite, since command format 11. Without any of them, the record ends before. */
+    uint64_t is_guest;
+    uint64_t guest_until_ms;
+    struct bytes channels; /* for each: its life, little-endian, its stored id and a 0 byte */
 };
 RECORD_TYPE(token_record, struct account_token, const uint8_t id[ACCOUNT_KEY_BYTES]);
 
@@ -175,7 +200,7 @@ struct record_key account_key_of_email(struct bytes email);
 struct record_key account_key_of_erased(struct bytes key, const uint8_t hash[ACCOUNT_HASH_BYTES]);
 struct record_key account_key_of_source(struct bytes key, const uint8_t hash[ACCOUNT_HASH_BYTES]);
 
-/* ---- the payload of a COMMAND_ACCOUNT or COMMAND_ACCOUNT_EXTENDED ---- */
+/* ---- what a COMMAND_ACCOUNT, COMMAND_ACCOUNT_EXTENDED or COMMAND_GUEST carries ---- */
 
 /* The numbers never change their meaning. Each names the fields that it uses. */
 enum account_operation {
@@ -194,7 +219,8 @@ enum account_operation {
     ACCOUNT_SET_DISABLED = 8, /* user_id (any subject), admin_roles; ACCOUNT_WITH_DISABLED */
     /* actor, user_id, name, token, ttl_ms. If extended: also for an external account */
     ACCOUNT_CREATE_TOKEN = 9,
-    /* actor, user_id (for a reset), roles, uses, token, ttl_ms; ACCOUNT_WITH_CONFIGURED_ACTOR */
+    /* actor, user_id (for a reset), roles, uses, token, ttl_ms; ACCOUNT_WITH_CONFIGURED_ACTOR. If
+     * of guests: channels, until_ms; ACCOUNT_WITH_GUEST */
     ACCOUNT_CREATE_INVITE = 10,
     ACCOUNT_REVOKE = 11, /* actor, proof (the token's id); ACCOUNT_WITH_ADMIN */
     /* These are always extended. */
@@ -206,8 +232,15 @@ enum account_operation {
     ACCOUNT_SET_STATUS = 16, /* user_id, status, until_ms; ACCOUNT_WITH_QUIET */
     ACCOUNT_SET_AVATAR = 17, /* user_id, image */
     /* proof (the source key's hash), user_id (the preferred one), reserved, name, roles, email;
-     * ACCOUNT_WITH_BOT, ACCOUNT_WITH_DISABLED, ACCOUNT_WITH_EXISTING */
+     * ACCOUNT_WITH_BOT, ACCOUNT_WITH_DISABLED, ACCOUNT_WITH_EXISTING. If of guests:
+     * ACCOUNT_WITH_GUEST */
     ACCOUNT_IMPORT = 18,
+    /* These are always of guests. */
+    /* user_id, until_ms, admin_roles, channels (those that a new guest may keep);
+     * ACCOUNT_WITH_GUEST */
+    ACCOUNT_SET_GUEST = 19,
+    ACCOUNT_END_GUEST = 20,  /* user_id */
+    ACCOUNT_MARK_GUEST = 21, /* user_id */
 };
 
 enum account_option {
@@ -219,6 +252,7 @@ enum account_option {
     ACCOUNT_WITH_QUIET = 1 << 5,
     ACCOUNT_WITH_BOT = 1 << 6,
     ACCOUNT_WITH_EXISTING = 1 << 7, /* user_id is an account, which the source then stands for */
+    ACCOUNT_WITH_GUEST = 1 << 8,
 };
 
 /* Apply knows no configuration, so a change brings what it needs of it. */
@@ -245,11 +279,14 @@ struct account_change {
     struct bytes status;
     uint64_t until_ms;
     struct bytes image;
+    bool is_of_guests;     /* it is extended, has the field below, and the kind COMMAND_GUEST */
+    struct bytes channels; /* a list of ids */
 };
 void account_change_encode(const struct account_change *change, struct buf *out);
 /* Also checks that the operation is known and has its fields. */
 int account_change_decode(struct bytes data, struct account_change *out);
 int account_change_decode_extended(struct bytes data, struct account_change *out);
+int account_change_decode_of_guests(struct bytes data, struct account_change *out);
 /* "register" and so on, for a decoded change. */
 const char *account_change_name(const struct account_change *change);
 /* True if the change creates accounts or long-lived tokens, which can wait while a disk is full. */

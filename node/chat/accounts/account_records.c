@@ -25,6 +25,7 @@ static const struct record_field account_fields[] = {
     RECORD_FIELD(account, status, ACCOUNT_STATUS_BYTES_MAX, MEANS_TEXT),
     RECORD_NUMBER(account, status_until_ms),
     RECORD_INTERNAL(account, avatar_version, ACCOUNT_AVATAR_VERSION_BYTES),
+    RECORD_NUMBER(account, guest_until_ms),
 };
 
 static bool is_account(const void *value)
@@ -47,7 +48,8 @@ const struct record_type account_record = {
     .name = "account",
     .format = 5,
     .key = {KEY_TAG("au"), KEY_USER_ID},
-    .value = {VALUE_STRUCT(account, account_fields), .optional_count = 5, .is_valid = is_account},
+    .value = {VALUE_STRUCT(account, account_fields), .optional_count = 6, .later_count = 1,
+              .is_valid = is_account},
     .on_export = EXPORTED,
     .if_lost = "now disabled, without name, password and roles; enable it, set its roles, and send "
                "a reset invite",
@@ -145,7 +147,7 @@ static void derive_role_counts(struct checker *checker)
     CHECKER_EACH (checker, record, account_record) {
         struct account account;
         CHECKER_DECODE(account_record, record, &account);
-        const bool is_counted = (account.flags & (ACCOUNT_IS_DISABLED | ACCOUNT_IS_UNCLAIMED)) == 0;
+        const bool is_counted = account_has_active_roles(&account);
         for (struct bytes role; is_counted && account_list_next(&account.roles, &role);) {
             checker_expect_number(checker, RECORD_KEY(role_count_record, role), 1);
         }
@@ -317,6 +319,9 @@ static const struct record_field token_fields[] = {
     RECORD_FIELD(account_token, user_id, ACCOUNT_ID_BYTES_MAX, MEANS_USER_ID),
     RECORD_NUMBER(account_token, is_owner_configured),
     RECORD_FIELD(account_token, creator, ACCOUNT_SUBJECT_BYTES_MAX, MEANS_USER_ID),
+    RECORD_NUMBER(account_token, is_guest),
+    RECORD_NUMBER(account_token, guest_until_ms),
+    RECORD_FIELD(account_token, channels, ACCOUNT_INVITE_CHANNELS_BYTES_MAX, MEANS_NUMBERED_NAMES),
 };
 
 static bool is_token(const void *value)
@@ -346,7 +351,8 @@ const struct record_type token_record = {
     .name = "token",
     .format = 5,
     .key = {KEY_TAG("ct"), KEY_ID("id", ACCOUNT_KEY_BYTES)},
-    .value = {VALUE_STRUCT(account_token, token_fields), .optional_count = 1, .is_valid = is_token},
+    .value = {VALUE_STRUCT(account_token, token_fields), .optional_count = 4, .later_count = 3,
+              .is_valid = is_token},
     .on_export = NOT_EXPORTED,
     .if_lost = "left out; create it again",
     .on_erasure = POLICY_REMOVED,

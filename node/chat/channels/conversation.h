@@ -51,6 +51,7 @@ enum conversation_flag {
     CONVERSATION_IS_ARCHIVED = 1 << 4,
     CONVERSATION_IS_DEFAULT = 1 << 5,
     CONVERSATION_IS_ARCHIVED_BY_MANAGE = 1 << 6, /* its creator cannot undo that */
+    CONVERSATION_HAS_GUESTS = 1 << 7,            /* see guests/guest.h */
 };
 
 static inline bool conversation_is_key_or_none(struct bytes key)

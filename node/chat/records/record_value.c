@@ -15,10 +15,13 @@ static bool is_zero(const struct record_field *field, const void *object)
 void record_value_encode(const struct record_type *type, const void *value, struct buf *out)
 {
     const struct record_value *row = &type->value;
+    const size_t earlier_count = row->field_count - row->later_count;
     size_t count = row->field_count - row->optional_count;
     CHECK(row->fields != NULL);
     for (size_t i = count; i < row->field_count; i++) {
-        count = is_zero(&row->fields[i], value) ? count : row->field_count;
+        if (!is_zero(&row->fields[i], value)) {
+            count = i < earlier_count ? earlier_count : row->field_count;
+        }
     }
     record_encode(row->fields, count, value, out);
 }
@@ -31,6 +34,9 @@ int record_value_decode(const struct record_type *type, struct bytes data, void 
     int rc = data.size == 0
                  ? 0
                  : record_decode(row->fields, row->field_count - row->optional_count, data, out);
+    if (rc != 0 && row->later_count > 0) {
+        rc = record_decode(row->fields, row->field_count - row->later_count, data, out);
+    }
     if (rc != 0 && row->optional_count > 0) {
         rc = record_decode(row->fields, row->field_count, data, out);
     }

@@ -1,0 +1,30 @@
+/* The principals of guests. A guest has no roles. It may read and send in a set of public channels,
+ * and open direct ones. rules.c and ranges.c decide by that set, so every method does. */
+#ifndef RAFTOGRAM_AUTH_GUEST_H
+#define RAFTOGRAM_AUTH_GUEST_H
+
+#include "auth/auth.h"
+
+#define AUTH_GUEST_CHANNEL_RIGHTS (AUTH_READ | AUTH_SEND)
+/* OpenDirect needs it. The other methods that it allows have METHOD_NO_GUESTS. */
+#define AUTH_GUEST_CLUSTER_RIGHTS AUTH_PRIVATE_CREATE
+
+struct principal_guest {
+    struct principal *credential; /* what the credential alone proves, with its roles */
+    size_t channel_count;
+    struct bytes channels[]; /* ascending; each is followed by a 0 byte */
+};
+
+/* Creates a guest with the identity of `credential`, which is of these rules. Each id in `channels`
+ * is followed by a 0 byte. The caller completes the standing. Errors: ERR_NOMEM. */
+int auth_from_guest(const struct auth_rules *rules, struct principal *credential,
+                    struct bytes channels, struct principal **out);
+
+/* Returns the position of the first channel that is not before `id`; channel_count if none is. */
+size_t auth_guest_seek(const struct principal_guest *guest, struct bytes id);
+bool auth_guest_has(const struct principal_guest *guest, struct bytes id);
+
+/* True if two principals of the same rules may do the same. */
+bool principal_has_same_rights(const struct principal *a, const struct principal *b);
+
+#endif
