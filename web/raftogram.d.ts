@@ -46,7 +46,7 @@ export interface StoredMessage {
   /** Who has written it in the name of the account `authorId`. Present only if that was someone else. */
   senderId?: string;
   /** Decided when it was sent. Absent if nothing was decided: then the text counts. `isHere`: no push or mail. */
-  mentioned?: { userIds: string[]; isEveryone: boolean; isHere?: boolean };
+  mentioned?: { userIds: string[]; isEveryone: boolean; isHere?: boolean; groupIds?: string[] };
   /** The root of its thread. Absent outside threads, and in the root itself. */
   threadSequence?: string;
   /** Present for a reply that is not also in the channel, and for its edits, reactions and deletion. */
@@ -139,7 +139,7 @@ export interface NewMessage {
   /** Up to 10 results of upload() to the same channel. */
   fileIds?: string[];
   /** Of a MESSAGE or EDIT. If it is given, even empty, the text is not read for mentions. */
-  mentioned?: { userIds?: string[]; isEveryone?: boolean; isHere?: boolean };
+  mentioned?: { userIds?: string[]; isEveryone?: boolean; isHere?: boolean; groupIds?: string[] };
   /** A reply in the thread of `targetSequence`. */
   inThread?: boolean;
   /** With `inThread`. */
@@ -269,10 +269,10 @@ export interface UnreadRow {
   notify?: 'MENTIONS' | 'ALL' | 'NONE';
 }
 
-/** `unread` is absent if there is no reader. */
+/** `unread` is absent if there is no reader. `movedTo` is the new id of a channel that was made private, for its members. */
 export type ChannelChange =
   { channel: Channel; unread?: UnreadRow; isGone: false } |
-  { channel: { channelId: string }; unread?: undefined; isGone: true };
+  { channel: { channelId: string }; unread?: undefined; isGone: true; movedTo?: string };
 
 export interface ChannelWatchHandlers {
   /** `watch.channels` already has these changes. They are empty if only `watch.isComplete` or the inbox has changed. */

@@ -18,6 +18,7 @@ LAYERS = [
     {"raftogram.js", "vendor"},
     {"lib", "references.js"},
     {"cluster", "files", "markup", "people", "push"},
+    {"groups", "guests", "make_private", "policy", "trash"},
     {"messages"},
     {"compose", "search"},
     {"accounts"},

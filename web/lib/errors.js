@@ -13,11 +13,14 @@ const BY_REASON = {
   NO_QUORUM: 'too few servers are running',
   MEMBER_TOO_OLD: 'this works once all servers are upgraded',
   NOT_PRIVATE: 'this works once all servers are upgraded',
-  NOT_FINALIZED: 'this works once an admin has finished the upgrade of the servers. Until then, people join and leave by themselves',
   CURSOR_TRIMMED: 'the oldest messages are not there any more',
   CHANNEL_NOT_FOUND: 'there is no such channel',
   CHANNEL_DELETED: 'the channel was deleted',
   CHANNEL_ARCHIVED: 'the channel is archived',
+  CHANNEL_IN_TRASH: 'a channel with this id is in the trash',
+  CHANNEL_MOVED: 'the channel has been made private',
+  CHANNEL_RESTRICTED: 'only some people may do that in this channel',
+  GROUP_NOT_FOUND: 'there is no such group',
   REMOVED_FROM_CHANNEL: 'you are no longer a member',
   TARGET_NOT_FOUND: 'that message is not there any more',
   NOT_AUTHOR: 'only its author may do that',
@@ -55,6 +58,12 @@ const BY_CODE = {
 // With these, a node's message says which field or limit is meant.
 const DETAILED_CODES = [undefined, 3, 5, 6, 8, 9, 11];
 const CODE_IN_TEXT = /[A-Z]{2,}_[A-Z]{2,}|\b(?:UNAVAILABLE|UNAUTHENTICATED|UNIMPLEMENTED|INTERNAL|ABORTED|CANCELLED|UNKNOWN)\b|^[A-Z]+$/;
+
+/**
+ * Whether this node, or another one of its cluster, lacks the method.
+ * @param {{reason?: string, code?: number}} error
+ */
+export const isTooOld = ({ reason, code }) => reason === 'MEMBER_TOO_OLD' || code === 12 || code === -32601;
 
 /**
  * Returns the end of a sentence, such as "Not sent: …".

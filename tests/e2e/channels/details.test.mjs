@@ -71,18 +71,18 @@ test('people are added to a public channel and removed, and their open page foll
   await root.call('DeleteChannel', { channelId: 'lunch' }, RETRY);
 });
 
-test('before an upgrade is finalized, /invite says what is missing', async () => {
+test('while a server is not upgraded, /invite says what is missing', async () => {
   const mine = await team.open(browser, root, '#general', WITHOUT_WORKER);
   await mine.routeWebSocket(/\/ws$/, (socket) => {
     const server = socket.connectToServer();
-    const error = { code: 9, message: 'see raftogramctl upgrade finalize', data: { status: 'FAILED_PRECONDITION', reason: 'NOT_FINALIZED' } };
+    const error = { code: 14, message: 'node2 lacks format 11', data: { status: 'UNAVAILABLE', reason: 'MEMBER_TOO_OLD' } };
     socket.onMessage((frame) => (frame.includes('AddChannelMembers') ? socket.send(JSON.stringify({ jsonrpc: '2.0', id: JSON.parse(frame).id, error })) : server.send(frame)));
   });
   await mine.reload();
   await mine.getByRole('button', { name: /^\d members$/ }).waitFor();
   await mine.fill('#composer-text', '/invite @bob ');
   await mine.press('#composer-text', 'Enter');
-  await mine.getByText('once an admin has finished the upgrade').first().waitFor();
+  await mine.getByText('once all servers are upgraded').first().waitFor();
   await mine.close();
 });
 

@@ -1,0 +1,31 @@
+// Who is a guest, and what to ask before one is added to a channel.
+import { confirmed } from '../lib/confirm.js';
+import { CALL_OPTIONS } from '../lib/forms.js';
+import { directory } from '../people/directory.js';
+import { nameText } from '../people/names.js';
+
+const NAMED_MAX = 5;
+
+/** @param {string} [userId] the user, unless another is named */
+export const isGuest = (userId = directory.ownUserId) => directory.account(userId)?.isGuest === true;
+
+/**
+ * Adds people to a channel. If there are guests among them, it first says what they will see.
+ * @param {import('../raftogram.js').Client} client
+ * @param {{channelId: string, isPrivate: boolean}} channel
+ * @param {string[]} userIds
+ * @param {() => Promise<boolean> | boolean} [isAgreed] asks instead, if there are none
+ * @returns {Promise<import('../raftogram.js').Channel | undefined>} undefined if the user declines
+ */
+export async function addMembers(client, { channelId, isPrivate }, userIds, isAgreed = () => true) {
+  if (client.hello?.hasAccounts) directory.learn((await client.call('GetUsers', { userIds }, CALL_OPTIONS)).users);
+  const guests = userIds.filter((userId) => isGuest(userId));
+  const names = [...guests.slice(0, NAMED_MAX).map(nameText), ...guests.length > NAMED_MAX ? ['others'] : []];
+  const history = isPrivate ? 'also the earlier ones unless it hides them from new members' : 'back to the first one';
+  const isConfirmed = guests.length === 0 ? await isAgreed() : await confirmed({
+    title: guests.length === 1 ? 'Add a guest?' : `Add ${guests.length} guests?`,
+    text: `${new Intl.ListFormat('en').format(names)} will see this channel’s messages and files, ${history}. They will also see its members, and can write to them directly.`,
+    action: 'Add',
+  });
+  return isConfirmed ? (await client.call('AddChannelMembers', { channelId, userIds }, CALL_OPTIONS)).channel : undefined;
+}

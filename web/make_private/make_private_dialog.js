@@ -1,0 +1,65 @@
+// The dialog that makes a public channel private, for the people chosen in it. It needs lib/dialogs.css.
+import { openDialog } from '../lib/dialog.js';
+import { make, setText } from '../lib/dom.js';
+import { plural } from '../lib/format.js';
+import { CALL_OPTIONS, form } from '../lib/forms.js';
+import { labelOf, titleOf } from '../people/channel_names.js';
+import { directory } from '../people/directory.js';
+import { PeoplePicker } from '../people/people_picker.js';
+
+/** @typedef {import('../raftogram.js').Channel} Channel */
+/** @typedef {import('../raftogram.js').Client} Client */
+
+const MEMBERS_MAX = 1000; // beside the caller
+
+const CONSEQUENCES = [
+  'You become its owner. Its members, guests too, can read the whole history. Everybody else loses it.',
+  'Incoming webhooks that members made become yours. All other webhooks end.',
+  'Links keep working for members. Programs need its new id.',
+];
+
+/**
+ * Those who have joined and can log in; null if they are too many.
+ * @param {Client} client
+ * @param {string} channelId
+ */
+async function joinedIn(client, channelId) {
+  const { members, hasMore } = await client.call('ListChannelMembers', { channelId, limit: MEMBERS_MAX }, CALL_OPTIONS);
+  if (hasMore) return null;
+  const userIds = members.map(({ userId }) => userId).filter((userId) => userId !== directory.ownUserId);
+  if (userIds.length > 0 && client.hello?.hasAccounts) directory.learn((await client.call('GetUsers', { userIds }, CALL_OPTIONS)).users);
+  return userIds.filter((userId) => !directory.account(userId)?.isDisabled);
+}
+
+/**
+ * Rejects if the members cannot be loaded.
+ * @param {{client: Client, channel: Channel, onDone?: (channel: Channel) => void}} options `onDone` gets it with its new id
+ */
+export async function openMakePrivate({ client, channel, onDone }) {
+  const { channelId } = channel;
+  const me = directory.ownUserId;
+  const joined = await joinedIn(client, channelId);
+  const picker = new PeoplePicker({ hasAccounts: client.hello?.hasAccounts === true, max: MEMBERS_MAX, chosen: joined ?? [], present: new Map([[me, 'You']]) });
+  const count = make('h3', { 'aria-live': 'polite' });
+  const showCount = () => setText(count, picker.userIds.length === 0 ? 'Only you will be in it' : `You and ${plural(picker.userIds.length, 'other')} will be in it`);
+  new MutationObserver(showCount).observe(picker.element, { childList: true, subtree: true });
+
+  async function action() {
+    // An empty list would mean everybody who has joined.
+    const memberIds = picker.userIds.length > 0 ? picker.userIds : [me];
+    const response = await client.call('MakeChannelPrivate', { channelId, memberIds }, CALL_OPTIONS);
+    dialog.close();
+    onDone?.(response.channel);
+  }
+
+  const warning = make('div', { class: 'part-news', id: 'make-private-warning' }, make('b', {}, 'This cannot be undone.'),
+    make('ul', { class: 'bullets' }, ...CONSEQUENCES.map((text) => make('li', {}, text))));
+  const tooMany = joined ? null : make('p', { class: 'part-note' }, `More than ${MEMBERS_MAX.toLocaleString()} people have joined. Choose up to that many now, and add the others afterwards.`);
+  const element = form({ id: 'make-private-form', submit: 'Make private', look: 'danger', action }, count, tooMany, picker.element);
+  // Enter in the search box must not do what cannot be undone.
+  element.addEventListener('keydown', (event) => { if (event.key === 'Enter' && event.target instanceof HTMLInputElement) event.preventDefault(); });
+  document.getElementById('make-private-dialog')?.remove(); // of a second click
+  const dialog = openDialog('make-private-dialog', `Make ${labelOf({ name: titleOf(channel, '') || channelId, isPrivate: false })} private?`, warning, element);
+  dialog.setAttribute('aria-describedby', warning.id);
+  showCount();
+}

@@ -1,0 +1,59 @@
+// The dialog that edits who may do what in a channel. It needs lib/dialogs.css.
+import { openDialog } from '../lib/dialog.js';
+import { make } from '../lib/dom.js';
+import { CALL_OPTIONS, form } from '../lib/forms.js';
+import { labelOf, titleOf } from '../people/channel_names.js';
+import { PeoplePicker } from '../people/people_picker.js';
+import { ACTIONS, RULES, restrictedRules } from './rules.js';
+
+/** @typedef {import('../raftogram.js').Channel} Channel */
+
+const POSTERS_MAX = 100;
+
+/** @type {{title: string, note: string, restricted?: import('./rules.js').Rule[]}[]} */
+const PRESETS = [
+  { title: 'Open', note: 'Everybody can post.', restricted: [] },
+  { title: 'Announcements', note: 'Managers post. Everybody can reply in threads and react.', restricted: ['posting', 'mentioningEveryone', 'curating'] },
+  { title: 'Custom', note: 'Choose what everybody can do.' },
+];
+
+/**
+ * @param {{client: import('../raftogram.js').Client, channel: Channel, onDone?: (channel: Channel) => void}} options
+ */
+export function openPolicy({ client, channel, onDone }) {
+  const { channelId, isPrivate, policy } = channel;
+  const before = restrictedRules(channel);
+  const first = PRESETS.findIndex(({ restricted = before }) => restricted.join() === before.join());
+  /** @type {HTMLInputElement[]} */
+  const radios = PRESETS.map((_, i) => make('input', { type: 'radio', name: 'preset', checked: i === first ? '' : null }));
+  /** @type {HTMLInputElement[]} */
+  const boxes = RULES.map((rule) => make('input', { type: 'checkbox', checked: before.includes(rule) ? null : '' }));
+  const presets = make('fieldset', { class: 'choices' }, make('legend', { class: 'visually-hidden' }, 'Kind of channel'),
+    ...PRESETS.map(({ title, note }, i) => make('label', {}, radios[i], make('span', { class: 'row-text' }, make('b', {}, title), ' ', make('small', {}, note)))));
+  const custom = make('fieldset', { class: 'choices' }, make('legend', {}, 'Everybody can'),
+    ...RULES.map((rule, i) => make('label', { class: 'check' }, boxes[i], ACTIONS[rule] + (rule === 'mentioningEveryone' ? ' with @channel or @here' : ''))));
+  const picker = new PeoplePicker({ hasAccounts: client.hello?.hasAccounts === true, max: POSTERS_MAX, chosen: policy?.posterIds });
+  const managers = isPrivate ? 'its owner and admins' : 'admins, and its creator unless it is a default channel';
+  const posters = make('div', {}, make('p', { class: 'part-note' }, `The channel’s managers (${managers}) and its webhooks are never restricted.`),
+    make('details', { class: 'disclosure', open: policy?.posterIds.length ? '' : null }, make('summary', {}, 'Let other people do everything too'), picker.element));
+
+  function show() {
+    const { restricted } = PRESETS[radios.findIndex(({ checked }) => checked)];
+    if (restricted) RULES.forEach((rule, i) => { boxes[i].checked = !restricted.includes(rule); });
+    custom.hidden = restricted !== undefined;
+    posters.hidden = boxes.every(({ checked }) => checked);
+  }
+
+  async function action() {
+    const rules = Object.fromEntries(RULES.map((rule, i) => [rule, boxes[i].checked ? 'ANYONE' : 'RESTRICTED']));
+    const response = await client.call('SetChannelPolicy', { channelId, policy: { ...rules, posterIds: posters.hidden ? [] : picker.userIds } }, CALL_OPTIONS);
+    dialog.close();
+    onDone?.(response.channel);
+  }
+
+  const dialog = openDialog('policy-dialog', `Who can post in ${labelOf({ name: titleOf(channel, '') || channelId, isPrivate })}`,
+    form({ id: 'policy-form', submit: 'Save', action }, presets, custom, posters));
+  dialog.addEventListener('change', show);
+  show();
+  radios[first].focus();
+}

@@ -1,0 +1,55 @@
+// Moves a channel to the trash, and brings it back.
+import { confirmed } from '../lib/confirm.js';
+import { isTooOld } from '../lib/errors.js';
+import { CALL_OPTIONS } from '../lib/forms.js';
+
+/** @typedef {import('../raftogram.js').Client} Client */
+/** @typedef {{channelId: string, label: string}} Labelled `label` is the name as it stands in a sentence */
+
+/**
+ * Returns false if the channel is gone already, as was wanted.
+ * @param {Client} client
+ * @param {'TrashChannel' | 'DeleteChannel'} method
+ * @param {string} channelId
+ */
+const remove = (client, method, channelId) => client.call(method, { channelId }, CALL_OPTIONS).then(() => true, (error) => {
+  if (error.reason !== 'CHANNEL_NOT_FOUND') throw error;
+  return false;
+});
+
+/**
+ * Asks, and deletes at once, also from the trash. Resolves to false if the user declines.
+ * @param {Client} client
+ * @param {Labelled} channel
+ * @param {string} [why] the trash cannot be used
+ */
+export async function deleteForGood(client, { channelId, label }, why = '') {
+  const text = `${why} It goes with all its messages and files, for everybody. Nothing of it comes back.`.trim();
+  if (!await confirmed({ title: `Delete ${label} permanently?`, text, action: 'Delete permanently' })) return false;
+  await remove(client, 'DeleteChannel', channelId);
+  return true;
+}
+
+/**
+ * Asks, and moves a channel to the trash. Where the servers have none, it asks again before it deletes.
+ * @param {Client} client
+ * @param {Labelled} channel
+ * @returns {Promise<'trashed' | 'deleted' | ''>} empty if the user declines
+ */
+export async function trashChannel(client, channel) {
+  const text = 'It moves to the trash: it disappears for everybody, and its webhooks pause. You can restore it until its time there runs out.';
+  if (!await confirmed({ title: `Delete ${channel.label}?`, text, action: 'Delete' })) return '';
+  try {
+    await remove(client, 'TrashChannel', channel.channelId);
+    return 'trashed';
+  } catch (/** @type {any} */ error) {
+    if (!isTooOld(error)) throw error;
+    return await deleteForGood(client, channel, 'There is no trash until all servers are upgraded.') ? 'deleted' : '';
+  }
+}
+
+/**
+ * @param {Client} client
+ * @param {string} channelId
+ */
+export const restoreChannel = async (client, channelId) => (await client.call('RestoreChannel', { channelId }, CALL_OPTIONS)).channel;

@@ -1,0 +1,100 @@
+// The channels in the trash that the user can restore. It needs lib/dialogs.css.
+import { openDialog } from '../lib/dialog.js';
+import { make, setText } from '../lib/dom.js';
+import { CALL_OPTIONS, button, describe } from '../lib/forms.js';
+import { labelOf, signOf, titleOf } from '../people/channel_names.js';
+import { nameElement } from '../people/names.js';
+import { deleteForGood, restoreChannel } from './trash.js';
+
+/** @typedef {import('../raftogram.js').Channel} Channel */
+/**
+ * @typedef {object} Options
+ * @property {import('../raftogram.js').Client} client
+ * @property {(channel: Channel) => void} [onRestored]
+ * @property {(channel: Channel) => boolean} [mayDelete] whether to offer "Delete now"
+ */
+
+const PAGE = 100;
+const deadline = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short' });
+
+/**
+ * @param {Options} options
+ * @returns {HTMLElement} loads its own rows
+ */
+export function trashList({ client, onRestored, mayDelete }) {
+  const list = make('ul', { class: 'rows token-list', id: 'trash-list', tabindex: '-1', 'aria-label': 'Channels in the trash' });
+  const status = make('p', { class: 'part-note', role: 'status' }, 'Loading…');
+  const problem = make('p', { class: 'form-error', role: 'alert', hidden: '' });
+  const more = button('Show more', () => attempt(load));
+  let afterChannelId = '';
+
+  /** @param {() => Promise<unknown>} action */
+  async function attempt(action) {
+    problem.hidden = true;
+    setText(status, list.childElementCount === 0 ? 'Loading…' : '');
+    try {
+      await action();
+    } catch (error) {
+      setText(status, '');
+      setText(problem, describe(error));
+      problem.hidden = false;
+      problem.scrollIntoView({ block: 'nearest' });
+    }
+  }
+
+  /** @param {import('../raftogram.js').Methods['ListTrash'][1]['channels'][number]} trashed */
+  function rowOf({ channel, trashedBy, deleteUnixMs }) {
+    const { channelId, isPrivate } = channel;
+    const name = titleOf(channel, '') || channelId;
+    const label = labelOf({ name, isPrivate });
+    /** @param {string} outcome */
+    const done = (outcome) => {
+      list.focus(); // the button goes
+      row.remove();
+      setText(status, `${label} was ${outcome}.`);
+    };
+    /** @type {(text: string, look: string, run: () => Promise<unknown>) => HTMLElement} */
+    const action = (text, look, run) => {
+      const element = button(text, () => attempt(run), look);
+      element.setAttribute('aria-label', `${text}: ${label}`);
+      return element;
+    };
+    const restore = async () => {
+      const restored = await restoreChannel(client, channelId);
+      done('restored');
+      onRestored?.(restored);
+    };
+    const erase = async () => { if (await deleteForGood(client, { channelId, label })) done('deleted permanently'); };
+    const row = make('li', {}, signOf(channel, ''),
+      make('span', { class: 'row-text' }, make('b', { dir: 'auto' }, name), ' ',
+        trashedBy ? make('small', {}, 'Deleted by ', nameElement(trashedBy)) : null, ' ',
+        make('small', {}, `Kept until ${deadline.format(Number(deleteUnixMs))}`)),
+      mayDelete?.(channel) ? action('Delete now', 'text-button', erase) : null, action('Restore', 'button', restore));
+    return row;
+  }
+
+  async function load() {
+    if (document.activeElement === more) list.focus();
+    more.hidden = true;
+    const { channels, hasMore } = await client.call('ListTrash', { afterChannelId, limit: PAGE }, CALL_OPTIONS);
+    list.append(...channels.map(rowOf));
+    afterChannelId = channels.at(-1)?.channel.channelId ?? afterChannelId;
+    more.hidden = !hasMore;
+    setText(status, list.childElementCount === 0 && !hasMore ? 'The trash has nothing that you can restore.' : '');
+  }
+
+  attempt(load);
+  return make('div', {}, list, problem, status, more);
+}
+
+/** @param {Options} options */
+export function openTrash({ onRestored, ...options }) {
+  /** @param {Channel} channel */
+  const restored = (channel) => {
+    dialog.close();
+    onRestored?.(channel);
+  };
+  const dialog = openDialog('trash-dialog', 'Trash',
+    make('p', { class: 'part-note' }, 'Deleted channels that you manage. Restoring one brings back its messages, files, members and webhooks.'),
+    trashList({ ...options, onRestored: restored }));
+}
