@@ -1,5 +1,6 @@
 /* A blocking HTTP client that writes a response to a file, for raftogramctl. Its connection is kept
- * alive. Redirects are not followed. The environment's proxies apply, except to loopback. */
+ * alive. Redirects are not followed. The environment's proxies apply, except to loopback.
+ * $SSL_CERT_FILE replaces the system's CAs. */
 #ifndef RAFTOGRAM_FETCH_DOWNLOADER_H
 #define RAFTOGRAM_FETCH_DOWNLOADER_H
 
