@@ -12,7 +12,7 @@
 #include <string.h>
 
 #define BATCH_MESSAGES_MAX PREVIEW_MESSAGES_MAX
-#define BATCH_BYTES_MAX (256 << 10) /* unless its only message is larger */
+#define BATCH_BYTES_MAX (256 << 10) /* unless it has only one message, and its PART_TAILs */
 #define QUEUED_MAX 8
 #define IN_FLIGHT_MAX 4
 #define OUTCOME(name) RAFTOGRAM__V1__IMPORT_RESULT__OUTCOME__##name
@@ -248,17 +248,8 @@ static int sift(struct batches *batches, struct batch *batch)
     rest.messages = needed;
     rest.n_messages = 0;
     int code = preview_batch(importer, batch->conversation, request, previews);
-    bool is_stored = false; /* the text to which the message belongs */
     for (size_t i = 0; i < request->n_messages && code == 0; i++) {
-        const bool exists = previews[i].result.outcome == OUTCOME(EXISTS);
-        is_stored = exists || (is_stored && batch->items[i].kind == PART_TAIL);
-        if (is_stored && !exists) {
-            import_channel_tally(
-                importer, &importer->report.altered,
-                "long texts that stay as an earlier run stored them, in fewer parts",
-                previews[i - 1].result.outcome == OUTCOME(EXISTS), batch->conversation,
-                batch->items[i].unix_ms);
-        } else if (previews[i].is_needed && !importer->is_dry_run) {
+        if (previews[i].is_needed && !importer->is_dry_run) {
             batch->items[rest.n_messages] = batch->items[i];
             needed[rest.n_messages++] = request->messages[i];
         } else {
@@ -309,7 +300,7 @@ int batches_add(struct batches *batches, const struct source_conversation *conve
     size_t size = raftogram__v1__imported_message__get_packed_size(message);
     if (open->conversation != conversation || open->count == BATCH_MESSAGES_MAX ||
         open->reaction_count + item.reaction_count > BATCH_REACTIONS_MAX ||
-        open->request.size + size > BATCH_BYTES_MAX) {
+        (open->request.size + size > BATCH_BYTES_MAX && kind != PART_TAIL)) {
         int code = batches_close(batches);
         if (code != 0) {
             return code;

@@ -15,9 +15,7 @@ enum part_kind {
     PART_MESSAGE,
     PART_REPLY,
     PART_FURTHER, /* the rest of the one before it */
-    /* The same, if it is the rest of a text. It is left out if the one before it in its batch is
-     * there already: an earlier run has then stored the text in fewer parts. */
-    PART_TAIL,
+    PART_TAIL,    /* the same, in the batch of that one, which the caller has begun and measured */
 };
 
 struct batches;
@@ -30,7 +28,7 @@ void batches_destroy(struct batches *batches);
 /* Copies the message, which has at most BATCH_REACTIONS_MAX. It may wait for earlier batches. */
 int batches_add(struct batches *batches, const struct source_conversation *conversation,
                 Raftogram__V1__ImportedMessage *message, enum part_kind kind);
-/* Begins a new batch, so that each run sends the same parts of a text together. */
+/* Begins a new batch. */
 int batches_close(struct batches *batches);
 /* Waits until all messages have their results. */
 int batches_drain(struct batches *batches);

@@ -7,6 +7,11 @@
  * .../lines    those lines, if they do not fit after the text
  * .../2        the rest of a long text, and so on
  * K/file7      the seventh file alone: a reply if only a later run could get it
+ *
+ * Another release, or another limit of the cluster, may split the same text differently, so a part
+ * is never added to those of an earlier run. Instead, all parts are stored in one batch. Only a
+ * huge text needs several, and can be interrupted. Its second key ends with the number of its
+ * parts, as in K/2of17, and a later run goes on only if it finds that key.
  */
 #include "import/history.h"
 
@@ -26,7 +31,12 @@
 #define GROUP_FILES_MAX ARGUMENTS_FILES_MAX
 /* An upload expires after an hour, so it must not wait for a batch to fill. */
 #define WAITING_UPLOADS_MAX 10
-#define MESSAGE_REACTIONS_MAX 4000              /* see ImportResult in import.proto */
+#define MESSAGE_REACTIONS_MAX 4000 /* see ImportResult in import.proto */
+/* With their keys, mentions and reactions, each of these is within the 1 MiB of a batch: */
+#define WHOLE_PARTS_MAX 100 /* all parts of a text that is not huge, */
+#define WHOLE_BYTES_MAX (640 << 10)
+#define HUGE_PART_BYTES_MAX (448 << 10) /* and two of one that is */
+#define PART_KEY_BYTES (IMPORT_KEY_BYTES + 48)
 #define PLAUSIBLE_MS_MIN UINT64_C(631152000000) /* 1990 */
 
 /* How far a conversation has been read. A message waits for the targets of its links, so a
@@ -55,10 +65,10 @@ struct history {
 struct piece {
     const char *key;
     struct bytes text;
+    struct bytes lines; /* if they do not fit after the text */
     char *file_ids[GROUP_FILES_MAX];
     size_t file_count;
     bool is_first;     /* of its message: it has the reactions and the pin */
-    bool is_tail;      /* it continues the text of the piece before it */
     bool is_late_file; /* it goes into the message's thread */
 };
 
@@ -107,86 +117,171 @@ static size_t list_mentions(const struct history *history, struct bytes part, ch
     return count;
 }
 
-/* The message is repeated until all its reactions are sent. */
-static int add_with_reactions(struct history *history, Raftogram__V1__ImportedMessage part)
+/* Walks the parts of a piece: those of its text, and then those of its lines. */
+struct walk {
+    const struct piece *piece;
+    struct parts parts;
+    unsigned count;  /* of all parts; 0: not counted yet */
+    unsigned done;   /* the parts so far, */
+    unsigned number; /* and those of the text or of the lines */
+    bool is_in_lines;
+    bool is_huge;
+    char key[PART_KEY_BYTES]; /* these two: of the current part */
+    struct bytes text;
+};
+
+static bool next_part(struct history *history, struct walk *walk)
 {
-    const struct source_message *message = history->message;
-    Raftogram__V1__ImportedReaction reactions[BATCH_REACTIONS_MAX];
-    Raftogram__V1__ImportedReaction *pointers[BATCH_REACTIONS_MAX];
-    enum part_kind kind = message->parent_key[0] != '\0' ? PART_REPLY : PART_MESSAGE;
-    part.reactions = pointers;
-    part.is_pinned = message->is_pinned;
-    size_t done = 0;
-    size_t accepted = 0;
-    int code;
-    do {
-        size_t count = 0;
-        for (; done < message->reaction_count && count < BATCH_REACTIONS_MAX; done++) {
-            const struct source_reaction *reaction = &message->reactions[done];
-            if (history->importer->accounts[reaction->person->index].is_erased ||
-                accepted == MESSAGE_REACTIONS_MAX) {
-                tally(history, &history->importer->report.skipped, BATCH_REFUSED_REACTIONS);
-                continue;
-            }
-            raftogram__v1__imported_reaction__init(&reactions[count]);
-            reactions[count].author_id = id_of(history, reaction->person);
-            reactions[count].emoji = field_of_text(reaction->emoji);
-            pointers[count] = &reactions[count];
-            count++;
-            accepted++;
+    if (walk->done > 0 && walk->parts.rest.size == 0) {
+        if (walk->is_in_lines || walk->piece->lines.size == 0) {
+            return false;
         }
-        part.n_reactions = count;
-        code = batches_add(history->batches, history->conversation, &part, kind);
-        kind = PART_FURTHER;
-        part.n_file_ids = 0;
-        part.is_pinned = false;
-    } while (code == 0 && done < message->reaction_count);
+        walk->parts = (struct parts){.rest = walk->piece->lines, .size_max = walk->parts.size_max};
+        walk->is_in_lines = true;
+        walk->number = 0;
+    }
+    walk->text = parts_next(&walk->parts, &history->part);
+    walk->done++;
+    walk->number++;
+    char *end = stpcpy(stpcpy(walk->key, walk->piece->key), walk->is_in_lines ? "/lines" : "");
+    if (walk->number > 1) {
+        end += snprintf(end, (size_t)(walk->key + PART_KEY_BYTES - end), "/%u", walk->number);
+    }
+    if (walk->done == 2 && walk->is_huge) {
+        (void)snprintf(end, (size_t)(walk->key + PART_KEY_BYTES - end), "of%u", walk->count);
+    }
+    return !buf_failed(&history->part);
+}
+
+/* Returns a walk that is before the first part. */
+static struct walk begin_walk(struct history *history, const struct piece *piece)
+{
+    const bool is_large = piece->text.size + piece->lines.size > WHOLE_BYTES_MAX;
+    const size_t size_max = history->importer->payload_bytes_max;
+    struct walk walk = {.piece = piece, .parts = {.rest = piece->text, .size_max = size_max}};
+    if (is_large && size_max > HUGE_PART_BYTES_MAX) {
+        walk.parts.size_max = HUGE_PART_BYTES_MAX;
+    }
+    for (struct walk counter = walk; next_part(history, &counter);) {
+        walk.count++;
+    }
+    walk.is_huge = is_large || walk.count > WHOLE_PARTS_MAX;
+    return walk;
+}
+
+/* Finds whether the parts after the first are to be sent. */
+static int find_tail_needed(struct history *history, struct walk walk, bool *out)
+{
+    char second[PART_KEY_BYTES];
+    while (next_part(history, &walk)) {
+        if (walk.done == 2) {
+            memcpy(second, walk.key, sizeof(second));
+        }
+    }
+    if (buf_failed(&history->part)) {
+        return importer_fail_without_memory();
+    }
+    enum { FIRST, SECOND, LAST };
+    char *keys[] = {[FIRST] = field_of_text(walk.piece->key), [SECOND] = second, [LAST] = walk.key};
+    Raftogram__V1__FindImportedRequest request = RAFTOGRAM__V1__FIND_IMPORTED_REQUEST__INIT;
+    request.source_keys = keys;
+    request.n_source_keys = sizeof(keys) / sizeof(keys[0]);
+    Raftogram__V1__FindImportedResponse *found;
+    int code = preview_find(history->importer, history->conversation, &request, &found);
+    *out = found == NULL || !found->exists[FIRST] || (walk.is_huge && found->exists[SECOND]);
+    if (!*out && !found->exists[LAST]) {
+        tally(history, &history->importer->report.altered,
+              "long texts that stay as an earlier run stored them, in fewer parts");
+    }
+    raftogram__v1__find_imported_response__free_unpacked(found, NULL);
     return code;
 }
 
-static int add_piece(struct history *history, struct piece *piece)
+/* How many of the message's reactions were looked at, and how many of those were sent. */
+struct reacted {
+    size_t done;
+    size_t accepted;
+};
+
+/* Fills `out` with the next BATCH_REACTIONS_MAX at most, and returns their number. */
+static size_t take_reactions(struct history *history, struct reacted *reacted,
+                             Raftogram__V1__ImportedReaction *memory,
+                             Raftogram__V1__ImportedReaction **out)
 {
     const struct source_message *message = history->message;
-    char key[IMPORT_KEY_BYTES + 24];
+    size_t count = 0;
+    while (reacted->done < message->reaction_count && count < BATCH_REACTIONS_MAX) {
+        const struct source_reaction *reaction = &message->reactions[reacted->done++];
+        if (history->importer->accounts[reaction->person->index].is_erased ||
+            reacted->accepted == MESSAGE_REACTIONS_MAX) {
+            tally(history, &history->importer->report.skipped, BATCH_REFUSED_REACTIONS);
+            continue;
+        }
+        out[count] = &memory[count];
+        raftogram__v1__imported_reaction__init(out[count]);
+        out[count]->author_id = id_of(history, reaction->person);
+        out[count]->emoji = field_of_text(reaction->emoji);
+        count++;
+        reacted->accepted++;
+    }
+    return count;
+}
+
+/* Adds the walk's current part. `reacted` is NULL unless that is the first of its message. */
+static int add_part(struct history *history, struct walk *walk, struct reacted *reacted)
+{
+    const struct source_message *message = history->message;
+    const struct piece *piece = walk->piece;
+    const bool is_reply = message->parent_key[0] != '\0';
+    const bool is_repeat = reacted != NULL && reacted->done > 0;
     char *mentions[SOURCE_MENTIONS_MAX];
     Raftogram__V1__Mentioned mentioned = RAFTOGRAM__V1__MENTIONED__INIT;
     mentioned.user_ids = mentions;
+    mentioned.n_user_ids = list_mentions(history, walk->text, mentions);
     Raftogram__V1__ImportedMessage part = RAFTOGRAM__V1__IMPORTED_MESSAGE__INIT;
-    part.source_key = field_of_text(piece->key);
+    part.source_key = walk->key;
     part.author_id = id_of(history, message->author);
     part.timestamp_unix_ms = (int64_t)message->unix_ms;
     part.parent_key = field_of_text(piece->is_late_file ? message->key : message->parent_key);
-    part.also_in_channel =
-        message->is_broadcast && message->parent_key[0] != '\0' && !piece->is_late_file;
-    part.file_ids = piece->file_ids;
-    part.n_file_ids = piece->file_count;
-    struct parts parts = {.rest = piece->text, .size_max = history->importer->payload_bytes_max};
-    int code =
-        piece->text.size > parts.size_max && !piece->is_tail ? batches_close(history->batches) : 0;
-    /* With more reactions, the first part is repeated in later batches than the one that stores it.
-     */
-    const enum part_kind tail =
-        message->reaction_count <= BATCH_REACTIONS_MAX ? PART_TAIL : PART_FURTHER;
-    for (unsigned number = 1; code == 0; number++) {
-        const struct bytes text = parts_next(&parts, &history->part);
-        if (buf_failed(&history->part)) {
-            return importer_fail_without_memory();
-        }
-        part.payload = field_of_bytes(text);
-        mentioned.n_user_ids = list_mentions(history, text, mentions);
-        part.mentioned = mentioned.n_user_ids > 0 ? &mentioned : NULL;
-        code = piece->is_first && number == 1
-                   ? add_with_reactions(history, part)
-                   : batches_add(history->batches, history->conversation, &part,
-                                 number > 1 || piece->is_tail ? tail : PART_FURTHER);
-        if (parts.rest.size == 0) {
-            break;
-        }
-        (void)snprintf(key, sizeof(key), "%s/%u", piece->key, number + 1);
-        part.source_key = key;
-        part.n_file_ids = 0;
+    part.also_in_channel = message->is_broadcast && is_reply && !piece->is_late_file;
+    part.payload = field_of_bytes(walk->text);
+    part.mentioned = mentioned.n_user_ids > 0 ? &mentioned : NULL;
+    part.file_ids = unconst(piece->file_ids);
+    part.n_file_ids = walk->done == 1 && !is_repeat ? piece->file_count : 0;
+    Raftogram__V1__ImportedReaction reactions[BATCH_REACTIONS_MAX];
+    Raftogram__V1__ImportedReaction *pointers[BATCH_REACTIONS_MAX];
+    part.reactions = pointers;
+    part.n_reactions = reacted != NULL ? take_reactions(history, reacted, reactions, pointers) : 0;
+    enum part_kind kind =
+        walk->done == 2 || (walk->done > 2 && !walk->is_huge) ? PART_TAIL : PART_FURTHER;
+    if (reacted != NULL && !is_repeat) {
+        part.is_pinned = message->is_pinned;
+        kind = is_reply ? PART_REPLY : PART_MESSAGE;
     }
-    return code;
+    return batches_add(history->batches, history->conversation, &part, kind);
+}
+
+static int add_piece(struct history *history, const struct piece *piece)
+{
+    const struct walk start = begin_walk(history, piece);
+    bool is_tail_needed = false;
+    int code = 0;
+    if (start.count > 1) {
+        code = find_tail_needed(history, start, &is_tail_needed);
+        code = code == 0 && is_tail_needed ? batches_close(history->batches) : code;
+    }
+    struct reacted reacted = {0};
+    struct walk walk = start;
+    while (code == 0 && (walk.done == 0 || is_tail_needed) && next_part(history, &walk)) {
+        code = add_part(history, &walk, piece->is_first && walk.done == 1 ? &reacted : NULL);
+    }
+    /* The first part is repeated until all reactions are sent. */
+    while (code == 0 && piece->is_first && reacted.done < history->message->reaction_count) {
+        walk = start;
+        code = next_part(history, &walk) ? add_part(history, &walk, &reacted)
+                                         : importer_fail_without_memory();
+    }
+    return code == 0 && buf_failed(&history->part) ? importer_fail_without_memory() : code;
 }
 
 /* ---- files ---- */
@@ -203,7 +298,26 @@ struct group {
     struct carried carried[GROUP_FILES_MAX];
 };
 
-static int find_group(struct history *history, struct group *group)
+/* Writes the name that the first release of the importer has given to a file of a record in
+ * Windows-1252: it has U+FFFD for each character beyond ASCII. Returns `out`. */
+static char *garble_name(const struct source_file *file, char out[UPLOAD_NAME_BYTES_MAX + 1])
+{
+    char name[UPLOAD_NAME_BYTES_MAX + 2 * sizeof("\uFFFD")];
+    char *end = name;
+    for (const char *at = file->name; *at != '\0' && end - name <= UPLOAD_NAME_BYTES_MAX; at++) {
+        if ((uint8_t)*at < 0x80) {
+            *end++ = *at;
+        } else if ((uint8_t)*at >= 0xc0) {
+            end = stpcpy(end, "\uFFFD");
+        }
+    }
+    *end = '\0';
+    return importer_fit(name, out, UPLOAD_NAME_BYTES_MAX + 1);
+}
+
+/* Marks the files that the cluster has under the names that `write_name` gives. */
+static int find_files(struct history *history, struct group *group,
+                      char *(*write_name)(const struct source_file *file, char *out))
 {
     struct importer *importer = history->importer;
     char *keys[1 + GROUP_FILES_MAX];
@@ -213,7 +327,7 @@ static int find_group(struct history *history, struct group *group)
     char names[GROUP_FILES_MAX][UPLOAD_NAME_BYTES_MAX + 1];
     char *file_names[GROUP_FILES_MAX];
     for (size_t i = 0; i < group->count; i++) {
-        file_names[i] = carrier_name(&group->files[i], names[i]);
+        file_names[i] = write_name(&group->files[i], names[i]);
     }
     Raftogram__V1__FindImportedRequest request = RAFTOGRAM__V1__FIND_IMPORTED_REQUEST__INIT;
     request.source_keys = keys;
@@ -224,9 +338,22 @@ static int find_group(struct history *history, struct group *group)
     int code = preview_find(importer, history->conversation, &request, &found);
     group->exists = found != NULL && found->n_is_file_missing == group->count && found->exists[0];
     for (size_t i = 0; i < group->count && group->exists; i++) {
-        group->is_there[i] = !found->is_file_missing[i] || found->exists[1 + i];
+        group->is_there[i] |= !found->is_file_missing[i] || found->exists[1 + i];
     }
     raftogram__v1__find_imported_response__free_unpacked(found, NULL);
+    return code;
+}
+
+static int find_group(struct history *history, struct group *group)
+{
+    int code = find_files(history, group, carrier_name);
+    for (size_t i = 0; i < group->count && group->exists && code == 0; i++) {
+        char name[UPLOAD_NAME_BYTES_MAX + 1];
+        if (!group->is_there[i] &&
+            strcmp(garble_name(&group->files[i], name), group->files[i].name) != 0) {
+            return find_files(history, group, garble_name);
+        }
+    }
     return code;
 }
 
@@ -302,13 +429,8 @@ static int add_with_lines(struct history *history, struct piece *piece)
     }
     if (piece->text.size > 0 &&
         piece->text.size + 1 + lines.size > history->importer->payload_bytes_max) {
-        char key[IMPORT_KEY_BYTES + 8];
-        (void)snprintf(key, sizeof(key), "%s/lines", piece->key);
-        int code = batches_close(history->batches);
-        code = code != 0 ? code : add_piece(history, piece);
-        return code != 0 ? code
-                         : add_piece(history,
-                                     &(struct piece){.key = key, .text = lines, .is_tail = true});
+        piece->lines = lines;
+        return add_piece(history, piece);
     }
     buf_reset(&history->text);
     buf_append(&history->text, piece->text.data, piece->text.size);

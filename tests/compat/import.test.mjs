@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { Target, writeMattermost } from '../integration/lib/imports.mjs';
+import { Target, idOf, said, writeMattermost } from '../integration/lib/imports.mjs';
 import { Team, outcomeOf } from '../integration/lib/accounts.mjs';
 import { until } from '../integration/lib/cluster.mjs';
 import { RELEASES, TODAY, assertNothingQuarantined, start } from './lib/builds.mjs';
@@ -48,6 +48,23 @@ for (const release of RELEASES.filter((build) => build.has('Register') && !build
 }
 
 for (const release of RELEASES.filter((build) => build.has('ImportUser'))) {
+  test(`on top of an import by ${release.name}, what is now converted differently is not added again`, async (t) => {
+    const target = await Target.start({ size: 1, extra: 'limits: {max_payload_bytes: 4096}\nfiles: {quota: 1MiB}' });
+    t.after(() => target.stop());
+    const reactions = Array.from({ length: 501 }, (_, i) => ({ name: `custom${i}`, users: [idOf('ann')] }));
+    // A preview has become a quotation, which is longer.
+    const preview = (parts) => ({ attachments: [{ from_url: 'https://example.com/', text: `${'x'.repeat(63)}\n`.repeat(64 * parts - 1) }] });
+    const path = target.slack({ users: ['ann'],
+      channels: { old: { messages: [said('ann', 0, '', { ...preview(2), reactions }), ...[63, 90, 170].map((parts) => said('ann', parts, '', preview(parts)))] } },
+      files: { '__uploads/FMENU/menu': Buffer.from('Soup'),
+        'old/2020-09-14.json': Buffer.from(JSON.stringify([said('ann', 86400, 'See', { files: [{ id: 'FMENU', name: 'café.txt' }] })]), 'latin1') } });
+    await promisify(execFile)(release.ctl, ['import', 'slack', path, ...target.flags()]);
+    const { length } = await target.history('old');
+    const { altered } = await target.import(path);
+    assert.equal((await target.history('old')).length, length);
+    assert.equal(altered.find(({ reason }) => /fewer parts/.test(reason)).count, 4);
+  });
+
   test(`on top of an import by ${release.name}, the same export adds nothing, and another server's stays apart`, async (t) => {
     const target = await Target.start({ size: 1, auth: '    keeper: {cluster: [users], conversations: [manage]}\n' });
     t.after(() => target.stop());

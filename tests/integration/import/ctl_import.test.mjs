@@ -211,6 +211,29 @@ test('a text that an earlier run stored in fewer parts gets no second end', asyn
   }
 });
 
+test('nor does a text of several batches, or one with more reactions than a batch takes', async () => {
+  const reactions = Array.from({ length: 501 }, (_, i) => ({ name: `custom${i}`, users: [idOf('ida')] }));
+  // The earlier text ends with a batch of 256 KiB, within the next one, or is huge.
+  const write = (extra) => target.slack({ users: ['ida'], channels: { outgrown: { messages: [
+    ...[1, 2, 62, 63, 64, 100, 126].map((parts) => said('ida', parts, 'b'.repeat(parts * PAYLOAD_BYTES + extra), parts <= 2 && { reactions }))] } } });
+  await target.import(write(0));
+  const { length } = await target.history('outgrown');
+  assert.equal(length, 418 + 2 * 501);
+  const { altered } = await target.import(write(30));
+  assert.equal((await target.history('outgrown')).length, length);
+  assert.equal(altered.find(({ reason }) => /fewer parts/.test(reason)).count, 7);
+});
+
+test('a huge text that was interrupted is completed', async () => {
+  const parts = Array.from({ length: 101 }, (_, i) => `${i}`.padEnd(PAYLOAD_BYTES, 'c'));
+  const write = (messages) => target.slack({ users: ['ida'], channels: { resumed: { messages } } });
+  await target.import(write([]));
+  await target.call('ImportMessages', { channelId: 'resumed', messages: ['', '/2of101', '/3'].map((suffix, i) =>
+    ({ sourceKey: ts(0) + suffix, authorId: 'ida', timestampUnixMs: EPOCH * 1000, payload: Buffer.from(parts[i]) })) });
+  await target.import(write([said('ida', 0, parts.join(''))]));
+  assert.deepEqual(await target.texts('resumed'), parts);
+});
+
 test('code that is split is code in each part', async () => {
   const fence = '```';
   const codes = ['rm *.o _a_\n'.repeat(1000).trim(), 'x'.repeat(2 * PAYLOAD_BYTES)];

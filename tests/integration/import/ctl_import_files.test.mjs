@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
+import { createServer as createHttpsServer } from 'node:https';
 import { after, before, beforeEach, test } from 'node:test';
+import { Authority } from '../lib/certificates.mjs';
 import { download } from '../lib/files.mjs';
 import { saveSecret } from '../lib/logins.mjs';
 import { startRefusingProxy } from '../lib/refusing_proxy.mjs';
@@ -106,6 +108,49 @@ test('a refused redirect is reported with a flag that allows it', async () => {
   assert.deepEqual([origins, other.requests], [`${host.origin},${other.origin}`, []]);
   assert.deepEqual((await target.import(path, withToken().with(1, origins))).skipped, []);
   assert.equal(String(await contentOf((await target.history('sibling')).at(-1).files[0])), 'Elsewhere');
+});
+
+test('a redirect takes the token to a sibling of the file host, and no request to a foreign host', async (t) => {
+  const [sibling, foreign] = ['files-origin.chat.test', ['evil.test', 'evilchat.test', 'chat.test.evil.test', 'cdn.chat.test:8443']];
+  const ca = new Authority(target.dir, 'files-ca');
+  const { keyPem, certPem } = ca.issue('files', 'DNS:*.chat.test,DNS:evil.test,DNS:evilchat.test,DNS:*.test.evil.test');
+  const [tunnels, requests] = [new Set(), []];
+  // The path lists the hosts that are still to come.
+  const hosts = createHttpsServer({ key: keyPem, cert: certPem }, ({ url, headers }, response) => {
+    const [, next, ...rest] = url.split('/');
+    requests.push([headers.host, headers.authorization]);
+    if (rest.length > 0) response.writeHead(302, { location: `https://${next}/${rest.join('/')}` }).end();
+    else response.end(`From ${headers.host}`);
+  });
+  const proxy = createServer().on('connect', ({ url }, socket) => {
+    tunnels.add(url);
+    socket.on('error', () => {}).write('HTTP/1.1 200 OK\r\n\r\n');
+    hosts.emit('connection', socket);
+  });
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => proxy.close());
+  const env = { https_proxy: `http://127.0.0.1:${proxy.address().port}`, no_proxy: '', NO_PROXY: '', SSL_CERT_FILE: ca.cert };
+  const run = (name, origin, routes, more) => target.import(target.slack({ users: ['ann'], channels: { [name]: { messages: [
+    said('ann', 0, 'See', { files: routes.map((route, i) => hosted(route, `${i}.txt`, origin)) })] } } }), withToken().with(1, origin), { env: { ...env, ...more } });
+
+  const report = await run('siblings', 'https://files.chat.test', [sibling, ...foreign, `${sibling}/${foreign[0]}`]);
+  assert.deepEqual([report.files, skipped(report, /redirects elsewhere/)], [1, 5]);
+  assert.equal(String(await contentOf((await target.history('siblings'))[0].files[0])), `From ${sibling}`);
+  assert.deepEqual([...tunnels], ['files.chat.test:443', `${sibling}:443`]);
+  assert.deepEqual(requests.splice(0).filter(([name]) => name === sibling), Array(2).fill([sibling, `Bearer ${TOKEN}`]));
+
+  // Under another name than "files", the host may share its domain with other people's.
+  assert.equal((await run('tenants', 'https://ours.chat.test', ['theirs.chat.test'])).files, 1);
+  assert.deepEqual(requests.splice(0), [['ours.chat.test', `Bearer ${TOKEN}`], ['theirs.chat.test', undefined]]);
+  assert.equal(skipped(await run('untrusted', 'https://files.chat.test', [sibling], { SSL_CERT_FILE: '' }), /download failed/), 1);
+  assert.deepEqual(requests, []);
+});
+
+test('a file whose name an older release has garbled is not added again', async () => {
+  const write = (name) => target.slack({ users: ['ann'], files: { '__uploads/FMENU/menu': Buffer.from('Soup') },
+    channels: { garbled: { messages: [said('ann', 0, 'See', { files: [{ id: 'FMENU', name }] })] } } });
+  for (const name of ['caf\uFFFD \uFFFD.txt', 'café €.txt']) await target.import(write(name));
+  assert.deepEqual(namesOf(await target.history('garbled')), [['caf\uFFFD \uFFFD.txt']]);
 });
 
 test('a file with the name of a linked document is imported once', async () => {
