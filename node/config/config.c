@@ -144,6 +144,7 @@ static const struct config_key retention_keys[] = {
 static const struct config_section retention_section = SECTION_OF(retention_keys);
 static const struct config_key defaults_keys[] = {
     SECTION_AT("retention", offsetof(struct config, default_retention), retention_section, false),
+    NUMBER("trash", struct config, trash_ns, CONFIG_DURATION, NS_PER_S, UINT64_MAX, CONFIG_RESTART),
 };
 static const struct config_section defaults_section = SECTION_OF(defaults_keys);
 
@@ -399,6 +400,7 @@ static void set_defaults(struct config *config)
         .memory_bytes = 512 * MIB,
         .per_client = {.connections = 64, .calls = 256, .subscriptions = 1000},
     };
+    config->trash_ns = 30 * (86400 * NS_PER_S);
     config_set_security_defaults(config);
     config_set_files_defaults(&config->files);
     config->search.channels[0][0] = '*';

@@ -212,6 +212,7 @@ struct config {
     struct config_raft raft;
     struct config_limits limits;
     struct config_retention default_retention;
+    uint64_t trash_ns;
     struct config_files files;
     struct config_search search;
     struct config_webhooks webhooks;

@@ -158,16 +158,26 @@ bool joins_is_migrating(struct record_access *records, const struct command *com
     return migration.is_done == 0 && command_is_of_person(command);
 }
 
-bool joins_open_channel(struct record_access *records, struct bytes id, struct attended *out)
+bool joins_open_kept_channel(struct record_access *records, struct bytes id, struct attended *out)
 {
     struct overlay_channel *channel = NULL;
-    int rc = records->rc == 0 ? apply_find_live_channel(records->chat, id, &channel) : records->rc;
+    int rc = records->rc == 0 ? apply_find_kept_channel(records->chat, id, &channel) : records->rc;
     records_fail(records, rc == ERR_NOT_FOUND ? 0 : rc);
     if (rc == 0) {
         channel->pins++;
         *out = attended_of(records, channel);
     }
     return rc == 0;
+}
+
+bool joins_open_channel(struct record_access *records, struct bytes id, struct attended *out)
+{
+    if (!joins_open_kept_channel(records, id, out)) {
+        return false;
+    }
+    const bool is_trashed = out->channel->state.is_trashed;
+    out->channel->pins -= is_trashed;
+    return !is_trashed;
 }
 
 /* ---- creators, members and accounts ---- */
@@ -228,7 +238,7 @@ static bool forget_reader(struct record_access *records, struct reader_key reade
         const struct attended at = {records, NULL, attention_key_number(record_key_bytes(&key), 0),
                                     id, 0};
         struct attended live;
-        if (joins_open_channel(records, id, &live)) {
+        if (joins_open_kept_channel(records, id, &live)) {
             live.channel->pins--;
             if (live.life == at.life) {
                 joins_put(&at, &reader, (struct channel_settings){0});
@@ -311,7 +321,7 @@ static void migrate(struct record_access *records, struct join_migration migrati
             break;
         }
         records_fail(records, buf_failed(&id) ? ERR_NOMEM : rc);
-        if (joins_open_channel(records, buf_bytes(&id), &at)) {
+        if (joins_open_kept_channel(records, buf_bytes(&id), &at)) {
             migrate_channel(&at, &key, &budget);
             at.channel->pins--;
         } else {

@@ -102,8 +102,10 @@ void attend_answer(const struct attended *at, const struct reached *reached,
 
 /* ---- apply_joins.c ---- */
 
-/* Finds and pins a channel. False: it is gone. */
+/* Finds and pins a channel. False: it is gone, or in the trash. */
 bool joins_open_channel(struct record_access *records, struct bytes id, struct attended *out);
+/* The same for erasure and backfills, which go on in the trash. */
+bool joins_open_kept_channel(struct record_access *records, struct bytes id, struct attended *out);
 /* `is_migrating`: a read mark of an older release counts as a join. */
 struct channel_settings joins_get(const struct attended *at, const struct reader_key *reader,
                                   bool is_migrating);

@@ -155,7 +155,7 @@ static bool backfill_follows(struct record_access *records, struct buf *id, stru
             return true;
         }
         records_fail(records, buf_failed(id) ? ERR_NOMEM : rc);
-        if (joins_open_channel(records, buf_bytes(id), &at)) {
+        if (joins_open_kept_channel(records, buf_bytes(id), &at)) {
             /* The channel may have been deleted and created again. */
             const struct record_key threads = RECORD_PREFIX(follower_record, at.life);
             if (!bytes_has_prefix(record_key_bytes(key), record_key_bytes(&threads))) {
@@ -194,7 +194,7 @@ static void index_join(struct record_access *records, struct bytes user_id,
                        const struct reader_key *reader, struct bytes channel_id)
 {
     struct attended at;
-    if (!joins_open_channel(records, channel_id, &at)) {
+    if (!joins_open_kept_channel(records, channel_id, &at)) {
         return;
     }
     joins_index(&at, reader, user_id);

@@ -154,6 +154,11 @@ static int add_source(struct merge *merge, struct source *source)
         rc = chat_find_follower(walk->chat, source->life, source->root, &walk->reader->key,
                                 &follower);
     }
+    /* A public channel may come back from the trash with its items. */
+    if (rc == 0 && !view->is_readable && walk->note_channel != NULL &&
+        !conversation_is_marked(bytes_of_text(source->stored_id))) {
+        walk->note_channel(walk->context, bytes_of_text(source->stored_id), false);
+    }
     if (rc != 0 || !view->is_readable || (is_everyone && view->state.notify == ATTENTION_NONE)) {
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }

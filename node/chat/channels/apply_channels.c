@@ -10,6 +10,7 @@
 #include "chat/hooks/apply_hooks.h"
 #include "chat/messages/apply_kinds.h"
 #include "chat/messages/apply_message.h"
+#include "chat/trash/apply_trash.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -305,6 +306,9 @@ int apply_remove_channel(struct chat *chat, struct overlay_channel *channel)
     int rc = apply_forget_conversation(chat, channel);
     if (rc == 0) {
         rc = apply_forget_hooks(chat, channel);
+    }
+    if (rc == 0) {
+        rc = apply_forget_trashed(chat, channel);
     }
     if (rc == 0) {
         rc = apply_note_end(chat, channel);

@@ -8,6 +8,7 @@
 #include "chat/channels/apply_member_list.h"
 #include "chat/hooks/apply_hooks.h"
 #include "chat/messages/apply_message.h"
+#include "chat/trash/apply_trash.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -138,6 +139,9 @@ static enum command_outcome remove_member(struct step *step)
         const struct bytes enabled = members_find_enabled(&step->members);
         conversation->owner = enabled.size > 0 ? enabled : conversation->owner;
     }
+    if (is_owner && step->reached.channel->state.is_trashed) {
+        records_set_keeper(&step->members.records, step->reached.channel, conversation->owner);
+    }
     step->notice = MESSAGE_LEFT;
     return COMMAND_OK;
 }
@@ -250,6 +254,15 @@ static int finish(struct chat *chat, struct step *step, int rc, struct command_r
     return rc != 0 ? rc : records_rc;
 }
 
+/* Only the leader's erasure removes a member without a sender. It goes on in the trash. */
+static bool is_of_erasure(const struct command *command)
+{
+    static const uint8_t nobody[ACCOUNT_KEY_BYTES];
+    return command->kind == COMMAND_REMOVE_MEMBER &&
+           memcmp(command->guard.subject, nobody, sizeof(nobody)) == 0 &&
+           (command->reach & REACH_MANAGE) != 0;
+}
+
 int apply_change_conversation(struct chat *chat, const struct command *command,
                               struct command_result *out)
 {
@@ -257,6 +270,7 @@ int apply_change_conversation(struct chat *chat, const struct command *command,
     unsigned need = command->kind == COMMAND_SET_TOPIC
                         ? REACH_FOR_MEMBER
                         : REACH_FOR_MEMBER | REACH_FOR_MANAGER | REACH_ASKS_OWNER;
+    need |= is_of_erasure(command) ? REACH_INTO_TRASH : 0;
     int rc = apply_reach(chat, command->guard.subject, command, need, &step.reached, &out->outcome);
     struct overlay_channel *channel = step.reached.channel;
     if (channel == NULL) {

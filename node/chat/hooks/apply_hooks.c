@@ -281,8 +281,10 @@ int apply_hook(struct chat *chat, const struct command *command, struct hook_pos
     } else if (change.operation == HOOK_PROGRESS) {
         *outcome = take_reports(&records, command->payload);
     } else {
-        records.rc =
-            apply_reach(chat, command->guard.subject, command, REACH_FOR_OWNER, &reached, outcome);
+        /* An admin can remove a leaver's hook before a restore lets it post again. */
+        const unsigned need =
+            REACH_FOR_OWNER | (change.operation == HOOK_DELETE ? REACH_INTO_TRASH : 0);
+        records.rc = apply_reach(chat, command->guard.subject, command, need, &reached, outcome);
     }
     if (reached.channel != NULL) {
         reached.channel->pins++;

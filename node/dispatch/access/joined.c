@@ -16,19 +16,31 @@ static int find_own(struct chat *chat, const struct reach_lister *lister, struct
     return reach_find_listed(chat, &own, stored_id, out);
 }
 
+/* Watchers stay interested in a public channel in the trash, to hear of its return. The members of
+ * a private one are told anyway. */
+static int find_inactive(struct chat *chat, const struct reach_lister *lister,
+                         struct bytes stored_id, struct channel_info *out)
+{
+    if (conversation_is_marked(stored_id)) {
+        return find_own(chat, lister, stored_id, out);
+    }
+    return reach_sees_public(lister, stored_id) ? chat_find_kept_channel(chat, stored_id, out)
+                                                : ERR_NOT_FOUND;
+}
+
 int joined_find(struct chat *chat, const struct reach_lister *lister,
                 const struct chat_reader *reader, struct bytes stored_id, struct channel_info *out,
                 bool *is_active)
 {
     struct reader_state state = {0};
     bool is_archived = false;
-    int rc = find_own(chat, lister, stored_id, out);
+    int rc = find_inactive(chat, lister, stored_id, out);
     rc = rc == 0 ? chat_find_reader_state(chat, out, reader, &state) : rc;
     rc = rc == 0 && !state.is_joined ? ERR_NOT_FOUND : rc;
     rc = rc == 0 ? chat_find_archived(chat, out, &is_archived) : rc;
     bool is_hidden = false;
     rc = rc == 0 ? chat_find_hidden(chat, out, &state, &is_hidden) : rc;
-    *is_active = !is_archived && !is_hidden;
+    *is_active = rc == 0 && !out->is_trashed && !is_archived && !is_hidden;
     return rc;
 }
 

@@ -7,8 +7,8 @@
 #include "chat/attention/inbox.h"
 #include "dispatch/access/reach.h"
 
-/* Finds a channel that the reader has joined. `*is_active`: it is neither archived nor hidden.
- * Errors: ERR_NOT_FOUND, those of the store. */
+/* Finds a channel that the reader has joined. `*is_active`: it is not archived, hidden or in the
+ * trash. Errors: ERR_NOT_FOUND, those of the store. */
 int joined_find(struct chat *chat, const struct reach_lister *lister,
                 const struct chat_reader *reader, struct bytes stored_id, struct channel_info *out,
                 bool *is_active);

@@ -10,7 +10,6 @@
 #include <string.h>
 
 #define LOOKED_AT_ONCE 100
-#define TRIES_MAX 100
 
 /* A walk through the names > `after` that begin with `prefix`. */
 struct search {
@@ -119,34 +118,53 @@ static int list_public(struct chat *chat, struct channel_search *search)
     return rc;
 }
 
-/* Inserts the private channels of the list among the public ones, as far as there is room.
- * Errors: ERR_NOT_FOUND (the list is outdated), those of the store. */
-static int add_private(struct chat *chat, struct channel_search *search, struct bytes ids)
+/* Inserts a private channel among the public ones, from `*at` on. False: there is no room. */
+static bool insert(struct channel_search *search, const struct channel_info *found, size_t *at)
 {
     struct channel_info *out = search->out;
-    size_t at = 0;
-    struct bytes id;
-    while (account_list_next(&ids, &id)) {
-        while (at < search->count &&
-               bytes_compare(bytes_of_text(channel_plain_id(&out[at])), id) < 0) {
-            at++;
-        }
-        struct private_id memory;
-        struct channel_info found;
-        int rc = reach_find_listed(chat, search->lister, conversation_mark_id(id, &memory), &found);
-        if (rc != 0) {
-            return rc;
-        }
-        bool is_full = search->count == search->limit;
-        search->has_more |= is_full;
-        if (at == search->limit) {
-            break;
-        }
-        search->count -= is_full;
-        memmove(&out[at + 1], &out[at], (search->count++ - at) * sizeof(*out));
-        out[at++] = found;
+    while (*at < search->count &&
+           strcmp(channel_plain_id(&out[*at]), channel_plain_id(found)) < 0) {
+        ++*at;
     }
-    return 0;
+    const bool is_full = search->count == search->limit;
+    search->has_more |= is_full;
+    if (*at == search->limit) {
+        return false;
+    }
+    search->count -= is_full;
+    memmove(&out[*at + 1], &out[*at], (search->count++ - *at) * sizeof(*out));
+    out[(*at)++] = *found;
+    return true;
+}
+
+/* Passes over those that are in the trash, or that the reader has left meanwhile. */
+static int add_private(struct chat *chat, struct channel_search *search, struct bytes after)
+{
+    const struct reach_lister *lister = search->lister;
+    const size_t wanted = search->limit + 1;
+    struct private_id last;
+    struct buf list = {0};
+    size_t at = 0;
+    int rc = 0;
+    for (size_t count = wanted; rc == 0 && count == wanted;) {
+        buf_reset(&list);
+        rc = chat_list_private(chat, lister->sees_all ? NULL : lister->reader, after,
+                               search->names.prefix, wanted, &list);
+        struct bytes ids = buf_bytes(&list);
+        count = 0;
+        for (struct bytes id; rc == 0 && account_list_next(&ids, &id); count++) {
+            const struct bytes stored_id = conversation_mark_id(id, &last);
+            struct channel_info found;
+            after = conversation_plain_id(stored_id);
+            rc = reach_find_listed(chat, lister, stored_id, &found);
+            if (rc == 0 && !insert(search, &found, &at)) {
+                break;
+            }
+            rc = rc == ERR_NOT_FOUND ? 0 : rc;
+        }
+    }
+    buf_finish(&list);
+    return rc;
 }
 
 int reach_list(struct chat *chat, const struct reach_lister *lister, struct bytes after,
@@ -156,29 +174,18 @@ int reach_list(struct chat *chat, const struct reach_lister *lister, struct byte
     if (lister->joined_reader != NULL) {
         return joined_list(chat, lister, after, prefix, limit, out, out_count, has_more);
     }
-    struct buf ids = {0};
-    int tries = 0;
-    int rc;
-    do { /* again if the reader has left one of the channels meanwhile */
-        struct channel_search search = {
-            .names = {.view = lister->view, .prefix = prefix, .after = after},
-            .lister = lister,
-            .out = out,
-            .limit = limit};
-        buf_reset(&ids);
-        rc = lister->is_personal ? 0 : list_public(chat, &search);
-        if (rc == 0 && lister->sees_own && chat_has_conversations(chat)) {
-            rc = chat_list_private(chat, lister->sees_all ? NULL : lister->reader, after, prefix,
-                                   limit + 1, &ids);
-        }
-        if (rc == 0) {
-            rc = add_private(chat, &search, buf_bytes(&ids));
-        }
-        *out_count = search.count;
-        *has_more = search.has_more;
-    } while (rc == ERR_NOT_FOUND && ++tries < TRIES_MAX);
-    buf_finish(&ids);
-    return rc == ERR_NOT_FOUND ? ERR_FULL : rc;
+    struct channel_search search = {
+        .names = {.view = lister->view, .prefix = prefix, .after = after},
+        .lister = lister,
+        .out = out,
+        .limit = limit};
+    int rc = lister->is_personal ? 0 : list_public(chat, &search);
+    if (rc == 0 && lister->sees_own && chat_has_conversations(chat)) {
+        rc = add_private(chat, &search, after);
+    }
+    *out_count = search.count;
+    *has_more = search.has_more;
+    return rc;
 }
 
 /* ---- keys ---- */

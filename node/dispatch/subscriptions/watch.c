@@ -303,7 +303,7 @@ static void tell_deferred(struct reader_job *job, struct reader *reader)
     struct chat *chat = reader->dispatch->chat;
     struct telling telling = {reader->dispatch->core->watches, &deferred->item};
     struct channel_info channel;
-    int rc = chat_find_channel(chat, deferred->item.stored_id, &channel);
+    int rc = chat_find_kept_channel(chat, deferred->item.stored_id, &channel);
     rc = rc == 0 ? chat_walk_members(chat, &channel, note_at_reader, &telling) : rc;
     if (rc != 0 && rc != ERR_NOT_FOUND) {
         fail_all(telling.watches);
@@ -342,7 +342,7 @@ static int tell_members_or_defer(struct dispatch *dispatch, const struct channel
     struct channel_info channel;
     struct conversation conversation = {0};
     struct buf memory = {0};
-    int rc = chat_find_channel(dispatch->chat, item->stored_id, &channel);
+    int rc = chat_find_kept_channel(dispatch->chat, item->stored_id, &channel);
     rc = rc == 0 ? chat_find_conversation(dispatch->chat, &channel, &memory) : rc;
     rc = rc == 0 ? RECORD_DECODE(conversation_record, buf_bytes(&memory), &conversation) : rc;
     const struct bytes key = conversation.owner;

@@ -16,7 +16,7 @@ static bool take_channel(struct work *work, struct bytes id)
 {
     struct channel_info channel;
     return work->dispatch->options.per_client.channels_per_day == 0 ||
-           (id.size > 0 && chat_find_channel(work->dispatch->chat, id, &channel) == 0) ||
+           (id.size > 0 && chat_find_kept_channel(work->dispatch->chat, id, &channel) == 0) ||
            work_take_channel(work);
 }
 

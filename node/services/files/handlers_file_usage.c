@@ -80,8 +80,8 @@ static void try_author(struct chat *chat, const struct usage_rows *usage, const 
     struct file file;
     struct channel_info channel;
     if (chat_find_file(chat, file_id, &memory, &file) == 0 && file.state == FILE_ATTACHED &&
-        chat_find_channel(chat, file.channel_id, &channel) == 0) {
-        const struct channel_key key = channel_key_of(&channel);
+        chat_find_kept_channel(chat, file.channel_id, &channel) == 0) {
+        const struct channel_key key = channel_kept_key_of(&channel);
         struct message_page *page = NULL;
         if (chat_read_page(chat, &key, file.sequence - 1, 1, &page) == 0) {
             if (page->count == 1) {

@@ -15,7 +15,7 @@ static void refuse_paused(struct work *work)
 {
     dispatch_status_set(&work->call->status, DISPATCH_PERMISSION_DENIED, "HOOK_PAUSED",
                         "the hook is paused: its creator is disabled, or may no longer manage the "
-                        "channel and send to it");
+                        "channel and send to it, or the channel is in the trash");
     dispatch_finish_work(work, NULL);
 }
 

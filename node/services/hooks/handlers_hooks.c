@@ -302,7 +302,7 @@ static void delete_start(struct work *work)
                                 &channel);
         /* Not as a member, so the command reaches a private channel as `access` does. */
         if ((rc == ERR_ACCESS || rc == ERR_NOT_FOUND) && is_admin(work)) {
-            rc = chat_find_channel(work->dispatch->chat, hook.channel_id, &channel);
+            rc = chat_find_kept_channel(work->dispatch->chat, hook.channel_id, &channel);
         }
     }
     buf_finish(&memory);

@@ -84,11 +84,11 @@ int hook_check(struct dispatch *dispatch, const struct hook *hook, struct channe
                struct principal **creator)
 {
     struct principal *principal = NULL;
-    int rc = chat_find_channel(dispatch->chat, hook->channel_id, channel);
+    int rc = chat_find_kept_channel(dispatch->chat, hook->channel_id, channel);
     if (rc != 0 || channel_info_life(channel) != hook->life) {
         return rc != 0 ? rc : ERR_NOT_FOUND;
     }
-    rc = find_creator(dispatch, hook, &principal);
+    rc = channel->is_trashed ? ERR_ACCESS : find_creator(dispatch, hook, &principal);
     if (rc == 0 && (principal != NULL || channel_is_private(channel))) {
         rc = hook_reach_channel(dispatch, principal, hook->channel_id,
                                 hook_further_right(hook->kind), channel);

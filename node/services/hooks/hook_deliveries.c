@@ -368,7 +368,7 @@ static int try_next_message(struct delivery *delivery)
     struct chat *chat = delivery->deliveries->chat;
     struct channel_info channel;
     /* The end is found before the check, so no message is newer than the permission to post it. */
-    int rc = chat_find_channel(chat, delivery->hook.channel_id, &channel);
+    int rc = chat_find_kept_channel(chat, delivery->hook.channel_id, &channel);
     if (rc != 0) {
         return rc;
     }
@@ -433,7 +433,7 @@ static int load_delivery(struct delivery *delivery)
     }
     buf_finish(&memory);
     if (rc == 0) {
-        rc = chat_find_channel(chat, delivery->hook.channel_id, &channel);
+        rc = chat_find_kept_channel(chat, delivery->hook.channel_id, &channel);
     }
     if (rc != 0) {
         return rc;

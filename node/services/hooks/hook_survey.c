@@ -76,12 +76,12 @@ static int look_at_page(struct hook_survey *survey, struct dispatch *dispatch)
     int rc = chat_turn_id_page(dispatch->chat, RECORD_PREFIX(hook_record), page);
     for (size_t i = 0; rc == 0 && i < page->count; i++) {
         struct hook hook;
-        struct channel_info channel;
+        struct channel_info channel = {0};
         struct principal *creator = NULL;
         rc = chat_find_hook(dispatch->chat, page->ids[i], &memory, &hook);
         rc = rc == 0 ? hook_check(dispatch, &hook, &channel, &creator) : rc;
         principal_drop(creator);
-        if (rc == ERR_ACCESS) {
+        if (rc == ERR_ACCESS && !channel.is_trashed) {
             note_paused(survey, page->ids[i], &hook);
         }
         rc = rc == ERR_ACCESS || rc == ERR_NOT_FOUND ? 0 : rc;

@@ -1,0 +1,208 @@
+/* Moves channels into the trash and out of it. Each operation prepares its records first and
+ * changes the channel last, so that an error leaves nothing behind. */
+#include "chat/trash/apply_trash.h"
+
+#include "base/errors.h"
+#include "chat/attention/apply_shared.h"
+#include "chat/channels/apply_channels.h"
+#include "chat/channels/apply_managers.h"
+#include "chat/hooks/apply_hooks.h"
+#include "chat/messages/apply_message.h"
+#include "chat/trash/trash.h"
+
+/* ---- records ---- */
+
+static void put_trashed(struct record_access *records, uint64_t life, const struct trashed *trashed,
+                        bool is_added)
+{
+    const struct bytes id = trashed->stored_id;
+    const struct bytes value = is_added ? id : (struct bytes){0};
+    RECORDS_PUT(records, is_added ? trashed : NULL, trashed_record, life);
+    records_put(records, RECORD_KEY(trash_index_record, TRASH_ALL, id, life), value);
+    if (trashed->keeper.size > 0) {
+        records_put(records, RECORD_KEY(trash_index_record, trashed->keeper.data, id, life), value);
+    }
+}
+
+/* Returns the record that it has removed. */
+static struct trashed take_trashed(struct record_access *records,
+                                   const struct overlay_channel *channel)
+{
+    struct trashed trashed = {.stored_id = channel_id(channel)};
+    (void)RECORDS_FIND(records, &trashed, trashed_record, apply_life_of(channel));
+    put_trashed(records, apply_life_of(channel), &trashed, false);
+    return trashed;
+}
+
+int apply_forget_trashed(struct chat *chat, struct overlay_channel *channel)
+{
+    if (!channel->state.is_trashed) {
+        return 0;
+    }
+    struct record_access records = {.chat = chat};
+    channel->pins++;
+    (void)take_trashed(&records, channel);
+    channel->pins--;
+    return records_finish(&records);
+}
+
+void records_set_keeper(struct record_access *records, const struct overlay_channel *channel,
+                        struct bytes owner)
+{
+    struct trashed trashed = take_trashed(records, channel);
+    trashed.keeper = owner;
+    put_trashed(records, apply_life_of(channel), &trashed, true);
+}
+
+/* ---- the operations of managers ---- */
+
+static bool is_full(struct record_access *records, const uint8_t keeper[ACCOUNT_KEY_BYTES])
+{
+    const struct record_key own = RECORD_PREFIX(trash_index_record, keeper);
+    struct record_key key = {0};
+    size_t count = 0;
+    while (count < TRASH_OWN_MAX && records_next(records, own, &key, NULL)) {
+        count++;
+    }
+    return count == TRASH_OWN_MAX;
+}
+
+static void end_default(struct record_access *records, const struct managed *managed)
+{
+    const struct overlay_channel *channel = managed->reached.channel;
+    struct conversation conversation = managed->conversation;
+    struct bytes before = records_get(records, RECORD_KEY(default_channels_record));
+    struct buf list = {0};
+    for (struct bytes id; account_list_next(&before, &id);) {
+        if (!bytes_equal(id, channel_id(channel))) {
+            account_list_add(&list, id);
+        }
+    }
+    records_put_buf(records, RECORD_KEY(default_channels_record), &list);
+    conversation.flags &= ~(uint64_t)CONVERSATION_IS_DEFAULT;
+    RECORDS_PUT(records, &conversation, conversation_record, apply_life_of(channel));
+}
+
+static void move(struct record_access *records, struct overlay_channel *channel, bool is_trashed)
+{
+    records_note_new_owner(records, apply_life_of(channel)); /* hooks pause or resume alike */
+    if (records->rc == 0) {
+        records_fail(records, apply_set_trashed(records->chat, channel, is_trashed));
+    }
+}
+
+static enum command_outcome put(struct record_access *records, const struct command *command,
+                                const struct trash_change *change, const struct managed *managed)
+{
+    struct overlay_channel *channel = managed->reached.channel;
+    const bool is_limited = managed->reached.is_private
+                                ? (change->claims & (REACH_MANAGE | REACH_ACCESS)) == 0
+                                : managed->role == MANAGER_CREATOR;
+    const enum command_outcome outcome = apply_check_sole_writer(records, managed);
+    if (outcome != COMMAND_OK) {
+        return outcome;
+    }
+    if (is_limited && is_full(records, managed->sender)) {
+        return COMMAND_TRASH_FULL;
+    }
+    if ((managed->conversation.flags & CONVERSATION_IS_DEFAULT) != 0) {
+        end_default(records, managed);
+    }
+    const int64_t now_ms = apply_time_in(channel, command);
+    const struct trashed trashed = {
+        .stored_id = channel_id(channel),
+        .trashed_by = change->user_id,
+        .trashed_ms = now_ms > 0 ? (uint64_t)now_ms : 0,
+        .keeper =
+            managed->role == MANAGER_BY_MANAGE ? (struct bytes){0} : managed->conversation.owner,
+    };
+    put_trashed(records, apply_life_of(channel), &trashed, true);
+    move(records, channel, true);
+    return COMMAND_OK;
+}
+
+/* A channel that is not in the trash stays as it is, so that a repeated call succeeds. */
+static enum command_outcome restore(struct record_access *records, const struct managed *managed,
+                                    struct command_result *out)
+{
+    struct overlay_channel *channel = managed->reached.channel;
+    const struct attended at = attended_of(records, channel);
+    if (channel->state.is_trashed && take_trashed(records, channel).keeper.size == 0 &&
+        managed->role == MANAGER_CREATOR) {
+        return COMMAND_FORBIDDEN;
+    }
+    attend_answer(&at, &managed->reached, out);
+    if (channel->state.is_trashed) {
+        move(records, channel, false);
+        items_tell_channel(records, channel_id(channel), NEWS_INBOX);
+    }
+    return COMMAND_OK;
+}
+
+/* As apply_find_managed(), also in the trash. */
+static enum command_outcome find_kept(struct record_access *records, const struct command *command,
+                                      const struct trash_change *change, struct managed *out)
+{
+    const struct command target = {.channel_id = change->channel_id,
+                                   .reach = (uint8_t)(change->claims & CLAIMS_REACH)};
+    struct reached reached;
+    enum command_outcome outcome;
+    records_fail(records, apply_reach(records->chat, command->guard.subject, &target,
+                                      REACH_FOR_MEMBER | REACH_FOR_MANAGER | REACH_INTO_TRASH,
+                                      &reached, &outcome));
+    if (reached.channel == NULL) {
+        return outcome != COMMAND_OK ? outcome : COMMAND_CHANNEL_NOT_FOUND;
+    }
+    return apply_check_managed(records, command, reached.channel, change->claims, out);
+}
+
+static enum command_outcome manage(struct record_access *records, const struct command *command,
+                                   const struct trash_change *change, struct command_result *out)
+{
+    const bool is_put = change->operation == TRASH_PUT;
+    struct managed managed = {0};
+    enum command_outcome outcome =
+        is_put ? apply_find_managed(records, command, change->channel_id, change->claims, &managed)
+               : find_kept(records, command, change, &managed);
+    if (outcome == COMMAND_OK) {
+        outcome =
+            is_put ? put(records, command, change, &managed) : restore(records, &managed, out);
+    }
+    apply_release_managed(&managed);
+    return outcome;
+}
+
+/* ---- the leader's job ---- */
+
+/* The channel may have been restored since the job looked, or even trashed again. */
+static void expire(struct record_access *records, const struct command *command,
+                   const struct trash_change *change)
+{
+    struct overlay_channel *channel = NULL;
+    const int rc = apply_find_kept_channel(records->chat, change->channel_id, &channel);
+    records_fail(records, rc == ERR_NOT_FOUND ? 0 : rc);
+    if (rc != 0 || !channel->state.is_trashed) {
+        return;
+    }
+    struct trashed trashed;
+    channel->pins++;
+    if (RECORDS_FIND(records, &trashed, trashed_record, apply_life_of(channel)) &&
+        trash_is_due(&trashed, change->keep_ms, command->timestamp_ms)) {
+        records_fail(records, apply_remove_channel(records->chat, channel));
+    }
+    channel->pins--;
+}
+
+int apply_trash(struct chat *chat, const struct command *command, struct command_result *out)
+{
+    struct record_access records = {.chat = chat};
+    struct trash_change change;
+    if (trash_change_decode(command->value, &change) != 0) {
+        out->outcome = COMMAND_REFUSED;
+    } else if (change.operation == TRASH_EXPIRE) {
+        expire(&records, command, &change);
+    } else {
+        out->outcome = manage(&records, command, &change, out);
+    }
+    return records_finish(&records);
+}
