@@ -5,7 +5,9 @@
 #include "base/checksum.h"
 #include "base/errors.h"
 #include "chat/accounts/apply_accounts.h"
+#include "chat/admin_events/admin_event.h"
 #include "chat/apply_base.h"
+#include "chat/apply_record_access.h"
 #include "chat/attention/apply_attention.h"
 #include "chat/command_type.h"
 #include "chat/messages/apply_kinds.h"
@@ -17,11 +19,32 @@ enum { ENTRY_MEMORY = 64 };
 /* What the store does not have to hash apart from commands' results. */
 static const char config_mark[] = "config";
 
+/* It comes first, because a command cannot fail once it has changed a channel. A refusal drops it.
+ */
+static int prepare_event(struct chat *chat, const struct command *command,
+                         struct command_result *out)
+{
+    struct admin_event event;
+    if (admin_event_decode(command->event, &event) != 0) {
+        out->outcome = COMMAND_REFUSED;
+        return 0;
+    }
+    struct record_access records = {.chat = chat, .now_ms = (uint64_t)command->timestamp_ms};
+    records_add_admin_event(&records, &event);
+    return records_finish(&records);
+}
+
 static int apply_command(struct chat *chat, const struct command_type *type,
                          const struct command *command, struct command_result *out)
 {
     if (command->guard.as_of != 0) {
         int rc = apply_check_guard(chat, &command->guard, &out->outcome);
+        if (rc != 0 || out->outcome != COMMAND_OK) {
+            return rc;
+        }
+    }
+    if (command->event.size > 0) {
+        int rc = prepare_event(chat, command, out);
         if (rc != 0 || out->outcome != COMMAND_OK) {
             return rc;
         }

@@ -23,7 +23,7 @@ enum {
 /* Room for the lengths of all fields and for the short fields. */
 static_assert(COMMAND_BYTES_MAX - COMMAND_PAYLOAD_BYTES_MAX >=
                   COMMAND_HEADER_BYTES + (COMMAND_FIELDS_MAX + 1) * 4 + 3 * COMMAND_NAME_BYTES_MAX +
-                      COMMAND_ID_BYTES_MAX + GUARD_BYTES,
+                      COMMAND_ID_BYTES_MAX + COMMAND_EVENT_BYTES_MAX + GUARD_BYTES,
               "the largest command fits");
 
 enum command_fault command_check(const struct command *command, uint32_t payload_bytes_max)
@@ -57,6 +57,7 @@ static uint8_t append_record(struct buf *out, const struct command_type *type,
     store_u32(out->data + begin, load_u32(out->data + begin) | COMMAND_HAS_OPTIONS);
     command_append_sized(out, (struct bytes){options, size});
     buf_append(out, command->file_ids.data, command->file_ids.size);
+    buf_append(out, command->event.data, command->event.size);
     return format;
 }
 

@@ -40,7 +40,8 @@
  * Version 11 adds the kinds FINALIZE_UPGRADE, UPKEEP and CHANGE_JOINS. Once it is in use, older
  * kinds also keep the indexes of follows and of joined readers, note who has left a private channel
  * (attention/upkeep.h), and note whether a holder of `manage` has archived a public one. The
- * mentions of a message may have is_here (attention/mention_list.h).
+ * mentions of a message may have is_here (attention/mention_list.h). It also adds the option
+ * `event`, which is the size of an admin event. That follows the options and the file ids.
  */
 #ifndef RAFTOGRAM_CHAT_COMMAND_H
 #define RAFTOGRAM_CHAT_COMMAND_H
@@ -72,6 +73,7 @@
     STORE_PAYLOAD_BYTES_MAX     /* the most that limits.max_payload_bytes may say */
 #define COMMAND_SHARES_FORMAT 9 /* of a SHARES, and of a command with a share */
 #define COMMAND_BYTES_MAX (COMMAND_PAYLOAD_BYTES_MAX + 4096)
+#define COMMAND_EVENT_BYTES_MAX 640
 #define COMMAND_MESSAGES_MAX 1000 /* of one SEND_MESSAGES */
 #define COMMAND_REACTION_BYTES_MAX 64
 #define COMMAND_EDITS_MAX 1000     /* of one message: its deletion erases them all */
@@ -200,6 +202,9 @@ struct command {
     bool is_of_bucket;  /* FILE: its operation is about an object in S3 */
     bool has_retention; /* CREATE_CHANNEL, CREATE_PRIVATE, UPDATE_CHANNEL */
     struct store_retention retention;
+    /* An encoded struct admin_event, which the leader adds. It is stored if the command succeeds.
+     */
+    struct bytes event;
 };
 
 /* Why a command is refused before it is proposed, and (with the largest limits) in apply. */

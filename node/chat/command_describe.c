@@ -1,4 +1,5 @@
 /* Describes a command in one line, for `-dump-log`. */
+#include "chat/admin_events/admin_event.h"
 #include "chat/command_fields.h"
 #include "chat/command_options.h"
 
@@ -54,6 +55,13 @@ void command_describe(struct bytes data, struct buf *out)
     }
     if (command.mentions.size > 0) {
         buf_printf(out, " mentions_bytes=%zu", command.mentions.size);
+    }
+    struct admin_event event;
+    if (admin_event_decode(command.event, &event) == 0) {
+        buf_append_text(out, " event_method=");
+        command_describe_text(event.method, out);
+        buf_append_text(out, " event_actor_id=");
+        command_describe_text(event.actor_id, out);
     }
     if (type->describe != NULL) {
         type->describe(&command, out);

@@ -59,6 +59,7 @@ const struct command_option command_options[] = {
            .kinds = KIND(REMOVE_MEMBER) | KIND(SET_OWNER) | KIND(ACCOUNT) | KIND(HOOK)),
     OPTION(42, "is_import", is_import, 1, 10, .kinds = KIND(FILE)),
     OPTION(43, "is_of_bucket", is_of_bucket, 1, 10, .kinds = KIND(FILE)),
+    OPTION(44, "event", event.size, COMMAND_EVENT_BYTES_MAX, 11, ALL_KINDS),
 };
 
 static inline uint64_t get(const struct command *command, const struct command_option *option)
@@ -139,6 +140,9 @@ int command_options_take(struct bytes_reader *reader, bool is_in_batch, struct c
     }
     if (command->file_ids.size > 0) {
         command->file_ids.data = bytes_reader_take(reader, command->file_ids.size);
+    }
+    if (command->event.size > 0) {
+        command->event.data = bytes_reader_take(reader, command->event.size);
     }
     return options.failed || reader->failed ? ERR_CORRUPT : 0;
 }

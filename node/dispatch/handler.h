@@ -24,6 +24,7 @@
 
 #include "auth/account.h"
 #include "base/mailbox.h"
+#include "chat/admin_events/admin_event.h"
 #include "dispatch/access/access.h"
 #include "dispatch/access/allowances.h"
 #include "dispatch/access/catch_up.h"
@@ -64,7 +65,7 @@ struct work {
     struct dispatch_call *call;
     struct client *client; /* whose call is counted; may be NULL */
     struct allowance_charge charge;
-    struct buf caller;  /* of a command that may be forwarded */
+    struct buf caller;  /* of a command that may be forwarded; then its admin event */
     struct buf command; /* the encoded command or scratch memory of a read, then result items */
     /* Set by prepare(): the node is not asked. applied() answers at once if the caller has the
      * right to call. */
@@ -159,6 +160,9 @@ struct method_row {
     const char *judged_as; /* the leader asks for the permissions of this method instead */
     enum dispatch_request_size request_size;
     const char *http_hint; /* see struct dispatch_method */
+    /* For a method whose success is an admin event: if the command is such a change of this method,
+     * sets the event's target and returns true. It gets unchecked commands of every kind. */
+    bool (*event)(const struct command *command, struct admin_event *out);
 };
 
 /* After the flags come prepare, applied and, for a read, read; then other fields by their names. */
@@ -170,7 +174,7 @@ struct method_row {
 
 /* ---- services ---- */
 
-#define SERVICES_MAX 16
+#define SERVICES_MAX 32
 #define SERVICE_TABLES_MAX 8
 
 /* A feature, as dispatch sees it. Every function is optional, and gets the service's state. */

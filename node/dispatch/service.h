@@ -102,7 +102,8 @@ void dispatch_attach(struct dispatch *dispatch, struct node *node);
 void dispatch_on_change(void *dispatch);
 /* Decides about a command that another node has forwarded. For node_options.judge, with dispatch as
  * context. */
-enum node_outcome dispatch_judge(void *dispatch, struct bytes caller, struct bytes command);
+enum node_outcome dispatch_judge(void *dispatch, struct bytes caller, struct bytes command,
+                                 struct buf *event);
 /* Calls the watchers when the status becomes too old and when it is recent again. Must be called
  * several times per election timeout, by a thread that waits for no disk. */
 void dispatch_look_at_age(struct dispatch *dispatch);

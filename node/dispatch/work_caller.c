@@ -1,5 +1,6 @@
 /* The caller of a unary call: its permission, and how its command names it to the leader. */
 #include "base/errors.h"
+#include "dispatch/access/events.h"
 #include "dispatch/access/standing.h"
 #include "dispatch/dispatch_internal.h"
 
@@ -61,16 +62,44 @@ void work_name_sender(const struct work *work, struct command *command)
     }
 }
 
-/* Names the caller for the leader, to which the command may be forwarded. False: the call has been
- * ended. */
-static bool tell_leader(struct work *work)
+static void describe_event(struct work *work, struct buf *out)
 {
-    access_describe(work->dispatch, &work->call->caller, work->call->method, &work->caller);
+    struct command command;
+    const struct bytes encoded = {work->request.command, work->request.command_size};
+    if (work->request.kind != NODE_REQUEST_COMMAND || command_decode(encoded, &command) != 0) {
+        return;
+    }
+    struct access_view view;
+    if (access_open_view(work->dispatch, &work->call->caller, AUTH_USERS, &view)) {
+        /* The call was admitted, so it has an actor even if the credential has just expired. */
+        events_describe(view.rules,
+                        view.principal != NULL ? view.principal : work->call->caller.principal,
+                        work->call->method, &command, out);
+    }
+    access_close_view(&view);
+}
+
+/* Names the caller for the leader, which is this node or one that the command is forwarded to.
+ * False: the call has been ended. */
+static bool tell_leader(struct work *work, bool may_forward)
+{
+    buf_reset(&work->caller);
+    if (may_forward) {
+        access_describe(work->dispatch, &work->call->caller, work->call->method, &work->caller);
+    }
+    const size_t caller_size = work->caller.size;
+    if (work->call->method->row->event != NULL) {
+        describe_event(work, &work->caller);
+    }
     if (buf_failed(&work->caller)) {
         work_finish_with_error(work, ERR_NOMEM);
         return false;
     }
-    work->request.caller = buf_bytes(&work->caller);
+    work->request.caller = (struct bytes){work->caller.data, caller_size};
+    if (work->caller.size > caller_size) {
+        work->request.event =
+            (struct bytes){work->caller.data + caller_size, work->caller.size - caller_size};
+    }
     return true;
 }
 
@@ -119,7 +148,7 @@ static bool charge_caller(struct work *work)
 void work_submit(struct work *work)
 {
     bool may_forward = work->request.may_forward && work->call->method->is_mutation;
-    if (!add_guard(work) || (may_forward && !tell_leader(work))) {
+    if (!add_guard(work) || !tell_leader(work, may_forward)) {
         return;
     }
     if (work->request.kind != NODE_REQUEST_COMMAND) {

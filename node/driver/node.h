@@ -142,6 +142,9 @@ struct node_request {
     /* COMMAND: an encoded phalanx.Caller for the leader, where it is forwarded; may be empty; must
      * outlive the request */
     struct bytes caller;
+    /* COMMAND: its encoded admin event, for the case that this node leads; may be empty; must
+     * outlive the request */
+    struct bytes event;
     struct node_chain *chain; /* COMMAND: NULL, or refused with NODE_NOT_LEADER once it is broken */
     struct node_charge charge; /* COMMAND; READ: only its owner */
     raft_member transfer_target;
@@ -243,8 +246,10 @@ struct node_options {
     void *job_context;
     struct data_dir *data_dir; /* the caller's; where snapshots are installed */
     /* Decides whether a command that another node has forwarded is allowed to its caller: NODE_OK,
-     * NODE_FORBIDDEN or NODE_HIDDEN. On the node's thread; must not wait. NULL: all are. */
-    enum node_outcome (*judge)(void *context, struct bytes caller, struct bytes command);
+     * NODE_FORBIDDEN or NODE_HIDDEN. Appends its admin event, if it has one, to `event`. On the
+     * node's thread; must not wait. NULL: all are. */
+    enum node_outcome (*judge)(void *context, struct bytes caller, struct bytes command,
+                               struct buf *event);
     void *judge_context;
     /* Called on the node's thread when role, leader, quorum or readiness has changed. May be NULL.
      */

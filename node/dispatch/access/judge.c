@@ -3,6 +3,7 @@
 #include "base/errors.h"
 #include "base/unconst.h"
 #include "chat/accounts/account_queries.h"
+#include "dispatch/access/events.h"
 #include "dispatch/access/standing.h"
 #include "dispatch/command_rows.h"
 #include "dispatch/dispatch_internal.h"
@@ -148,7 +149,8 @@ static struct principal *read_caller(struct auth_rules *rules, const Phalanx__Ca
 }
 
 static enum node_outcome judge(struct dispatch *dispatch, struct auth_rules *rules,
-                               const Phalanx__Caller *caller, struct bytes encoded)
+                               const Phalanx__Caller *caller, struct bytes encoded,
+                               struct buf *event)
 {
     struct command command;
     struct trial trial = {
@@ -166,6 +168,7 @@ static enum node_outcome judge(struct dispatch *dispatch, struct auth_rules *rul
     if (trial.method == NULL || !trial.method->is_mutation) {
         return NODE_FORBIDDEN;
     }
+    const struct dispatch_method *called = trial.method;
     if (trial.method->row->judged_as != NULL) {
         trial.method = dispatch_method_by_name(trial.method->row->judged_as);
     }
@@ -176,11 +179,15 @@ static enum node_outcome judge(struct dispatch *dispatch, struct auth_rules *rul
     enum node_outcome outcome = is_known && (rule->is_of_accounts || !trial.method->is_of_accounts)
                                     ? rule->check(&trial, &command)
                                     : NODE_FORBIDDEN;
+    if (outcome == NODE_OK) {
+        events_describe(rules, trial.principal, called, &command, event);
+    }
     principal_drop(trial.principal);
     return outcome;
 }
 
-enum node_outcome dispatch_judge(void *context, struct bytes caller, struct bytes command)
+enum node_outcome dispatch_judge(void *context, struct bytes caller, struct bytes command,
+                                 struct buf *event)
 {
     struct dispatch *dispatch = context;
     if (!access_is_on(dispatch)) {
@@ -193,7 +200,7 @@ enum node_outcome dispatch_judge(void *context, struct bytes caller, struct byte
     }
     struct auth_rules *rules = auth_acquire(dispatch->options.auth);
     enum node_outcome outcome =
-        auth_is_required(rules) ? judge(dispatch, rules, message, command) : NODE_OK;
+        auth_is_required(rules) ? judge(dispatch, rules, message, command, event) : NODE_OK;
     auth_release(rules);
     phalanx__caller__free_unpacked(message, NULL);
     return outcome;

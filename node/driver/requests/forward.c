@@ -1,6 +1,7 @@
 /* Forwards commands to the leader: both the follower's and the leader's side. */
 #include "base/errors.h"
 #include "driver/node_internal.h"
+#include "driver/requests/events.h"
 #include "driver/requests/senders.h"
 
 #include <stdlib.h>
@@ -12,7 +13,7 @@ struct forwarded {
     struct node *node;
     raft_member from;
     uint64_t id;
-    uint8_t command[];
+    uint8_t command[]; /* and then its event */
 };
 
 void node_forwarding_init(struct node *node)
@@ -60,6 +61,10 @@ void node_forward_waiting(struct node *node)
         struct node_request *request =
             LIST_ENTRY(node->requests.waiting.next, struct node_request, link);
         if (node_stop_in_chain(node, request)) {
+            continue;
+        }
+        if (request->event.size > 0 && !node_remove_event(node, request)) {
+            node_finish_request(node, request, NODE_OVERLOADED);
             continue;
         }
         for (int i = 0; i < NODE_OPTIONAL_PARTS && request->may_forward &&
@@ -144,28 +149,35 @@ static void forwarded_done(struct node_request *request)
 }
 
 /* NODE_OK: the command may be admitted. */
-static enum node_outcome judge(const struct node *node, const struct peer_message *message)
+static enum node_outcome judge(const struct node *node, const struct peer_message *message,
+                               struct buf *event)
 {
     const struct node_options *options = &node->options;
     struct command decoded;
     if (command_decode(message->forward_request.command, &decoded) != 0) {
         return NODE_OVERLOADED;
     }
-    return options->judge == NULL
-               ? NODE_OK
-               : options->judge(options->judge_context, message->forward_request.caller,
-                                message->forward_request.command);
+    if (decoded.event.size > 0) {
+        return NODE_FORBIDDEN; /* only the leader says who has done what */
+    }
+    enum node_outcome outcome =
+        options->judge == NULL
+            ? NODE_OK
+            : options->judge(options->judge_context, message->forward_request.caller,
+                             message->forward_request.command, event);
+    return buf_failed(event) ? NODE_OVERLOADED : outcome;
 }
 
 void node_forward_request(struct node *node, raft_member from, const struct peer_message *message)
 {
     struct bytes command = message->forward_request.command;
-    enum node_outcome refusal = judge(node, message);
+    struct buf event = {0};
+    enum node_outcome refusal = judge(node, message, &event);
     struct forwarded *forwarded = NULL;
     if (refusal == NODE_OK) {
         refusal = NODE_OVERLOADED; /* unless there is room */
         if (node_take_room(node, (uint32_t)command.size)) {
-            forwarded = calloc(1, sizeof(*forwarded) + command.size);
+            forwarded = calloc(1, sizeof(*forwarded) + command.size + event.size);
             if (forwarded == NULL) {
                 node_give_room(node, (uint32_t)command.size);
             }
@@ -177,9 +189,13 @@ void node_forward_request(struct node *node, raft_member from, const struct peer
             .forward_response = {.id = message->forward_request.id, .code = (int32_t)refusal},
         };
         (void)node->transport->ops->send(node->transport, from, &answer);
+        buf_finish(&event);
         return;
     }
     memcpy(forwarded->command, command.data, command.size);
+    if (event.size > 0) {
+        memcpy(forwarded->command + command.size, event.data, event.size);
+    }
     forwarded->node = node;
     forwarded->from = from;
     forwarded->id = message->forward_request.id;
@@ -188,9 +204,11 @@ void node_forward_request(struct node *node, raft_member from, const struct peer
         .deadline_ns = node->now_ns + message->forward_request.timeout_ms * NS_PER_MS,
         .command = forwarded->command,
         .command_size = (uint32_t)command.size,
+        .event = {forwarded->command + command.size, event.size},
         .done = forwarded_done,
         .usage_bytes = message->forward_request.usage_bytes,
     };
+    buf_finish(&event);
     node_admit(node, &forwarded->request);
 }
 

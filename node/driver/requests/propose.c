@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "chat/command_type.h"
 #include "driver/node_internal.h"
+#include "driver/requests/events.h"
 #include "driver/requests/file_admission.h"
 #include "driver/requests/leavers.h"
 #include "driver/requests/senders.h"
@@ -64,7 +65,8 @@ static uint32_t fill_batch(struct node *node, raft_index first, int64_t wall_ms,
     while (!list_is_empty(&node->requests.waiting) && count < RAFT_APPEND_ENTRIES_MAX) {
         struct node_request *request =
             LIST_ENTRY(node->requests.waiting.next, struct node_request, link);
-        if (!node_drop_early_here(node, request)) {
+        if (!node_drop_early_here(node, request) ||
+            (request->event.size > 0 && !node_add_event(node, request))) {
             node_finish_request(node, request, NODE_OVERLOADED);
             continue;
         }

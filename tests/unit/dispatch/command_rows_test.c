@@ -64,8 +64,10 @@ static enum node_outcome forward(struct testing *testing, const char *role, cons
     json_pack_protobuf(&caller.base, &described);
     command_encode(&command, &encoded);
     assert_int_equal(command_decode(buf_bytes(&encoded), &command), 0);
+    struct buf event = {0};
     enum node_outcome outcome =
-        dispatch_judge(testing->dispatch, buf_bytes(&described), buf_bytes(&encoded));
+        dispatch_judge(testing->dispatch, buf_bytes(&described), buf_bytes(&encoded), &event);
+    buf_finish(&event);
     buf_finish(&described);
     buf_finish(&encoded);
     return outcome;

@@ -1,0 +1,64 @@
+/* Admin events: who has changed roles, accounts, groups and channels. A command carries its event
+ * as an option, and apply stores it in the same entry if the command succeeds. */
+#ifndef RAFTOGRAM_CHAT_ADMIN_EVENT_H
+#define RAFTOGRAM_CHAT_ADMIN_EVENT_H
+
+#include "chat/command.h"
+#include "chat/records/record.h"
+
+#ifndef ADMIN_EVENTS_MAX
+#define ADMIN_EVENTS_MAX 10000 /* of each list */
+#endif
+#define ADMIN_EVENT_METHOD_BYTES_MAX 64
+
+/* What members can cause has its own list, so that they cannot push out the events of admins. */
+enum admin_event_list { EVENTS_OF_MEMBERS, EVENTS_OF_ADMINS, EVENT_LISTS };
+
+struct admin_event {
+    struct bytes actor_id; /* empty: the server */
+    struct bytes method;
+    struct bytes target;
+    uint64_t is_of_channel; /* the target is a channel's id, as clients know it */
+    /* Only in a command: */
+    uint64_t list; /* enum admin_event_list */
+    /* The command may be applied twice. It then has no event if the list's newest is the same. */
+    uint64_t may_repeat;
+    /* Only in a record: */
+    uint64_t unix_ms;
+    uint64_t order; /* among the events of both lists */
+};
+/* Each list numbers its events from 1. */
+RECORD_TYPE(admin_event_record, struct admin_event, uint64_t list, uint64_t sequence);
+
+/* The value of the option `event`. */
+void admin_event_encode(const struct admin_event *event, struct buf *out);
+/* Errors: ERR_CORRUPT. */
+int admin_event_decode(struct bytes data, struct admin_event *out);
+/* Adds the event to the encoded command that `command` holds, for a job. It then has format 11. */
+void admin_event_attach(const struct admin_event *event, struct buf *command);
+
+/* Names a channel as the target. Returns true, for a method's `event` function to return. */
+static inline bool admin_event_of_channel(struct admin_event *event, struct bytes channel_id)
+{
+    event->target = channel_id;
+    event->is_of_channel = 1;
+    return true;
+}
+
+struct record_access;
+/* For apply: stores the event, and removes the oldest of a full list. At most once per command. */
+void records_add_admin_event(struct record_access *records, const struct admin_event *event);
+
+struct chat;
+/* For each list, the walk goes on before this sequence; 0: at the newest. */
+struct admin_event_cursor {
+    uint64_t before[EVENT_LISTS];
+};
+/* Calls `each` for up to `limit` events of both lists, newest first, and advances the cursor. The
+ * views are valid during the call. A result other than 0 ends the walk, and is returned. Any
+ * thread. Errors: ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
+typedef int (*chat_admin_event_fn)(void *context, const struct admin_event *event);
+int chat_walk_admin_events(struct chat *chat, struct admin_event_cursor *cursor, size_t limit,
+                           chat_admin_event_fn each, void *context, bool *has_more);
+
+#endif

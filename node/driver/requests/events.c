@@ -1,0 +1,30 @@
+/* The option `event` has format 11. It must not be what ends the rollback of an upgraded cluster,
+ * but in a new one it may be the first use of that format. */
+#include "driver/requests/events.h"
+
+#include "driver/node_internal.h"
+
+static bool set_event(struct node *node, struct node_request *request, struct bytes event)
+{
+    const struct bytes before = {request->command, request->command_size};
+    struct command command;
+    if (command_decode(before, &command) != 0 || bytes_equal(command.event, event)) {
+        return true;
+    }
+    command.event = event;
+    node_replace_command(node, request, &command);
+    return request->command_size != before.size;
+}
+
+bool node_add_event(struct node *node, struct node_request *request)
+{
+    struct node_status status;
+    node_report_formats(node, &status);
+    const bool is_recorded = status.used_format >= COMMAND_TEAM_FORMAT || status.may_fence;
+    return set_event(node, request, is_recorded ? request->event : (struct bytes){0});
+}
+
+bool node_remove_event(struct node *node, struct node_request *request)
+{
+    return set_event(node, request, (struct bytes){0});
+}
