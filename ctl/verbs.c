@@ -23,6 +23,7 @@ const struct verb *const verbs_all[] = {
     &verb_upgrade, &verb_login,
     &verb_logout,  &verb_whoami,
     &verb_user,    &verb_invite,
+    &verb_events,  &verb_organization,
     &verb_import,  &verb_token,
     &verb_init,    &verb_completion,
     &verb_version, &verb_help,

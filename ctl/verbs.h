@@ -37,6 +37,8 @@ extern const struct verb verb_logout;
 extern const struct verb verb_whoami;
 extern const struct verb verb_user;
 extern const struct verb verb_invite;
+extern const struct verb verb_events;
+extern const struct verb verb_organization;
 extern const struct verb verb_import;
 extern const struct verb verb_token;
 extern const struct verb verb_init;

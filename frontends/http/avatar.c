@@ -1,4 +1,5 @@
-/* GET and HEAD of a User.avatar_url: a GetAvatar, with the headers of a file. */
+/* GET and HEAD of a User.avatar_url or a logo_url: a GetAvatar or GetLogo, with the headers of a
+ * file. */
 #include "connect/connect.h"
 #include "files.h"
 #include "raftogram/v1/accounts.pb-c.h"
@@ -19,25 +20,46 @@ struct avatar_call {
     struct answer answer;
 };
 
+struct picture {
+    ProtobufCBinaryData image;
+    const char *content_type;
+    const char *url;
+    const char *if_replaced;
+};
+
+static struct picture picture_of(const ProtobufCMessage *response)
+{
+    if (response->descriptor == &raftogram__v1__get_logo_response__descriptor) {
+        const Raftogram__V1__GetLogoResponse *logo = (const void *)response;
+        return (struct picture){logo->image, logo->content_type, logo->logo_url,
+                                "the organization has another logo now: see logoUrl"};
+    }
+    const Raftogram__V1__GetAvatarResponse *avatar = (const void *)response;
+    return (struct picture){avatar->image, avatar->content_type, avatar->avatar_url,
+                            "this user has another picture now: see avatarUrl"};
+}
+
 /* A picture that was replaced or removed is gone, also for those who kept its URL. */
 static size_t encode(struct client_call *call)
 {
     struct avatar_call *self = CONTAINER_OF(call, struct avatar_call, call);
-    const Raftogram__V1__GetAvatarResponse *response = (const void *)call->dispatch.response;
     struct dispatch_status *status = &call->dispatch.status;
-    if (status->code == DISPATCH_OK &&
-        strcmp(strrchr(response->avatar_url, '/') + 1, self->version) != 0) {
-        dispatch_status_set(status, DISPATCH_NOT_FOUND, "AVATAR_NOT_FOUND",
-                            "this user has another picture now: see avatarUrl");
+    struct picture picture = {0};
+    if (status->code == DISPATCH_OK) {
+        picture = picture_of(call->dispatch.response);
+        if (strcmp(strrchr(picture.url, '/') + 1, self->version) != 0) {
+            dispatch_status_set(status, DISPATCH_NOT_FOUND, "AVATAR_NOT_FOUND", "%s",
+                                picture.if_replaced);
+        }
     }
     if (status->code != DISPATCH_OK) {
         connect_answer_status(status, &self->answer);
         return self->answer.body.capacity;
     }
-    (void)snprintf(self->content_type, sizeof(self->content_type), "%s", response->content_type);
+    (void)snprintf(self->content_type, sizeof(self->content_type), "%s", picture.content_type);
     self->answer =
         (struct answer){.status = 200, .content_type = self->content_type, .is_file = true};
-    buf_append(&self->answer.body, response->image.data, response->image.len);
+    buf_append(&self->answer.body, picture.image.data, picture.image.len);
     return self->answer.body.capacity;
 }
 
@@ -90,27 +112,33 @@ static ProtobufCMessage *make_request(const char *user_id, size_t size)
     return &request->base;
 }
 
-bool avatar_serve(const struct request *request, const char *rest, struct answer *answer)
+static bool is_servable(const struct request *request, const char *version, struct answer *answer)
+{
+    if (request->head->method != HTTP_METHOD_GET && request->head->method != HTTP_METHOD_HEAD) {
+        connect_refuse(405, DISPATCH_UNIMPLEMENTED,
+                       "set a picture with SetAvatar, and the logo with SetOrganization", answer);
+        answer->allow = "GET, HEAD";
+        return false;
+    }
+    if (version == NULL || strlen(version) > VERSION_BYTES_MAX) {
+        connect_refuse(404, DISPATCH_NOT_FOUND, "this is no avatarUrl or logoUrl", answer);
+        return false;
+    }
+    return true;
+}
+
+/* Takes ownership of `message`, which is NULL without memory. */
+static bool submit(const struct request *request, enum dispatch_method_id method,
+                   ProtobufCMessage *message, const char *version, struct answer *answer)
 {
     static struct pool calls = POOL(struct avatar_call);
     static const struct client_call_kind kind = {
         .pool = &calls, .encode = encode, .finish = finish};
     struct session *session = request->session;
-    const char *slash = strchr(rest, '/');
-    if (request->head->method != HTTP_METHOD_GET && request->head->method != HTTP_METHOD_HEAD) {
-        connect_refuse(405, DISPATCH_UNIMPLEMENTED, "set a picture with SetAvatar", answer);
-        answer->allow = "GET, HEAD";
-        return false;
-    }
-    if (slash == NULL || strlen(slash + 1) > VERSION_BYTES_MAX) {
-        connect_refuse(404, DISPATCH_NOT_FOUND, "this is no avatarUrl of a user", answer);
-        return false;
-    }
-    ProtobufCMessage *message = make_request(rest, (size_t)(slash - rest));
     struct client_call *call =
-        message == NULL ? NULL
-                        : client_call_create(&session->client, &kind,
-                                             dispatch_method(DISPATCH_GET_AVATAR), message, false);
+        message == NULL
+            ? NULL
+            : client_call_create(&session->client, &kind, dispatch_method(method), message, false);
     if (call == NULL) {
         connect_refuse(503, DISPATCH_UNAVAILABLE, "too many calls are in flight: try again later",
                        answer);
@@ -119,10 +147,32 @@ bool avatar_serve(const struct request *request, const char *rest, struct answer
     struct avatar_call *self = CONTAINER_OF(call, struct avatar_call, call);
     self->session = session;
     self->responder.late = on_late;
-    (void)snprintf(self->version, sizeof(self->version), "%s", slash + 1);
+    (void)snprintf(self->version, sizeof(self->version), "%s", version);
     call->dispatch.deadline_ns = session_now_ns(session) + DISPATCH_DEADLINE_MAX_MS * NS_PER_MS;
     dispatch_call_set_trace(&call->dispatch, request->head->traceparent);
     http1_defer(&session->http, &self->responder, session_now_ns(session) + WAIT_NS);
     dispatch_submit(session->frontend->dispatch, &call->dispatch);
     return true;
+}
+
+bool avatar_serve(const struct request *request, const char *rest, struct answer *answer)
+{
+    const char *slash = strchr(rest, '/');
+    const char *version = slash != NULL ? slash + 1 : NULL;
+    return is_servable(request, version, answer) &&
+           submit(request, DISPATCH_GET_AVATAR, make_request(rest, (size_t)(slash - rest)), version,
+                  answer);
+}
+
+bool logo_serve(const struct request *request, const char *version, struct answer *answer)
+{
+    if (!is_servable(request, version, answer)) {
+        return false;
+    }
+    Raftogram__V1__GetLogoRequest *message = malloc(sizeof(*message));
+    if (message != NULL) {
+        raftogram__v1__get_logo_request__init(message);
+    }
+    return submit(request, DISPATCH_GET_LOGO, message != NULL ? &message->base : NULL, version,
+                  answer);
 }

@@ -10,10 +10,13 @@
 
 /* True for FILES_PATH, the paths below it, and those of pictures. */
 bool files_has_path(const char *path);
+/* The only one of them that needs no credential. */
+bool files_is_of_logo(const char *path);
 /* Each returns true if the response comes later. Otherwise it is `answer`. */
 bool files_serve(const struct request *request, struct answer *answer);
 /* avatar.c: `rest` is what follows ACCOUNTS_AVATARS_PATH. */
 bool avatar_serve(const struct request *request, const char *rest, struct answer *answer);
+bool logo_serve(const struct request *request, const char *version, struct answer *answer);
 bool file_upload_serve(const struct request *request, struct answer *answer);
 bool file_download_serve(const struct request *request, const char *file_id, struct answer *answer);
 

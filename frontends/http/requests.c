@@ -5,6 +5,7 @@
 #include "hooks/hooks.h"
 #include "http_internal.h"
 #include "services/accounts/accounts.h"
+#include "services/organization/organization.h"
 
 #define PACKED_HERE_BYTES_MAX (256u << 10)
 
@@ -176,6 +177,7 @@ static bool needs_caller(const struct request *request)
     bool is_preflight = request->head->method == HTTP_METHOD_OPTIONS; /* browsers show nothing */
     const struct route *route = route_find(request->path);
     return request->session->port != HTTP_PORT_PROBES && !is_preflight && !is_open_call(request) &&
+           !files_is_of_logo(request->path) &&
            (connect_has_path(request->path) || strcmp(request->path, EVENTS_PATH) == 0 ||
             files_has_path(request->path) || needs_right(route) ||
             (route != NULL && route->is_for_callers));
@@ -235,7 +237,8 @@ static void serve(struct session *session, const struct dispatch_status *login)
     /* A page whose node is down transfers files with another node, like its WebSocket does. */
     session->is_of_own_page =
         (bytes_has_prefix(head->path, bytes_of_text(FILES_PATH)) ||
-         bytes_has_prefix(head->path, bytes_of_text(ACCOUNTS_AVATARS_PATH))) &&
+         bytes_has_prefix(head->path, bytes_of_text(ACCOUNTS_AVATARS_PATH)) ||
+         bytes_has_prefix(head->path, bytes_of_text(ORGANIZATION_LOGO_PATH))) &&
         session_is_of_own_page(session);
     session->is_of_allowed_origin =
         session->is_of_own_page || frontend_allows_reading(session->frontend, head);

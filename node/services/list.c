@@ -1,6 +1,7 @@
 /* The services, in the order in which they start. */
 #include "dispatch/handler.h"
 #include "services/accounts/accounts.h"
+#include "services/admin_events/admin_events.h"
 #include "services/attention/attention.h"
 #include "services/channels/channels.h"
 #include "services/cluster/cluster.h"
@@ -9,17 +10,15 @@
 #include "services/import/import.h"
 #include "services/kv/kv.h"
 #include "services/messages/messages.h"
+#include "services/organization/organization.h"
 #include "services/people/people.h"
 #include "services/presence/presence.h"
 #include "services/push/push.h"
 #include "services/search/search.h"
 
 const struct service *const services[] = {
-    &cluster_service,   &kv_service,
-    &messages_service,  &channels_service,
-    &accounts_service,  &files_service,
-    &hooks_service,     &search_service,
-    &presence_service,  &people_service,
-    &attention_service, &push_service,
-    &import_service,    NULL,
+    &cluster_service,  &kv_service,           &messages_service,     &channels_service,
+    &accounts_service, &files_service,        &hooks_service,        &search_service,
+    &presence_service, &people_service,       &attention_service,    &push_service,
+    &import_service,   &organization_service, &admin_events_service, NULL,
 };

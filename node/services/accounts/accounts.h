@@ -2,6 +2,8 @@
 #ifndef RAFTOGRAM_SERVICES_ACCOUNTS_H
 #define RAFTOGRAM_SERVICES_ACCOUNTS_H
 
+#include "base/buf.h"
+
 #include <stdbool.h>
 
 /* User.avatar_url is this, the user id, a slash and the version of the picture. */
@@ -13,13 +15,18 @@ struct work;
 /* In prepare(): refuses if accounts are off. False: the call has been ended. */
 bool accounts_check_enabled(struct work *work);
 
+/* In prepare(): refuses an image that may not be a picture. An empty one passes. False: the call
+ * has been ended. */
+bool accounts_check_image(struct work *work, const char *field, struct bytes image);
+/* Returns the content type of a picture; NULL if it is none. */
+const char *accounts_image_type(struct bytes image);
+
 struct account;
 struct dispatch;
 /* Whether plain text must show the id beside the account's name: the name is shared or misleading.
  * May read the store. Any thread. */
 bool accounts_needs_id(struct dispatch *dispatch, const struct account *account);
 
-struct buf;
 /* Appends the address of the web UI, which ends with a slash: http.public_url, or else this node's.
  * Appends nothing if there is neither. */
 void accounts_append_web_url(const struct dispatch *dispatch, struct buf *out);

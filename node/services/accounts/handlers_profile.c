@@ -6,6 +6,7 @@
 #include "services/accounts/account_calls.h"
 #include "services/accounts/image.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* A small file can describe an image that fills the memory of everyone who sees it. */
@@ -43,15 +44,31 @@ static bool set_status_prepare(struct work *work)
 static const char *find_image_problem(struct bytes data)
 {
     if (data.size > ACCOUNT_AVATAR_BYTES_MAX) {
-        return "image must be at most 64 KiB";
+        return "must be at most 64 KiB";
     }
     const struct image image = image_describe(data);
     if (image.content_type == NULL) {
-        return "image must be a PNG, JPEG or WebP file";
+        return "must be a PNG, JPEG or WebP file";
     }
     return image.width > AVATAR_PIXELS_MAX || image.height > AVATAR_PIXELS_MAX
-               ? "image must be at most 2048 pixels wide and high"
+               ? "must be at most 2048 pixels wide and high"
                : NULL;
+}
+
+bool accounts_check_image(struct work *work, const char *field, struct bytes image)
+{
+    const char *problem = image.size > 0 ? find_image_problem(image) : NULL;
+    if (problem == NULL) {
+        return true;
+    }
+    char text[96];
+    (void)snprintf(text, sizeof(text), "%s %s", field, problem);
+    return work_refuse_field(work, "INVALID_FIELD", text);
+}
+
+const char *accounts_image_type(struct bytes image)
+{
+    return image_describe(image).content_type;
 }
 
 static bool set_avatar_prepare(struct work *work)
@@ -62,9 +79,8 @@ static bool set_avatar_prepare(struct work *work)
         return false;
     }
     task->change.image = (struct bytes){request->image.data, request->image.len};
-    const char *problem = request->image.len > 0 ? find_image_problem(task->change.image) : NULL;
-    if (problem != NULL) {
-        return work_refuse_field(work, "INVALID_FIELD", problem);
+    if (!accounts_check_image(work, "image", task->change.image)) {
+        return false;
     }
     if (request->user_id[0] == '\0' || strcmp(request->user_id, task->caller->subject) == 0) {
         return accounts_take_caller(task) && accounts_encode(task);
@@ -94,7 +110,7 @@ static void get_avatar_read(struct work *work)
         dispatch_finish_work(work, NULL);
         return;
     }
-    const char *type = rc == 0 ? image_describe(buf_bytes(&work->command)).content_type : NULL;
+    const char *type = rc == 0 ? accounts_image_type(buf_bytes(&work->command)) : NULL;
     if (type == NULL) {
         work_finish_with_error(work, rc != 0 ? rc : ERR_CORRUPT);
         return;

@@ -1,0 +1,181 @@
+/* SetOrganization, GetOrganization and GetLogo. */
+#include "base/errors.h"
+#include "base/hex.h"
+#include "base/text_file.h"
+#include "base/unconst.h"
+#include "chat/organization/organization.h"
+#include "chat/records/record_queries.h"
+#include "dispatch/command_rows.h"
+#include "raftogram/v1/accounts.pb-c.h"
+#include "services/accounts/accounts.h"
+#include "services/organization/organization.h"
+
+#include <stdio.h>
+
+/* The reads need no credential, so they must not fill the node's queue. Further ones get what this
+ * node has applied. */
+#define LINEARIZABLE_READS_MAX 64
+#define URL_BYTES_MAX (sizeof(ORGANIZATION_LOGO_PATH) + (size_t)2 * ORGANIZATION_VERSION_BYTES)
+
+struct organization_state {
+    atomic_uint linearizable_reads;
+};
+
+static void write_url(struct bytes version, char out[URL_BYTES_MAX])
+{
+    char digits[2 * ORGANIZATION_VERSION_BYTES + 1];
+    hex_write(version.data, version.size, digits);
+    (void)snprintf(out, URL_BYTES_MAX, "%s%s", version.size > 0 ? ORGANIZATION_LOGO_PATH : "",
+                   digits);
+}
+
+static void respond(struct work *work, const struct organization *organization)
+{
+    char name[ORGANIZATION_NAME_BYTES_MAX + 1];
+    char url[URL_BYTES_MAX];
+    (void)snprintf(name, sizeof(name), "%.*s", (int)organization->name.size,
+                   organization->name.size > 0 ? (const char *)organization->name.data : "");
+    write_url(organization->logo_version, url);
+    Raftogram__V1__OrganizationResponse response = RAFTOGRAM__V1__ORGANIZATION_RESPONSE__INIT;
+    response.name = name;
+    response.logo_url = url;
+    dispatch_finish_work(work, &response.base);
+}
+
+/* ---- SetOrganization ---- */
+
+static struct organization_change change_of(const struct work *work)
+{
+    const Raftogram__V1__SetOrganizationRequest *request = (const void *)work->call->request;
+    return (struct organization_change){text_trim(bytes_of_text(request->name)),
+                                        {request->logo.data, request->logo.len}};
+}
+
+static bool set_prepare(struct work *work)
+{
+    const struct organization_change change = change_of(work);
+    if (!accounts_check_enabled(work)) {
+        return false;
+    }
+    if (change.name.size > 0 &&
+        (change.name.size > ORGANIZATION_NAME_BYTES_MAX || !auth_is_subject(change.name))) {
+        return work_refuse_field(work, "INVALID_FIELD",
+                                 "name must be at most 128 bytes, without control characters");
+    }
+    if (!accounts_check_image(work, "logo", change.logo)) {
+        return false;
+    }
+    work->expected_rows = 2;
+    organization_encode_command(&change, &work->command);
+    return work_prepare_encoded(work);
+}
+
+static void set_applied(struct work *work)
+{
+    if (!work_refuse_result(work)) {
+        const struct organization_change change = change_of(work);
+        uint8_t memory[ACCOUNT_KEY_BYTES];
+        respond(work,
+                &(struct organization){change.name, organization_version_of(change.logo, memory)});
+    }
+}
+
+static enum node_outcome check(const struct trial *trial, const struct command *command)
+{
+    return auth_accounts_of(trial->rules)->is_enabled && trial_has_rights(trial, AUTH_USERS)
+               ? NODE_OK
+               : NODE_FORBIDDEN;
+}
+
+/* ---- reads ---- */
+
+static void run_read(struct reader_job *job, struct reader *reader)
+{
+    struct work *work = CONTAINER_OF(job, struct work, job);
+    work->call->method->row->read(work);
+}
+
+/* Also after a failed barrier: the login page has a name and a logo without a quorum too. */
+static void read_locally(struct work *work)
+{
+    work_post(work, run_read);
+}
+
+static void count_down(void *count)
+{
+    atomic_fetch_sub((atomic_uint *)count, 1);
+}
+
+static void start_read(struct work *work)
+{
+    struct organization_state *state = dispatch_state_of(work->dispatch, &organization_service);
+    if (atomic_fetch_add(&state->linearizable_reads, 1) >= LINEARIZABLE_READS_MAX) {
+        count_down(&state->linearizable_reads);
+        read_locally(work);
+        return;
+    }
+    work_keep(work, &state->linearizable_reads, count_down);
+    work_submit(work);
+}
+
+static bool get_prepare(struct work *work)
+{
+    work->request.kind = NODE_REQUEST_READ;
+    work->start = start_read;
+    return true;
+}
+
+static void get_organization_read(struct work *work)
+{
+    struct organization organization;
+    int rc = CHAT_READ(work->dispatch->chat, &work->command, &organization, organization_record);
+    if (rc != 0) {
+        work_finish_with_error(work, rc);
+        return;
+    }
+    respond(work, &organization);
+}
+
+static void get_logo_read(struct work *work)
+{
+    struct organization_logo logo;
+    int rc = CHAT_FIND(work->dispatch->chat, &work->command, &logo, logo_record);
+    if (rc == ERR_NOT_FOUND) {
+        dispatch_status_set(&work->call->status, DISPATCH_NOT_FOUND, "AVATAR_NOT_FOUND",
+                            "the organization has no logo");
+        dispatch_finish_work(work, NULL);
+        return;
+    }
+    const char *type = rc == 0 ? accounts_image_type(logo.image) : NULL;
+    if (type == NULL) {
+        work_finish_with_error(work, rc != 0 ? rc : ERR_CORRUPT);
+        return;
+    }
+    char url[URL_BYTES_MAX];
+    write_url(logo.version, url);
+    Raftogram__V1__GetLogoResponse response = RAFTOGRAM__V1__GET_LOGO_RESPONSE__INIT;
+    response.image = (ProtobufCBinaryData){logo.image.size, unconst(logo.image.data)};
+    response.content_type = unconst(type);
+    response.logo_url = url;
+    dispatch_finish_work(work, &response.base);
+}
+
+static const struct method_row methods[] = {
+    METHOD(SET_ORGANIZATION, "SetOrganization", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED,
+           set_prepare, set_applied, .request_size = DISPATCH_REQUEST_LARGE),
+    METHOD(GET_ORGANIZATION, "GetOrganization", ANY_CALLER, METHOD_OPEN, get_prepare, read_locally,
+           get_organization_read),
+    METHOD(GET_LOGO, "GetLogo", ANY_CALLER, METHOD_OPEN, get_prepare, read_locally, get_logo_read),
+    {0},
+};
+
+static const struct command_rule rules[] = {
+    {COMMAND_ORGANIZATION, .check = check, .is_of_accounts = true},
+    {0},
+};
+
+const struct service organization_service = {
+    .methods = {methods},
+    .rules = rules,
+    .state_size = sizeof(struct organization_state),
+};
