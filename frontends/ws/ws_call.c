@@ -31,6 +31,9 @@ void ws_append_error_data(struct buf *out, const struct dispatch_status *status)
         buf_printf(out, ",\"firstSequence\":\"%" PRIu64 "\",\"lastSequence\":\"%" PRIu64 "\"",
                    status->first_sequence, status->last_sequence);
     }
+    if (status->moved_to[0] != '\0') {
+        buf_printf(out, ",\"channelId\":\"%s\"", status->moved_to);
+    }
     if (status->is_not_leader) {
         buf_append_text(out, ",\"leaderGrpcTarget\":");
         json_append_string(out, bytes_of_text(status->leader_grpc_target));

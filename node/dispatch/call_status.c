@@ -73,24 +73,31 @@ static void pack_any(const ProtobufCMessage *message, const char *type_url, stru
     }
 }
 
-/* Numbers for ErrorInfo.metadata. */
+/* The entries of ErrorInfo.metadata. */
 struct metadata {
     size_t count;
-    Google__Rpc__ErrorInfo__MetadataEntry rows[3];
-    Google__Rpc__ErrorInfo__MetadataEntry *entries[3];
-    char values[3][24];
+    Google__Rpc__ErrorInfo__MetadataEntry rows[4];
+    Google__Rpc__ErrorInfo__MetadataEntry *entries[4];
+    char values[4][sizeof(((struct dispatch_status *)NULL)->moved_to)];
 };
 
 /* `key` must outlive the metadata. */
-static void add_metadata(struct metadata *metadata, char *key, uint64_t value)
+static void add_text(struct metadata *metadata, char *key, const char *value)
 {
     size_t at = metadata->count++;
     CHECK(at < sizeof(metadata->rows) / sizeof(metadata->rows[0]));
-    snprintf(metadata->values[at], sizeof(metadata->values[at]), "%llu", (unsigned long long)value);
+    snprintf(metadata->values[at], sizeof(metadata->values[at]), "%s", value);
     google__rpc__error_info__metadata_entry__init(&metadata->rows[at]);
     metadata->rows[at].key = key;
     metadata->rows[at].value = metadata->values[at];
     metadata->entries[at] = &metadata->rows[at];
+}
+
+static void add_metadata(struct metadata *metadata, char *key, uint64_t value)
+{
+    char text[24];
+    snprintf(text, sizeof(text), "%llu", (unsigned long long)value);
+    add_text(metadata, key, text);
 }
 
 void dispatch_status_encode(const struct dispatch_status *status, struct buf *out)
@@ -121,6 +128,10 @@ void dispatch_status_encode(const struct dispatch_status *status, struct buf *ou
     if (status->has_range) {
         add_metadata(&metadata, first_key, status->first_sequence);
         add_metadata(&metadata, last_key, status->last_sequence);
+    }
+    char moved_key[] = "channel_id";
+    if (status->moved_to[0] != '\0') {
+        add_text(&metadata, moved_key, status->moved_to);
     }
     info.n_metadata = metadata.count;
     info.metadata = metadata.entries;

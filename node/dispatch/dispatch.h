@@ -237,6 +237,8 @@ struct dispatch_status {
                      */
     uint64_t first_sequence;
     uint64_t last_sequence;
+    /* With CHANNEL_MOVED: the channel's new id, for the metadata. Otherwise empty. */
+    char moved_to[40];
 };
 
 /* Sets a status that a frontend decided on, such as INVALID_FIELD for a body that does not decode.
