@@ -46,7 +46,7 @@ static int unlock_and_begin_read(struct chat *chat)
 
 int apply_find_channel(struct chat *chat, struct bytes id, struct overlay_channel **out)
 {
-    *out = overlay_find_channel(&chat->overlay, id);
+    *out = overlay_find_working_channel(&chat->overlay, id);
     if (*out != NULL) {
         return 0;
     }

@@ -333,7 +333,7 @@ static void fill_channels(const struct generation *frozen, struct written *writt
         }
         fill_erased(frozen, channel->number, &listed->state, first_message, written);
         written->rows[i] = (struct store_channel){.number = channel->number,
-                                                  .id = channel_id(channel),
+                                                  .id = listed->id,
                                                   .name = name_bytes(listed->name),
                                                   .state = listed->state};
         written->settled[i] = settled;

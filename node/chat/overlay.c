@@ -107,14 +107,26 @@ static void make_recent(struct overlay *overlay, struct overlay_channel *channel
     list_push_back(&overlay->recent, &channel->recent_link);
 }
 
+static struct overlay_id *find_id(struct overlay *overlay, struct bytes id)
+{
+    struct overlay_id *found = NULL;
+    HASH_FIND(by_id, overlay->by_id, id.data, id.size, found);
+    if (found != NULL) {
+        make_recent(overlay, found->channel);
+    }
+    return found;
+}
+
 struct overlay_channel *overlay_find_channel(struct overlay *overlay, struct bytes id)
 {
-    struct overlay_channel *channel = NULL;
-    HASH_FIND(by_id, overlay->by_id, id.data, id.size, channel);
-    if (channel != NULL) {
-        make_recent(overlay, channel);
-    }
-    return channel;
+    const struct overlay_id *found = find_id(overlay, id);
+    return found != NULL ? found->published : NULL;
+}
+
+struct overlay_channel *overlay_find_working_channel(struct overlay *overlay, struct bytes id)
+{
+    const struct overlay_id *found = find_id(overlay, id);
+    return found != NULL ? found->channel : NULL;
 }
 
 struct overlay_channel *overlay_find_number(struct overlay *overlay, uint64_t number)
@@ -168,6 +180,7 @@ static void free_channel(struct overlay_channel *channel)
 {
     name_unref(channel->name);
     name_unref(channel->published_name);
+    free(channel->id);
     free(channel->run);
     free(channel);
 }
@@ -175,12 +188,13 @@ static void free_channel(struct overlay_channel *channel)
 static int add_channel(struct overlay *overlay, const struct store_channel *row,
                        struct overlay_channel **out)
 {
-    struct overlay_channel *channel = calloc(1, sizeof(*channel) + row->id.size);
+    struct overlay_channel *channel = calloc(1, sizeof(*channel));
     if (channel == NULL) {
         return ERR_NOMEM;
     }
+    struct overlay_id *id = channel->id = calloc(1, sizeof(*id) + row->id.size);
     channel->name = name_create(row->name);
-    if (channel->name == NULL) {
+    if (id == NULL || channel->name == NULL) {
         goto free_channel;
     }
     channel->published_name = name_ref(channel->name);
@@ -188,24 +202,24 @@ static int add_channel(struct overlay *overlay, const struct store_channel *row,
     channel->state = row->state;
     channel->published = row->state;
     channel->durable_sequence = row->state.last_sequence;
-    channel->id_size = row->id.size;
-    memcpy(channel->id, row->id.data, row->id.size);
-    HASH_ADD_KEYPTR(by_id, overlay->by_id, channel->id, channel->id_size, channel);
-    if (channel->by_id.tbl == NULL) {
+    channel->published_id = id;
+    id->channel = id->published = channel;
+    id->order.key = (struct bytes){memcpy(id->text, row->id.data, row->id.size), row->id.size};
+    HASH_ADD_KEYPTR(by_id, overlay->by_id, id->text, row->id.size, id);
+    if (id->by_id.tbl == NULL) {
         goto free_channel;
     }
     HASH_ADD(by_number, overlay->by_number, number, sizeof(channel->number), channel);
     if (channel->by_number.tbl == NULL) {
         goto remove_id;
     }
-    channel->order.key = channel_id(channel);
-    ordered_insert(&overlay->channels, &channel->order);
+    ordered_insert(&overlay->channels, &id->order);
     list_push_back(&overlay->recent, &channel->recent_link);
     overlay->channel_count++;
     *out = channel;
     return 0;
 remove_id:
-    HASH_DELETE(by_id, overlay->by_id, channel);
+    HASH_DELETE(by_id, overlay->by_id, id);
 free_channel:
     free_channel(channel);
     return ERR_NOMEM;
@@ -215,9 +229,9 @@ static void remove_channel(struct overlay *overlay, struct overlay_channel *chan
 {
     CHECK(channel->pins == 0);
     CHECK(channel->run_count == 0);
-    HASH_DELETE(by_id, overlay->by_id, channel);
+    HASH_DELETE(by_id, overlay->by_id, channel->id);
     HASH_DELETE(by_number, overlay->by_number, channel);
-    ordered_remove(&overlay->channels, &channel->order);
+    ordered_remove(&overlay->channels, &channel->id->order);
     list_remove(&channel->recent_link);
     overlay->channel_count--;
 }
@@ -280,9 +294,13 @@ static void list_channel(struct overlay *overlay, struct overlay_channel *channe
     channel->generation = active->number;
     channel->generation_slot = active->channel_count;
     channel->pins++;
-    active->channels[active->channel_count++] = (struct listed_channel){
-        .channel = channel, .state = channel->published, .name = name_ref(channel->published_name)};
-    add_memory(overlay, sizeof(*channel) + channel->id_size + channel->name->size);
+    active->channels[active->channel_count++] =
+        (struct listed_channel){.channel = channel,
+                                .state = channel->published,
+                                .name = name_ref(channel->published_name),
+                                .id = channel_published_id(channel)};
+    add_memory(overlay, sizeof(*channel) + sizeof(*channel->id) + channel_id(channel).size +
+                            channel->name->size);
 }
 
 int overlay_create_channel(struct overlay *overlay, const struct store_channel *row,
@@ -320,12 +338,35 @@ int overlay_change_channel(struct overlay *overlay, struct overlay_channel *chan
     return 0;
 }
 
+/* The two channels trade their entries, so the tables do not change again when that is published.
+ */
+int overlay_move_channel(struct overlay *overlay, struct overlay_channel *channel,
+                         const struct store_channel *row, struct overlay_channel **out)
+{
+    CHECK(channel->generation == overlay->active->number);
+    int rc = overlay_create_channel(overlay, row, out);
+    if (rc != 0) {
+        return rc;
+    }
+    struct overlay_id *former = channel->id;
+    channel->id = (*out)->id;
+    channel->id->channel = channel;
+    (*out)->id = former;
+    former->channel = *out;
+    /* The news have listed it under the former id, if at all. */
+    channel->news_round = channel->major_round = channel->changes_round = 0;
+    return 0;
+}
+
 void overlay_publish_channel(struct overlay *overlay, struct overlay_channel *channel)
 {
     CHECK(channel->generation == overlay->active->number);
     struct listed_channel *listed = &overlay->active->channels[channel->generation_slot];
     channel->is_published = true;
     channel->published = channel->state;
+    channel->published_id = channel->id;
+    channel->id->published = channel;
+    listed->id = channel_id(channel);
     listed->state = channel->state;
     name_replace(&channel->published_name, channel->name);
     name_replace(&listed->name, channel->name);

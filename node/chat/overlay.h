@@ -34,10 +34,20 @@ struct overlay_name {
     char text[];
 };
 
-struct overlay_channel {
+/* An id in the table. It is freed with its channel, and passes to another only by
+ * overlay_move_channel(). */
+struct overlay_id {
     UT_hash_handle by_id;
-    UT_hash_handle by_number;
     struct ordered_node order;
+    struct overlay_channel *channel; /* working */
+    struct overlay_channel *published;
+    char text[];
+};
+
+struct overlay_channel {
+    UT_hash_handle by_number;
+    struct overlay_id *id; /* working */
+    struct overlay_id *published_id;
     struct list recent_link;
     uint64_t number;
     struct store_channel_state state; /* working */
@@ -63,8 +73,6 @@ struct overlay_channel {
     size_t run_start;
     size_t run_count;
     size_t run_capacity; /* 0 or a power of two */
-    size_t id_size;
-    char id[];
 };
 
 /* A channel in a generation, as of the last batch that changed it. */
@@ -72,6 +80,7 @@ struct listed_channel {
     struct overlay_channel *channel; /* pinned */
     struct store_channel_state state;
     struct overlay_name *name; /* a reference */
+    struct bytes id;           /* of a channel that this generation or a later one pins */
 };
 
 /* Immutable once published; shared with readers. */
@@ -110,9 +119,9 @@ struct generation {
 };
 
 struct overlay {
-    struct overlay_channel *by_id;
+    struct overlay_id *by_id;
     struct overlay_channel *by_number;
-    struct ordered channels; /* by id */
+    struct ordered channels; /* of overlay_id */
     struct list recent;      /* all channels, the most recently used at the end */
     size_t channel_count;
     size_t tail_bytes; /* of the durable messages in runs */
@@ -140,7 +149,12 @@ void overlay_move(struct overlay *overlay, struct overlay *to, struct generation
 
 static inline struct bytes channel_id(const struct overlay_channel *channel)
 {
-    return (struct bytes){channel->id, channel->id_size};
+    return channel->id->order.key;
+}
+
+static inline struct bytes channel_published_id(const struct overlay_channel *channel)
+{
+    return channel->published_id->order.key;
 }
 
 static inline struct bytes name_bytes(const struct overlay_name *name)
@@ -159,6 +173,8 @@ struct message *channel_run_message(const struct overlay_channel *channel, uint6
 
 /* NULL: not in memory. A found channel becomes the most recently used. */
 struct overlay_channel *overlay_find_channel(struct overlay *overlay, struct bytes id);
+/* The same for apply, which sees the ids of the open batch. */
+struct overlay_channel *overlay_find_working_channel(struct overlay *overlay, struct bytes id);
 struct overlay_channel *overlay_find_number(struct overlay *overlay, uint64_t number);
 /* Takes a row of the store into the table, and may drop a clean channel. Errors: ERR_NOMEM. */
 int overlay_load_channel(struct overlay *overlay, const struct store_channel *row,
@@ -171,6 +187,10 @@ int overlay_create_channel(struct overlay *overlay, const struct store_channel *
 /* Changes a channel's state, and its name if `name` is not NULL. */
 int overlay_change_channel(struct overlay *overlay, struct overlay_channel *channel,
                            const struct store_channel_state *state, const struct bytes *name);
+/* Gives a channel that the active generation lists the id of `row`, which must be unused. `*out` is
+ * a new channel with the former id and the rest of `row`. */
+int overlay_move_channel(struct overlay *overlay, struct overlay_channel *channel,
+                         const struct store_channel *row, struct overlay_channel **out);
 /* The message must be the channel's next; `state` is the channel's afterwards. `client_id` is that
  * of the message, if it has one. Takes over the reference on success. */
 int overlay_append_message(struct overlay *overlay, struct overlay_channel *channel,
@@ -179,7 +199,7 @@ int overlay_append_message(struct overlay *overlay, struct overlay_channel *chan
 /* Takes back the last overlay_append_message() of the open batch: messages go in the reverse order
  * in which they came. Of the state it takes back last_sequence only. */
 void overlay_take_back_message(struct overlay *overlay, struct overlay_channel *channel);
-/* Makes the batch's state and name visible to readers and to the next flush. */
+/* Makes the batch's state, name and id visible to readers and to the next flush. */
 void overlay_publish_channel(struct overlay *overlay, struct overlay_channel *channel);
 int overlay_set_value(struct overlay *overlay, struct bytes key, struct bytes value,
                       bool is_deleted);

@@ -43,7 +43,7 @@ static int fill_info_of_row(const struct store_channel *row, struct channel_info
 /* Under the lock. */
 static void fill_info_of_channel(const struct overlay_channel *channel, struct channel_info *out)
 {
-    fill_info(channel_id(channel), name_bytes(channel->published_name), channel->number,
+    fill_info(channel_published_id(channel), name_bytes(channel->published_name), channel->number,
               &channel->published, out);
 }
 
@@ -421,7 +421,11 @@ static int read_page(struct chat *chat, const struct position *position, size_t 
     const struct overlay_channel *channel =
         overlay_find_number(&chat->overlay, draft.channel_number);
     if (channel != NULL) {
-        rc = find_position(&channel->published, position, &after_sequence);
+        /* The former id of a channel that was made private reads nothing. */
+        const bool has_moved = conversation_is_marked(channel_published_id(channel)) &&
+                               !conversation_is_marked(position->key->id);
+        rc = has_moved ? ERR_NOT_FOUND
+                       : find_position(&channel->published, position, &after_sequence);
     }
     if (channel != NULL && rc == 0) {
         rc = read_page_and_unlock(chat, channel, &draft, after_sequence);
@@ -505,7 +509,8 @@ static int take_listed(struct chat *chat, const struct channel_list *list, size_
         ordered_seek(&chat->overlay.channels, list->from, list->is_exclusive);
     for (; node != NULL && live < max && is_in_list(list, node->key) && rc == 0;
          node = ordered_next(node)) {
-        const struct overlay_channel *channel = CONTAINER_OF(node, struct overlay_channel, order);
+        const struct overlay_channel *channel =
+            CONTAINER_OF(node, struct overlay_id, order)->published;
         if (!channel->is_published) {
             continue;
         }

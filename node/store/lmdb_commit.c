@@ -55,13 +55,31 @@ static int discount_channel(struct store_writer *writer, const struct channel_cu
     return rc;
 }
 
+/* Returns the row that has the messages of `old` from now on. That is another one than `channel`
+ * if they have got a new id, and the same batch has it. */
+static const struct store_channel *find_successor(const struct store_batch *batch,
+                                                  const struct store_channel *old,
+                                                  const struct store_channel *channel)
+{
+    if (old->number == 0 || old->number == channel->number) {
+        return channel;
+    }
+    for (size_t i = batch->channel_count; i-- > 0;) {
+        if (batch->channels[i].number == old->number) {
+            return &batch->channels[i];
+        }
+    }
+    return NULL;
+}
+
 static int put_channel(struct store_writer *writer, const struct channel_cursors *cursors,
-                       const struct store_channel *channel)
+                       const struct store_batch *batch, const struct store_channel *channel)
 {
     struct store_channel old;
     int rc = discount_channel(writer, cursors, channel, &old);
     if (rc == 0) {
-        rc = store_note_garbage(writer, &old, channel);
+        const struct store_channel *successor = find_successor(batch, &old, channel);
+        rc = successor != NULL ? store_note_garbage(writer, &old, successor) : ERR_CORRUPT;
     }
     if (rc != 0) {
         return rc;
@@ -86,7 +104,7 @@ static int put_channels(struct store_writer *writer, const struct store_batch *b
         goto close_live;
     }
     for (size_t i = 0; i < batch->channel_count && rc == 0; i++) {
-        rc = put_channel(writer, &cursors, &batch->channels[i]);
+        rc = put_channel(writer, &cursors, batch, &batch->channels[i]);
     }
     mdb_cursor_close(cursors.deleted);
 close_live:

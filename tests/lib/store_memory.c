@@ -374,8 +374,10 @@ static void put_channel(struct memory_store *store, const struct store_channel *
     if (row->newest != NULL) {
         struct channel_data old;
         memcpy(&old, row->newest->data, sizeof(old));
-        CHECK(old.number == channel->number);
-        CHECK(old.state.last_sequence <= channel->state.last_sequence);
+        /* The former id of a channel that has moved has a number of its own. */
+        CHECK(old.number == channel->number
+                  ? old.state.last_sequence <= channel->state.last_sequence
+                  : channel->state.is_deleted && channel->state.last_sequence == 0);
         store->live_channels -= !old.state.is_deleted;
     }
     store->live_channels += !channel->state.is_deleted;
