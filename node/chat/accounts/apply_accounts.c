@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "chat/accounts/apply_identities.h"
+#include "chat/admin_events/admin_event.h"
 #include "chat/apply_record_access.h"
 #include "chat/attention/apply_attention.h"
 #include "chat/channels/conversation.h"
@@ -316,6 +317,19 @@ static void link_identity(struct step *step)
     records_restrict(&step->records, after.id);
 }
 
+/* Only apply knows whether a login changes roles. People choose when to log in, so the event is
+ * among those of members. */
+static void note_provider_roles(struct step *step)
+{
+    if (step->records.chat->applier.working.command_format >= COMMAND_TEAM_FORMAT &&
+        !bytes_equal(step->account.roles, step->change->roles)) {
+        records_add_admin_event(&step->records,
+                                &(struct admin_event){.method = bytes_of_text("SignOn"),
+                                                      .target = step->account.id,
+                                                      .list = EVENTS_OF_MEMBERS});
+    }
+}
+
 static void take_profile(struct step *step)
 {
     const struct account_change *change = step->change;
@@ -325,6 +339,7 @@ static void take_profile(struct step *step)
         after.folded = change->folded;
     }
     after.email = change->email.size > 0 ? change->email : after.email;
+    note_provider_roles(step);
     replace_roles(step, &after);
 }
 

@@ -325,3 +325,15 @@ void accounts_respond_user(struct work *work)
 {
     accounts_respond_with(work, respond_user);
 }
+
+bool accounts_find_event(const struct command *command, enum account_operation operation,
+                         struct admin_event *out)
+{
+    struct account_change change;
+    if ((command->kind != COMMAND_ACCOUNT && command->kind != COMMAND_ACCOUNT_EXTENDED) ||
+        command_read_account(command, &change) != 0 || change.operation != operation) {
+        return false;
+    }
+    out->target = change.user_id;
+    return change.user_id.size > 0;
+}

@@ -74,6 +74,11 @@ bool accounts_take_caller(struct account_work *task);
 /* Encodes the change as the request's command. */
 bool accounts_encode(struct account_work *task);
 
+/* For a row's `event`: true if the command is this operation on a named account, which becomes the
+ * target. */
+bool accounts_find_event(const struct command *command, enum account_operation operation,
+                         struct admin_event *out);
+
 /* ---- results ---- */
 
 /* Ends the call with FORBIDDEN. Returns false. */

@@ -98,6 +98,12 @@ static void create_invite_applied(struct work *work)
     buf_finish(&url);
 }
 
+/* Only a reset link names an account. */
+static bool create_invite_event(const struct command *command, struct admin_event *out)
+{
+    return accounts_find_event(command, ACCOUNT_CREATE_INVITE, out);
+}
+
 /* ---- CreateToken ---- */
 
 /* True if the request names another subject than the caller. */
@@ -338,7 +344,7 @@ static void logout_applied(struct work *work)
 
 const struct method_row token_methods[] = {
     METHOD(CREATE_INVITE, "CreateInvite", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED,
-           create_invite_prepare, create_invite_applied),
+           create_invite_prepare, create_invite_applied, .event = create_invite_event),
     METHOD(CREATE_TOKEN, "CreateToken", ANY_CALLER, METHOD_WRITES | METHOD_AUDITED,
            create_token_prepare, create_token_applied),
     METHOD(GET_LOGIN_OPTIONS, "GetLoginOptions", ANY_CALLER, METHOD_OPEN, get_login_options_prepare,

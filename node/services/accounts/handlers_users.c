@@ -389,6 +389,22 @@ static void set_disabled_applied(struct work *work)
     }
 }
 
+/* It takes an admin's roles away, and leaves all roles to the provider. */
+static bool link_identity_event(const struct command *command, struct admin_event *out)
+{
+    return accounts_find_event(command, ACCOUNT_LINK, out);
+}
+
+static bool set_roles_event(const struct command *command, struct admin_event *out)
+{
+    return accounts_find_event(command, ACCOUNT_SET_ROLES, out);
+}
+
+static bool set_disabled_event(const struct command *command, struct admin_event *out)
+{
+    return accounts_find_event(command, ACCOUNT_SET_DISABLED, out);
+}
+
 const struct method_row user_methods[] = {
     METHOD(WHO_AM_I, "WhoAmI", ANY_CALLER, 0, who_am_i_prepare, who_am_i_applied, who_am_i_read),
     METHOD(GET_USERS, "GetUsers", ANY_CALLER, 0, get_users_prepare, work_finish_with_outcome,
@@ -400,12 +416,12 @@ const struct method_row user_methods[] = {
     METHOD(CREATE_USER, "CreateUser", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED,
            create_user_prepare, accounts_respond_user),
     METHOD(LINK_IDENTITY, "LinkIdentity", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED,
-           link_identity_prepare, accounts_respond_user),
+           link_identity_prepare, accounts_respond_user, .event = link_identity_event),
     METHOD(CREATE_BOT, "CreateBot", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED, create_bot_prepare,
            accounts_respond_user),
     METHOD(SET_ROLES, "SetRoles", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED, set_roles_prepare,
-           accounts_respond_user),
+           accounts_respond_user, .event = set_roles_event),
     METHOD(SET_DISABLED, "SetDisabled", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED,
-           set_disabled_prepare, set_disabled_applied),
+           set_disabled_prepare, set_disabled_applied, .event = set_disabled_event),
     {0},
 };

@@ -49,6 +49,12 @@ static bool archive_prepare(struct work *work)
                          .is_creator_only = reach_needs_creator(work, request->channel_id)});
 }
 
+static bool archive_event(const struct command *command, struct admin_event *out)
+{
+    return command->kind == COMMAND_ATTEND && command->operation == ATTENTION_ARCHIVE &&
+           admin_event_of_channel(out, command->channel_id);
+}
+
 static void respond_channel(struct work *work)
 {
     struct channel_info info;
@@ -71,7 +77,7 @@ const struct method_row join_methods[] = {
            default_prepare, respond_channel),
     METHOD(ARCHIVE_CHANNEL, "ArchiveChannel", AUTH_MANAGE | AUTH_CREATE,
            METHOD_WRITES | METHOD_AUDITED | METHOD_FOR_CREATOR | METHOD_NO_ALLOWANCE,
-           archive_prepare, respond_channel,
+           archive_prepare, respond_channel, .event = archive_event,
            .forbidden = "only a public channel's creator, a private one's owner, or a holder of "
                         "manage may archive it; a default channel needs manage, and so does "
                         "undoing what a holder of manage has archived"),

@@ -111,6 +111,12 @@ static bool purge_channel_prepare(struct work *work)
     return prepare(work, &command);
 }
 
+static bool purge_channel_event(const struct command *command, struct admin_event *out)
+{
+    return command->kind == COMMAND_PURGE_CHANNEL &&
+           admin_event_of_channel(out, command->channel_id);
+}
+
 static void purge_channel_applied(struct work *work)
 {
     if (work_refuse_result(work)) {
@@ -129,6 +135,12 @@ static bool delete_channel_prepare(struct work *work)
         .channel_id = bytes_of_text(request->channel_id),
     };
     return prepare(work, &command);
+}
+
+static bool delete_channel_event(const struct command *command, struct admin_event *out)
+{
+    return command->kind == COMMAND_DELETE_CHANNEL &&
+           admin_event_of_channel(out, command->channel_id);
 }
 
 static void delete_channel_applied(struct work *work)
@@ -329,10 +341,10 @@ const struct method_row channel_methods[] = {
                "channel; a public one needs manage, but its creator may rename it"),
     METHOD(PURGE_CHANNEL, "PurgeChannel", AUTH_MODERATE,
            METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, purge_channel_prepare,
-           purge_channel_applied, .forbidden = owner_only),
+           purge_channel_applied, .event = purge_channel_event, .forbidden = owner_only),
     METHOD(DELETE_CHANNEL, "DeleteChannel", AUTH_MANAGE,
            METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, delete_channel_prepare,
-           delete_channel_applied,
+           delete_channel_applied, .event = delete_channel_event,
            .forbidden =
                "only the owner, or a holder of conversations: [manage] or [access], may delete a "
                "private channel; a direct channel has no owner"),

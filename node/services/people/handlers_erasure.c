@@ -127,8 +127,19 @@ static void erase_applied(struct work *work)
     }
 }
 
+static bool erase_event(const struct command *command, struct admin_event *out)
+{
+    struct erasure_change change;
+    if (command->kind != COMMAND_ERASURE || erasure_change_decode(command->value, &change) != 0) {
+        return false;
+    }
+    out->target = change.user_id;
+    out->may_repeat = 1;
+    return true;
+}
+
 const struct method_row erasure_methods[] = {
     METHOD(ERASE_USER, "EraseUser", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED, erase_prepare,
-           erase_applied),
+           erase_applied, .event = erase_event),
     {0},
 };
