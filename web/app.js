@@ -2,6 +2,7 @@
 // callbacks. docs/design/web.md describes the folders. The exports are for the browser's console and the tests.
 import { Status, connect } from './raftogram.js';
 import { AccountControls } from './accounts/account_controls.js';
+import { AdminControls } from './admin/admin_controls.js';
 import { Attention } from './attention/attention.js';
 import { forgetHiddenFiles, openFile, startAttachments } from './files/attachments.js';
 import { labelOf } from './people/channel_names.js';
@@ -26,6 +27,7 @@ import { threadInAddress } from './messages/message_rows.js';
 import { linkChannels } from './messages/message_view.js';
 import { NoticeSettings, areNoticesOn } from './channels/notice_settings.js';
 import { loadAll, loadAllWhenActive, onDemand } from './lib/on_demand.js';
+import { organization } from './organization/organization.js';
 import { Outbox } from './compose/outbox.js';
 import { OutboxView } from './compose/outbox_view.js';
 import { Panel } from './lib/panel.js';
@@ -61,9 +63,12 @@ const health = new ClusterHealth({ client, mayAsk: () => isIdentified && login.a
 health.addEventListener('change', showClusterSign);
 
 directory.start(client);
+organization.start(client);
+organization.addEventListener('change', () => (byId('app').hidden ? showLockedTitle() : channelsChanged()));
 startAttachments(client);
-const accounts = new AccountControls({
-  client, login, unsentCount: () => outbox.unsentCount, onProfileChange: () => people.renamed(), cluster: { health, showCluster: () => panel.open() },
+const accounts = new AccountControls({ client, login, unsentCount: () => outbox.unsentCount, onProfileChange: () => people.renamed() });
+const admin = new AdminControls({
+  client, login, health, goTo, showCluster: () => panel.open(), isMemberOf: (channelId) => channels.isListed(channelId),
 });
 const person = new Person({ memory, onChange: () => personChanged(), showLogin: () => accounts.showOwn() });
 const people = new People({
@@ -260,8 +265,10 @@ export function lock() {
   search.panel?.clear();
   attention.clear();
   queueMicrotask(forgetHiddenFiles);
-  document.title = 'raftogram';
+  showLockedTitle();
 }
+
+function showLockedTitle() { document.title = organization.name; }
 
 // Erases what the page shows and stores of private channels that the user can no longer read. The open one
 // stays open, empty: otherwise the rest of a sentence would be typed into another channel.
@@ -313,6 +320,7 @@ document.addEventListener('visibilitychange', refreshRights);
 // What no role allows is not offered.
 function loginChanged() {
   person.loginChanged();
+  admin.loginChanged();
   accounts.loginChanged();
   for (const id of ['cluster-button', 'cluster-chip']) byId(id).disabled = !login.allowsOnCluster('status');
   const before = rights;
@@ -445,7 +453,7 @@ function channelsChanged() {
 function showTitle(place) {
   const { unread, mentions } = channels.totals;
   const counts = `${unread > 0 ? `(${unread > 99 ? '99+' : unread}) ` : ''}${mentions > 0 ? `@${mentions} ` : ''}`;
-  document.title = `${counts}${place}raftogram`;
+  document.title = `${counts}${place}${organization.name}`;
 }
 
 // ---- the state of the cluster -------------------------------------------------------------------

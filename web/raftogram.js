@@ -133,6 +133,8 @@ const IDEMPOTENT = new Set([
 // A late repeat of these can undo a later change, but programs rely on their being repeated.
 const ALSO_REPEATED = new Set(['PurgeChannel', 'UpdateChannel']);
 const WITHOUT_TOKEN = new Set(['Login', 'Register', 'SuggestUserId']);
+// These need no login either, but use the client's connection if it is open.
+const ALSO_WITHOUT_TOKEN = new Set(['GetLogo', 'GetOrganization']);
 
 // Returns whether this call may be repeated without a visible effect.
 function isRepeatable(method, params) {
@@ -537,7 +539,8 @@ export class Client {
       throw new TypeError(`use client.subscribe() in place of ${method}`);
     }
     if (method === 'WatchChannels') throw new TypeError('use client.watchChannels() in place of WatchChannels');
-    if (WITHOUT_TOKEN.has(method) && !this.#options[ANONYMOUS] && this.#state !== 'closed') {
+    const isWithoutToken = WITHOUT_TOKEN.has(method) || (ALSO_WITHOUT_TOKEN.has(method) && this.#state !== 'open');
+    if (isWithoutToken && !this.#options[ANONYMOUS] && this.#state !== 'closed') {
       return this.#callAnonymously(method, params, { timeoutMs, retry, signal });
     }
     const tried = { id: 0, isInDoubt: false }; // the call now in the queue or in flight

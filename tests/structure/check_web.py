@@ -18,12 +18,12 @@ LAYERS = [
     {"raftogram.js", "vendor"},
     {"lib", "references.js"},
     {"cluster", "files", "markup", "people", "push"},
-    {"groups", "guests", "make_private", "policy", "trash"},
+    {"admin_events", "groups", "guests", "make_private", "organization", "policy", "trash"},
     {"messages"},
     {"compose", "search"},
     {"accounts"},
     {"channels"},
-    {"attention"},
+    {"admin", "attention"},
 ]
 LEVELS = {part: level for level, parts in enumerate(LAYERS) for part in parts}
 

@@ -3,6 +3,8 @@ import { make } from '../lib/dom.js';
 import { input } from '../lib/forms.js';
 import { roleSentence } from './role_words.js';
 
+/** @typedef {Map<string, import('./role_words.js').Grants | undefined>} Roles all that are configured */
+
 export const USERNAME_RULE = 'lowercase letters, digits, - and _';
 
 /**
@@ -18,7 +20,7 @@ export function newUsernameInput(id, autocomplete) {
 }
 
 /**
- * @param {import('./admin_account.js').Admin['allRoles']} all
+ * @param {Roles} all
  * @param {string} role
  */
 export function roleNote(all, role) {
@@ -28,7 +30,7 @@ export function roleNote(all, role) {
 
 /**
  * Checkboxes for roles, each with what it allows.
- * @param {import('./admin_account.js').Admin['allRoles']} all
+ * @param {Roles} all
  * @param {string[]} chosen
  * @returns {{element: HTMLElement, read: () => string[]}}
  */
@@ -44,3 +46,9 @@ export function roleChoice(all, chosen) {
     read: () => boxes.filter((box) => box.checked).map((box) => box.value),
   };
 }
+
+/**
+ * @param {Roles} all
+ * @param {string} usual a role of `raftogramctl init`, which is preselected if it exists
+ */
+export const newRoleChoice = (all, usual) => roleChoice(all, all.has(usual) ? [usual] : []);

@@ -4,7 +4,7 @@ import { confirmed } from '../lib/confirm.js';
 import { make, setText } from '../lib/dom.js';
 import { plural } from '../lib/format.js';
 import { CALL_OPTIONS, button, describe, field, input } from '../lib/forms.js';
-import { askAndDo } from './question.js';
+import { askAndDo } from '../lib/question.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Hook} Hook */

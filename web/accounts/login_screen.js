@@ -3,6 +3,7 @@
 import { make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, button, field, form, input, passwordField } from '../lib/forms.js';
 import { forgetInvite } from './invite_link.js';
+import { organization } from '../organization/organization.js';
 import { tabNotes } from './session.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
@@ -43,13 +44,16 @@ const NEEDS_HTTPS = 'Others could read your password on its way. Open this page 
 /** @param {string} text */
 const lead = (text) => make('p', { id: 'login-why' }, text);
 
+/** @param {string} words precede the organization's name */
+const named = (words) => make('span', {}, words, organization.nameElement());
+
 export class LoginScreen {
   #element = make('main', { class: 'login-screen' });
   /** @type {(answer: Answer | null) => void} */
   #resolve = () => {};
 
   // Shown while there is nothing to ask, such as before a node has said how to log in.
-  wait(text = 'One moment…') { this.#show('raftogram', lead(text)); }
+  wait(text = 'One moment…') { this.#show(named(''), lead(text)); }
 
   /** @param {string} text replaces the text of wait(); a form stays as it is */
   explainWait(text) {
@@ -63,6 +67,7 @@ export class LoginScreen {
   ask(question) {
     const { client, invite, reason } = question;
     const wantsPassword = client.hello?.hasAccounts && !TOKEN_REASONS[reason];
+    organization.load(client);
     if ((invite || wantsPassword) && !window.isSecureContext) this.#show('This connection is not encrypted', lead(NEEDS_HTTPS));
     else if (invite) this.#showInvite(question, invite);
     else if (wantsPassword) this.#showPassword(question);
@@ -78,13 +83,13 @@ export class LoginScreen {
   }
 
   /**
-   * @param {string} title
+   * @param {Node | string} title
    * @param {...(Node | null)} content
    */
   #show(title, ...content) {
     this.#element.replaceChildren(
       make('dialog', { id: 'login-dialog', open: '', 'aria-labelledby': 'login-title', 'aria-describedby': 'login-why' },
-        make('img', { src: 'favicon.svg', alt: '', width: '48', height: '48' }), make('h1', { id: 'login-title' }, title), ...content));
+        organization.logoElement(48), make('h1', { id: 'login-title' }, title), ...content));
     document.body.append(this.#element);
     this.#element.querySelector('#login-sign-on, input:not([readonly])')?.focus();
   }
@@ -106,7 +111,7 @@ export class LoginScreen {
     };
     const signOnError = tabNotes.take('signOnError');
     const signOn = this.#signOn(client);
-    this.#show('Log in to raftogram',
+    this.#show(named('Log in to '),
       lead(SESSION_ENDS[tabNotes.take('ended')] ?? window.location.host),
       alert(signOnError && `Single sign-on failed: ${signOnError}`),
       signOn, signOn && make('p', { class: 'part-note', id: 'login-hint' }, PASSWORD_FIRST), signOn && make('p', { class: 'login-or' }, 'or'),
@@ -158,7 +163,7 @@ export class LoginScreen {
     };
     const purpose = userId ? 'Then you can start chatting. If you had a password before, this replaces it and logs you out on other devices.' : 'You are invited. Create your account to start chatting.';
     const isSwitch = currentUserId !== '' && currentUserId !== userId;
-    this.#show(userId ? 'Choose your password' : 'Join raftogram',
+    this.#show(userId ? 'Choose your password' : named('Join '),
       lead(isSwitch ? `${purpose} Continuing logs ${currentUserId} out of this browser.` : purpose),
       module?.inviteForm(client, invite, (result) => this.#loggedIn(result)) ?? alert('The form could not be loaded. Reload the page.'),
       make('footer', {}, button(currentUserId ? `Stay logged in as ${currentUserId}` : 'I already have a login', dismiss, 'text-button')));

@@ -3,7 +3,7 @@ import { directory } from '../people/directory.js';
 import { make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, button, describe, field } from '../lib/forms.js';
 import { avatar } from '../people/names.js';
-import { askAndDo } from './question.js';
+import { askAndDo } from '../lib/question.js';
 import { MIDDLE, drawSquare, loadImage, sideOf } from '../people/square.js';
 
 /** @typedef {import('../people/square.js').Crop} Crop */

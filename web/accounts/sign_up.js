@@ -5,6 +5,7 @@ import { CALL_OPTIONS, field, form, input, passwordField } from '../lib/forms.js
 /** @typedef {import('../raftogram.js').Client} Client */
 
 const TYPING_PAUSE_MS = 250;
+const UNCLAIMED = 'An account with this username is waiting for its owner. If that is you, do not create another: ask an admin for your own link, which comes with your messages.';
 
 /**
  * Fills in a readable id while a name is typed, until the user chooses one. The node transliterates: its tables are
@@ -44,7 +45,9 @@ export function inviteForm(client, { code, userId }, onDone) {
   suggestUserId(client, name, username);
   const action = async () => {
     const params = { code, userId: username.value, password: password.control.value, displayName: name.value.trim() };
-    onDone(await client.call('Register', params, CALL_OPTIONS));
+    onDone(await client.call('Register', params, CALL_OPTIONS).catch((error) => {
+      throw error.reason === 'USER_EXISTS' && String(error.data.unclaimed) === 'true' ? new Error(UNCLAIMED) : error;
+    }));
   };
   return form({ id: 'invite-form', submit: userId ? 'Set password' : 'Create account', action },
     userId ? null : field('Display name', name, 'what others see'),

@@ -4,11 +4,10 @@ import { make, setText } from '../lib/dom.js';
 import { plural } from '../lib/format.js';
 import { CALL_OPTIONS, button, describe, field, form, input, secret, select } from '../lib/forms.js';
 import { section } from '../lib/tabbed_dialog.js';
+import { DAY_MS, timeText } from '../lib/times.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Token} Token */
-
-export const DAY_MS = 86400000;
 
 const KINDS = {
   SESSION: { noun: 'session', began: 'Logged in', effect: 'The browser or program that uses it is logged out at once.' },
@@ -17,11 +16,6 @@ const KINDS = {
 };
 
 const NO_EXTERNAL_TOKENS = 'API tokens are turned off for people with single sign-on. Whoever runs your servers can allow them with auth.oidc.token_lifetime.';
-
-const dateTime = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short' });
-
-/** @param {string} unixMs */
-export const timeText = (unixMs) => dateTime.format(Number(unixMs));
 
 export class TokenList {
   #client;

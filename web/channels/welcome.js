@@ -1,6 +1,7 @@
 // What stands in place of a channel while none is open, and the hints that tell a new admin how to import and to invite people.
 import { directory } from '../people/directory.js';
 import { make, part, setText } from '../lib/dom.js';
+import { organization } from '../organization/organization.js';
 import { tabNotes } from '../accounts/session.js';
 
 const ACCOUNTS_ASKED = 20; // the first accounts may be bots
@@ -55,7 +56,7 @@ export class Welcome {
     part('welcome-import').hidden = !isEmpty || !this.#isAlone || !this.#mayInvite;
     part('welcome-create').hidden = !isLoaded || !mayCreate;
     part('welcome-button').hidden = !isLoaded || !mayCreate;
-    setText(part('welcome-title'), !isLoaded ? 'Connecting…' : !isEmpty ? 'Choose a channel' : mayCreate || mayBrowse ? 'Welcome to raftogram' : 'No channel yet');
+    setText(part('welcome-title'), !isLoaded ? 'Connecting…' : !isEmpty ? 'Choose a channel' : mayCreate || mayBrowse ? `Welcome to ${organization.name}` : 'No channel yet');
     setText(part('welcome-text'), isEmpty && mayBrowse ? 'You have not joined a channel yet.' : this.#lead(isEmpty, mayCreate));
     const how = isLoaded ? this.#howToInvite() : [];
     part('welcome-invite').hidden = how.length === 0;

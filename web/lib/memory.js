@@ -15,7 +15,7 @@ const STORAGES = ['localStorage', 'sessionStorage'];
 const OF_CLUSTER = ['read', 'baselines', 'own', 'places', 'unreadMarks', 'seenReplies', 'channel']; // keys that are meaningless in another one
 
 // Keys that say nothing about a user, and those of session.js.
-const IMPERSONAL = /^(theme|nodes|clusterId|clusterChanged|hasAccounts|session(\/.*)?|note\..*)$/;
+const IMPERSONAL = /^(theme|nodes|clusterId|clusterChanged|hasAccounts|organization|session(\/.*)?|note\..*)$/;
 
 const unstored = new Map(); // storage/key -> value
 let isErased = false; // nothing is stored again until the page has reloaded
@@ -188,6 +188,10 @@ export const memory = {
   get hasAccounts() { return read('localStorage', 'hasAccounts', false); },
 
   set hasAccounts(has) { write('localStorage', 'hasAccounts', has || undefined); },
+
+  get organization() { return read('localStorage', 'organization', {}); },
+
+  set organization(identity) { write('localStorage', 'organization', identity); },
 
   ofSubject,
 

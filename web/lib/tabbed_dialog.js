@@ -5,7 +5,7 @@ import { icon, make } from './dom.js';
 /**
  * @typedef {object} Tab
  * @property {string} label
- * @property {(show: (content: Content) => void) => Content} render `show` replaces the tab's content
+ * @property {(show: (content: Content) => void) => Content} render `show` replaces the tab's content, until a tab is selected again
  * @property {() => boolean} [isOffered] true for at least one tab
  */
 
@@ -25,6 +25,7 @@ export function makeTabs({ id, titleId, tabs, first }) {
     panel.scrollTop = 0;
   };
   let selected = -1;
+  let selections = 0;
   /** @param {number} index */
   const select = (index) => {
     selected = index;
@@ -34,7 +35,9 @@ export function makeTabs({ id, titleId, tabs, first }) {
     });
     panel.setAttribute('aria-labelledby', buttons[index].id);
     buttons[index].focus();
-    show(tabs[index].render(show));
+    selections += 1;
+    const own = selections;
+    show(tabs[index].render((content) => { if (own === selections) show(content); }));
   };
   buttons.forEach((button, i) => {
     button.addEventListener('click', () => select(i));

@@ -154,7 +154,7 @@ class Directory {
 
   /**
    * One page of the accounts in whose id or name a word begins with `prefix`. Needs the permission for ListUsers.
-   * @param {{prefix?: string, afterUserId?: string, limit?: number}} query
+   * @param {{prefix?: string, afterUserId?: string, limit?: number, filter?: import('./people_search.js').Filter}} query
    */
   async search({ prefix, ...range }) {
     /** @param {{prefix?: string, query?: string}} filter */

@@ -1,88 +1,77 @@
 // A search box over the accounts, with a paged list of the matches.
 import { candidatesFor } from './candidates.js';
 import { directory } from './directory.js';
-import { icon, make, setText } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
-import { button, describe } from '../lib/forms.js';
+import { make } from '../lib/dom.js';
+import { button } from '../lib/forms.js';
 import { avatar, nameElement } from './names.js';
+import { PagedList, ROWS_PER_STEP } from '../lib/paged_list.js';
 
 /** @typedef {import('../raftogram.js').User} User */
+/** @typedef {keyof typeof FILTERS} Filter */
 
-const PAGE = 50;
-const TYPING_PAUSE_MS = 150;
+const FILTERED_PAGE = 200;
+
+// A node of an earlier release ignores a filter, so it is applied here too.
+const FILTERS = /** @satisfies {Record<string, (user: User) => unknown>} */ ({
+  EVERYBODY: () => true,
+  GUESTS: ({ isGuest }) => isGuest,
+  UNCLAIMED: ({ isUnclaimed }) => isUnclaimed,
+  DISABLED: ({ isDisabled }) => isDisabled,
+});
+
+/** @param {string} text */
+const withoutAt = (text) => text.replace(/^@/, '');
+
+/**
+ * @param {string} afterUserId
+ * @param {string} text
+ * @param {Filter} filter any but EVERYBODY is for admins
+ * @returns {Promise<import('../lib/paged_list.js').Page<User>>}
+ */
+export async function peoplePage(afterUserId, text, filter) {
+  const range = filter === 'EVERYBODY' ? { limit: ROWS_PER_STEP } : { limit: FILTERED_PAGE, filter };
+  const { users, hasMore } = await directory.search({ prefix: withoutAt(text), afterUserId, ...range });
+  return { items: users.filter(FILTERS[filter]), next: hasMore ? users.at(-1)?.userId ?? '' : '' };
+}
 
 export class PeopleSearch {
   #onChoose;
-  #tagsOf;
-  #box = make('input', { type: 'search', dir: 'auto', placeholder: 'Search by name or username', autocomplete: 'off', spellcheck: 'false', maxlength: '128' });
-  #list = make('ul', { class: 'rows' });
-  #status = make('p', { class: 'part-note', role: 'status' }, 'Loading…');
-  #more = button('Show more', async () => this.focus(await this.#load(this.#lastUserId)));
-  #lastUserId = '';
-  #round = 0; // the response to an earlier search is dropped
-  /** @type {HTMLElement} */
-  element = make('div', { class: 'people-search' },
-    make('label', { class: 'filter' }, icon('search'), make('span', { class: 'visually-hidden' }, 'Search people'), this.#box),
-    this.#list, this.#status, this.#more);
+  #list;
 
-  /** @param {{onChoose: (user: User) => void, tagsOf?: (user: User) => Node[]}} options `tagsOf` fills the end of a row */
-  constructor({ onChoose, tagsOf = () => [] }) {
+  /**
+   * @param {{onChoose: (user: User) => void, tagsOf?: (user: User) => Node[], filter?: {element: HTMLElement, read: () => Filter}}} options
+   *   `tagsOf` fills the end of a row
+   */
+  constructor({ onChoose, tagsOf = () => [], filter }) {
     this.#onChoose = onChoose;
-    this.#tagsOf = tagsOf;
-    this.#more.hidden = true;
-    let timer = 0;
-    this.#box.addEventListener('input', () => {
-      clearTimeout(timer);
-      timer = setTimeout(() => this.#load(''), TYPING_PAUSE_MS);
+    this.#list = new PagedList({
+      load: (cursor, text) => peoplePage(cursor, text, filter?.read() ?? 'EVERYBODY'),
+      rowOf: (user) => {
+        const choice = button('', () => onChoose(user), 'row-button');
+        choice.append(avatar(user.userId), nameElement(user.userId), make('span', { class: 'tags' }, ...tagsOf(user)));
+        return make('li', { 'data-key': user.userId }, choice);
+      },
+      noun: 'account',
+      emptyText: () => 'Nobody matches.',
+      search: { label: 'Search people', placeholder: 'Search by name or username' },
+      filter: filter?.element,
     });
-    this.#load('');
   }
+
+  get element() { return this.#list.element; }
+
+  get text() { return this.#list.text; }
 
   /**
    * Redraws a person's row and focuses it, or the search box if there is no such row.
    * @param {string} [userId]
    */
-  focus(userId = '') {
-    const row = [...this.#list.children].find(({ dataset }) => dataset.userId === userId);
-    const user = directory.account(userId);
-    if (row && user) row.replaceChildren(this.#choice(user));
-    (row?.firstChild ?? this.#box).focus();
-  }
+  focus(userId = '') { this.#list.focus(userId, directory.account(userId) ?? undefined); }
 
   /** Chooses the account whose id was typed, or the only match. Resolves to whether there was one. */
   async chooseBest() {
-    const users = await candidatesFor(this.#box.value.trim().replace(/^@/, ''), PAGE);
+    const users = await candidatesFor(withoutAt(this.text), ROWS_PER_STEP);
     if (users.length === 1) this.#onChoose(users[0]);
     return users.length === 1;
-  }
-
-  /**
-   * @param {string} afterUserId
-   * @returns {Promise<string | undefined>} the first id of the page
-   */
-  async #load(afterUserId) {
-    this.#round += 1;
-    const round = this.#round;
-    try {
-      const { users, hasMore } = await directory.search({ prefix: this.#box.value.trim().replace(/^@/, ''), afterUserId, limit: PAGE });
-      if (round !== this.#round) return undefined;
-      if (!afterUserId) this.#list.replaceChildren();
-      this.#list.append(...users.map((user) => make('li', { 'data-user-id': user.userId }, this.#choice(user))));
-      this.#lastUserId = users.at(-1)?.userId ?? '';
-      this.#more.hidden = !hasMore;
-      const count = this.#list.childElementCount;
-      setText(this.#status, count === 0 ? 'Nobody matches.' : `${hasMore ? 'The first ' : ''}${plural(count, 'account')}`);
-      return users[0]?.userId;
-    } catch (error) {
-      if (round === this.#round) setText(this.#status, `The list could not be loaded. ${describe(error)}`);
-      return undefined;
-    }
-  }
-
-  /** @param {User} user */
-  #choice(user) {
-    const choice = button('', () => this.#onChoose(user), 'row-button');
-    choice.append(avatar(user.userId), nameElement(user.userId), make('span', { class: 'tags' }, ...this.#tagsOf(user)));
-    return choice;
   }
 }

@@ -18,6 +18,19 @@ const PAGE = 100;
 const deadline = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short' });
 
 /**
+ * @param {Options['client']} client
+ * @param {string} channelId
+ */
+async function isTrashed(client, channelId) {
+  for (let afterChannelId = [...channelId].slice(0, -1).join(''); ;) {
+    const { channels, hasMore } = await client.call('ListTrash', { afterChannelId, limit: PAGE }, CALL_OPTIONS);
+    const ids = channels.map(({ channel }) => channel.channelId);
+    if (ids.includes(channelId) || !hasMore || ids.length === 0 || ids[ids.length - 1] > channelId) return ids.includes(channelId);
+    afterChannelId = ids[ids.length - 1];
+  }
+}
+
+/**
  * @param {Options} options
  * @returns {HTMLElement} loads its own rows
  */
@@ -64,7 +77,11 @@ export function trashList({ client, onRestored, mayDelete }) {
       done('restored');
       onRestored?.(restored);
     };
-    const erase = async () => { if (await deleteForGood(client, { channelId, label })) done('deleted permanently'); };
+    const erase = async () => {
+      // DeleteChannel would also delete a channel that was restored since this list was loaded.
+      if (!await isTrashed(client, channelId)) done('restored or deleted meanwhile');
+      else if (await deleteForGood(client, { channelId, label })) done('deleted permanently');
+    };
     const row = make('li', {}, signOf(channel, ''),
       make('span', { class: 'row-text' }, make('b', { dir: 'auto' }, name), ' ',
         trashedBy ? make('small', {}, 'Deleted by ', nameElement(trashedBy)) : null, ' ',

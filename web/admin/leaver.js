@@ -5,11 +5,11 @@ import { make, setText } from '../lib/dom.js';
 import { plural } from '../lib/format.js';
 import { CALL_OPTIONS, button, describe, field, form, input } from '../lib/forms.js';
 import { Handovers } from './handovers.js';
-import { HOOKS_MAX, HookList } from './hook_list.js';
+import { HOOKS_MAX, HookList } from '../accounts/hook_list.js';
 import { nameText } from '../people/names.js';
-import { askAndDo } from './question.js';
+import { askAndDo } from '../lib/question.js';
 import { section } from '../lib/tabbed_dialog.js';
-import { TokenList } from './token_list.js';
+import { TokenList } from '../accounts/token_list.js';
 
 /** @typedef {import('./admin_account.js').Admin} Admin */
 /** @typedef {import('../raftogram.js').User} User */

@@ -6,9 +6,9 @@ import { make, setText } from '../lib/dom.js';
 import { plural } from '../lib/format.js';
 import { CALL_OPTIONS, button, describe, field, secret } from '../lib/forms.js';
 import { nameElement, nameText } from '../people/names.js';
-import { askAndDo } from './question.js';
+import { askAndDo } from '../lib/question.js';
 import { section } from '../lib/tabbed_dialog.js';
-import { timeText } from './token_list.js';
+import { timeText } from '../lib/times.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Methods['ListHandovers'][1]} Listing */

@@ -1,30 +1,37 @@
-// What an admin can do with one account: roles, password reset, single sign-on, tokens and webhooks.
-import { roleChoice } from './account_fields.js';
+// What an admin can do with one account: roles, guest access, password reset, single sign-on, tokens and webhooks.
+import { newRoleChoice, roleChoice } from '../accounts/account_fields.js';
+import { backHead } from '../lib/back_head.js';
 import { confirmed } from '../lib/confirm.js';
 import { directory } from '../people/directory.js';
-import { icon, make } from '../lib/dom.js';
+import { make } from '../lib/dom.js';
 import { CALL_OPTIONS, button, field, form, input, secret } from '../lib/forms.js';
-import { HookList } from './hook_list.js';
-import { inviteLink } from './invite_link.js';
+import { guestSections } from '../guests/guest_account.js';
+import { HookList } from '../accounts/hook_list.js';
+import { inviteLink } from '../accounts/invite_link.js';
 import { leaverSections } from './leaver.js';
 import { avatar, nameElement, nameText } from '../people/names.js';
-import { askAndDo } from './question.js';
+import { askAndDo } from '../lib/question.js';
 import { section } from '../lib/tabbed_dialog.js';
-import { DAY_MS, TokenList, apiTokenSections, timeText } from './token_list.js';
+import { DAY_MS, timeText } from '../lib/times.js';
+import { TokenList, apiTokenSections } from '../accounts/token_list.js';
 
 /** @typedef {import('../raftogram.js').User} User */
 /**
  * @typedef {object} Admin
  * @property {import('../raftogram.js').Client} client
- * @property {Map<string, import('./role_words.js').Grants | undefined>} allRoles
+ * @property {import('../accounts/login.js').Login} login
+ * @property {import('../accounts/account_fields.js').Roles} allRoles
  * @property {string} ownUserId
  * @property {(permission: string) => boolean} allows a permission of the scope `cluster`
  * @property {import('../cluster/cluster_health.js').ClusterHealth} health
  * @property {() => void} showCluster opens the table of the nodes
+ * @property {(channelId: string) => boolean} isMemberOf a private channel
+ * @property {(channelId: string) => void} goTo
  */
 /** @typedef {(content: import('../lib/tabbed_dialog.js').Content) => void} Show */
 
 const SUBJECT_BYTES_MAX = 255;
+const CLAIM_TTL_MS = 14 * DAY_MS;
 
 /**
  * @param {Admin} admin
@@ -52,12 +59,17 @@ function rolesSection({ client, allRoles, ownUserId }, { userId, roles, isExtern
  * @param {Admin} admin
  * @param {User} user
  */
-function resetSection({ client }, { userId }) {
+function passwordSection({ client }, { userId, isUnclaimed }) {
   const action = async () => {
-    const { code, expiresUnixMs } = await client.call('CreateInvite', { userId, ttlMs: DAY_MS }, CALL_OPTIONS);
-    return secret('reset-link', 'Reset link', inviteLink({ code, userId }, client.hello?.publicUrl), `It works once, until ${timeText(expiresUnixMs)}.`);
+    const { code, expiresUnixMs } = await client.call('CreateInvite', { userId, ttlMs: isUnclaimed ? CLAIM_TTL_MS : DAY_MS }, CALL_OPTIONS);
+    return secret('reset-link', isUnclaimed ? 'Claim link' : 'Reset link', inviteLink({ code, userId }, client.hello?.publicUrl),
+      `It works once, until ${timeText(expiresUnixMs)}.`);
   };
-  return section('Password', 'For a first or a forgotten password. Whoever opens the link gets this account, so send it privately. Using it logs the account out on all devices, and ends its API tokens.',
+  if (isUnclaimed) {
+    return section('Not claimed yet', 'They have never logged in. Whoever opens the link chooses a password and gets this account, so send it privately.',
+      form({ id: 'reset-form', submit: 'Create claim link', action }));
+  }
+  return section('Password', 'For a forgotten password. Whoever opens the link gets this account, so send it privately. Using it logs the account out on all devices, and ends its API tokens.',
     form({ id: 'reset-form', submit: 'Create reset link', action, look: '' }));
 }
 
@@ -102,12 +114,9 @@ function pictureSection({ client }, { userId }, redraw) {
  * @param {() => void} onBack
  */
 function showWithHead({ userId, email }, sections, show, onBack) {
-  const back = button('', onBack, 'icon-button');
-  back.setAttribute('aria-label', 'Back');
-  back.append(icon('back'));
-  show([make('div', { class: 'account-head' }, back, avatar(userId),
-    make('div', { class: 'row-text' }, make('h3', {}, nameElement(userId, { withId: true })), email ? make('small', {}, email) : null)), ...sections]);
-  back.focus();
+  const head = backHead(onBack, avatar(userId), nameElement(userId, { withId: true }), email);
+  show([head.element, ...sections]);
+  head.focus();
 }
 
 /**
@@ -120,7 +129,7 @@ export function showAccount(admin, listed, show, onBack) {
   const { client } = admin;
   const current = () => directory.account(listed.userId) ?? listed;
   const user = current();
-  const { userId, isBot, isExternal, isDisabled, avatarUrl } = user;
+  const { userId, isBot, isExternal, isDisabled, isGuest, isUnclaimed, avatarUrl, roles } = user;
   const redraw = () => showAccount(admin, listed, show, onBack);
   const showLeaver = (news = '') =>
     showWithHead(current(), leaverSections(admin, current(), showLeaver, news), show, current().isErased ? onBack : redraw);
@@ -129,12 +138,15 @@ export function showAccount(admin, listed, show, onBack) {
     return;
   }
   const hasPassword = !isBot && !isExternal;
+  const chooseRoles = () => (roles.length > 0 ? roleChoice(admin.allRoles, roles) : newRoleChoice(admin.allRoles, 'member'));
   showWithHead(user, [
+    isUnclaimed && !isDisabled ? passwordSection(admin, user) : null,
     ...(isBot ? apiTokenSections(client, 'A token is a password for a program. Whoever has it can act as this bot.', { userId }) : []),
-    rolesSection(admin, user),
+    isGuest ? null : rolesSection(admin, user),
+    ...guestSections(admin, user, chooseRoles, redraw),
     section('Leaving', isDisabled ? 'This account is disabled.' : 'When somebody leaves: lock the account, and pass on what the team still needs.',
       button(`${isDisabled ? 'Enable' : 'Disable'}, hand over or erase…`, () => showLeaver())),
-    hasPassword ? resetSection(admin, user) : null,
+    hasPassword && !isUnclaimed ? passwordSection(admin, user) : null,
     hasPassword && client.hello?.hasSignOn ? linkSection(admin, user, redraw) : null,
     avatarUrl ? pictureSection(admin, user, redraw) : null,
     isBot ? null : section('Sessions', 'The browsers and devices where they are logged in.', new TokenList(client, 'SESSION', userId).element),

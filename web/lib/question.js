@@ -1,7 +1,7 @@
 // Asks for what an action needs, in a dialog that closes once the action has succeeded.
-import { openDialog } from '../lib/dialog.js';
-import { make } from '../lib/dom.js';
-import { form } from '../lib/forms.js';
+import { openDialog } from './dialog.js';
+import { make } from './dom.js';
+import { form } from './forms.js';
 
 /**
  * @param {{id: string, title: string, text: string, submit: string, look?: string, action: () => Promise<unknown>}} question

@@ -1,0 +1,42 @@
+// Connects the admin's area to its buttons and to the login. The area itself loads on demand.
+import { onDemand } from '../lib/on_demand.js';
+
+const withAdminDialog = onDemand(() => import('./admin_dialog.js'),
+  { sheet: [new URL('../lib/dialogs.css', import.meta.url), new URL('./admin.css', import.meta.url)] });
+
+const INVITE_BUTTONS = ['invite-button', 'welcome-invite-button', 'invite-hint-button'];
+
+export class AdminControls {
+  #parts;
+  /** @type {ReturnType<typeof import('./admin_dialog.js').openAdminDialog> | undefined} */
+  #area;
+
+  /** @param {Omit<import('./admin_account.js').Admin, 'allRoles' | 'ownUserId' | 'allows'>} parts */
+  constructor(parts) {
+    this.#parts = parts;
+    document.getElementById('admin-button')?.addEventListener('click', () => this.#show(parts.health.current?.sign ? 'Servers' : 'People'));
+    for (const id of INVITE_BUTTONS) document.getElementById(id)?.addEventListener('click', () => this.#show('Invite'));
+  }
+
+  /** @param {string} permission of the scope `cluster` */
+  #allows = (permission) => {
+    const { client, login } = this.#parts;
+    return login.subject !== '' && login.allowsOnCluster(permission) && (permission !== 'users' || client.hello?.hasAccounts === true);
+  };
+
+  /** @param {string} first */
+  #show(first) {
+    withAdminDialog(({ openAdminDialog }) => {
+      const { allRoles, subject: ownUserId } = this.#parts.login;
+      if (!this.#area?.dialog.open) this.#area = openAdminDialog({ ...this.#parts, allRoles, ownUserId, allows: this.#allows }, first);
+    });
+  }
+
+  loginChanged() {
+    const hasArea = ['users', 'status'].some(this.#allows);
+    document.getElementById('admin-button')?.toggleAttribute('hidden', !hasArea);
+    for (const id of INVITE_BUTTONS) document.getElementById(id)?.toggleAttribute('hidden', !this.#allows('users'));
+    if (!hasArea) this.#area?.dialog.close();
+    else if (this.#area?.dialog.open) this.#area.offerTabs();
+  }
+}

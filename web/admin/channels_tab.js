@@ -1,0 +1,139 @@
+// The admin's list of all channels, what can be done with one, and the trash.
+import { backHead } from '../lib/back_head.js';
+import { withoutControls } from '../lib/bidi.js';
+import { labelOf, signOf } from '../people/channel_names.js';
+import { channelPage, nameOfChannel } from '../people/channel_pages.js';
+import { channelRowContent } from '../people/channel_picker.js';
+import { make } from '../lib/dom.js';
+import { byteCount, plural } from '../lib/format.js';
+import { CALL_OPTIONS, button, form } from '../lib/forms.js';
+import { openMakePrivate } from '../make_private/make_private_dialog.js';
+import { Outcome } from '../lib/outcome.js';
+import { PagedList, filterChoice } from '../lib/paged_list.js';
+import { openPolicy } from '../policy/policy_dialog.js';
+import { policyText, restrictedRules } from '../policy/rules.js';
+import { section } from '../lib/tabbed_dialog.js';
+import { restoreChannel, trashChannel } from '../trash/trash.js';
+import { trashList } from '../trash/trash_list.js';
+
+/** @typedef {import('./admin_account.js').Admin} Admin */
+/** @typedef {import('../raftogram.js').Channel} Channel */
+/**
+ * @typedef {object} View
+ * @property {(channel: Channel, focusId: string) => void} redraw
+ * @property {(text: string, undo?: () => Promise<unknown>) => Promise<void>} finish returns to the list
+ */
+
+/** @type {Record<string, (channel: Channel) => unknown>} each is a filter and a tag */
+const STATES = {
+  Default: ({ isDefault }) => isDefault,
+  Private: ({ isPrivate }) => isPrivate,
+  Restricted: (channel) => restrictedRules(channel).length > 0,
+  Guests: ({ hasGuests }) => hasGuests,
+  Archived: ({ isArchived }) => isArchived,
+};
+
+/** @param {Channel} channel */
+const labelOfChannel = (channel) => labelOf({ name: nameOfChannel(channel), isPrivate: channel.isPrivate });
+
+/** @param {Channel} channel */
+const factsOf = ({ joinedCount = 0, storedBytes }) => [plural(joinedCount, 'member'), byteCount(Number(storedBytes))];
+
+/**
+ * @param {Admin} admin
+ * @param {Channel} channel
+ */
+const mayManage = ({ login }, { channelId, isPrivate }) =>
+  (isPrivate ? ['manage', 'access'].some((permission) => login.allowsOnConversations(permission)) : login.allows('manage', channelId));
+
+/**
+ * @param {Admin} admin
+ * @param {Channel} channel
+ * @param {View} view
+ */
+function managingSections({ client, login }, channel, { redraw, finish }) {
+  const { channelId, isPrivate, isDefault, isArchived } = channel;
+  const label = labelOfChannel(channel);
+  /** @type {(id: string, submit: string, action: () => Promise<void>, look?: string) => HTMLElement} */
+  const control = (id, submit, action, look = '') => form({ id, submit, action, look });
+  const setDefault = async () => redraw((await client.call('SetChannelDefault', { channelId, isDefault: !isDefault }, CALL_OPTIONS)).channel, 'admin-default');
+  const archive = async () => redraw((await client.call('ArchiveChannel', { channelId, isArchived: !isArchived }, CALL_OPTIONS)).channel, 'admin-archive');
+  const restrict = async () => openPolicy({ client, channel, onDone: (changed) => redraw(changed, 'admin-policy') });
+  const makePrivate = () => openMakePrivate({ client, channel, onDone: () => finish(`${label} is now private.`) });
+  const undoTrash = async () => {
+    await restoreChannel(client, channelId);
+    await finish(`${label} is back.${isDefault ? ' It is no longer a default channel.' : ''}`);
+  };
+  const trash = async () => {
+    const outcome = await trashChannel(client, { channelId, label });
+    if (outcome === 'trashed') await finish(`${label} is in the trash.`, undoTrash);
+    if (outcome === 'deleted') await finish(`${label} is deleted.`);
+  };
+  const mayMakePrivate = !isPrivate && login.allows('read', channelId) && login.allowsOnConversations('create');
+  return [
+    section('Posting', policyText(channel) || 'Everybody in it can post.', control('admin-policy', 'Choose who can post…', restrict)),
+    isPrivate || (isArchived && !isDefault) ? null : section('Default channel', isDefault ? 'New accounts join it, except guests.' : 'New accounts join the default channels. This is not one.',
+      control('admin-default', isDefault ? 'Remove from the defaults' : 'Make it a default', setDefault)),
+    mayMakePrivate ? section('Privacy', isDefault ? 'A default channel cannot be made private.' : 'It is public. Making it private cannot be undone.',
+      isDefault ? null : control('admin-private', 'Make private…', makePrivate)) : null,
+    section('Archive', isArchived ? 'It is archived: people can read and search it, but not write.' : 'An archived channel can be read and searched, but nobody can write in it.',
+      control('admin-archive', isArchived ? 'Unarchive' : 'Archive', archive)),
+    section('Delete', 'It moves to the trash, from where it can be restored for a while.', control('admin-trash', 'Delete…', trash, 'is-warning')),
+  ];
+}
+
+/**
+ * @param {Admin} admin
+ * @param {import('./admin_account.js').Show} show
+ */
+export function channelsTab(admin, show) {
+  const outcome = new Outcome();
+  const choice = filterChoice('channel-filter', ['All', ...Object.keys(STATES)]);
+  /** @type {View['finish']} */
+  const finish = async (text, undo) => {
+    await list.reload();
+    show([overview]);
+    outcome.tell(text, undo);
+  };
+  /** @type {View['redraw']} */
+  const showChannel = (channel, focusId) => {
+    const { channelId, isPrivate, topic } = channel;
+    const head = backHead(() => {
+      show([overview]);
+      list.focus(channelId, channel);
+    }, signOf(channel, ''), make('bdi', {}, nameOfChannel(channel)), [...factsOf(channel), withoutControls(topic)].filter(Boolean).join(' · '));
+    const mayOpen = !isPrivate || admin.isMemberOf(channelId) || admin.login.allowsOnConversations('access');
+    const open = button('Open', () => {
+      open.closest('dialog')?.close();
+      admin.goTo(channelId);
+    });
+    if (mayOpen) head.element.append(open);
+    show([head.element, ...mayManage(admin, channel) ? managingSections(admin, channel, { redraw: showChannel, finish })
+      : [section('Settings', 'Your roles do not let you manage this channel.')]]);
+    (/** @type {HTMLElement | null} */ (document.getElementById(focusId)?.querySelector('button')) ?? head).focus();
+  };
+  /** @param {Channel} channel */
+  const rowOf = (channel) => {
+    const tags = Object.keys(STATES).filter((state) => STATES[state](channel)).map((state) => make('span', { class: 'tag' }, state.toLowerCase()));
+    const row = button('', () => showChannel(channel, ''), 'row-button');
+    row.append(...channelRowContent(channel, ...factsOf(channel)), make('span', { class: 'tags' }, ...tags));
+    return make('li', { 'data-key': channel.channelId }, row);
+  };
+  const list = new PagedList({
+    id: 'admin-channels',
+    load: (cursor, text) => channelPage(admin.client, cursor, text, (channel) => Boolean(STATES[choice.read()]?.(channel) ?? choice.read() === 'All')),
+    rowOf,
+    noun: 'channel',
+    emptyText: () => 'No channel found.',
+    search: { label: 'Search channels', placeholder: 'Search by name or topic' },
+    filter: choice.element,
+  });
+  const overview = make('div', {}, outcome.element, list.element);
+  return [overview];
+}
+
+/** @param {Admin} admin */
+export const trashTab = (admin) => [
+  section('Trash', 'Nobody sees these channels. Restoring one brings back its messages, files, members and webhooks.',
+    trashList({ client: admin.client, mayDelete: (channel) => mayManage(admin, channel) })),
+];

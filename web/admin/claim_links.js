@@ -1,0 +1,87 @@
+// Creates a link for each person of a list who has never logged in.
+import { openDialog } from '../lib/dialog.js';
+import { make, setText } from '../lib/dom.js';
+import { plural } from '../lib/format.js';
+import { CALL_OPTIONS, button, describe, field, form, input, select } from '../lib/forms.js';
+import { inviteLink } from '../accounts/invite_link.js';
+import { linkTable } from './link_table.js';
+import { peoplePage } from '../people/people_search.js';
+import { DAY_MS } from '../lib/times.js';
+
+/** @typedef {import('../raftogram.js').Client} Client */
+/** @typedef {import('../raftogram.js').User & {link: string}} Row */
+
+const CALLS_AT_ONCE = 10;
+const TOO_MANY = 'An admin can have 1,000 open invites. Go on when these are used or have expired, or let another admin go on.';
+
+/**
+ * Yields the links in the order of the ids, without a gap, so that another run can begin after the last.
+ * @param {Client} client
+ * @param {{text: string, after: string, ttlMs: string}} choice
+ * @returns {AsyncGenerator<Row>}
+ */
+async function* createLinks(client, { text, after, ttlMs }) {
+  let cursor = after;
+  do {
+    const { items, next } = await peoplePage(cursor, text, 'UNCLAIMED');
+    const users = items.filter(({ isDisabled }) => !isDisabled);
+    while (users.length > 0) {
+      const batch = users.splice(0, CALLS_AT_ONCE);
+      const results = await Promise.allSettled(batch.map(({ userId }) => client.call('CreateInvite', { userId, ttlMs }, CALL_OPTIONS)));
+      for (const [i, result] of results.entries()) {
+        if (result.status === 'rejected') throw result.reason;
+        yield { ...batch[i], link: inviteLink({ code: result.value.code, userId: batch[i].userId }, client.hello?.publicUrl) };
+      }
+    }
+    cursor = next;
+  } while (cursor);
+}
+
+/** @param {Row[]} rows */
+function tableToCopy(rows) {
+  const table = make('textarea', { id: 'claim-table', readonly: '', rows: '6', wrap: 'off', spellcheck: 'false' }, linkTable(rows));
+  table.addEventListener('focus', () => table.select());
+  const copy = button('Copy the table', async () => {
+    try {
+      await navigator.clipboard.writeText(table.value);
+      setText(copy, 'Copied');
+    } catch {
+      table.focus(); // the user copies the selection
+    }
+  });
+  return make('div', { class: 'secret' }, field(plural(rows.length, 'link'), table, 'Paste them into a spreadsheet now. They are not shown again.'), copy);
+}
+
+/**
+ * @param {Client} client
+ * @param {string} text what the list was searched for
+ */
+export function openClaimLinks(client, text) {
+  const lifetime = select('claim-lifetime', [['14 days', 14 * DAY_MS], ['7 days', 7 * DAY_MS], ['30 days', 30 * DAY_MS]]);
+  const after = input('claim-after', { autocomplete: 'off', autocapitalize: 'none' });
+  const progress = make('p', { class: 'part-note' });
+  const action = async () => {
+    /** @type {Row[]} */
+    const rows = [];
+    let problem = '';
+    try {
+      for await (const row of createLinks(client, { text, after: after.value.trim().replace(/^@/, ''), ttlMs: lifetime.value })) {
+        if (!dialog.open) return;
+        setText(progress, `${plural(rows.push(row), 'link')} so far. Keep this dialog open.`);
+      }
+    } catch (/** @type {any} */ error) {
+      problem = error.reason === 'TOO_MANY_TOKENS' ? TOO_MANY : describe(error);
+    }
+    setText(progress, '');
+    if (rows.length === 0) throw new Error(problem || 'Nobody in this list is waiting for a link.');
+    asking.replaceWith(tableToCopy(rows),
+      problem ? make('p', { class: 'part-news', role: 'alert' }, `These are not all: the next run should begin after ${rows.at(-1)?.userId}. ${problem}`) : '');
+    /** @type {HTMLElement | null} */ (dialog.querySelector('.secret button'))?.focus();
+  };
+  const asking = form({ id: 'claim-form', submit: 'Create links', action },
+    field('Expire after', lifetime), field('Begin after the username', after, 'optional, to continue an earlier run'), progress);
+  const who = text ? `each unclaimed account that matches “${text}”` : 'each unclaimed account';
+  const dialog = openDialog('claim-dialog', 'Create claim links', make('p', { class: 'part-note' },
+    `One link for ${who}, unless it is disabled. Whoever opens a link gets that account and its private conversations, so send each person only their own.`), asking);
+  lifetime.focus();
+}

@@ -1,0 +1,81 @@
+// Creates invite links for members and guests, and lists the open ones.
+import { newRoleChoice } from '../accounts/account_fields.js';
+import { ChannelPicker } from '../people/channel_picker.js';
+import { directory } from '../people/directory.js';
+import { make } from '../lib/dom.js';
+import { endDateField } from '../guests/end_date.js';
+import { plural } from '../lib/format.js';
+import { CALL_OPTIONS, field, form, secret, select } from '../lib/forms.js';
+import { CHANNELS_AT_ONCE_MAX } from '../guests/guest_account.js';
+import { inviteLink } from '../accounts/invite_link.js';
+import { section } from '../lib/tabbed_dialog.js';
+import { DAY_MS, timeText } from '../lib/times.js';
+import { TokenList } from '../accounts/token_list.js';
+
+/** @typedef {import('./admin_account.js').Admin} Admin */
+
+/**
+ * A node of an earlier release would ignore `isGuest` and `channelIds`.
+ * @param {Admin['client']} client
+ */
+async function requireGuests(client) {
+  const { user } = await client.call('WhoAmI', {}, CALL_OPTIONS);
+  if (user.isGuest === undefined) throw new Error('Guests and invites with channels work once the server is upgraded.');
+}
+
+/**
+ * @param {string} id
+ * @param {string} label
+ * @param {string} note
+ */
+function kindOf(id, label, note) {
+  /** @type {HTMLInputElement} */
+  const radio = make('input', { id, type: 'radio', name: 'invite-kind', 'aria-labelledby': `${id}-label`, 'aria-describedby': `${id}-note` });
+  return { radio, element: make('label', {}, radio, make('span', { class: 'row-text' }, make('b', { id: `${id}-label` }, label), make('small', { id: `${id}-note` }, note))) };
+}
+
+/** @param {Admin} admin */
+export function inviteTab(admin) {
+  const { client, allRoles, ownUserId } = admin;
+  const list = new TokenList(client, 'INVITE');
+  const roles = newRoleChoice(allRoles, 'member');
+  const uses = select('invite-uses', [1, 5, 25, 100].map((count) => [plural(count, 'person', 'people'), count]));
+  const lifetime = select('invite-lifetime', [['7 days', 7 * DAY_MS], ['1 day', DAY_MS], ['30 days', 30 * DAY_MS]]);
+  const colleagues = kindOf('invite-colleagues', 'Colleagues', 'They can use whatever their roles allow.');
+  const guests = kindOf('invite-guests', 'Guests', 'They see only the channels that you choose.');
+  const kinds = make('fieldset', { class: 'choices' }, make('legend', {}, 'Who'), make('div', { class: 'field-pair' }, colleagues.element, guests.element));
+  const end = endDateField('invite-last-day');
+  const picker = new ChannelPicker({ client, max: CHANNELS_AT_ONCE_MAX, isOffered: ({ channelId, isPrivate }) => !isPrivate || admin.isMemberOf(channelId) });
+  const channels = make('details', { id: 'invite-channels', class: 'disclosure' }, make('summary', {}, 'Channels to start in'), picker.element);
+  const followKind = () => {
+    const isGuest = guests.radio.checked;
+    roles.element.hidden = isGuest;
+    end.element.hidden = !isGuest;
+    end.control.disabled = !isGuest; // a hidden field must not fail the form's validation
+    channels.open ||= isGuest;
+  };
+  colleagues.radio.checked = true;
+  kinds.addEventListener('change', followKind);
+  followKind();
+  const own = directory.account(ownUserId);
+  for (const element of [kinds, channels]) element.hidden = own !== null && own.isGuest === undefined;
+  const action = async () => {
+    const isGuest = guests.radio.checked;
+    const { channelIds } = picker;
+    if (isGuest && channelIds.length === 0) throw new Error('Choose a channel. A guest without one sees nothing.');
+    if (!isGuest && roles.read().length === 0) throw new Error('Choose a role. An account without one can do nothing.');
+    if (channelIds.length > 0) await requireGuests(client);
+    const kind = isGuest ? { isGuest, guestUntilUnixMs: end.read() } : { roles: roles.read() };
+    const { code, expiresUnixMs } = await client.call('CreateInvite',
+      { ...kind, ...channelIds.length > 0 && { channelIds }, maxUses: Number(uses.value), ttlMs: lifetime.value }, CALL_OPTIONS);
+    list.load();
+    return secret('invite-link', isGuest ? 'Invite link for guests' : 'Invite link', inviteLink({ code, userId: '' }, client.hello?.publicUrl),
+      `Copy it now. It works until ${timeText(expiresUnixMs)}.`);
+  };
+  return [
+    section('Invite people', 'Whoever opens the link can create an account, so send it privately.',
+      form({ id: 'new-invite-form', submit: 'Create invite link', action }, kinds,
+        make('div', { class: 'field-pair' }, field('Valid for', uses), field('Expires after', lifetime)), roles.element, end.element, channels)),
+    section('Your open invites', '', list.element),
+  ];
+}

@@ -1,0 +1,41 @@
+// The admin's list of accounts, with its filters.
+import { showAccount } from './admin_account.js';
+import { openClaimLinks } from './claim_links.js';
+import { make } from '../lib/dom.js';
+import { button } from '../lib/forms.js';
+import { filterChoice } from '../lib/paged_list.js';
+import { PeopleSearch } from '../people/people_search.js';
+import { dateText } from '../lib/times.js';
+
+/** @type {Record<string, import('../people/people_search.js').Filter>} */
+const FILTERS = { Everybody: 'EVERYBODY', Guests: 'GUESTS', Unclaimed: 'UNCLAIMED', Disabled: 'DISABLED' };
+
+/** @param {import('../raftogram.js').User} user */
+function tagsOf({ roles, isDisabled, isGuest, isUnclaimed, guestUntilUnixMs = '0' }) {
+  const end = Number(guestUntilUnixMs) > 0 ? [`until ${dateText(guestUntilUnixMs)}`] : [];
+  const tags = isDisabled ? [] : [...isUnclaimed ? ['unclaimed'] : [], ...isGuest ? end : roles];
+  return tags.map((tag) => make('span', { class: 'tag' }, tag));
+}
+
+/**
+ * @param {import('./admin_account.js').Admin} admin
+ * @param {import('./admin_account.js').Show} show
+ */
+export function peopleTab(admin, show) {
+  const choice = filterChoice('people-filter', Object.keys(FILTERS));
+  const read = () => FILTERS[choice.read()];
+  const claiming = make('div', { class: 'list-note', hidden: '' },
+    make('p', {}, 'These people have never logged in. Each needs a link of their own.'),
+    button('Create links for all…', () => openClaimLinks(admin.client, search.text)));
+  choice.element.addEventListener('change', () => { claiming.hidden = read() !== 'UNCLAIMED'; });
+  /** @type {PeopleSearch} */
+  const search = new PeopleSearch({
+    tagsOf,
+    filter: { element: make('div', {}, choice.element, claiming), read },
+    onChoose: (user) => showAccount(admin, user, show, () => {
+      show([search.element]);
+      search.focus(user.userId);
+    }),
+  });
+  return [search.element];
+}

@@ -1,0 +1,109 @@
+// The admin's list of who has changed accounts, groups and channels.
+import { isPrivateId, labelOf } from '../people/channel_names.js';
+import { findChannel, nameOfChannel } from '../people/channel_pages.js';
+import { confirmed } from '../lib/confirm.js';
+import { icon, make } from '../lib/dom.js';
+import { wordsOf } from './event_words.js';
+import { CALL_OPTIONS, form } from '../lib/forms.js';
+import { nameElement } from '../people/names.js';
+import { PagedList, ROWS_PER_STEP } from '../lib/paged_list.js';
+import { section } from '../lib/tabbed_dialog.js';
+import { timeText } from '../lib/times.js';
+
+/** @typedef {import('../admin/admin_account.js').Admin} Admin */
+/** @typedef {import('../raftogram.js').Methods['ListAdminEvents'][1]['events'][number]} AdminEvent */
+
+const EVENTS_FORMAT = 11; // the command format from which events are recorded
+const LOOKUPS_AT_ONCE = 10;
+
+/**
+ * The names of the channels that events refer to.
+ */
+class ChannelNames {
+  #client;
+  /** @type {Map<string, string>} */
+  #names = new Map();
+  /** @type {Promise<unknown> | undefined} */
+  #trashLoaded;
+
+  /** @param {Admin['client']} client */
+  constructor(client) { this.#client = client; }
+
+  /**
+   * A name that cannot be loaded only makes a sentence less precise.
+   * @param {string[]} channelIds
+   */
+  async load(channelIds) {
+    /** @param {import('../raftogram.js').Channel | undefined} channel */
+    const learn = (channel) => { if (channel && !channel.isDirect) this.#names.set(channel.channelId, nameOfChannel(channel)); };
+    this.#trashLoaded ??= this.#client.call('ListTrash', { limit: 1000 }, CALL_OPTIONS)
+      .then(({ channels }) => channels.forEach(({ channel }) => learn(channel)), () => {});
+    await this.#trashLoaded;
+    const unknown = [...new Set(channelIds)].filter((channelId) => channelId && !this.#names.has(channelId));
+    while (unknown.length > 0) {
+      await Promise.allSettled(unknown.splice(0, LOOKUPS_AT_ONCE).map(async (channelId) => learn(await findChannel(this.#client, channelId))));
+    }
+  }
+
+  /** @param {string} channelId empty for a private channel that the caller may not know of */
+  element(channelId) {
+    const isPrivate = channelId === '' || isPrivateId(channelId);
+    const name = this.#names.get(channelId);
+    if (isPrivate && name === undefined) return 'a private channel';
+    return make('b', {}, isPrivate ? icon('lock', 'Private') : null, make('bdi', {}, labelOf({ name: name ?? channelId, isPrivate })));
+  }
+}
+
+/**
+ * @param {AdminEvent} event
+ * @param {ChannelNames} channels
+ */
+function rowOf(event, channels) {
+  const { unixMs, actorId, target } = event;
+  const { kind, before, after } = wordsOf(event);
+  const object = { person: () => nameElement(target), group: () => make('b', {}, `@${target}`), channel: () => channels.element(target), none: () => '' }[kind]();
+  return make('li', {}, make('div', { class: 'row-text' },
+    make('span', {}, actorId ? nameElement(actorId) : 'The server', ` ${before}${object ? ' ' : ''}`, object, after && ` ${after}`), ' ',
+    make('small', {}, make('time', { datetime: new Date(Number(unixMs)).toISOString() }, timeText(unixMs)))));
+}
+
+/**
+ * @param {Admin} admin
+ * @param {HTMLElement} place
+ */
+async function explainUpgrade({ client, allows }, place) {
+  const status = allows('status') ? await client.call('Status', {}, CALL_OPTIONS).catch(() => null) : null;
+  const { supportedFormat = 0, usedFormat = 0 } = status?.upgrade ?? {};
+  if (supportedFormat < EVENTS_FORMAT || usedFormat >= EVENTS_FORMAT) return;
+  const action = async () => {
+    const text = 'Your servers can then no longer go back to the previous release. All of them must be upgraded and running.';
+    if (!await confirmed({ title: 'Finalize the upgrade?', text, action: 'Finalize' })) return;
+    await client.call('FinalizeUpgrade', {}, CALL_OPTIONS);
+    const done = make('p', { class: 'outcome', tabindex: '-1' }, 'Events are recorded from now on.');
+    place.replaceChildren(done);
+    done.focus();
+  };
+  place.replaceChildren(
+    make('p', { class: 'part-news' }, 'No events are recorded yet, because the upgrade of your servers is not finalized.'),
+    allows('operate') ? form({ id: 'finalize-form', submit: 'Finalize the upgrade…', action, look: '' }) : '');
+}
+
+/** @param {Admin} admin */
+export function eventsTab(admin) {
+  const { client } = admin;
+  const channels = new ChannelNames(client);
+  const upgrade = make('div', { id: 'events-upgrade', role: 'status' });
+  const list = new PagedList({
+    id: 'event-list',
+    load: async (pageToken) => {
+      const { events, nextPageToken } = await client.call('ListAdminEvents', { pageToken, limit: ROWS_PER_STEP }, CALL_OPTIONS);
+      await channels.load(events.filter((event) => wordsOf(event).kind === 'channel').map(({ target }) => target));
+      if (!pageToken && events.length === 0) await explainUpgrade(admin, upgrade);
+      return { items: events, next: nextPageToken };
+    },
+    rowOf: (event) => rowOf(event, channels),
+    noun: 'event',
+    emptyText: () => (admin.allows('status') ? 'No events yet.' : 'No events yet. After an upgrade of your servers, none are recorded until it is finalized.'),
+  });
+  return [section('Events', 'Who has changed accounts, groups and channels, newest first.', upgrade, make('div', { class: 'token-list' }, list.element))];
+}

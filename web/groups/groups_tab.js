@@ -1,0 +1,117 @@
+// The admin's list of groups, and the form that creates or changes one.
+import { backHead } from '../lib/back_head.js';
+import { withoutControls } from '../lib/bidi.js';
+import { hasWords } from '../people/channel_pages.js';
+import { icon, make } from '../lib/dom.js';
+import { plural } from '../lib/format.js';
+import { CALL_OPTIONS, button, field, form, input } from '../lib/forms.js';
+import { groups as knownGroups } from './known_groups.js';
+import { Outcome } from '../lib/outcome.js';
+import { PagedList } from '../lib/paged_list.js';
+import { PeoplePicker } from '../people/people_picker.js';
+import { section } from '../lib/tabbed_dialog.js';
+
+/** @typedef {import('../raftogram.js').Client} Client */
+/** @typedef {import('../raftogram.js').Methods['SetGroup'][1]['group']} Group */
+
+const MEMBERS_MAX = 1000; // the limit of SetGroup
+const PAGE = 100;
+
+/**
+ * SetGroup would replace a group that has the id.
+ * @param {Client} client
+ * @param {Group} group
+ */
+async function create(client, group) {
+  const { groupId } = group;
+  if (await knownGroups.load(groupId, 0)) throw new Error(`There is a group @${groupId} already.`);
+  await client.call('SetGroup', group, CALL_OPTIONS).catch((error) => {
+    throw error.reason === 'USER_EXISTS' ? new Error(`@${groupId} is somebody’s username. Choose another handle.`) : error;
+  });
+}
+
+/**
+ * @param {Client} client
+ * @param {Group | undefined} group none creates one
+ * @param {(groupId: string) => Promise<void>} onSaved
+ */
+function groupForm(client, group, onSaved) {
+  const name = input('group-name', { autocomplete: 'off', dir: 'auto', placeholder: 'On-call engineers', value: group?.name ?? '' });
+  const id = input('group-id', {
+    autocomplete: 'off', required: '', autocapitalize: 'none', maxlength: '32', placeholder: 'oncall',
+    pattern: String.raw`[a-z][a-z0-9_\-]{0,31}`, title: 'Begin with a letter, and use only lowercase letters, digits, - and _',
+  });
+  const picker = new PeoplePicker({ hasAccounts: true, max: MEMBERS_MAX, chosen: group?.memberIds });
+  const action = async () => {
+    const changed = { groupId: group?.groupId ?? id.value, name: name.value.trim(), memberIds: picker.userIds };
+    await (group ? client.call('SetGroup', changed, CALL_OPTIONS) : create(client, changed));
+    await onSaved(changed.groupId);
+  };
+  return form({ id: 'group-form', submit: group ? 'Save group' : 'Create group', action },
+    make('div', { class: 'field-pair' }, field('Name', name), group ? null : field('Handle', id, 'what follows the @')),
+    make('fieldset', { class: 'choices' }, make('legend', {}, 'Members'), picker.element));
+}
+
+/**
+ * @param {import('../admin/admin_account.js').Admin} admin
+ * @param {import('../admin/admin_account.js').Show} show
+ */
+export function groupsTab({ client }, show) {
+  const outcome = new Outcome();
+  /**
+   * @param {string} groupId
+   * @param {string} state
+   * @param {() => Promise<unknown>} [undo]
+   */
+  const finish = async (groupId, state, undo) => {
+    knownGroups.load(groupId, 0).catch(() => {}); // for this tab's mentions
+    await list.reload();
+    show([overview]);
+    outcome.tell(`@${groupId} is ${state}.`, undo);
+  };
+  /** @param {Group} listed */
+  const deleteSection = (listed) => {
+    const { groupId } = listed;
+    const action = async () => {
+      const { group } = await client.call('DeleteGroup', { groupId }, CALL_OPTIONS);
+      await finish(groupId, 'deleted', async () => {
+        await create(client, group);
+        await finish(groupId, 'back');
+      });
+    };
+    return section('Delete', 'Its members and its earlier mentions stay.', form({ id: 'delete-group-form', submit: 'Delete group', action, look: 'is-warning' }));
+  };
+  /** @param {Group} [group] */
+  const edit = (group) => {
+    const head = backHead(() => {
+      show([overview]);
+      list.focus(group?.groupId ?? '');
+    }, null, group ? `@${group.groupId}` : 'New group');
+    show([head.element, make('section', { class: 'part' }, groupForm(client, group, (groupId) => finish(groupId, 'saved'))), group ? deleteSection(group) : null]);
+    head.focus();
+  };
+  /** @param {Group} group */
+  const rowOf = (group) => {
+    const choice = button('', () => edit(group), 'row-button');
+    choice.append(make('span', { class: 'avatar is-group' }, icon('people')), make('span', { class: 'row-text' },
+      make('b', { dir: 'auto' }, withoutControls(group.name) || group.groupId), ' ', make('small', {}, `@${group.groupId} · ${plural(group.memberIds.length, 'member')}`)));
+    return make('li', { 'data-key': group.groupId }, choice);
+  };
+  const list = new PagedList({
+    id: 'group-list',
+    load: async (afterGroupId, text) => {
+      const { groups, hasMore } = await client.call('ListGroups', { afterGroupId, limit: PAGE }, CALL_OPTIONS);
+      const next = hasMore ? groups.at(-1)?.groupId ?? '' : '';
+      return { items: groups.filter(({ groupId, name }) => hasWords(`${groupId} ${name}`, text)), next };
+    },
+    rowOf,
+    noun: 'group',
+    emptyText: (text) => (text ? 'No group found.' : 'No groups yet.'),
+    search: { label: 'Search groups', placeholder: 'Search by name or handle' },
+  });
+  const overview = make('div', {},
+    make('div', { class: 'list-head' }, section('Groups', 'A mention such as @oncall notifies the group’s members. A group gives no access to anything.'),
+      button('New group', () => edit(), 'button primary')),
+    outcome.element, list.element);
+  return [overview];
+}

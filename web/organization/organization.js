@@ -1,0 +1,77 @@
+// The organization's name and logo, which stand in place of the product's. The browser remembers them, so that a later
+// visit does not begin with the wrong ones.
+import { withoutControls } from '../lib/bidi.js';
+import { make, setText } from '../lib/dom.js';
+import { memory } from '../lib/memory.js';
+
+/** @typedef {{name: string, logoUrl: string}} Identity */
+
+const PRODUCT = 'raftogram';
+const ROOT = new URL('../', import.meta.url);
+const LOAD_MS = 5000;
+
+class Organization extends EventTarget {
+  /** @type {Identity} the event `change` follows each change */
+  #current = { name: '', logoUrl: '', ...memory.organization };
+  #productLogo = document.querySelector('link[rel=icon]')?.getAttribute('href') ?? '';
+
+  get name() { return withoutControls(this.#current.name).trim() || PRODUCT; }
+
+  /** @param {import('../raftogram.js').Client} client */
+  start(client) {
+    client.on('hello', () => this.load(client));
+    document.addEventListener('visibilitychange', () => { if (!document.hidden && client.state === 'open') this.load(client); });
+    this.#render();
+  }
+
+  /**
+   * Nothing announces a change. This works without a login.
+   * @param {import('../raftogram.js').Client} client
+   */
+  async load(client) {
+    try {
+      this.learn(client.hello?.hasAccounts ? await client.call('GetOrganization', {}, { timeoutMs: LOAD_MS }) : { name: '', logoUrl: '' });
+    } catch {
+      // The node is of an earlier release, or the next connection asks again.
+    }
+  }
+
+  /** @param {Identity} identity */
+  learn({ name, logoUrl }) {
+    if (name === this.#current.name && logoUrl === this.#current.logoUrl) return;
+    this.#current = { name, logoUrl };
+    memory.organization = name || logoUrl ? this.#current : undefined;
+    this.#render();
+    this.dispatchEvent(new Event('change'));
+  }
+
+  /** The name, in an element that follows it. */
+  nameElement() { return make('bdi', { 'data-organization': '' }, this.name); }
+
+  /**
+   * The logo, in an element that follows it.
+   * @param {number} sidePixels
+   */
+  logoElement(sidePixels) { return this.#fill(make('img', { 'data-organization': '', alt: '', width: sidePixels, height: sidePixels })); }
+
+  /** @param {HTMLImageElement} image */
+  #fill(image) {
+    /** @param {string} logoUrl */
+    const show = (logoUrl) => {
+      image.src = logoUrl ? new URL(`.${logoUrl}`, ROOT).href : this.#productLogo;
+      image.classList.toggle('is-logo', logoUrl !== '');
+      image.onerror = logoUrl ? () => show('') : null;
+    };
+    show(this.#current.logoUrl);
+    return image;
+  }
+
+  #render() {
+    for (const element of document.querySelectorAll('[data-organization]')) {
+      if (element instanceof HTMLImageElement) this.#fill(element);
+      else setText(element, this.name);
+    }
+  }
+}
+
+export const organization = new Organization();
