@@ -75,6 +75,7 @@ static int create_node(struct daemon *daemon, char *error, size_t error_size)
         .trailing_logs = config->raft.trailing_logs,
         .large_store_bytes = NODE_LARGE_STORE_BYTES,
         .file_quota_bytes = config->files.quota_bytes,
+        .trash_ms = config->trash_ns / NS_PER_MS,
         .default_retention = {.max_messages = config->default_retention.max_messages,
                               .max_bytes = config->default_retention.max_bytes,
                               .max_age_ms = config->default_retention.max_age_ns / NS_PER_MS,

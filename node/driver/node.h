@@ -235,6 +235,8 @@ struct node_options {
     uint64_t large_store_bytes;
     /* Of new channels that are created without one, while this node leads. */
     struct store_retention default_retention;
+    uint64_t
+        trash_ms; /* until a channel in the trash is deleted, while this node leads; 0: never */
     uint64_t file_quota_bytes; /* while this node leads; 0: no uploads */
     /* Asks the store thread for a flush of the applied state; it calls node_wake() afterwards. May
      * be NULL. */
@@ -388,6 +390,7 @@ struct node_status {
     uint64_t still_since_ns;
     raft_index known_commit;
     int64_t log_time_ms;     /* up to NODE_CLOCK_REPORT_NS old; 0: unknown */
+    uint64_t trash_ms;       /* as in its options */
     int64_t clock_offset_ms; /* this node's wall clock minus the cluster's */
     bool is_standing_still;  /* for NODE_STILL_TIMEOUTS: it is not ready and refuses reads */
     bool is_ready;           /* a leader is known; this node has caught up and is not draining */

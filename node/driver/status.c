@@ -60,6 +60,7 @@ void node_publish_status(struct node *node)
             node_is_log_hanging(node) && node->leadership.lost_ns > node->saves.writing_since_ns,
         .known_commit = node_known_commit(node),
         .log_time_ms = node->clocks.log_time_ms,
+        .trash_ms = node->options.trash_ms,
         .clock_offset_ms = node->clocks.offset_ms,
         .is_standing_still = node->progress.is_still,
         .is_draining = node->drain.is_active,

@@ -15,10 +15,24 @@
 #include "services/presence/presence.h"
 #include "services/push/push.h"
 #include "services/search/search.h"
+#include "services/trash/trash.h"
 
 const struct service *const services[] = {
-    &cluster_service,  &kv_service,           &messages_service,     &channels_service,
-    &accounts_service, &files_service,        &hooks_service,        &search_service,
-    &presence_service, &people_service,       &attention_service,    &push_service,
-    &import_service,   &organization_service, &admin_events_service, NULL,
+    &cluster_service,
+    &kv_service,
+    &messages_service,
+    &channels_service,
+    &accounts_service,
+    &files_service,
+    &hooks_service,
+    &search_service,
+    &presence_service,
+    &people_service,
+    &attention_service,
+    &push_service,
+    &import_service,
+    &trash_service,
+    &organization_service,
+    &admin_events_service,
+    NULL,
 };

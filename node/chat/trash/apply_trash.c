@@ -175,22 +175,24 @@ static enum command_outcome manage(struct record_access *records, const struct c
 /* ---- the leader's job ---- */
 
 /* The channel may have been restored since the job looked, or even trashed again. */
-static void expire(struct record_access *records, const struct command *command,
+static enum command_outcome expire(struct record_access *records, const struct command *command,
                    const struct trash_change *change)
 {
     struct overlay_channel *channel = NULL;
     const int rc = apply_find_kept_channel(records->chat, change->channel_id, &channel);
     records_fail(records, rc == ERR_NOT_FOUND ? 0 : rc);
     if (rc != 0 || !channel->state.is_trashed) {
-        return;
+        return COMMAND_CHANNEL_NOT_FOUND;
     }
     struct trashed trashed;
     channel->pins++;
-    if (RECORDS_FIND(records, &trashed, trashed_record, apply_life_of(channel)) &&
-        trash_is_due(&trashed, change->keep_ms, command->timestamp_ms)) {
+    const bool is_due = RECORDS_FIND(records, &trashed, trashed_record, apply_life_of(channel)) &&
+        trash_is_due(&trashed, change->keep_ms, command->timestamp_ms);
+    if (is_due) {
         records_fail(records, apply_remove_channel(records->chat, channel));
     }
     channel->pins--;
+    return is_due ? COMMAND_OK : COMMAND_CHANNEL_NOT_FOUND;
 }
 
 int apply_trash(struct chat *chat, const struct command *command, struct command_result *out)
@@ -200,7 +202,7 @@ int apply_trash(struct chat *chat, const struct command *command, struct command
     if (trash_change_decode(command->value, &change) != 0) {
         out->outcome = COMMAND_REFUSED;
     } else if (change.operation == TRASH_EXPIRE) {
-        expire(&records, command, &change);
+        out->outcome = expire(&records, command, &change);
     } else {
         out->outcome = manage(&records, command, &change, out);
     }
