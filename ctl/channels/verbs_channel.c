@@ -10,6 +10,7 @@
 #include "cli/field.h"
 #include "cli/output.h"
 #include "raftogram/v1/messaging.pb-c.h"
+#include "trash/trash.h"
 #include "verbs.h"
 #include "json/json.h"
 
@@ -353,9 +354,11 @@ static int run_purge(struct cluster *cluster, const struct arguments *arguments)
                  "channel -h");
         return EXIT_USAGE;
     }
-    int code =
-        channel_call(cluster, CALL_REPEATABLE, SERVICE "PurgeChannel", request.channel_id,
-                     &request.base, &raftogram__v1__purge_channel_response__descriptor, &response);
+    int code = trash_confirm(arguments, "messages of");
+    code = code != 0 ? code
+                     : channel_call(cluster, CALL_REPEATABLE, SERVICE "PurgeChannel",
+                                    request.channel_id, &request.base,
+                                    &raftogram__v1__purge_channel_response__descriptor, &response);
     if (code != 0) {
         return code;
     }
@@ -374,9 +377,11 @@ static int run_delete(struct cluster *cluster, const struct arguments *arguments
     Raftogram__V1__DeleteChannelRequest request = RAFTOGRAM__V1__DELETE_CHANNEL_REQUEST__INIT;
     Raftogram__V1__DeleteChannelResponse *response;
     request.channel_id = field_of_text(arguments->operands[1]);
-    int code =
-        channel_call(cluster, CALL_ONCE, SERVICE "DeleteChannel", request.channel_id, &request.base,
-                     &raftogram__v1__delete_channel_response__descriptor, &response);
+    int code = trash_confirm(arguments, "the channel");
+    code = code != 0 ? code
+                     : channel_call(cluster, CALL_ONCE, SERVICE "DeleteChannel", request.channel_id,
+                                    &request.base,
+                                    &raftogram__v1__delete_channel_response__descriptor, &response);
     if (code != 0) {
         return code;
     }
@@ -397,8 +402,11 @@ static const struct action actions[] = {
     {"info", AN_ID, 1, 1, 0, run_info},
     {"create", AN_ID, 0, 1, OPTION(NAME) | OPTIONS_OF_RETENTION | OPTIONS_OF_PRIVATE, run_create},
     {"update", AN_ID, 1, 1, OPTION(NAME) | OPTIONS_OF_RETENTION, run_update},
-    {"purge", AN_ID, 1, 2, 0, run_purge},
-    {"delete", AN_ID, 1, 1, 0, run_delete},
+    {"purge", AN_ID, 1, 2, OPTION(YES), run_purge},
+    {"delete", AN_ID, 1, 1, OPTION(YES), run_delete},
+    {"trash", AN_ID, 1, 1, 0, trash_put},
+    {"restore", AN_ID, 1, 1, 0, trash_restore},
+    {"trashed", "no channel", 0, 0, 0, trash_list},
     {"topic", "CHANNEL TEXT", 2, 2, 0, conversation_set_topic},
     {"members", AN_ID, 1, 1, 0, conversation_list_members},
     {"add", "CHANNEL USER[,...]", 2, ARGUMENTS_OPERANDS_MAX - 1, 0, conversation_add_members},
@@ -419,7 +427,8 @@ static int run_channel(struct cluster *cluster, const struct arguments *argument
         action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);
     if (action == NULL) {
         complain(
-            "channel is followed by list, info, create, update, purge, delete, topic, members, "
+            "channel is followed by list, info, create, update, purge, delete, trash, restore, "
+            "trashed, topic, members, "
             "add, remove, leave, owner, join, archive, unarchive, default or undefault, not by "
             "\"%s\"; see raftogramctl channel -h",
             name);
@@ -456,7 +465,11 @@ const struct verb verb_channel = {
         "    -history all|since-join   what later members can read (default: all)\n"
         "  update CHANNEL            changes its name or limits\n"
         "  purge CHANNEL N|all       removes the messages up to sequence N, or all\n"
-        "  delete CHANNEL            removes it with all that is in it\n"
+        "  delete CHANNEL            removes it with all that is in it, also from the trash\n"
+        "    -yes                      purge and delete do not ask first on a terminal\n"
+        "  trash CHANNEL             hides it from everybody, and deletes it after defaults.trash\n"
+        "  restore CHANNEL           brings it back from the trash\n"
+        "  trashed                   lists the channels that you could restore\n"
         "  topic CHANNEL TEXT        sets the topic, also of a public channel; '' removes it\n"
         "  members CHANNEL           lists the members; of a public channel, who has joined\n"
         "  add CHANNEL USER[,...]    adds members; any member may, or in a public channel\n"
@@ -481,9 +494,11 @@ const struct verb verb_channel = {
         "  raftogramctl channel create -private Plans -members bob,carol -topic Launch\n",
     .operands_min = 1,
     .operands_max = ARGUMENTS_OPERANDS_MAX,
-    .options = OPTIONS_OF_LIST | OPTION(NAME) | OPTIONS_OF_RETENTION | OPTIONS_OF_PRIVATE,
+    .options =
+        OPTIONS_OF_LIST | OPTION(YES) | OPTION(NAME) | OPTIONS_OF_RETENTION | OPTIONS_OF_PRIVATE,
     .exclusive = {OPTION(LIMIT) | OPTION(WATCH), OPTION(QUERY) | OPTION(WATCH)},
-    .first_operand = "list|info|create|update|purge|delete|topic|members|add|remove|leave|owner|"
+    .first_operand = "list|info|create|update|purge|delete|trash|restore|trashed|topic|members|add|"
+                     "remove|leave|owner|"
                      "join|archive|unarchive|default|undefault",
     .run = run_channel,
 };

@@ -243,6 +243,7 @@ const struct flag flags[FLAGS_COUNT] = {
                       .summary = "only messages with none of these words",
                       .repeat = REPEAT_FAILS},
     [FLAG_HAS_FILE] = {.name = "has-file", .summary = "only messages with a file"},
+    [FLAG_YES] = {.name = "yes", .summary = "do not ask first on a terminal"},
     [FLAG_REPLICA] = {.name = "replica", .summary = "the nodes serve clients, but do not vote"},
 };
 

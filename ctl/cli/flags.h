@@ -84,6 +84,7 @@ enum flag_id {
     FLAG_HAS_FILE,
     FLAG_ACME_EAB_KEY_ID,
     FLAG_ACME_EAB_KEY_FILE,
+    FLAG_YES,
     FLAGS_COUNT,
 };
 /* An abbreviation that fits a flag before one of these never means a later one, so that new flags

@@ -34,7 +34,7 @@ static bool find_channel(struct import_view *view, struct bytes stored_id,
 {
     struct record_access *records = &CONTAINER_OF(view, struct step, view)->members.records;
     struct overlay_channel *channel = NULL;
-    int rc = records->rc == 0 ? apply_find_live_channel(records->chat, stored_id, &channel)
+    int rc = records->rc == 0 ? apply_find_kept_channel(records->chat, stored_id, &channel)
                               : records->rc;
     records_fail(records, rc == ERR_NOT_FOUND ? 0 : rc);
     if (rc == 0) {
@@ -310,7 +310,7 @@ static enum command_outcome carry_out(struct step *step, uint64_t index)
 static void answer(const struct step *step, struct applier *applier, struct command_result *out)
 {
     const struct import_plan *plan = &step->plan;
-    const struct import_channel_result result = {(uint8_t)plan->kind, plan->is_deleted};
+    const struct import_channel_result result = import_result_of(plan);
     buf_reset(&applier->result);
     buf_append(&applier->result, &result, sizeof(result));
     out->items = buf_bytes(&applier->result);

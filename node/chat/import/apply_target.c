@@ -31,5 +31,6 @@ struct import_target import_target_of(const struct overlay_channel *channel)
         .stored_bytes = state->total_bytes - state->trimmed_bytes,
         .last_timestamp_ms = state->last_timestamp_ms,
         .retention = state->retention,
+        .is_trashed = state->is_trashed,
     };
 }

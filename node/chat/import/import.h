@@ -88,10 +88,13 @@ void import_channel_encode(const struct import_channel *change, struct buf *out)
 /* Also checks the fields. Errors: ERR_CORRUPT. */
 int import_channel_decode(struct bytes data, struct import_channel *out);
 
+/* Why an import skips a channel. The numbers are hashed. */
+enum import_skip { IMPORT_SKIPS_NOTHING, IMPORT_SKIPS_DELETED, IMPORT_SKIPS_TRASHED };
+
 /* The items of its result. The result's sequence counts the refused members. */
 struct import_channel_result {
     uint8_t kind;
-    uint8_t is_deleted;
+    uint8_t skip; /* enum import_skip */
 };
 
 /* ---- the payload of a COMMAND_IMPORT_MESSAGES ---- */

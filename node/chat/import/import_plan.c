@@ -98,6 +98,14 @@ static void load(struct import_view *view, struct import_plan *plan)
     }
 }
 
+static bool skip_trashed(struct import_plan *plan)
+{
+    if (plan->exists && plan->target.is_trashed) {
+        *plan = (struct import_plan){.kind = plan->kind, .is_deleted = true, .is_trashed = true};
+    }
+    return plan->is_trashed;
+}
+
 /* False: the source has no channel yet, or has to choose again. */
 static bool follow_binding(struct import_view *view, const struct command *command,
                            const struct import_channel *change, struct import_plan *plan)
@@ -120,6 +128,9 @@ static bool follow_binding(struct import_view *view, const struct command *comma
     if (plan->kind == IMPORT_PUBLIC && change->kind != IMPORT_PUBLIC) {
         *plan = (struct import_plan){0};
         return false;
+    }
+    if (skip_trashed(plan)) {
+        return true;
     }
     plan->is_bound = true;
     if (plan->kind == IMPORT_PRIVATE || plan->state.entry_count > 0 ||
@@ -148,6 +159,9 @@ enum command_outcome import_make_plan(struct import_view *view, const struct com
     out->stored_id = import_stored_id(direct.size > 0 ? direct : command->channel_id, &out->memory);
     if (change->kind == IMPORT_PUBLIC || direct.size > 0) {
         load(view, out);
+    }
+    if (skip_trashed(out)) {
+        return COMMAND_OK;
     }
     if (!out->exists) {
         out->stored_id = import_stored_id(command->channel_id, &out->memory);

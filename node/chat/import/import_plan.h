@@ -14,20 +14,22 @@ struct import_target {
     uint64_t stored_bytes;
     int64_t last_timestamp_ms;
     struct store_retention retention;
+    bool is_trashed;
 };
 
 /* After an error, which they keep in `*rc`, both functions find nothing. */
 struct import_view {
     /* Returns a record, which stays valid as long as the view; empty if there is none. */
     struct bytes (*get)(struct import_view *view, struct record_key key);
-    /* False: there is no such channel, or it is deleted. */
+    /* False: there is no such channel, or it is deleted. It finds one in the trash. */
     bool (*find)(struct import_view *view, struct bytes stored_id, struct import_target *out);
     int *rc;
 };
 
 struct import_plan {
     enum import_kind kind;
-    bool is_deleted; /* then the rest is empty */
+    bool is_deleted; /* or as good as; then the rest is empty */
+    bool is_trashed; /* with is_deleted */
     bool exists;     /* otherwise it is to be created */
     bool is_bound;   /* to this source already */
     struct bytes stored_id;
@@ -40,6 +42,14 @@ struct import_plan {
 /* `command` is the COMMAND_IMPORT_CHANNEL of `change`. */
 enum command_outcome import_make_plan(struct import_view *view, const struct command *command,
                                       const struct import_channel *change, struct import_plan *out);
+
+static inline struct import_channel_result import_result_of(const struct import_plan *plan)
+{
+    const enum import_skip skip = plan->is_trashed   ? IMPORT_SKIPS_TRASHED
+                                  : plan->is_deleted ? IMPORT_SKIPS_DELETED
+                                                     : IMPORT_SKIPS_NOTHING;
+    return (struct import_channel_result){(uint8_t)plan->kind, (uint8_t)skip};
+}
 
 /* True if a history that begins at `oldest_ms` cannot follow what the channel holds. */
 bool import_is_too_old(const struct import_target *target, enum import_kind kind,

@@ -114,7 +114,8 @@ static bool find_channel(struct import_view *view, struct bytes stored_id,
     struct reading *reading = CONTAINER_OF(view, struct reading, view);
     struct channel_info info;
     int64_t last_ms = 0;
-    int rc = reading->rc == 0 ? chat_find_channel(reading->chat, stored_id, &info) : reading->rc;
+    int rc =
+        reading->rc == 0 ? chat_find_kept_channel(reading->chat, stored_id, &info) : reading->rc;
     rc = rc == 0 ? chat_find_channel_time(reading->chat, stored_id, &last_ms) : rc;
     reading->rc = rc == ERR_NOT_FOUND ? 0 : rc;
     if (rc == 0) {
@@ -123,7 +124,8 @@ static bool find_channel(struct import_view *view, struct bytes stored_id,
                                       .message_count = info.last_sequence + 1 - info.first_sequence,
                                       .stored_bytes = info.stored_bytes,
                                       .last_timestamp_ms = last_ms,
-                                      .retention = info.retention};
+                                      .retention = info.retention,
+                                      .is_trashed = info.is_trashed};
     }
     return rc == 0;
 }
@@ -201,7 +203,7 @@ int chat_preview_import_channel(struct chat *chat, const struct command *command
     }
     out->outcome = import_make_plan(&reading.view, command, &change, &plan);
     out->is_created = !plan.exists && !plan.is_deleted;
-    out->result = (struct import_channel_result){(uint8_t)plan.kind, plan.is_deleted};
+    out->result = import_result_of(&plan);
     if (plan.exists) {
         copy_text(out->id, sizeof(out->id), conversation_plain_id(plan.stored_id));
     }

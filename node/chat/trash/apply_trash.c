@@ -176,7 +176,7 @@ static enum command_outcome manage(struct record_access *records, const struct c
 
 /* The channel may have been restored since the job looked, or even trashed again. */
 static enum command_outcome expire(struct record_access *records, const struct command *command,
-                   const struct trash_change *change)
+                                   const struct trash_change *change)
 {
     struct overlay_channel *channel = NULL;
     const int rc = apply_find_kept_channel(records->chat, change->channel_id, &channel);
@@ -187,7 +187,7 @@ static enum command_outcome expire(struct record_access *records, const struct c
     struct trashed trashed;
     channel->pins++;
     const bool is_due = RECORDS_FIND(records, &trashed, trashed_record, apply_life_of(channel)) &&
-        trash_is_due(&trashed, change->keep_ms, command->timestamp_ms);
+                        trash_is_due(&trashed, change->keep_ms, command->timestamp_ms);
     if (is_due) {
         records_fail(records, apply_remove_channel(records->chat, channel));
     }

@@ -154,7 +154,9 @@ static void respond(struct work *work, const struct import_channel_preview *chan
     response.channel_id = unconst(channel->id);
     response.kind = (Raftogram__V1__ImportChannelRequest__Kind)channel->result.kind;
     response.created = channel->is_created;
-    response.is_deleted = channel->result.is_deleted;
+    /* An older importer skips only by is_deleted. */
+    response.is_deleted = channel->result.skip != IMPORT_SKIPS_NOTHING;
+    response.is_trashed = channel->result.skip == IMPORT_SKIPS_TRASHED;
     response.refused_member_count = (uint32_t)channel->refused_count;
     response.is_complete = channel->is_complete;
     response.max_payload_bytes = options->max_payload_bytes < IMPORT_PAYLOAD_BYTES_MAX

@@ -74,7 +74,8 @@ static bool restore_event(const struct command *command, struct admin_event *out
 
 const struct method_row trash_methods[] = {
     METHOD(TRASH_CHANNEL, "TrashChannel", AUTH_MANAGE | AUTH_CREATE,
-           METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, trash_prepare, trash_applied, .event = trash_event,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, trash_prepare, trash_applied,
+           .event = trash_event,
            .forbidden = "only the owner, or a holder of conversations: [manage], may trash a "
                         "private channel; a public one needs manage, but its creator may unless it "
                         "is a default"),

@@ -1,0 +1,16 @@
+/* channel trash, restore and trashed, and the question before what the trash cannot undo. */
+#ifndef RAFTOGRAM_CTL_TRASH_H
+#define RAFTOGRAM_CTL_TRASH_H
+
+#include "cli/arguments.h"
+
+int trash_put(struct cluster *cluster, const struct arguments *arguments);
+int trash_restore(struct cluster *cluster, const struct arguments *arguments);
+int trash_list(struct cluster *cluster, const struct arguments *arguments);
+
+/* On a terminal and without -yes, asks before `what`, such as "messages of", and the channel in
+ * the second operand are removed.
+ * Returns 0 to go on, or an exit code after a line on stderr. */
+int trash_confirm(const struct arguments *arguments, const char *what);
+
+#endif
