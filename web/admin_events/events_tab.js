@@ -16,9 +16,7 @@ import { timeText } from '../lib/times.js';
 const EVENTS_FORMAT = 11; // the command format from which events are recorded
 const LOOKUPS_AT_ONCE = 10;
 
-/**
- * The names of the channels that events refer to.
- */
+// The names of the channels that events refer to.
 class ChannelNames {
   #client;
   /** @type {Map<string, string>} */
@@ -84,7 +82,7 @@ async function explainUpgrade({ client, allows }, place) {
     done.focus();
   };
   place.replaceChildren(
-    make('p', { class: 'part-news' }, 'No events are recorded yet, because the upgrade of your servers is not finalized.'),
+    make('p', { class: 'part-news' }, 'No events are recorded yet, because the upgrade of your servers is not finalized. A new installation starts like this too.'),
     allows('operate') ? form({ id: 'finalize-form', submit: 'Finalize the upgrade…', action, look: '' }) : '');
 }
 
