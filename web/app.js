@@ -14,10 +14,13 @@ import { CommandRunner } from './compose/command_runner.js';
 import { Composer } from './compose/composer.js';
 import { isOfInputMethod } from './lib/composition.js';
 import { Conversations } from './channels/conversations.js';
+import { Departures } from './channels/departures.js';
 import { Details } from './channels/details.js';
 import { directory } from './people/directory.js';
 import { byId, closeOnBackdrop, make, setText } from './lib/dom.js';
 import { explain, plural } from './lib/format.js';
+import { groups } from './groups/known_groups.js';
+import { isGuest } from './guests/guests.js';
 import { Login } from './accounts/login.js';
 import { finishLogout } from './accounts/logout.js';
 import { memory } from './lib/memory.js';
@@ -42,6 +45,7 @@ import { Sidebar } from './channels/sidebar.js';
 import { isMemberChange, threads } from './lib/story.js';
 import { whileLoading } from './lib/stand_in.js';
 import { Timeline } from './messages/timeline.js';
+import { TrashControls } from './trash/trash_controls.js';
 import { addressed } from './compose/typed_mentions.js';
 import { watchVersion } from './lib/version_watch.js';
 import { followViewport } from './lib/viewport.js';
@@ -99,6 +103,7 @@ export const timeline = new Timeline({
     channels.saw(channelId, sequence);
   },
   onMarked: (channelId) => channels.recount(channelId),
+  onMoved: moved,
   onDelivered: (messages) => {
     const own = messages.filter((message) => memory.isOwn(message));
     const neverUnread = [...own, ...messages.filter(isMemberChange)];
@@ -122,6 +127,7 @@ const outbox = new Outbox({
   onChange: () => outboxChanged(),
   address: addressMessage,
   onStored: (channelId) => channels.recount(channelId),
+  onMoved: moved,
   onRefused: (entry, error) => {
     const { kind, channelId } = entry;
     if (error.code === Status.PERMISSION_DENIED) client.refreshIdentity(); // a reloaded configuration is not announced
@@ -141,6 +147,7 @@ const channels = new Channels({
   onUpdate: (channelId) => conversations.updated(channelId),
   onLost: forget,
   onGone: withdraw,
+  onMoved: moved,
 });
 const conversations = new Conversations({
   client,
@@ -155,24 +162,28 @@ const conversations = new Conversations({
   },
 });
 const attention = new Attention({
-  client, login, channels, conversations, timeline, goTo, onChange: () => channelsChanged(), onTheme: setTheme,
+  client, login, channels, conversations, timeline, goTo, onChange: () => channelsChanged(), onTheme: setTheme, openTrash: () => trash.open(),
 });
 threads.areApart = () => attention.isOn;
 references.channelIdOf = (word) => channels.idOf(word);
+references.isInGroup = (groupId, userId) => groups.includes(groupId, userId);
+groups.onChange(() => timeline.redraw());
 const sidebar = new Sidebar({ client, channels, attention, onChange: () => channelsChanged() });
+const trash = new TrashControls({ client, channels, conversations, goTo, tell: (text, undo) => sidebar.tell(text, undo) });
 const welcome = new Welcome({ client, login, channels });
 const withChannelDialog = onDemand(() => import('./channels/channel_dialog.js'), { sheet: new URL('./lib/dialogs.css', import.meta.url) });
 let channelDialog = null;
 const channelDialogOptions = {
   client,
   login,
+  trash,
   onCreated: (channel, isNew) => {
     channels.add(channel, isNew);
     goTo(channel.channelId);
   },
 };
 const details = new Details({
-  client, login, channels, conversations, attention, noticeSettings, people, timeline, sidebar, goTo, onChange: () => channelsChanged(),
+  client, login, channels, conversations, attention, noticeSettings, people, timeline, sidebar, trash, goTo, onMoved: moved, onChange: () => channelsChanged(),
 });
 const search = new SearchControls({ client, channels, timeline, person, ask: openSearchBox });
 const commands = new CommandRunner({ client, login, channels, details, search, send, goTo, onProfileChange: () => people.renamed() });
@@ -195,6 +206,8 @@ byId('composer-text').addEventListener('input', () => withSuggestions(({ Suggest
   suggestions ??= new Suggestions({ client, channels, conversations, timeline, person, commandsOf });
 }));
 const outboxView = new OutboxView({ outbox, clusterState, timeline, composer });
+const departures = new Departures({ client, channels, timeline, outbox, composer, sidebar, attention, showChannel });
+const withGroupCard = onDemand(() => import('./groups/group_card.js'), { sheet: new URL('./lib/dialogs.css', import.meta.url) });
 const withThreadPanel = onDemand(() => import('./messages/thread_panel.js'), { sheet: new URL('./messages/thread_panel.css', import.meta.url) });
 let threadPanel = null;
 const withPreviews = onDemand(() => import('./messages/link_previews.js'), { sheet: new URL('./messages/link_previews.css', import.meta.url), isOptional: true });
@@ -273,6 +286,7 @@ function showLockedTitle() { document.title = organization.name; }
 // Erases what the page shows and stores of private channels that the user can no longer read. The open one
 // stays open, empty: otherwise the rest of a sentence would be typed into another channel.
 function forget(isLost) {
+  departures.losing(isLost);
   timeline.lose(isLost);
   memory.forgetChannels(isLost);
   outbox.discardIn(isLost);
@@ -286,6 +300,7 @@ function forget(isLost) {
 // Takes what is shown of channels outside the timeline off the screen. This is also for public ones that were deleted
 // or may no longer be read, whose drafts stay.
 function withdraw(isGone) {
+  departures.withdrawn(isGone);
   notices?.forget(isGone);
   composer.forgetFiles(isGone);
   search.panel?.forget(isGone);
@@ -296,9 +311,11 @@ function withdraw(isGone) {
   switcher?.refreshSwitcher();
 }
 
+function moved(oldId, newId) { departures.moved(oldId, newId); }
+
 function rightsInOpenChannel() {
   const { channelId } = timeline;
-  return { channelId, granted: ['read', 'send', 'moderate'].filter((right) => channelId !== null && conversations.allows(right, channelId)) };
+  return { channelId, granted: ['read', 'send', 'moderate', 'post', 'curate'].filter((right) => channelId !== null && conversations.allows(right, channelId)) };
 }
 
 let rights = rightsInOpenChannel(); // as last shown
@@ -406,7 +423,9 @@ function chooseChannel() {
 function channelsChanged() {
   if (byId('app').hidden) return;
   conversations.offer();
-  byId('new-channel-button').hidden = !login.mayAllow('create') && !conversations.mayCreate;
+  byId('new-channel-button').hidden = !login.mayAllow('create') && !conversations.mayCreatePrivate;
+  byId('trash-button').hidden = !conversations.mayGovernSome;
+  departures.search();
   sidebar.render();
   chooseChannel();
   // Another user has created it meanwhile.
@@ -422,7 +441,7 @@ function channelsChanged() {
   if (before.channelId === channelId && before.granted.join() !== rights.granted.join()) timeline.redraw(); // it was archived
   attention.show(isThere ? channels.get(channelId) : undefined);
   const reason = timeline.isMissing ? '' : channels.get(channelId)?.isArchived ? 'This channel is archived.' : 'You do not have permission to write in this channel.';
-  composer.allow({ isAllowed: !timeline.isMissing && (!isOpen || rights.granted.includes('send')), label, reason });
+  composer.allow({ isAllowed: !timeline.isMissing && (!isOpen || rights.granted.includes('send')), label, reason, ...conversations.termsOf(channelId, attention.isOn) });
   byId('composer').hidden = !isOpen;
   byId('timeline').hidden = !isOpen;
   byId('conversation-head').hidden = !isOpen;
@@ -600,7 +619,12 @@ function personChanged() {
 
 // Messages may be drawn before the cluster has said whether the user has an account, which decides what mentions them.
 let lacksAccount = false;
+let wasGuest = false;
 directory.onChange(() => {
+  if (wasGuest !== isGuest()) {
+    wasGuest = !wasGuest;
+    channelsChanged();
+  }
   if (lacksAccount === directory.lacksAccount(person.name)) return;
   lacksAccount = !lacksAccount;
   timeline.redraw();
@@ -643,7 +667,7 @@ for (const id of ['new-channel-button', 'welcome-button']) {
     channelDialog ??= new ChannelDialog(channelDialogOptions);
     channelDialog.open({
       mayPublic: login.mayAllow('create'),
-      mayPrivate: conversations.mayCreate,
+      mayPrivate: conversations.mayCreatePrivate,
       mayDefault: attention.isOn && login.mayAllow('manage'),
       isFirst: channels.sorted.every(({ isPrivate }) => isPrivate),
     });
@@ -701,6 +725,13 @@ for (const id of ['switcher-button', 'search-button']) byId(id).addEventListener
 makeMenu(byId('account-menu'));
 byId('account-button').addEventListener('click', () => showMenu(byId('account-menu'), byId('account-button')));
 byId('keys-button').addEventListener('click', showKeys);
+byId('trash-button').addEventListener('click', () => trash.open());
+document.addEventListener('click', (event) => {
+  const groupId = event.target.closest('a[data-group]')?.dataset.group;
+  if (!groupId) return;
+  event.preventDefault();
+  withGroupCard(({ openGroupCard }) => openGroupCard(groupId, (userId) => people.open(userId)));
+});
 
 // The address names the channel, so that a plain link to a part of the page would open another one.
 byId('skip-link').addEventListener('click', (event) => {

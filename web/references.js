@@ -33,6 +33,9 @@ export const references = {
   // The id of the channel that #word means, if the page knows one; app.js says it.
   channelIdOf: () => undefined,
 
+  // Whether a user is known to be in a group; app.js says it.
+  isInGroup: () => false,
+
   learnName(name) {
     if (!name || name.length > TEXT_MAX) return;
     const folded = fold(name);
@@ -64,7 +67,7 @@ export const EVERYONE = ['here', 'channel'];
 
 export function isAddressed({ text = '', mentioned }, name) {
   if (!mentioned) return [name, ...EVERYONE].some((other) => isMentioned(text, other));
-  return mentioned.isEveryone || mentioned.userIds.includes(name);
+  return mentioned.isEveryone || mentioned.userIds.includes(name) || (mentioned.groupIds ?? []).some((id) => references.isInGroup(id, name));
 }
 
 // As node/services/attention/mention_text.c: a mention may follow another one directly or after a slash, unless the two
@@ -75,14 +78,16 @@ export const ALL = [...EVERYONE, 'all', 'everyone'];
 // The ids that a word after a sign may name, the longest first. Its end may be emphasis or a dash.
 export const idsIn = (word) => [word, word.replace(/_+$/, ''), word.replace(/-?_*$/, ''), word.split('--')[0]].map(fold);
 
-// The mention whose sign stands at `at`, if `mentioned` has it: {text, userId} or {text, isEveryone}; null: none.
-export function storedMentionAt(text, at, { userIds, isEveryone }) {
+// The mention whose sign stands at `at`, if `mentioned` has it: {text, userId}, {text, groupId} or {text, isEveryone}; null: none.
+export function storedMentionAt(text, at, { userIds, isEveryone, groupIds = /** @type {string[]} */ ([]) }) {
   const ids = idsIn(match(ACCOUNT, text, at).slice(1, 1 + TEXT_MAX));
   const written = (id) => text.slice(at, at + 1 + id.length);
   const all = isEveryone && ids.find((id) => ALL.includes(id) && text[at + 1 + id.length] !== '/');
   if (all) return { text: written(all), isEveryone };
   const userId = ids.find((id) => id && userIds.includes(id));
-  return userId ? { text: written(userId), userId } : null;
+  if (userId) return { text: written(userId), userId };
+  const groupId = ids.find((id) => groupIds.includes(id));
+  return groupId ? { text: written(groupId), groupId } : null;
 }
 
 // The reference whose sign stands at `at`: {text, name} or {text, channelId}; null: none.

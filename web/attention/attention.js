@@ -5,6 +5,7 @@ import { isPassing } from '../raftogram.js';
 import { part, setText } from '../lib/dom.js';
 import { explain, plural } from '../lib/format.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
+import { isGuest } from '../guests/guests.js';
 import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
 import { ThreadCount } from './thread_count.js';
@@ -20,6 +21,7 @@ import { ThreadCount } from './thread_count.js';
  * @property {(channelId: string, options?: {replace?: boolean}) => void} goTo
  * @property {() => void} onChange
  * @property {(theme: string) => void} onTheme
+ * @property {() => void} openTrash
  */
 
 const sheet = ['../lib/dialogs.css', '../search/search_panel.css', './attention.css'].map((path) => new URL(path, import.meta.url));
@@ -156,7 +158,8 @@ export class Attention {
       this.#warnings?.clear();
       this.#loadPins();
     }
-    for (const id of ['places', 'browse-button']) part(id).hidden = !isOn;
+    part('places').hidden = !isOn;
+    part('browse-button').hidden = !isOn || isGuest();
     part('inbox-count').hidden = inbox.unread === 0;
     setText(part('inbox-count'), inbox.unread > 99 ? '99+' : String(inbox.unread));
     part('preview').hidden = !this.#isPreview;
@@ -244,6 +247,28 @@ export class Attention {
   /** @param {number} sequence */
   #savedKey(sequence) { return `${SAVED}${sequence}/${this.parts.timeline.channelId}`; }
 
+  get #saved() {
+    return [...this.preferences].flatMap(([key, value]) => {
+      const [, place, channelId] = /^(\d+\/)(.+)$/s.exec(key.startsWith(SAVED) ? key.slice(SAVED.length) : '') ?? [];
+      return channelId ? [{ key, value, place, channelId }] : [];
+    });
+  }
+
+  get savedChannelIds() { return this.#saved.map(({ channelId }) => channelId); }
+
+  /**
+   * @param {string} oldId of a channel that was made private
+   * @param {string} newId
+   */
+  async moveSaved(oldId, newId) {
+    for (const { key, value, place } of this.#saved.filter(({ channelId }) => channelId === oldId)) {
+      await this.prefer(SAVED + place + newId, value);
+      await this.prefer(key, '');
+      this.parts.timeline.redraw();
+      this.#followLists();
+    }
+  }
+
   /**
    * @param {'pin' | 'save'} flag
    * @param {number} sequence in the open channel
@@ -298,6 +323,7 @@ export class Attention {
     this.#agreed = '';
     const count = this.#channel?.joinedCount ?? 0;
     if (!this.isOn || count < MANY || isAgreed || !/[@＠](channel|here|all|everyone)/i.test(text)) return false;
+    if (!this.parts.conversations.allows('mentionEveryone', this.#channel?.channelId ?? '')) return false;
     withWarnings(async ({ isEveryoneAgreed }) => {
       if (!await isEveryoneAgreed(text, count, original)) return;
       this.#agreed = text;

@@ -37,9 +37,13 @@ class ChannelBrowser {
   /** @param {import('./attention.js').Attention} attention */
   constructor(attention) {
     this.#attention = attention;
+    const trash = button('Trash', () => {
+      this.#dialog.close();
+      attention.parts.openTrash();
+    }, 'text-button');
     this.#dialog = openDialog('browse-dialog', 'Browse channels', make('div', { class: 'people-search' },
       make('div', { class: 'filter' }, icon('search'), this.#field),
-      make('label', { class: 'check' }, this.#isArchived, 'Archived channels'),
+      make('div', { class: 'browse-options' }, make('label', { class: 'check' }, this.#isArchived, 'Archived channels'), attention.parts.conversations.mayGovernSome ? trash : null),
       make('div', { class: 'browse-body' }, this.#list, this.#status, this.#more)));
     this.#field.addEventListener('input', () => {
       clearTimeout(this.#timer);

@@ -5,10 +5,12 @@ import { commandIn } from '../compose/commands.js';
 import { typedMentions } from '../compose/typed_mentions.js';
 import { confirmed } from '../lib/confirm.js';
 import { make, part } from '../lib/dom.js';
-import { CALL_OPTIONS, button } from '../lib/forms.js';
+import { button } from '../lib/forms.js';
+import { addMembers, isGuest } from '../guests/guests.js';
 import { markedNodes } from '../markup/markdown.js';
 import { directory } from '../people/directory.js';
 import { nameText } from '../people/names.js';
+import { refusalOf } from '../policy/rules.js';
 import { replaceIn } from '../lib/replacement.js';
 
 /** @typedef {import('./attention.js').Channel} Channel */
@@ -98,7 +100,9 @@ export class MentionWarnings {
     if (round !== this.#round) return;
     // A name at the end of the text is still being typed. The outbox reports on a text that has been sent.
     const doubts = mentions.filter(({ at, typed, candidates }) => candidates && field().value === text && at + typed.length < text.length);
-    this.#doubts.replaceChildren(...doubts.map(doubtLine));
+    const everyone = mentions.find((mention) => mention.everyone);
+    const refusal = everyone && refusalOf(channel, 'mentioningEveryone', directory.ownUserId);
+    this.#doubts.replaceChildren(...doubts.map(doubtLine), ...refusal ? [make('p', {}, `${everyone.typed} notifies nobody here. ${refusal}`)] : []);
     await this.#ask([...new Set(mentions.flatMap(({ userId }) => userId ?? []))], channel);
   }
 
@@ -114,19 +118,21 @@ export class MentionWarnings {
     const lines = await Promise.all(users.map(async ({ userId, isDisabled }) => {
       if (isDisabled) return [make('p', {}, `${nameText(userId)} cannot read this: the account is disabled.`)];
       if (await this.#isMember(userId, channel)) return [];
-      const add = channel.isDirect ? null : button('Add to the channel', () => this.#add(userId, channel), 'text-button');
+      const mayAdd = !channel.isDirect && !isGuest() && (channel.isPrivate || this.#attention.parts.conversations.allows('manage', channel.channelId));
+      const add = !mayAdd ? null : button('Add to the channel', () => this.#add(userId, channel), 'text-button');
       return [make('p', {}, `${nameText(userId)} is not in this conversation, and cannot read this. `, add)];
     }));
     if (userIds.join() === this.#checked) this.#element.replaceChildren(...lines.flat());
   }
 
   /**
-   * Another person's roles are not known, so everybody counts as a reader of a public channel.
+   * Another person's roles are not known, so everybody but a guest counts as a reader of a public channel.
    * @param {string} userId
    * @param {Channel} channel
    */
   async #isMember(userId, { channelId, isPrivate, isDirect, memberIds }) {
-    if (!isPrivate || isDirect) return !isPrivate || memberIds.includes(userId);
+    if (isDirect) return memberIds.includes(userId);
+    if (!isPrivate && !isGuest(userId)) return true;
     const { members } = await this.#attention.parts.client.call('ListChannelMembers', { channelId, afterUserId: textBefore(userId), limit: 1 });
     return members[0]?.userId === userId;
   }
@@ -139,7 +145,9 @@ export class MentionWarnings {
     part('composer-text').focus(); // the button goes
     this.#attention.attempt(`${nameText(userId)} was not added`, async () => {
       const { client, channels } = this.#attention.parts;
-      channels.add((await client.call('AddChannelMembers', { channelId: channel.channelId, userIds: [userId] }, CALL_OPTIONS)).channel);
+      const changed = await addMembers(client, channel, [userId]);
+      if (!changed) return;
+      channels.add(changed);
       const others = this.#checked.split(',').filter((other) => other && other !== userId);
       await this.#ask(others, channel);
     });

@@ -3,11 +3,15 @@ import { isOfInputMethod } from '../lib/composition.js';
 import { confirmed } from '../lib/confirm.js';
 import { icon, make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, button, describe, field, form, input } from '../lib/forms.js';
+import { isGuest } from '../guests/guests.js';
 import { memory } from '../lib/memory.js';
+import { openMakePrivate } from '../make_private/make_private_dialog.js';
 import { lineNodes } from '../markup/markdown.js';
 import { showJumpDialog } from '../messages/jump_dialog.js';
 import { labelOf } from '../people/channel_names.js';
 import { nameElement } from '../people/names.js';
+import { openPolicy } from '../policy/policy_dialog.js';
+import { policyText, refusalOf } from '../policy/rules.js';
 
 /** @typedef {import('./details.js').Details} Details */
 /** @typedef {import('./details.js').Channel} Channel */
@@ -15,12 +19,15 @@ import { nameElement } from '../people/names.js';
 const TOPIC_BYTES_MAX = 1024;
 
 /** @param {Channel} channel */
-function factsOf({ isPrivate, isDirect, isDefault, isArchived }) {
+function factsOf(channel) {
+  const { isPrivate, isDirect, isDefault, isArchived, hasGuests } = channel;
   return [
     isDirect ? 'A direct message, for the people in it.' : isPrivate ? 'A private channel, for its members. Admins can see its name.'
       : 'A public channel. People can find and read it without being added.',
     isDefault && 'New people join it automatically.',
     isArchived && 'It is archived, so nobody can write in it.',
+    hasGuests && 'It has guests.',
+    policyText(channel),
   ].filter(Boolean).join(' ');
 }
 
@@ -50,7 +57,8 @@ function quickButtons(details, { channelId }) {
 
 /** @type {typeof quickButtons} */
 function topicPart(details, { channelId }) {
-  const { channels, conversations } = details.parts;
+  const { channels, conversations, login } = details.parts;
+  const refusal = make('p', { class: 'part-note' });
   const words = make('p', { id: 'details-topic', class: 'topic', dir: 'auto' });
   const text = input('topic-text', { dir: 'auto', autocomplete: 'off', spellcheck: 'true' }, { bytesMax: TOPIC_BYTES_MAX });
   /** @type {string | undefined} */
@@ -65,7 +73,7 @@ function topicPart(details, { channelId }) {
   };
   const edit = button('', () => turn(true), 'text-button');
   edit.id = 'topic-button';
-  const reader = make('div', {}, make('div', { class: 'details-row' }, make('h3', {}, 'Topic'), edit), words);
+  const reader = make('div', {}, make('div', { class: 'details-row' }, make('h3', {}, 'Topic'), edit), words, refusal);
   const editor = form({ id: 'topic-form', submit: 'Save', action: () => details.setTopic(channelId, text.value).then(() => turn(false)) },
     field('Topic', text, 'everybody here sees it under the name'));
   editor.querySelector('[type=submit]')?.after(button('Cancel', () => turn(false), 'text-button'));
@@ -77,8 +85,10 @@ function topicPart(details, { channelId }) {
   });
   const element = make('section', { class: 'part' }, reader, editor);
   /** @param {Channel} channel */
-  const follow = ({ topic = '' }) => {
-    edit.hidden = !channels.isWatched || !conversations.allows('send', channelId);
+  const follow = (channel) => {
+    const { topic = '' } = channel;
+    edit.hidden = !channels.isWatched || !conversations.allows('curate', channelId);
+    setText(refusal, refusalOf(channel, 'curating', login.subject));
     element.hidden = edit.hidden && !topic;
     if (topic === drawn) return;
     drawn = topic;
@@ -92,6 +102,24 @@ function topicPart(details, { channelId }) {
 
 /** @type {{offer: Offer, run: (details: Details, channel: Channel) => Promise<unknown>}[]} */
 const CHOICES = [
+  {
+    offer: ({ parts: { login, conversations } }, channel) => login.subject !== '' && !channel.isArchived && conversations.allows('govern', channel.channelId) &&
+      ['Choose who can post', policyText(channel) ? 'It is restricted now' : 'For example, make it a channel for announcements'],
+    run: async (details, channel) => openPolicy({ client: details.parts.client, channel, onDone: (changed) => details.changed(changed) }),
+  },
+  {
+    offer: ({ parts: { conversations } }, { channelId, isPrivate, isDefault }) =>
+      !isPrivate && !isDefault && conversations.mayCreatePrivate && conversations.allows('govern', channelId) &&
+      ['Make it private', 'Only the people you choose keep it. This cannot be undone'],
+    run: ({ parts: { client, channels, onMoved } }, channel) => openMakePrivate({
+      client,
+      channel,
+      onDone(moved) {
+        channels.add(moved, true);
+        onMoved(channel.channelId, moved.channelId);
+      },
+    }),
+  },
   {
     offer: ({ parts: { attention, conversations } }, { channelId, isPrivate, isArchived, isDefault }) =>
       attention.isOn && !isPrivate && !isArchived && conversations.allows('manage', channelId) &&
@@ -115,7 +143,7 @@ const CHOICES = [
     offer({ parts: { attention, channels, conversations } }, { channelId, isPrivate, isDirect }) {
       if (isPrivate && !isDirect) return conversations.isMember && ['Leave the channel', 'Only a member can add you again'];
       return attention.isOn && channels.isListed(channelId) && (isDirect ? ['Close the conversation', 'It returns with its next message']
-        : ['Leave the channel', 'You can still read it, and mentions of you reach your inbox']);
+        : ['Leave the channel', isGuest() ? 'You cannot return by yourself' : 'You can still read it, and mentions of you reach your inbox']);
     },
     run: (details, { channelId }) => details.leave(channelId),
   },

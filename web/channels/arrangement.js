@@ -133,6 +133,15 @@ export const addSection = (section) => (preferences) => {
 /** @type {(id: string, name: string, isListed: (channelId: string) => boolean) => Change} */
 export const renameSection = (id, name, isListed) => (preferences) => [stored({ ...existing(arrangementOf(preferences).sections, id), name }, isListed)];
 
+/** @type {(oldId: string, newId: string, isListed: (channelId: string) => boolean) => Change} */
+export const replaceChannel = (oldId, newId, isListed) => (preferences) => {
+  const { starred, sections } = arrangementOf(preferences);
+  /** @param {Iterable<string>} ids */
+  const replaced = (ids) => withId(withId(ids, oldId, false), newId, true);
+  const changes = sections.filter(({ channelIds }) => channelIds.includes(oldId)).map((section) => stored({ ...section, channelIds: replaced(section.channelIds) }, isListed));
+  return starred.has(oldId) ? [...changes, [STARRED, fitted(replaced(starred), listText, isListed)]] : changes;
+};
+
 /** @type {(id: string) => Change} */
 export const deleteSection = (id) => () => [[SECTION + id, '']];
 

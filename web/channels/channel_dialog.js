@@ -1,8 +1,10 @@
 // The dialog that creates a channel, public or private, and says who will see it. The id of a public one follows the
 // name until the user enters another one.
+import { Status } from '../raftogram.js';
 import { part, setText } from '../lib/dom.js';
 import { acquit, isFilled } from '../lib/fields.js';
 import { ID_BYTES_MAX, explain, slug } from '../lib/format.js';
+import { button as makeButton } from '../lib/forms.js';
 import { isNameAgreed } from './namesakes.js';
 import { PeoplePicker } from '../people/people_picker.js';
 
@@ -22,6 +24,7 @@ const inputOf = (id) => /** @type {HTMLInputElement} */ (part(id));
 export class ChannelDialog {
   #client;
   #login;
+  #trash;
   #onCreated;
   #dialog = /** @type {HTMLDialogElement} */ (part('channel-dialog'));
   #form = /** @type {HTMLFormElement} */ (part('channel-form'));
@@ -38,9 +41,11 @@ export class ChannelDialog {
    * @param {object} options
    * @param {import('../raftogram.js').Client} options.client
    * @param {import('../accounts/login.js').Login} options.login
+   * @param {import('../trash/trash_controls.js').TrashControls} options.trash
    * @param {(channel: {channelId: string, name: string}, isJoined: boolean) => void} options.onCreated
    */
-  constructor({ client, login, onCreated }) {
+  constructor({ client, login, trash, onCreated }) {
+    this.#trash = trash;
     this.#client = client;
     this.#login = login;
     this.#onCreated = onCreated;
@@ -121,8 +126,23 @@ export class ChannelDialog {
       }
     } catch (/** @type {any} */ problem) {
       setText(this.#error, `${failure}: ${explain(problem)}.`);
+      if (problem.reason === 'CHANNEL_IN_TRASH') {
+        this.#error.append(' Choose another id, or bring that one back with its messages. ', makeButton('Restore it', () => this.#restore(channelId), 'text-button'));
+      }
       this.#error.hidden = false;
     }
     button.disabled = false;
+  }
+
+  /** @param {string} channelId */
+  async #restore(channelId) {
+    try {
+      await this.#trash.restore(channelId);
+      this.#dialog.close();
+    } catch (/** @type {any} */ problem) {
+      const isRefused = problem.reason === 'CHANNEL_NOT_FOUND' || problem.code === Status.PERMISSION_DENIED;
+      this.#id.focus(); // the button goes
+      setText(this.#error, isRefused ? 'You cannot restore that channel. Ask an admin, or choose another id.' : `It was not restored: ${explain(problem)}.`);
+    }
   }
 }

@@ -4,6 +4,7 @@ import { confirmed } from '../lib/confirm.js';
 import { make, setText } from '../lib/dom.js';
 import { acquit, isFilled } from '../lib/fields.js';
 import { byteCount, explain } from '../lib/format.js';
+import { isGuest } from '../guests/guests.js';
 import { countText, scanHistory } from '../messages/history_scan.js';
 import { hookSettings } from './hook_settings.js';
 import { isNameAgreed } from './namesakes.js';
@@ -44,6 +45,7 @@ export class ChannelSettings {
   #client;
   #allows;
   #nameOf;
+  #remove; // asks, and resolves to whether the channel is gone
   #onChanged;
   #onDeleted;
   #onDone;
@@ -73,13 +75,14 @@ export class ChannelSettings {
 
   #ending = make('form', { class: 'settings-part' },
     make('h3', {}, 'Delete the channel'),
-    make('p', {}, 'With all its messages, for everybody.'),
+    make('p'),
     make('menu', {}, make('li', {}, make('button', { type: 'submit', class: 'button danger' }, 'Delete…'))));
 
   element = make('div', { id: 'channel-settings' }, 'Loading…');
 
   // `onChanged` gets the channel, `onDeleted` its id. allows(right, channelId): what the user may do.
-  constructor({ client, allows, nameOf, onDone, onChanged, onDeleted }) {
+  constructor({ client, allows, nameOf, remove, onDone, onChanged, onDeleted }) {
+    this.#remove = remove;
     this.#client = client;
     this.#allows = allows;
     this.#nameOf = nameOf;
@@ -119,13 +122,15 @@ export class ChannelSettings {
     const mayManage = this.#allows('manage', channelId);
     this.#managing.hidden = !this.#allows('rename', channelId);
     this.#managing.querySelector('.limits').hidden = !mayManage;
-    this.#ending.hidden = !this.#allows('delete', channelId);
+    const mayTrash = this.#allows('govern', channelId);
+    this.#ending.hidden = !mayTrash && !this.#allows('delete', channelId);
+    setText(this.#ending.querySelector('p'), mayTrash ? 'It moves to the trash, from where you can restore it for a while.' : 'With all its messages, for everybody.');
     this.#purging.hidden = !this.#allows('moderate', channelId);
     try {
       const { channels } = await this.#call('ListChannels', { prefix: channelId, limit: 1 });
       if (channels[0]?.channelId !== channelId) return; // deleted meanwhile: the page says so
       this.#show(channels[0]);
-      if (mayManage) this.#hooks.replaceChildren(hookSettings(this.#client, channelId));
+      if (mayManage && !isGuest()) this.#hooks.replaceChildren(hookSettings(this.#client, channelId));
     } catch (error) {
       this.#show({ channelId, name: '', lastSequence: '0', firstSequence: '1', storedBytes: '0' });
       this.#managing.hidden = true;
@@ -199,17 +204,8 @@ export class ChannelSettings {
   }
 
   async #delete() {
-    const { channelId, name } = this.#channel;
-    const isAgreed = await confirmed({
-      title: `Delete ${name || channelId}?`, text: 'The channel goes with all its messages and files, for everybody. Nothing of it comes back.', action: 'Delete',
-    });
-    if (!isAgreed) return;
-    try {
-      await this.#call('DeleteChannel', { channelId });
-    } catch (error) {
-      if (error.reason !== 'CHANNEL_NOT_FOUND') throw error; // else it is gone, as was wanted
-    }
+    if (!await this.#remove()) return;
     this.#onDone();
-    this.#onDeleted(channelId);
+    this.#onDeleted(this.#channel.channelId);
   }
 }

@@ -33,7 +33,8 @@ const collator = new Intl.Collator(undefined, { numeric: true, sensitivity: 'bas
 // ListChannels shows a holder of `manage` private channels that it cannot read.
 const isPublic = ({ isPrivate }) => !isPrivate;
 
-const detailsOf = ({ isDefault = false, isArchived = false, creatorId = '', joinedCount = 0 }) => ({ isDefault, isArchived, creatorId, joinedCount });
+const detailsOf = ({ isDefault = false, isArchived = false, creatorId = '', joinedCount = 0, policy = null, isManager = false, hasGuests = false }) =>
+  ({ isDefault, isArchived, creatorId, joinedCount, policy, isManager, hasGuests });
 
 // Sorts by name, then by id. Direct channels come first.
 export function compareChannels(a, b) {
@@ -74,9 +75,11 @@ export class Channels {
   changingLevels = new Map(); // channelId -> the newest call that sets its level; until that ends, the watch is behind
 
   // onUpdate(channelId): the cluster reported a change of it. onLost(isLost): the private channels for whose id
-  // isLost() is true can no longer be read. onGone(isGone): the same for public ones.
+  // isLost() is true can no longer be read. onGone(isGone): the same for public ones. onMoved(oldId, newId): one was
+  // made private.
   // wantsJoined(): whether to list only the joined ones. hasUnsentIn(channelId): whether the outbox has something for it.
-  constructor({ client, memory, marks, person, wantsJoined, hasUnsentIn, isSendingIn, onChange, onUpdate, onLost, onGone }) {
+  constructor({ client, memory, marks, person, wantsJoined, hasUnsentIn, isSendingIn, onChange, onUpdate, onLost, onGone, onMoved }) {
+    this.onMoved = onMoved;
     this.wantsJoined = wantsJoined;
     this.hasUnsentIn = hasUnsentIn;
     setInterval(() => { this.#seeks = 0; }, IDLE_MS);
@@ -258,7 +261,8 @@ export class Channels {
     this.#preview = null;
     if (!channelId || this.#client.state === 'closed') return;
     let isLost = false;
-    const onChanges = (_, watch) => {
+    const onChanges = (changes, watch) => {
+      if (this.#takeMoves(changes)) return;
       const { channel, unread } = watch.channels.get(channelId) ?? {};
       if (channel) {
         this.add(channel);
@@ -270,6 +274,13 @@ export class Channels {
       isLost = !channel && watch.isComplete;
     };
     this.#preview = { channelId, watch: this.#client.watchChannels({ prefix: channelId }, { onChanges }) };
+  }
+
+  // Returns whether there were any.
+  #takeMoves(changes) {
+    const moves = changes.filter(({ movedTo }) => movedTo);
+    for (const { channel, movedTo } of moves) this.onMoved(channel.channelId, movedTo);
+    return moves.length > 0;
   }
 
   #takeRow(channel, unread) {
@@ -377,6 +388,7 @@ export class Channels {
     }
     const marksOf = (channelId) => (watch.channels.has(channelId) ? this.#byId.get(channelId)?.marks : null);
     this.inbox.take(this.#isJoinedOnly ? watch.inboxUnread : 0, ids.map((channelId, i) => [before[i], marksOf(channelId)]));
+    this.#takeMoves(changes);
     const hasJustListed = watch.isComplete && !this.#isListed;
     const suspects = hasJustListed ? [...this.#byId.keys()] : ids.filter((channelId) => this.#byId.has(channelId));
     this.#isListed = watch.isComplete;

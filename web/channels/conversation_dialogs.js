@@ -2,6 +2,7 @@
 import { openDialog } from '../lib/dialog.js';
 import { make } from '../lib/dom.js';
 import { CALL_OPTIONS, form } from '../lib/forms.js';
+import { addMembers } from '../guests/guests.js';
 import { PeoplePicker } from '../people/people_picker.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
@@ -50,15 +51,15 @@ export function openNewDirect(context, chosen) {
 
 /**
  * @param {Context} context
- * @param {string} channelId
+ * @param {Channel} channel
  * @param {string[]} memberIds
  */
-export function openAddMembers(context, channelId, memberIds) {
+export function openAddMembers(context, channel, memberIds) {
   const present = new Map(memberIds.map((userId) => [userId, 'Member']));
   const picker = new PeoplePicker({ hasAccounts: hasAccounts(context), max: ADDED_MAX, present });
   const call = async () => {
     if (picker.userIds.length === 0) throw new Error('choose somebody first');
-    return context.client.call('AddChannelMembers', { channelId, userIds: picker.userIds }, CALL_OPTIONS);
+    return { channel: await addMembers(context.client, channel, picker.userIds) };
   };
   return openForm(context, { id: 'add-members', title: 'Add people', submit: 'Add', call }, picker.element);
 }

@@ -3,8 +3,10 @@
 import { showTitle } from '../people/channel_names.js';
 import { icon, part } from '../lib/dom.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
+import { isGuest } from '../guests/guests.js';
 import { lineNodes, plainText } from '../markup/markdown.js';
 import { onDemand } from '../lib/on_demand.js';
+import { policyText, refusalOf } from '../policy/rules.js';
 import { textBefore } from './read_marks.js';
 import { references } from '../references.js';
 
@@ -14,6 +16,8 @@ const withDialogs = onDemand(() => import('./conversation_dialogs.js'), { sheet:
 
 /** @type {Record<string, string>} */
 const GRANTED_AS = { delete: 'manage', retract: 'send' };
+/** @type {Record<string, import('../policy/rules.js').Rule>} the permissions to send that a channel's policy can take away */
+const RULED_BY = { post: 'posting', curate: 'curating', mentionEveryone: 'mentioningEveryone' };
 const CHECK_PAUSE_MS = 1000; // between two look-ups of the owner, however busy the channel is
 const SMALL_CHANNEL_MAX = 100; // members; up to here that look-up returns all of them
 
@@ -58,22 +62,49 @@ export class Conversations {
 
   /**
    * Roles decide about a public channel, and membership about a private one. Ownership is known for the open one.
-   * @param {'read' | 'send' | 'moderate' | 'manage' | 'delete' | 'members' | 'rename' | 'archive' | 'retract'} right the last is for deleting
-   *   one's own messages, also in an archived channel
+   * @param {'read' | 'send' | 'moderate' | 'manage' | 'delete' | 'members' | 'rename' | 'archive' | 'retract' | 'add' | 'govern' |
+   *   'post' | 'curate' | 'mentionEveryone'} right `retract` is for deleting one's own messages, also in an archived channel, and `govern` is
+   *   that of the channel's managers
    * @param {string} channelId
    * @returns {boolean}
    */
   allows(right, channelId) {
     const channel = this.#channels.get(channelId);
     if (right === 'send' && channel?.isArchived) return false;
+    if (right in RULED_BY) return this.allows('send', channelId) && !refusalOf(channel, RULED_BY[right], this.#login.subject);
+    if (right === 'add') return this.allows('send', channelId) && !isGuest();
+    if (right === 'govern') {
+      if (!this.#channels.isPrivate(channelId)) return this.allows(channel?.isDefault ? 'manage' : 'rename', channelId);
+      return !channel?.isDirect && (Boolean(channelId === this.#channelId && this.#membership?.isOwner) || this.#login.allowsOnConversations('manage'));
+    }
     if (right === 'rename' || right === 'archive') {
       const isCreator = !channel?.isPrivate && channel?.creatorId && channel.creatorId === this.#login.subject;
       return this.allows(right === 'rename' ? 'manage' : 'delete', channelId) || Boolean(isCreator && this.#login.allows('create', channelId));
     }
-    if (!this.#channels.isPrivate(channelId)) return this.#login.allows(GRANTED_AS[right] ?? right, channelId);
+    if (!this.#channels.isPrivate(channelId)) {
+      // The cluster shows a guest only the channels that they may use.
+      return isGuest() ? ['read', 'send', 'retract'].includes(right) : this.#login.allows(GRANTED_AS[right] ?? right, channelId);
+    }
     if (['read', 'send', 'retract'].includes(right) || this.#login.allowsOnConversations('access')) return true;
     if (channelId === this.#channelId && this.#membership?.isOwner) return true;
     return ['delete', 'members'].includes(right) && this.#login.allowsOnConversations('manage');
+  }
+
+  /**
+   * What the message box says of a channel's policy and its guests.
+   * @param {string | null} channelId
+   * @param {boolean} hasThreads whether a reply can stay in its thread
+   */
+  termsOf(channelId, hasThreads) {
+    const channel = this.#channels.get(channelId);
+    const [posting, replying] = /** @type {const} */ (['posting', 'replying']).map((rule) => refusalOf(channel, rule, this.#login.subject));
+    const mayReply = hasThreads && !replying;
+    const refusals = posting ? {
+      channel: `${posting} You can ${mayReply ? 'reply in threads and ' : ''}react.`,
+      thread: mayReply ? '' : policyText(channel, replying ? ['posting', 'replying'] : ['posting']),
+    } : {};
+    const audience = !channel?.hasGuests || isGuest() ? '' : channel.isDirect ? 'This conversation includes a guest.' : 'Guests can read this channel.';
+    return { refusals, audience };
   }
 
   get memberIds() { return this.#memberIds; }
@@ -84,8 +115,13 @@ export class Conversations {
   // The first sequence of the open channel that the user's membership lets them read.
   get visibleFrom() { return Number(this.#membership?.firstSequence ?? 1); }
 
-  // Whether the user may start direct messages and private channels.
+  // Whether the user may start direct messages.
   get mayCreate() { return this.#channels.isWatched && this.#login.allowsOnConversations('create'); }
+
+  get mayCreatePrivate() { return this.mayCreate && !isGuest(); }
+
+  // Whether the user may be a manager of any channel.
+  get mayGovernSome() { return this.mayCreatePrivate || this.#login.mayAllow('create') || this.#login.mayAllow('manage') || this.#login.allowsOnConversations('manage'); }
 
   offer() { part('new-direct-button').hidden = !this.mayCreate; }
 

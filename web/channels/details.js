@@ -4,6 +4,7 @@ import { confirmed } from '../lib/confirm.js';
 import { part, setText } from '../lib/dom.js';
 import { plural } from '../lib/format.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
+import { addMembers, isGuest } from '../guests/guests.js';
 import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
 
@@ -21,6 +22,8 @@ import { onDemand } from '../lib/on_demand.js';
  * @property {import('../messages/timeline.js').Timeline} timeline
  * @property {{canArrange: boolean, isStarred: (channelId: string) => boolean, setStarred: (channelId: string, isStarred: boolean) => unknown}} sidebar
  * @property {(channelId: string, options?: {replace?: boolean}) => void} goTo
+ * @property {import('../trash/trash_controls.js').TrashControls} trash
+ * @property {(oldId: string, newId: string) => void} onMoved
  * @property {() => void} onChange
  */
 
@@ -96,7 +99,7 @@ export class Details {
   /** Takes the panel, and the dialogs that it has opened, out of the document. */
   close() {
     if (!this.#panel) return;
-    for (const id of ['confirm-dialog', 'add-members-dialog']) /** @type {HTMLDialogElement | null} */ (document.getElementById(id))?.close();
+    for (const id of ['confirm-dialog', 'add-members-dialog', 'policy-dialog', 'make-private-dialog']) /** @type {HTMLDialogElement | null} */ (document.getElementById(id))?.close();
     this.#panel.frame.close();
     this.#panel.frame.element.remove();
     this.#panel = undefined;
@@ -117,13 +120,17 @@ export class Details {
   }
 
   /**
+   * Resolves to false if the user has thought better of it.
    * @param {string} channelId
    * @param {string[]} userIds
+   * @param {() => Promise<boolean> | boolean} [isAgreed] see addMembers()
    */
-  async invite(channelId, userIds) {
+  async invite(channelId, userIds, isAgreed) {
     const { client, channels } = this.parts;
     if (channels.get(channelId)?.isDirect) throw new Error('nobody can be added to a direct message. Start a new one with everybody');
-    this.changed((await client.call('AddChannelMembers', { channelId, userIds }, CALL_OPTIONS)).channel);
+    const channel = await addMembers(client, { channelId, isPrivate: channels.isPrivate(channelId) }, userIds, isAgreed);
+    if (channel) this.changed(channel);
+    return channel !== undefined;
   }
 
   /**
@@ -142,9 +149,10 @@ export class Details {
   async leave(channelId) {
     const { client, channels, attention, timeline, goTo } = this.parts;
     const { isPrivate, isDirect, memberCount } = channels.get(channelId) ?? {};
-    if (isPrivate && !isDirect) {
-      const text = memberCount === 1 ? 'You are the last member, so the channel is deleted with all its messages.'
-        : 'You can no longer read its messages, until a member adds you again.';
+    if (!isDirect && (isPrivate || isGuest())) {
+      const text = isPrivate && memberCount === 1 ? 'You are the last member, so the channel is deleted with all its messages.'
+        : isPrivate ? 'You can no longer read its messages, until a member adds you again.'
+          : 'You can no longer read its messages. As a guest you cannot return by yourself: an admin has to add you again.';
       if (!await confirmed({ title: `Leave ${channels.nameOf(channelId)}?`, text, action: 'Leave' })) return false;
       await client.call('RemoveChannelMember', { channelId }, CALL_OPTIONS);
       channels.remove(channelId);

@@ -15,10 +15,11 @@ import { pinsTab } from './pins_tab.js';
 
 /** @type {(details: Details, channel: Channel) => View} */
 function settingsTab(details, { channelId }) {
-  const { client, channels, conversations, timeline, goTo, onChange } = details.parts;
+  const { client, channels, conversations, timeline, trash, goTo, onChange } = details.parts;
   const settings = new ChannelSettings({
     client,
     allows: (/** @type {Parameters<typeof conversations.allows>[0]} */ right) => conversations.allows(right, channelId),
+    remove: () => trash.remove(channelId),
     nameOf: () => channels.nameOf(channelId),
     onDone: () => { if (settings.element.isConnected) details.close(); },
     onChanged: (/** @type {Channel} */ channel) => details.changed(channel),
@@ -41,7 +42,7 @@ const TABS = [
   {
     name: 'Settings',
     view: settingsTab,
-    isOffered: ({ parts }, { channelId }) => /** @type {const} */ (['rename', 'moderate', 'delete']).some((right) => parts.conversations.allows(right, channelId)),
+    isOffered: ({ parts }, { channelId }) => /** @type {const} */ (['rename', 'moderate', 'delete', 'govern']).some((right) => parts.conversations.allows(right, channelId)),
   },
 ];
 

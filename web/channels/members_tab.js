@@ -6,6 +6,7 @@ import { directory } from '../people/directory.js';
 import { make, setText } from '../lib/dom.js';
 import { plural } from '../lib/format.js';
 import { CALL_OPTIONS, button, describe } from '../lib/forms.js';
+import { isGuest } from '../guests/guests.js';
 import { avatar, nameElement, nameText } from '../people/names.js';
 import { section } from '../lib/tabbed_dialog.js';
 
@@ -79,7 +80,7 @@ class MemberList {
     this.#channel = channel;
     this.#more.hidden = true;
     this.#add = channel.isDirect ? make('p', { class: 'part-note' }, 'To talk with other people too, start a new direct message.')
-      : button('Add people', () => openAddMembers(this.#context, channel.channelId, this.#members.map(({ userId }) => userId)), 'button primary');
+      : button('Add people', () => openAddMembers(this.#context, channel, this.#members.map(({ userId }) => userId)), 'button primary');
     this.#present = channel.isPrivate ? undefined : presentPeople(details, 'Also here now');
     const head = channel.isPrivate ? this.#add : make('div', { class: 'members-head' }, this.#count, this.#add);
     this.content = [head, this.#orphaned, this.#problem, this.#list, this.#more, this.#unnamed, this.#present?.element ?? null];
@@ -130,11 +131,10 @@ class MemberList {
   #render() {
     const { conversations, people } = this.#details.parts;
     const { channelId, isPrivate, isDirect } = this.#channel;
-    const mayChange = isPrivate ? !isDirect && conversations.allows('members', channelId)
-      : conversations.allows(this.#details.channel?.isDefault ? 'manage' : 'rename', channelId);
+    const mayChange = isPrivate ? !isDirect && conversations.allows('members', channelId) : conversations.allows('govern', channelId);
+    this.#add.hidden = isPrivate ? !isDirect && isGuest() : !conversations.allows('add', channelId);
     if (this.#present) {
       setText(this.#count, plural(this.#details.memberCount ?? 0, 'member'));
-      this.#add.hidden = !conversations.allows('send', channelId);
       this.#present.element.hidden = this.#present.show(this.#members) === 0;
     }
     this.#orphaned.hidden = !this.#members.some(({ userId, isOwner }) => isOwner && directory.account(userId)?.isDisabled);
@@ -195,7 +195,7 @@ class MemberList {
 
   /** @param {string} userId */
   async #remove(userId) {
-    const text = this.#channel.isPrivate ? 'They lose access to the channel and its history at once. Their messages stay.'
+    const text = this.#channel.isPrivate || isGuest(userId) ? 'They lose access to the channel and its history at once. Their messages stay.'
       : 'The channel leaves their sidebar. It is public, so they can still read it and join again.';
     if (!await confirmed({ title: `Remove ${nameText(userId)}?`, text, action: 'Remove' })) return;
     await this.#context.client.call('RemoveChannelMember', { channelId: this.#channel.channelId, userId }, CALL_OPTIONS);

@@ -2,6 +2,7 @@
 // a frame, because a hidden tab gets those late or never.
 import { labelOf } from '../people/channel_names.js';
 import { directory } from '../people/directory.js';
+import { groups } from '../groups/known_groups.js';
 import { scanHistory } from '../messages/history_scan.js';
 import { catalog } from '../markup/emoji.js';
 import { placeOf, threadInAddress } from '../messages/message_rows.js';
@@ -179,6 +180,7 @@ export class Notices {
     const me = this.#person.name;
     const news = messages.filter((message) => !staysInThread(message) && !message.isImported &&
       authorOf(message) !== me && !this.#memory.isOwn(message) && Number(message.timestampUnixMs) >= (progress.notBeforeMs ?? 0));
+    await groups.loadMentioned(news);
     const mention = news.find((message) => isDirect || isAddressed(directory.asReadBy(message, me), me));
     if (news.length === 0) return;
     const chosen = await this.#claims.inTurn(me, channelId, async ({ all, ordinary }) => {

@@ -2,15 +2,17 @@
 import { make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, button, describe } from '../lib/forms.js';
 import { nameText } from '../people/names.js';
+import { refusalOf } from '../policy/rules.js';
 import { hitElement } from '../search/search_hit.js';
 
 const PAUSE_MS = 1000; // between two loads, however busy the channel is
 
 /** @type {(details: import('./details.js').Details, channel: import('./details.js').Channel) => import('./details_panel.js').View} */
 export function pinsTab(details, { channelId }) {
-  const { client, channels, conversations, attention } = details.parts;
+  const { client, channels, conversations, attention, login } = details.parts;
   const list = make('ul', { id: 'pin-list', tabindex: '-1' });
   const status = make('p', { class: 'part-note', role: 'status' }, 'Loading…');
+  const refusal = make('p', { class: 'part-note' });
   let loadedState = '';
   let drawn = '';
   let isBusy = false;
@@ -21,16 +23,17 @@ export function pinsTab(details, { channelId }) {
       .then(load, (error) => setText(status, describe(error)));
     const row = hitElement({ editorId: '', ...pin }, [], channels);
     row.append(make('div', { class: 'details-row' }, make('small', {}, pin.pinnedBy && `Pinned by ${nameText(pin.pinnedBy)}`),
-      conversations.allows('send', channelId) ? button('Unpin', unpin, 'text-button') : null));
+      conversations.allows('curate', channelId) ? button('Unpin', unpin, 'text-button') : null));
     return row;
   };
 
   async function load() {
     try {
       const pins = await attention.listPins();
-      setText(status, pins.length === 0 ? 'Nothing is pinned here. Choose “Pin” on a message to keep it at hand for everybody.' : '');
-      if (JSON.stringify(pins) === drawn) return;
-      drawn = JSON.stringify(pins);
+      const mayPin = conversations.allows('curate', channelId);
+      setText(status, pins.length > 0 ? '' : `Nothing is pinned here.${mayPin ? ' Choose “Pin” on a message to keep it at hand for everybody.' : ''}`);
+      if (JSON.stringify([mayPin, pins]) === drawn) return;
+      drawn = JSON.stringify([mayPin, pins]);
       if (list.contains(document.activeElement)) list.focus();
       list.replaceChildren(...pins.map(rowOf));
     } catch (error) {
@@ -39,7 +42,8 @@ export function pinsTab(details, { channelId }) {
   }
 
   async function follow() {
-    const state = `${channels.stateOf([channelId])} ${[...attention.pins]}`;
+    setText(refusal, refusalOf(channels.get(channelId), 'curating', login.subject));
+    const state = `${channels.stateOf([channelId])} ${[...attention.pins]} ${refusal.textContent}`;
     if (isBusy || state === loadedState) return;
     isBusy = true;
     loadedState = state;
@@ -50,5 +54,5 @@ export function pinsTab(details, { channelId }) {
     }, PAUSE_MS);
   }
 
-  return { content: [list, status], follow };
+  return { content: [list, status, refusal], follow };
 }

@@ -2,6 +2,7 @@
 import { directory } from '../people/directory.js';
 import { make, part, setText } from '../lib/dom.js';
 import { organization } from '../organization/organization.js';
+import { isGuest } from '../guests/guests.js';
 import { tabNotes } from '../accounts/session.js';
 
 const ACCOUNTS_ASKED = 20; // the first accounts may be bots
@@ -48,7 +49,7 @@ export class Welcome {
     const isEmpty = isLoaded && size === 0;
     const mayCreate = this.#login.mayAllow('create');
     // The first admin has nothing to browse.
-    const mayBrowse = isLoaded && this.#channels.wantsJoined() && this.#login.mayAllow('read') && !(isEmpty && this.#isAlone);
+    const mayBrowse = isLoaded && !isGuest() && this.#channels.wantsJoined() && this.#login.mayAllow('read') && !(isEmpty && this.#isAlone);
     part('welcome-browse').hidden = !mayBrowse;
     part('invite-hint').hidden = !isOpen || !this.#isAlone || !this.#mayInvite || tabNotes.get('inviteHint') !== '';
     part('app').classList.toggle('is-empty', isEmpty);
@@ -73,6 +74,7 @@ export class Welcome {
     if (!this.#channels.isLoaded) return 'Your channels appear in a moment.';
     if (!isEmpty) return 'Your conversations are in the sidebar.';
     if (mayCreate) return 'No channel yet. Here is how to get your team talking.';
+    if (isGuest()) return 'You are a guest here. A channel appears as soon as somebody adds you to it.';
     if (this.#login.roles.length === 0) return 'You have no role yet. An admin has to give you one.';
     return 'There is no channel that you may read yet, and you may not create one. Ask an admin.';
   }

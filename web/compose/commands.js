@@ -3,6 +3,7 @@
 import { confirmed } from '../lib/confirm.js';
 import { directory } from '../people/directory.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
+import { isGuest } from '../guests/guests.js';
 import { nameText } from '../people/names.js';
 import { statusOf } from '../people/status.js';
 import { cut } from '../lib/text.js';
@@ -28,6 +29,7 @@ import { mentionAt, typedMentions } from './typed_mentions.js';
  * @property {string} about
  * @property {boolean} [mayBeBare] `takes` is optional
  * @property {boolean} [needsLogin]
+ * @property {boolean} [isNotForGuests]
  * @property {boolean} [isOfChannel] in a thread, it could be taken for a command about the thread
  * @property {(rest: string) => string} [write] returns the message to send
  * @property {(rest: string, context: Context) => Promise<string | false>} [run] resolves to what to tell the user, or to
@@ -94,8 +96,8 @@ async function invite(rest, { channels, details, channelId }) {
   const userIds = [...new Set(mentions.map(userIdOf))];
   const names = listOf(userIds);
   const exposes = channels.isPrivate(channelId) && !channels.get(channelId)?.isDirect;
-  if (exposes && !await confirmed({ title: `Add ${names}?`, text: 'They will be able to read this private channel.', action: 'Add' })) return false;
-  await details.invite(channelId, userIds);
+  const isAgreed = () => !exposes || confirmed({ title: `Add ${names}?`, text: 'They will be able to read this private channel.', action: 'Add' });
+  if (!await details.invite(channelId, userIds, isAgreed)) return false;
   return `${names} ${userIds.length > 1 ? 'are members' : 'is a member'} of this channel.`; // some may have been before
 }
 
@@ -129,7 +131,7 @@ export const COMMANDS = [
     isOfChannel: true,
     run: (rest, { details, channelId }) => details.setTopic(channelId, rest).then(() => 'The topic is set.'),
   },
-  { name: 'invite', takes: '@person', about: 'Add people to this channel', needsLogin: true, isOfChannel: true, run: invite },
+  { name: 'invite', takes: '@person', about: 'Add people to this channel', needsLogin: true, isOfChannel: true, isNotForGuests: true, run: invite },
   {
     name: 'leave',
     takes: '',
@@ -180,8 +182,9 @@ export function commandIn(text) {
  * @param {Command} command
  * @param {{isLoggedIn: boolean, isInThread: boolean, hasFiles: boolean}} place
  */
-export function obstacleOf({ needsLogin, isOfChannel, run }, { isLoggedIn, isInThread, hasFiles }) {
+export function obstacleOf({ needsLogin, isNotForGuests, isOfChannel, run }, { isLoggedIn, isInThread, hasFiles }) {
   if (needsLogin && !isLoggedIn) return 'it needs a login, and this chat has none';
+  if (isNotForGuests && isGuest()) return 'guests cannot use it';
   if (isOfChannel && isInThread) return 'it is about the whole conversation, so close the thread first';
   return run && hasFiles ? 'it cannot take files. Remove them first' : '';
 }

@@ -33,12 +33,14 @@ export class Composer {
   #count = byId('composer-count');
   #box = make('div', { class: 'compose', id: 'compose' });
   #standIn = make('button', { type: 'button', class: 'compose-stand-in', hidden: '' }); // while the box is in a thread
+  #audience = make('p', { class: 'compose-audience', id: 'composer-audience', role: 'status' });
+  #refusal = make('p', { class: 'compose-refusal', id: 'composer-refusal', role: 'status' });
   #status;
   #uploads;
   #channelId = null;
   #drafts = null; // of the open channel
   #thread = null; // what enterThread() was given
-  #placeholder = '';
+  #terms = { isAllowed: true, label: '', reason: '', refusals: {} }; // see allow()
   #isFull = false;
 
   constructor({ client, memory, timeline, person, commands, maySend, onSend, onEdit, onType, onDraft }) {
@@ -55,7 +57,7 @@ export class Composer {
     this.#uploads = new UploadTray({ client, field: this.#field, onChange: () => this.#uploadsChanged() });
     this.#held = new HeldMessages({ uploads: this.#uploads, onReady: (held) => this.#send(held), onStopped: (place, why) => this.tell(place, why) });
     this.#form.before(this.#standIn, this.#box);
-    this.#box.append(...this.#status.elements, this.#form);
+    this.#box.append(...this.#status.elements, this.#audience, this.#refusal, this.#form);
     this.#field.before(this.#uploads.element);
     this.#field.after(new ComposeTools(this.#field, this.#uploads.button).element);
     this.#field.addEventListener('input', () => {
@@ -88,6 +90,8 @@ export class Composer {
   // Where the box is.
   get place() { return { channelId: this.#channelId, thread: this.#drafts?.thread ?? 0 }; }
 
+  get hasFiles() { return this.#uploads.at(this.place).count > 0; }
+
   // What waits there for its files, if anything does.
   get heldMessage() { return this.#held.at(this.place)?.message; }
 
@@ -95,7 +99,7 @@ export class Composer {
     this.#moveHome();
     this.#channelId = channelId;
     this.#drafts = channelId === null ? null : new Drafts(this.#memory, channelId);
-    if (channelId === null) this.allow({ isAllowed: this.isAllowed, label: '' }); // the name may be private
+    if (channelId === null) this.allow({ isAllowed: this.#terms.isAllowed, label: '' }); // the name may be private
     this.#status.notify('');
     this.#render({ takesFocus: channelId !== null && !isTouch.matches });
   }
@@ -191,15 +195,15 @@ export class Composer {
 
   focus() { (this.isAllowed ? this.#field : byId('timeline')).focus(); }
 
-  // Sets whether the input is enabled, and for which channel. `reason` says why it is not.
-  allow({ isAllowed, label, reason = '' }) {
-    this.#placeholder = isAllowed ? `Message ${label}` : reason;
-    setText(this.#standIn, this.#placeholder || 'Close the thread');
+  // Sets whether the input is enabled, and for which channel. `reason` says why it is not. `refusals`: {channel, thread},
+  // why the channel's policy forbids new messages there; edits stay open. `audience` warns of who reads them.
+  allow({ isAllowed, label, reason = '', refusals = {}, audience = '' }) {
+    const wasAllowed = this.isAllowed;
+    this.#terms = { isAllowed, label, reason, refusals };
+    setText(this.#standIn, (isAllowed ? !refusals.channel && `Message ${label}` : reason) || 'Close the thread');
+    setText(this.#audience, audience);
     this.#label();
-    if (this.isAllowed === isAllowed) return;
-    if (!isAllowed && this.#form.contains(document.activeElement)) byId('timeline').focus();
-    this.#field.disabled = !isAllowed;
-    this.#changed();
+    if (this.isAllowed !== wasAllowed) this.#changed();
   }
 
   // A full outbox accepts no more messages.
@@ -345,7 +349,16 @@ export class Composer {
     if (takesFocus) this.#field.focus();
   }
 
-  #label() { this.#field.placeholder = this.isAllowed && this.#drafts?.thread ? 'Reply in this thread' : this.#placeholder; }
+  #label() {
+    const { isAllowed, label, reason, refusals } = this.#terms;
+    const { thread, edit } = this.#drafts ?? {};
+    const refusal = (isAllowed && !edit && refusals[thread ? 'thread' : 'channel']) || '';
+    const isDisabled = !isAllowed || refusal !== '';
+    if (isDisabled && this.#form.contains(document.activeElement)) byId(thread ? 'thread' : 'timeline')?.focus();
+    setText(this.#refusal, refusal);
+    this.#field.disabled = isDisabled;
+    this.#field.placeholder = !isAllowed ? reason : thread ? 'Reply in this thread' : `Message ${label}`;
+  }
 
   #changed() {
     const edit = this.#drafts?.edit;

@@ -1,7 +1,9 @@
 // Which names are offered for a mention or a command that is being written.
 import { foldCharacter } from '../lib/fold.js';
 import { directory } from '../people/directory.js';
-import { EVERYONE, begunReference } from '../references.js';
+import { ALL, EVERYONE, begunReference } from '../references.js';
+
+const GROUPS_MAX = 3; // among the choices
 
 export const EVERYONE_NOTES = { here: 'Notifies members who have the chat open', channel: 'Notifies all members of this channel' };
 
@@ -46,4 +48,20 @@ export function mentionChoices(begun, { people, ownName, everyone }) {
   const account = directory.account(whole);
   const isOpen = others.length > 0 && whole !== ownName && account !== null && !account.isErased;
   return isOpen && !begun.trimEnd().endsWith('.') ? [whole, ...others] : [];
+}
+
+/**
+ * Adds the matching groups to the result of mentionChoices(), by the same rules for a whole name.
+ * @param {string} begun
+ * @param {string[]} people
+ * @param {{groupId: string, name: string}[]} groups
+ * @param {number} max
+ */
+export function withGroupChoices(begun, people, groups, max) {
+  const typed = withoutEnd(begun.split(' ')[0]).toLowerCase();
+  const matches = groups.filter(({ groupId, name }) => [groupId, name].some((text) => wordsOf(text).includes(wordsOf(begun)))).map(({ groupId }) => groupId);
+  const others = matches.filter((groupId) => groupId !== typed).sort().slice(0, GROUPS_MAX);
+  const choices = [...people.slice(0, max - others.length), ...others];
+  if (groups.some(({ groupId }) => groupId === typed)) return choices.length > 0 && begun.toLowerCase() === typed ? [typed, ...choices] : [];
+  return people.length === 0 && (directory.account(typed) || ALL.includes(typed)) ? [] : choices;
 }

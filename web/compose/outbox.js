@@ -7,6 +7,7 @@
 // and none waits for a failed message: their targets are stored already.
 import { Status, isPassing, newClientMessageId } from '../raftogram.js';
 import { explain } from '../lib/format.js';
+import { movedTo } from '../make_private/moves.js';
 import { OutboxStore } from './outbox_store.js';
 import { SenderLease } from './sender_lease.js';
 import { wellFormed } from '../lib/text.js';
@@ -22,7 +23,7 @@ const TURN_MS = 2000; // interval of the check whether another tab has left a ch
 const LASTING = new Set(['DISK_FULL', 'PAYLOAD_TOO_LARGE', 'FRAME_TOO_LARGE']);
 
 // Errors that lie in the message itself, so the later ones need not wait for it.
-export const UNSENDABLE = ['INVALID_FIELD', 'PAYLOAD_TOO_LARGE', 'FRAME_TOO_LARGE', 'FILE_NOT_FOUND', 'TARGET_NOT_FOUND'];
+export const UNSENDABLE = ['INVALID_FIELD', 'PAYLOAD_TOO_LARGE', 'FRAME_TOO_LARGE', 'FILE_NOT_FOUND', 'TARGET_NOT_FOUND', 'CHANNEL_RESTRICTED'];
 
 // An error without a status was thrown before anything was sent.
 const isInvalid = ({ code, reason }) => code === Status.INVALID_ARGUMENT || code < 0 || (code === undefined && !reason);
@@ -45,6 +46,7 @@ export class Outbox {
   #lease = new SenderLease();
   #address; // (entry, text) => its `text` and `mentioned`, once the names in it are looked up
   #onStored;
+  #onMoved; // (oldId, newId): the channel was made private; it calls move()
   #onRefused; // (entry, error): a node has refused it
   #onChange;
   #isShown; // (channelId, sequence): has the open channel's subscription passed it?
@@ -56,7 +58,8 @@ export class Outbox {
   #isIdentified = false; // a node has confirmed memory.subject: nothing is sent before
 
   // onChange() is called after every change of what `entriesIn` and the counts tell.
-  constructor({ client, memory, isShown, address, onStored, onRefused, onChange }) {
+  constructor({ client, memory, isShown, address, onStored, onMoved, onRefused, onChange }) {
+    this.#onMoved = onMoved;
     this.#address = address;
     this.#client = client;
     this.#memory = memory;
@@ -112,6 +115,13 @@ export class Outbox {
       if (isBlocking(entry)) blocked.add(this.#queueOf(entry));
       return shown;
     });
+  }
+
+  get channelIds() { return [...new Set(this.#own.map(({ channelId }) => channelId))]; }
+
+  // The unsent texts for the channels for whose id `isMeant` is true.
+  textsIn(isMeant) {
+    return this.#own.filter(({ channelId, kind, state }) => isMeant(channelId) && state !== 'sent' && kind !== 'REACTION').map(({ text }) => text);
   }
 
   isSendingIn(channelId) { return this.#entries.some((entry) => entry.channelId === channelId && entry.controller); }
@@ -177,6 +187,20 @@ export class Outbox {
   async discardIn(isLost) {
     await this.loaded;
     for (const entry of this.#own.filter(({ channelId }) => isLost(channelId))) this.discard(entry.clientMessageId);
+  }
+
+  // Client message ids carry over to a channel's new id, so what is in flight is still stored once.
+  move(oldId, newId) {
+    const entries = this.#own.filter(({ channelId }) => channelId === oldId);
+    for (const entry of entries) {
+      entry.channelId = newId;
+      if (entry.state === 'sent') this.#drop(entry);
+      else this.#keep(entry, { isUpdate: entry.isKept });
+    }
+    if (entries.length === 0) return;
+    this.#wake(oldId);
+    this.#flush(newId);
+    this.#onChange();
   }
 
   // A message for another cluster is sent to this one only if its author confirms it. Resolves once that
@@ -391,7 +415,8 @@ export class Outbox {
       return true;
     } catch (error) {
       entry.controller = null;
-      if (!this.#entries.includes(entry) || entry.state !== 'sending') return true;
+      if (movedTo(error)) this.#onMoved(channelId, movedTo(error));
+      if (!this.#entries.includes(entry) || entry.state !== 'sending' || entry.channelId !== channelId) return true;
       // The report of a change that is dropped does not replace that of one with the same error that needs a decision.
       const isRepeat = isMoot(entry, error) && this.#own.some((other) => other.kind && other.channelId === channelId && other.reason === error.reason);
       if (needsWriter(error) && !isRepeat) this.#onRefused(entry, error);

@@ -1,6 +1,7 @@
 // Tells of a problem with a message that was written elsewhere, on top of whatever is on the screen. An alert names no
 // channel and quotes no message, so it may outlast the access to them.
 import { make, part } from '../lib/dom.js';
+import { button } from '../lib/forms.js';
 import { threadHash } from '../messages/message_rows.js';
 
 const SHOWN_MAX = 5; // the newest; the others' messages stay drafts or unsent in their channels
@@ -16,11 +17,28 @@ export function alertAbout({ channelId, thread }, text) {
   const href = thread ? threadHash(channelId, thread) : `#${encodeURIComponent(channelId)}`;
   if ([...list.children].some((other) => other.firstChild?.textContent === text && other.querySelector('a')?.getAttribute('href') === href)) return;
   const show = make('a', { href }, 'Show');
-  const dismiss = make('button', { type: 'button', class: 'text-button' }, 'Dismiss');
-  const alert = make('p', {}, make('span', {}, text), show, dismiss);
-  for (const control of [show, dismiss]) control.addEventListener('click', () => alert.remove());
+  const alert = add(text, show);
+  show.addEventListener('click', () => alert.remove());
+  [...list.children].filter((other) => other.querySelector('a')).slice(0, -SHOWN_MAX).forEach((other) => other.remove());
+}
+
+/**
+ * An alert that stays until it is dismissed, because its button may be the only way to a text.
+ * @param {string} text
+ * @param {string} label
+ * @param {() => unknown} action
+ */
+export const alertWith = (text, label, action) => add(text, button(label, action, 'text-button'));
+
+/**
+ * @param {string} text
+ * @param {HTMLElement} control
+ * @returns {HTMLElement}
+ */
+function add(text, control) {
+  const alert = make('p', {}, make('span', {}, text), control, button('Dismiss', () => alert.remove(), 'text-button'));
   list.append(alert);
-  if (list.childElementCount > SHOWN_MAX) list.firstElementChild?.remove();
+  return alert;
 }
 
 export function clearAlerts() { list.replaceChildren(); }

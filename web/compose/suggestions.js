@@ -5,8 +5,10 @@ import { isOfInputMethod } from '../lib/composition.js';
 import { directory } from '../people/directory.js';
 import { byId, make } from '../lib/dom.js';
 import { begunShortCode, catalog, shortCodeAt } from '../markup/emoji.js';
+import { groupSummary } from '../groups/group_mentions.js';
+import { groups } from '../groups/known_groups.js';
 import { replaceIn } from '../lib/replacement.js';
-import { EVERYONE_NOTES, begunCommand, begunStoredReference, mentionChoices, withoutEnd, wordsOf } from './mention_choices.js';
+import { EVERYONE_NOTES, begunCommand, begunStoredReference, mentionChoices, withGroupChoices, withoutEnd, wordsOf } from './mention_choices.js';
 import { Mentionable } from '../people/mentionable.js';
 import { avatar, nameElement } from '../people/names.js';
 import { ALL, EVERYONE, begunReference } from '../references.js';
@@ -24,6 +26,7 @@ export class Suggestions {
   #list = byId('suggestions');
   #channels;
   #commandsOf;
+  #mayMentionEveryone;
   #mentionable;
   #person;
   #begun = null; // {sign, text, at}
@@ -33,6 +36,8 @@ export class Suggestions {
 
   constructor({ client, channels, conversations, timeline, person, commandsOf }) {
     this.#commandsOf = commandsOf;
+    this.#mayMentionEveryone = () => conversations.allows('mentionEveryone', timeline.channelId);
+    groups.onChange(() => this.#refresh());
     this.#mentionable = new Mentionable({
       client,
       channel: () => channels.get(timeline.channelId),
@@ -106,8 +111,15 @@ export class Suggestions {
 
   #people(begun) {
     const everyone = this.#channels.wantsJoined() ? ALL : EVERYONE;
-    return mentionChoices(begun, { people: this.#mentionable.list(begun.trimEnd()), ownName: this.#person.name, everyone })
-      .map((text) => ({ text, note: EVERYONE.includes(text) ? EVERYONE_NOTES[this.#channels.wantsJoined() ? text : 'channel'] : '' }));
+    const people = mentionChoices(begun, { people: this.#mentionable.list(begun.trimEnd()), ownName: this.#person.name, everyone });
+    if (this.#channels.wantsJoined()) groups.search(fold(begun.split(' ')[0])).catch(() => {}); // the next key asks again
+    return withGroupChoices(begun, people, groups.all, SHOWN_MAX).map((text) => ({ text, note: this.#noteOn(text) }));
+  }
+
+  #noteOn(name) {
+    if (groups.get(name)) return groupSummary(groups.get(name));
+    if (!EVERYONE.includes(name)) return '';
+    return this.#mayMentionEveryone() ? EVERYONE_NOTES[this.#channels.wantsJoined() ? name : 'channel'] : 'Restricted here: notifies nobody';
   }
 
   // Numbers are more often something else.
@@ -137,7 +149,7 @@ export class Suggestions {
 
   #render() {
     const sign = this.#begun?.sign;
-    const isPerson = (text) => sign === '@' && !EVERYONE.includes(text);
+    const isPerson = (text) => sign === '@' && !EVERYONE.includes(text) && !groups.get(text);
     this.#list.hidden = this.#items.length === 0;
     this.#list.replaceChildren(...this.#items.map(({ text, takes, note, emoji }, i) =>
       make('li', { id: `suggestion-${i}`, role: 'option', 'aria-selected': String(i === this.#chosen) },

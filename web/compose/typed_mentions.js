@@ -1,6 +1,7 @@
 // Whom the mentions of a text mean. The cluster knows only `@id`, but people also type `@first.last` and `@First Last`.
 // A whole name that one account has becomes its id. Whatever is in doubt notifies nobody.
 import { isPassing } from '../raftogram.js';
+import { groups } from '../groups/known_groups.js';
 import { directory } from '../people/directory.js';
 import { markedNodes } from '../markup/markdown.js';
 import { withoutEnd, wordsOf } from './mention_choices.js';
@@ -12,6 +13,7 @@ import { ALL, idsIn, references } from '../references.js';
  * @property {number} at the place of the sign
  * @property {string} typed with the sign
  * @property {string} [userId] the account, if that is certain
+ * @property {string} [groupId]
  * @property {boolean} [isName] `typed` is not the id
  * @property {string} [everyone] "here", "channel" or one of its synonyms
  * @property {string[]} [candidates] the accounts that it may mean, if it is in doubt
@@ -22,10 +24,12 @@ const FOUND_MAX = 200;
 const CANDIDATES_MAX = 4;
 const NAME_UNITS_MAX = 128;
 const ID_MAX = 32;
+const GROUP_FRESH_MS = 3000;
 
 const SIGNED = /[@＠][\p{L}\p{N}](?:[\p{L}\p{M}\p{N}_-]*[\p{L}\p{M}\p{N}])?/gu;
 const WORDS = /^[\p{L}\p{M}\p{N}]+(?:(?:\. |[ \u00a0._'’-])[\p{L}\p{M}\p{N}]+)*/u;
 const SURNAME = /^[ \u00a0]\p{Lu}[\p{L}\p{M}'’]*\p{L}\p{M}*/u;
+const MORE_OF_NAME = /^(\.[\p{L}]|\p{Script=Latin})/u; // the "bob" of "@bob.smith" and the "j" of "@Jürgen" are no ids
 const CONTRACTION = /^.I['’]/;
 const WORD_END = /[\p{L}\p{M}\p{N}](?![\p{L}\p{M}\p{N}]|[._-][\p{L}\p{N}])/gu;
 
@@ -127,6 +131,12 @@ async function accountOf(word) {
   return userIds.map((id) => users.find(({ userId }) => userId === id)).find(Boolean);
 }
 
+/** @param {string} word */
+async function groupIdOf(word) {
+  for (const id of new Set(idsIn(word))) if (await groups.load(id, GROUP_FRESH_MS)) return id;
+  return '';
+}
+
 /**
  * @param {string} text
  * @param {number} at the place of a sign
@@ -142,10 +152,11 @@ export async function mentionAt(text, at, lookUps = new LookUps()) {
   const everyone = idsIn(word).find((id) => ALL.includes(id));
   if (everyone) return rest[everyone.length] === '/' ? place(word) : { ...place(word), everyone };
   const account = await lookUps.account(word); // first, since a refused search falls back on the loaded accounts
+  const groupId = account ? '' : await groupIdOf(word);
+  if (groupId && !MORE_OF_NAME.test(rest.slice(groupId.length))) return { ...place(rest.slice(0, groupId.length)), groupId };
   const { whole, isRefused } = await wholeNameIn(words, lookUps);
   const id = rest.slice(0, account?.userId.length ?? 0);
-  // The "bob" of "@bob.smith" and the "j" of "@Jürgen" are no ids.
-  const byId = /^(\.[\p{L}]|\p{Script=Latin})/u.test(rest.slice(id.length)) ? undefined : account?.userId;
+  const byId = MORE_OF_NAME.test(rest.slice(id.length)) ? undefined : account?.userId;
   // Nor can the list say that "@Bob Smith" is nobody's name. An id in its own spelling, as the suggestions write it, is meant.
   const known = whole && whole.name.length > id.length ? whole.name : id;
   const after = rest.slice(known.length);
@@ -203,7 +214,8 @@ export async function addressed(written) {
   const doubts = [...new Set(mentions.filter(({ candidates }) => candidates).map(({ typed }) => typed))];
   const everyone = mentions.flatMap((mention) => mention.everyone ?? []);
   const isHere = everyone.length > 0 && everyone.every((name) => name === 'here');
-  if (!isHere && doubts.length === 0) return { content: { text }, doubts };
+  const groupIds = [...new Set(mentions.flatMap(({ groupId }) => groupId ?? []))];
+  if (!isHere && doubts.length + groupIds.length === 0) return { content: { text }, doubts };
   const userIds = [...new Set(mentions.flatMap(({ userId }) => userId ?? []))];
-  return { content: { text, mentioned: { userIds, isEveryone: everyone.length > 0, ...(isHere && { isHere }) } }, doubts };
+  return { content: { text, mentioned: { userIds, isEveryone: everyone.length > 0, ...(isHere && { isHere }), ...(groupIds.length > 0 && { groupIds }) } }, doubts };
 }

@@ -13,6 +13,7 @@ const OWN_MAX = 100; // messages of a channel
 const NODES_MAX = 16;
 const STORAGES = ['localStorage', 'sessionStorage'];
 const OF_CLUSTER = ['read', 'baselines', 'own', 'places', 'unreadMarks', 'seenReplies', 'channel']; // keys that are meaningless in another one
+const BY_CHANNEL = ['read', 'baselines', 'own', 'places', 'unreadMarks', 'seenReplies', 'muted']; // keys of maps
 
 // Keys that say nothing about a user, and those of session.js.
 const IMPERSONAL = /^(theme|nodes|clusterId|clusterChanged|hasAccounts|organization|session(\/.*)?|note\..*)$/;
@@ -84,6 +85,16 @@ function adopt(storage) {
     if (isDraft(name) && !value.includes(found)) value += `\n${found}`;
     if (write(storage, name, value)) writeKey(storage, namePrefix + name, undefined);
   }
+}
+
+const joinedDrafts = (older, newer) => (newer.includes(older) ? newer : `${older}\n${newer}`);
+
+// See Work in drafts.js.
+function joinedWork(older, newer) {
+  const threads = new Map(older.threads);
+  for (const [sequence, text] of newer.threads) threads.set(sequence, joinedDrafts(threads.get(sequence) ?? '', text));
+  const edits = older.edits.filter(({ sequence }) => !newer.edits.some((edit) => edit.sequence === sequence));
+  return { ...newer, threads: [...threads], edits: [...edits, ...newer.edits] };
 }
 
 // Maps by channel. The sign before the id keeps an id such as 7 or __proto__ an ordinary key, and
@@ -412,6 +423,31 @@ export const memory = {
     write('sessionStorage', key, work);
   },
 
+  // The channels with a draft or an unfinished edit.
+  get unfinishedChannelIds() {
+    return [...new Set(STORAGES.flatMap((storage) => ['draft.', 'work.'].flatMap((prefix) => below(scoped(prefix), keysIn(storage)))))];
+  },
+
+  // Gives a channel's drafts, positions and settings to its new id. Two drafts are joined. Returns whether there were any.
+  moveChannel(oldId, newId) {
+    const hasDrafts = this.unfinishedChannelIds.includes(oldId);
+    for (const storage of STORAGES) {
+      for (const [prefix, join] of [['draft.', joinedDrafts], ['work.', joinedWork]]) {
+        const [found, present] = [oldId, newId].map((channelId) => read(storage, prefix + channelId));
+        if (found === undefined) continue;
+        write(storage, prefix + newId, present ? join(found, present) : found);
+        write(storage, prefix + oldId, undefined);
+      }
+      if (read(storage, 'channel', '') === oldId) write(storage, 'channel', newId);
+      for (const name of BY_CHANNEL) {
+        const map = read(storage, name, {});
+        if (keyOf(oldId) in map) write(storage, name, put(put(map, oldId, undefined), newId, map[keyOf(newId)] ?? map[keyOf(oldId)]));
+      }
+    }
+    parsed.clear();
+    return hasDrafts;
+  },
+
   // Erases the drafts, positions and settings of the channels for whose id `isLost` is true.
   forgetChannels(isLost) {
     for (const storage of STORAGES) {
@@ -419,7 +455,7 @@ export const memory = {
         for (const channelId of below(prefix, keysIn(storage)).filter(isLost)) writeKey(storage, prefix + channelId, undefined);
       }
       if (isLost(read(storage, 'channel', ''))) write(storage, 'channel', undefined);
-      for (const name of ['read', 'baselines', 'own', 'places', 'unreadMarks', 'seenReplies', 'muted']) {
+      for (const name of BY_CHANNEL) {
         const entries = Object.entries(read(storage, name, {}));
         const kept = entries.filter(([key]) => !isLost(key.slice(1)));
         if (kept.length < entries.length) write(storage, name, Object.fromEntries(kept));

@@ -14,7 +14,7 @@ import { chatInline } from './chat_inline.js';
  * @property {number[] | null} map the first line of a block, and the line after it
  * @property {any} meta `isQuiet` if a line mentions nobody; what tables.js, links.js or references.js has found
  */
-/** @typedef {{userIds: string[], isEveryone: boolean}} Mentioned */
+/** @typedef {{userIds: string[], isEveryone: boolean, groupIds?: string[]}} Mentioned */
 /**
  * @typedef {object} Env what the rules share while they read one message
  * @property {boolean} isCut the message continues

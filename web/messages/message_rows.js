@@ -124,13 +124,13 @@ export class MessageRows {
     const canDelete = (this.#allows('retract') && this.isByUser(row)) || this.#allows('moderate');
     const isQuoting = target > 0 && target !== thread && !view.isDeleted;
     const flags = this.flagsOf(sequence);
-    const keeping = { pin: flags && canSend && (flags.isPinned ? 'Unpin' : 'Pin'), save: flags && (flags.isSaved ? 'Remove from saved' : 'Save for later') };
+    const keeping = { pin: flags && this.#allows('curate') && (flags.isPinned ? 'Unpin' : 'Pin'), save: flags && (flags.isSaved ? 'Remove from saved' : 'Save for later') };
     const root = thread ? 0 : Number(message.threadSequence ?? 0);
     if (view.isDeleted) this.discard(row);
     const previews = fillMessage(element, {
       view,
       isOwn: this.#memory.isOwn(message),
-      may: { answer: canSend, edit: canEdit, delete: canDelete, isInThread: thread > 0, hasThreads: threads.areApart(), ...keeping },
+      may: { answer: canSend, post: this.#allows('post'), edit: canEdit, delete: canDelete, isInThread: thread > 0, hasThreads: threads.areApart(), ...keeping },
       flags: [flags?.isPinned && 'Pinned', flags?.isSaved && 'Saved for later'].filter(Boolean).join(' · '),
       me: this.#person.name,
       quote: isQuoting ? { ...transcript.quoteOf(target), link: (root ? threadHash : messageHash)(transcript.channelId, root || target), isThread: root > 0 } : null,

@@ -6,6 +6,8 @@ import { directory } from '../people/directory.js';
 import { icon, make, perFrame, setText } from '../lib/dom.js';
 import { filesExcerpt } from '../files/file_words.js';
 import { byteCount, clockTime, dayName, dayNumber, fullTime, plural } from '../lib/format.js';
+import { groupMention } from '../groups/group_mentions.js';
+import { isGuest } from '../guests/guests.js';
 import { markedNodes, plainText } from '../markup/markdown.js';
 import { avatar, mentionText, nameElement, nameText, senderNote } from '../people/names.js';
 import { showReactions } from './reactions_view.js';
@@ -31,7 +33,8 @@ function textOf(message) {
 }
 
 // A #channel that the page does not know yet has no address: see linkChannels().
-function reference({ text, name, channelId, userId, isEveryone }, me) {
+function reference({ text, name, channelId, userId, groupId, isEveryone }, me) {
+  if (groupId) return isGuest() ? make('span', {}, text) : groupMention(groupId);
   if (userId) {
     const attributes = { href: `#/@${encodeURIComponent(userId)}`, title: `@${userId}`, dir: 'auto', 'data-mention': userId };
     return make('a', { class: userId === me ? 'reference is-me' : 'reference', ...attributes }, mentionText(userId));
@@ -183,7 +186,7 @@ const action = (name, label, key, attributes = {}) => make('button',
 const OPENS_DIALOG = { 'aria-haspopup': 'dialog' };
 const actionGroups = new Map(); // to be copied, which is faster than to make them
 
-// `may`: {answer, edit, delete, isInThread, hasThreads, pin, save}, what the user is allowed to do, and where. The last two
+// `may`: {answer, post, edit, delete, isInThread, hasThreads, pin, save}, what the user is allowed to do, and where. The last two
 // are the labels of those actions. Without `hasThreads` a reply is a message in the channel that quotes another.
 function actionsOf(key, may, hasVersions) {
   if (!actionGroups.has(key)) actionGroups.set(key, makeActions(may, hasVersions));
@@ -192,8 +195,8 @@ function actionsOf(key, may, hasVersions) {
 
 function makeActions(may, hasVersions) {
   const inChannel = (...args) => (may.isInThread ? null : action(...args));
-  const answers = may.answer && may.hasThreads ? [inChannel('thread', 'Reply in thread', 'R'), inChannel('quote', 'Quote in the channel', 'Q')]
-    : [may.answer ? inChannel('reply', 'Reply', 'R') : null, inChannel('thread', 'Open the thread', 'T')];
+  const answers = may.answer && may.hasThreads ? [inChannel('thread', 'Reply in thread', 'R'), may.post ? inChannel('quote', 'Quote in the channel', 'Q') : null]
+    : [may.post ? inChannel('reply', 'Reply', 'R') : null, inChannel('thread', 'Open the thread', 'T')];
   return make('div', { class: 'actions', role: 'group', 'aria-label': 'Actions' },
     may.answer ? action('react', 'React', '+', OPENS_DIALOG) : null, ...answers, may.edit ? action('edit', 'Edit', 'E') : null,
     hasVersions ? action('versions', 'Earlier versions', '', OPENS_DIALOG) : null, action('copy', 'Copy link', 'C'),

@@ -8,6 +8,7 @@ import { Thread } from './thread.js';
 import { ThreadReading } from './thread_reading.js';
 import { TimelineBar } from './timeline_bar.js';
 import { labelOf } from '../people/channel_names.js';
+import { refusalOf } from '../policy/rules.js';
 import { placeFocus } from '../lib/typing_focus.js';
 import { Panel } from '../lib/panel.js';
 
@@ -49,7 +50,8 @@ export class ThreadPanel {
   #follow = button({ class: 'text-button', id: 'thread-follow' }, '', () => this.#toggleFollow());
   /** @type {HTMLInputElement} */
   #alsoInChannel = make('input', { type: 'checkbox', id: 'thread-also' });
-  #also = make('label', { class: 'thread-also' }, this.#alsoInChannel, 'Also send to the channel');
+  #alsoNote = make('small');
+  #also = make('label', { class: 'thread-also' }, this.#alsoInChannel, make('span', {}, 'Also send to the channel ', this.#alsoNote));
   #outbox = part('outbox');
   #count = make('span', { id: 'thread-count', role: 'status' });
   #channel = make('bdi', { id: 'thread-channel' }); // the panel may cover the channel's header
@@ -143,8 +145,18 @@ export class ThreadPanel {
     this.#scroller.focus();
     // Without an inbox nobody would learn of a reply that stays in its thread.
     const placing = () => (this.#attention.isOn ? { inThread: true, alsoInChannel: this.#alsoInChannel.checked } : {});
-    this.#composer.enterThread({ sequence, host: this.#box, placing, onSent: () => { this.#alsoInChannel.checked = false; }, onLeave: () => this.#leave() });
-    this.#alsoInChannel.checked = this.#composer.heldMessage?.alsoInChannel ?? false;
+    this.#composer.enterThread({ sequence, host: this.#box, placing, onSent: () => this.#offerAlso(false), onLeave: () => this.#leave() });
+    this.#offerAlso(this.#composer.heldMessage?.alsoInChannel ?? false);
+  }
+
+  /** The channel's policy may leave only one kind of reply. */
+  #offerAlso(isChosen = this.#alsoInChannel.checked && !this.#alsoInChannel.disabled) {
+    const channel = this.#channels.get(this.#timeline.channelId);
+    const [posting, replying] = /** @type {const} */ (['posting', 'replying']).map((rule) => refusalOf(channel, rule, this.#person.name));
+    this.#also.hidden = !this.#attention.isOn || !this.#composer.isAllowed;
+    this.#alsoInChannel.disabled = Boolean(posting || replying);
+    this.#alsoInChannel.checked = !posting && (Boolean(replying) || isChosen);
+    setText(this.#alsoNote, posting || (replying && 'Here your replies always show in the channel.'));
   }
 
   /** @param {number} root */
@@ -306,7 +318,7 @@ export class ThreadPanel {
     this.#more.hidden = state === 'loading' || state === 'live';
     this.#scroller.setAttribute('aria-busy', String(state === 'loading'));
     this.#follow.hidden = !this.#attention.isOn;
-    this.#also.hidden = !this.#attention.isOn || !this.#composer.isAllowed;
+    this.#offerAlso();
     setText(this.#follow, thread.isFollowed ? 'Unfollow' : 'Follow');
     this.#follow.title = thread.isFollowed ? 'Stop getting new replies in your inbox' : 'Get new replies in your inbox';
     if (this.#start && (state === 'live' || state === 'partial')) this.#place(thread);

@@ -7,6 +7,7 @@ import { Status } from '../raftogram.js';
 import { isPrivateId } from '../people/channel_names.js';
 import { byId, make, perFrame, setText } from '../lib/dom.js';
 import { dayNumber, explain, plural } from '../lib/format.js';
+import { movedTo } from '../make_private/moves.js';
 import { MessageRows, placeOf, scrollUpFor, threadInAddress } from './message_rows.js';
 import { arrange, attributedWords } from './message_view.js';
 import { nameText } from '../people/names.js';
@@ -45,6 +46,7 @@ export class Timeline extends EventTarget {
   #onRead;
   #onMarked;
   #onEnded;
+  #onMoved; // (oldId, newId): the channel was made private
   #person;
   #people;
   #marks;
@@ -88,8 +90,9 @@ export class Timeline extends EventTarget {
 
   // allows(right): whether the user has it in the open channel. visibleFrom(): the first sequence that they
   // may read there. inboxChanges(): grows when the inbox has changed.
-  constructor({ client, memory, person, people, marks, allows, visibleFrom, channelOf, inboxChanges, firstChannelId, onRead, onMarked, onDelivered, onEnded }) {
+  constructor({ client, memory, person, people, marks, allows, visibleFrom, channelOf, inboxChanges, firstChannelId, onRead, onMarked, onDelivered, onEnded, onMoved }) {
     super();
+    this.#onMoved = onMoved;
     this.#firstChannelId = firstChannelId;
     this.rows = new MessageRows({ memory, person, allows });
     this.#marks = marks;
@@ -167,6 +170,10 @@ export class Timeline extends EventTarget {
         if (!isOpen() || error.reason === 'CLUSTER_CHANGED') return; // the page starts again
         if (error.reason === 'CURSOR_TRIMMED') {
           this.open(channelId); // what comes next is not kept any more
+          return;
+        }
+        if (movedTo(error)) {
+          this.#onMoved(channelId, movedTo(error));
           return;
         }
         const isMissing = Object.hasOwn(ABSENCES, error.reason);

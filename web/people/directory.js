@@ -14,7 +14,7 @@ import { isMisleading, skeletons } from '../lib/lookalike.js';
  * @property {boolean} isShown false for an account that only a search has returned
  * @property {number} askedAtMs
  */
-/** @typedef {{name: string, showsId: boolean, isBot: boolean, state: '' | 'Disabled' | 'Erased', lacksAccount: boolean}} Appearance */
+/** @typedef {{name: string, showsId: boolean, isBot: boolean, isGuest: boolean, state: '' | 'Disabled' | 'Erased', lacksAccount: boolean}} Appearance */
 
 const ENTRIES_MAX = 20000; // the least recently used are dropped
 const BATCH_MAX = 1000; // the limit of GetUsers
@@ -82,7 +82,7 @@ class Directory {
     const showsId = user === null ? withoutControls(userId) !== userId : this.#needsId(user, entry);
     const lacksAccount = this.lacksAccount(userId) && userId !== this.ownUserId;
     const state = user?.isErased ? 'Erased' : user?.isDisabled ? 'Disabled' : '';
-    return { name, showsId, isBot: user?.isBot ?? false, state, lacksAccount };
+    return { name, showsId, isBot: user?.isBot ?? false, isGuest: user?.isGuest ?? false, state, lacksAccount };
   }
 
   /**

@@ -1,5 +1,5 @@
-// Renders people: name, avatar, the id beside a name that others share, and the labels of bots, webhooks and leavers. The
-// elements follow the directory for as long as they are in the document.
+// Renders people: name, avatar, the id beside a name that others share, and the labels of bots, webhooks, guests and
+// leavers. The elements follow the directory for as long as they are in the document.
 import { withVisibleControls } from '../lib/bidi.js';
 import { directory } from './directory.js';
 import { icon, make, perFrame, setText } from '../lib/dom.js';
@@ -45,10 +45,10 @@ const isImitation = (userId, name) => name !== '' && isMisleading(name) && (name
  */
 export function nameText(userId) {
   if (hookNameOf(userId)) return `Webhook “${hookNameOf(userId)}”`;
-  const { name, showsId, isBot, state, lacksAccount } = directory.appearance(userId);
+  const { name, showsId, isBot, isGuest, state, lacksAccount } = directory.appearance(userId);
   if (lacksAccount && !ORDINARY_NAME.test(name)) return `(no account) “${name}”`;
   const id = `@${withVisibleControls(userId)}`;
-  const labels = (isBot ? ' (bot)' : lacksAccount ? ' (no account)' : '') + (state && ` (${state.toLowerCase()})`);
+  const labels = (isBot ? ' (bot)' : lacksAccount ? ' (no account)' : '') + (isGuest ? ' (guest)' : '') + (state && ` (${state.toLowerCase()})`);
   if (showsId && !ORDINARY_NAME.test(name)) return `${id}${labels} “${name}”`;
   const plain = directory.account(userId) ? delimited(name) : name || NOBODY;
   return `${resemblesHook(name) || isImitation(userId, name) ? `User “${name}”` : plain}${showsId ? ` (${id})` : ''}${labels}`;
@@ -73,13 +73,14 @@ export function mentionText(userId) {
 /** @param {HTMLElement} element */
 function fillName(element) {
   const { user: userId = '', withId } = element.dataset;
-  const { name, showsId, isBot, state, lacksAccount } = directory.appearance(userId);
+  const { name, showsId, isBot, isGuest, state, lacksAccount } = directory.appearance(userId);
   const hasId = showsId || (withId !== undefined && directory.account(userId) !== null);
   const [label, ...tags] = element.children;
   setText(label, isImitation(userId, name) ? `“${name}”` : name || NOBODY);
   if (name !== userId && element.title === '') element.title = `@${withVisibleControls(userId)}`;
   const kind = isBot ? 'Bot' : lacksAccount ? 'No account' : resemblesHook(name) ? 'User' : '';
-  const wanted = [['name-id', hasId ? `@${withVisibleControls(userId)}` : ''], ['name-bot', kind], ['name-bot', state]].filter(([, text]) => text);
+  const wanted = [['name-id', hasId ? `@${withVisibleControls(userId)}` : ''], ['name-bot', kind],
+    ['name-bot name-guest', isGuest ? 'Guest' : ''], ['name-bot', state]].filter(([, text]) => text);
   if (wanted.join() === tags.map((tag) => [tag.className, tag.textContent]).join()) return;
   element.replaceChildren(label, ...wanted.flatMap(([tag, text]) => [' ', make('bdi', { class: tag }, text)]));
 }

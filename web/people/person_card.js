@@ -63,14 +63,16 @@ export function openCard(userId, { isMe, isHere, onMention, onDirect }) {
   }, `button ${look}`)) : null);
   const actions = [offer('Mention', onMention, onDirect ? '' : 'primary'), offer('Message', onDirect, 'primary')];
   const note = make('p', { class: 'person-note', id: 'person-note' });
+  const guest = make('p', { class: 'person-note' }, 'A guest sees only the channels that they were added to.');
   const status = make('p', { id: 'person-status' });
   /** @type {HTMLDialogElement} */
   const dialog = make('dialog', { id: 'person-dialog', 'aria-labelledby': 'person-title', 'aria-describedby': 'person-note person-status' },
     make('div', { class: 'person' }, avatar(userId, undefined, 'is-large'),
-      make('h2', { id: 'person-title', dir: 'auto' }, nameElement(userId, { withId: true })), note, status),
+      make('h2', { id: 'person-title', dir: 'auto' }, nameElement(userId, { withId: true })), note, guest, status),
     make('menu', {}, make('li', {}, button('Close', () => dialog.close())), ...actions));
   const render = () => {
     setText(note, whereabouts(userId, { isMe, isHere: isHere() }));
+    guest.hidden = !directory.account(userId)?.isGuest;
     update(status, [statusLine(userId)]);
     for (const action of actions) action?.toggleAttribute('hidden', directory.account(userId)?.isDisabled ?? false);
   };

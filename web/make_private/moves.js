@@ -1,0 +1,8 @@
+// The new id of a channel that was made private, which the cluster tells only to its members.
+
+/**
+ * Empty for any other error.
+ * @param {{reason?: string, data?: Record<string, any>} | undefined} error
+ * @returns {string}
+ */
+export const movedTo = (error) => (error?.reason === 'CHANNEL_MOVED' && error.data?.channelId) || '';
