@@ -1,0 +1,87 @@
+/* Some commands of the other generators are admin events. Every node must have the events of those
+ * that succeeded, in the order of the log. */
+#include "generators/admin_events.h"
+
+#include "base/checksum.h"
+#include "chat/admin_events/admin_event.h"
+#include "generators/generator.h"
+
+#define EVENTS_MAX 4096
+
+/* A hash of each event, oldest first. */
+struct model {
+    size_t count;
+    uint64_t events[EVENTS_MAX];
+};
+
+void team_describe_event(struct bytes command, struct buf *out)
+{
+    struct command decoded;
+    CHECK(command_decode(command, &decoded) == 0);
+    const bool is_of_admin = decoded.kind == COMMAND_ACCOUNT || decoded.kind == COMMAND_ERASURE;
+    if (is_of_admin || decoded.kind == COMMAND_PURGE_CHANNEL ||
+        decoded.kind == COMMAND_DELETE_CHANNEL) {
+        admin_event_encode(
+            &(struct admin_event){.actor_id = decoded.author_id,
+                                  .method = bytes_of_text(is_of_admin ? "OfAccount" : "OfChannel"),
+                                  .target = decoded.channel_id,
+                                  .list = is_of_admin ? EVENTS_OF_ADMINS : EVENTS_OF_MEMBERS},
+            out);
+    }
+}
+
+static uint64_t hash_of(const struct admin_event *event, uint64_t unix_ms)
+{
+    uint64_t hash = checksum64_seed(unix_ms, event->method.data, event->method.size);
+    hash = checksum64_seed(hash, event->actor_id.data, event->actor_id.size);
+    return checksum64_seed(hash, event->target.data, event->target.size);
+}
+
+static bool generate(void *model, struct team_draft *draft)
+{
+    (void)model;
+    (void)draft;
+    return false;
+}
+
+static void follow(void *context, const struct team_entry *entry)
+{
+    struct model *model = context;
+    struct admin_event event;
+    if (entry->result.outcome == COMMAND_OK &&
+        admin_event_decode(entry->command.event, &event) == 0) {
+        CHECK(model->count < EVENTS_MAX);
+        model->events[model->count++] = hash_of(&event, (uint64_t)entry->command.timestamp_ms);
+    }
+}
+
+struct walk {
+    const struct model *model;
+    size_t left;
+};
+
+static int match(void *context, const struct admin_event *event)
+{
+    struct walk *walk = context;
+    return walk->left > 0 && walk->model->events[--walk->left] == hash_of(event, event->unix_ms)
+               ? 0
+               : ERR_INVALID;
+}
+
+static void compare(const void *context, const struct team_replica *replica)
+{
+    struct walk walk = {context, ((const struct model *)context)->count};
+    struct admin_event_cursor cursor = {0};
+    bool has_more;
+    if (chat_walk_admin_events(replica->chat, &cursor, SIZE_MAX, match, &walk, &has_more) != 0 ||
+        walk.left != 0) {
+        sim_violation(replica->sim, "%s has the wrong admin events", replica->name);
+    }
+}
+
+const struct generator admin_events_generator = {
+    .model_bytes = sizeof(struct model),
+    .generate = generate,
+    .follow = follow,
+    .compare = compare,
+};

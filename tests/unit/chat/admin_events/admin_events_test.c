@@ -1,0 +1,170 @@
+/* Admin events in the state machine. */
+#include "chat/admin_events/admin_event.h"
+#include "unit/chat/chat_fixture.h"
+
+/* The target is a number, by which the tests know the event. */
+static enum command_outcome apply_with(struct fixture *fixture, struct command command,
+                                       struct admin_event event, unsigned number)
+{
+    char target[16];
+    struct buf option = {0};
+    snprintf(target, sizeof(target), "%u", number);
+    event.method = bytes_of_text("Method");
+    event.target = bytes_of_text(target);
+    admin_event_encode(&event, &option);
+    command.event = buf_bytes(&option);
+    const enum command_outcome outcome = apply(fixture, command).outcome;
+    buf_finish(&option);
+    return outcome;
+}
+
+static void add(struct fixture *fixture, enum admin_event_list list, unsigned number)
+{
+    assert_int_equal(
+        apply_with(fixture, set_command("k", "v"), (struct admin_event){.list = list}, number),
+        COMMAND_OK);
+}
+
+struct numbers {
+    size_t count;
+    unsigned of[2 * ADMIN_EVENTS_MAX];
+};
+
+static int note_number(void *context, const struct admin_event *event)
+{
+    struct numbers *numbers = context;
+    char text[16] = {0};
+    memcpy(text, event->target.data, event->target.size);
+    assert_true(numbers->count < 2 * ADMIN_EVENTS_MAX);
+    numbers->of[numbers->count++] = (unsigned)strtoul(text, NULL, 10);
+    return 0;
+}
+
+/* Valid until the next call. */
+static const struct numbers *list_all(struct fixture *fixture, size_t page_size)
+{
+    static struct numbers numbers;
+    struct admin_event_cursor cursor = {0};
+    numbers.count = 0;
+    for (bool has_more = true; has_more;) {
+        assert_int_equal(chat_walk_admin_events(fixture->chat, &cursor, page_size, note_number,
+                                                &numbers, &has_more),
+                         0);
+    }
+    return &numbers;
+}
+
+static void test_both_lists_are_read_as_one_whatever_the_page_size(void **state)
+{
+    enum { COUNT = 40 };
+    struct fixture fixture;
+    fixture_open(&fixture);
+    unsigned seed = 1;
+    for (unsigned i = 0; i < COUNT; i++) {
+        add(&fixture, i > 5 && rand_r(&seed) % 3 == 0 ? EVENTS_OF_ADMINS : EVENTS_OF_MEMBERS, i);
+        if (i % 16 == 15) {
+            flush(&fixture);
+            fixture_restart(&fixture);
+        }
+    }
+    for (size_t page_size = 1; page_size <= COUNT + 1; page_size++) {
+        const struct numbers *found = list_all(&fixture, page_size);
+        assert_int_equal(found->count, COUNT);
+        for (unsigned i = 0; i < COUNT; i++) {
+            assert_int_equal(found->of[i], COUNT - 1 - i);
+        }
+    }
+    fixture_close(&fixture);
+}
+
+static void test_a_full_list_loses_its_oldest_and_spares_the_other(void **state)
+{
+    for (unsigned full = 0; full < EVENT_LISTS; full++) {
+        struct fixture fixture;
+        fixture_open(&fixture);
+        add(&fixture, EVENT_LISTS - 1 - full, 0);
+        for (unsigned i = 1; i <= ADMIN_EVENTS_MAX + 7; i++) {
+            add(&fixture, full, i);
+        }
+        const struct numbers *found = list_all(&fixture, 1000);
+        assert_int_equal(found->count, ADMIN_EVENTS_MAX + 1);
+        assert_int_equal(found->of[0], ADMIN_EVENTS_MAX + 7);
+        assert_int_equal(found->of[ADMIN_EVENTS_MAX - 1], 8);
+        assert_int_equal(found->of[ADMIN_EVENTS_MAX], 0);
+        fixture_close(&fixture);
+    }
+}
+
+static void test_only_a_success_has_an_event(void **state)
+{
+    struct fixture fixture;
+    fixture_open(&fixture);
+    const struct command deletion = {.kind = COMMAND_DELETE_CHANNEL,
+                                     .channel_id = bytes_of_text("c")};
+    const struct admin_event event = {0};
+    assert_int_equal(apply_with(&fixture, deletion, event, 1), COMMAND_CHANNEL_NOT_FOUND);
+    assert_int_equal(apply(&fixture, create_command("c", "")).outcome, COMMAND_OK);
+    assert_int_equal(apply_with(&fixture, deletion, (struct admin_event){.list = EVENT_LISTS}, 2),
+                     COMMAND_REFUSED);
+    assert_int_equal(apply_with(&fixture, deletion, event, 3), COMMAND_OK);
+    assert_int_equal(command_format(buf_bytes(&fixture.encoded)), COMMAND_TEAM_FORMAT);
+    const struct numbers *found = list_all(&fixture, 10);
+    assert_int_equal(found->count, 1);
+    assert_int_equal(found->of[0], 3);
+    fixture_close(&fixture);
+}
+
+static void test_only_a_command_that_may_repeat_is_deduplicated(void **state)
+{
+    struct fixture fixture;
+    fixture_open(&fixture);
+    const struct admin_event by_ann = {.actor_id = bytes_of_text("ann"), .may_repeat = 1};
+    const struct admin_event by_bob = {.actor_id = bytes_of_text("bob"), .may_repeat = 1};
+    const struct admin_event once = {.actor_id = by_bob.actor_id};
+    const struct {
+        struct admin_event event;
+        unsigned number;
+        size_t count;
+    } steps[] = {{by_ann, 1, 1}, {by_ann, 1, 1}, {by_ann, 2, 2}, {by_bob, 2, 3}, {once, 2, 4}};
+    for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+        assert_int_equal(
+            apply_with(&fixture, set_command("k", "v"), steps[i].event, steps[i].number),
+            COMMAND_OK);
+        assert_int_equal(list_all(&fixture, 10)->count, steps[i].count);
+    }
+    fixture_close(&fixture);
+}
+
+static void test_a_command_is_as_before_once_its_event_is_removed(void **state)
+{
+    struct buf plain = {0};
+    struct buf changed = {0};
+    struct command command = {
+        .kind = COMMAND_PURGE_CHANNEL, .channel_id = bytes_of_text("c"), .sequence = 7};
+    command_encode(&command, &plain);
+    command_encode(&command, &changed);
+    admin_event_attach(&(struct admin_event){.method = bytes_of_text("PurgeChannel")}, &changed);
+    assert_int_equal(command_decode(buf_bytes(&changed), &command), 0);
+    struct admin_event event;
+    assert_int_equal(admin_event_decode(command.event, &event), 0);
+    assert_bytes(event.method, "PurgeChannel");
+    struct buf again = {0};
+    command.event = (struct bytes){0};
+    command_encode(&command, &again);
+    assert_true(bytes_equal(buf_bytes(&again), buf_bytes(&plain)));
+    buf_finish(&plain);
+    buf_finish(&changed);
+    buf_finish(&again);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_both_lists_are_read_as_one_whatever_the_page_size),
+        cmocka_unit_test(test_a_full_list_loses_its_oldest_and_spares_the_other),
+        cmocka_unit_test(test_only_a_success_has_an_event),
+        cmocka_unit_test(test_only_a_command_that_may_repeat_is_deduplicated),
+        cmocka_unit_test(test_a_command_is_as_before_once_its_event_is_removed),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
