@@ -2,24 +2,28 @@
 #include "generators/generator.h"
 
 extern const struct generator accounts_generator;
+extern const struct generator admin_events_generator;
 extern const struct generator attention_generator;
 extern const struct generator channels_generator;
 extern const struct generator cluster_generator;
 extern const struct generator erasure_generator;
 extern const struct generator import_generator;
 extern const struct generator messages_generator;
+extern const struct generator organization_generator;
 extern const struct generator preferences_generator;
 extern const struct generator push_generator;
 extern const struct generator shares_generator;
 
 const struct generator *const team_generators[] = {
     &accounts_generator,
+    &admin_events_generator,
     &attention_generator,
     &channels_generator,
     &cluster_generator,
     &erasure_generator,
     &import_generator,
     &messages_generator,
+    &organization_generator,
     &preferences_generator,
     &push_generator,
     &shares_generator,

@@ -1,5 +1,6 @@
 /* The team's clients, which submit what the generators make, and the reference. */
 #include "chat/accounts/account_queries.h"
+#include "generators/admin_events.h"
 #include "generators/generator.h"
 #include "lib/store_memory.h"
 
@@ -300,6 +301,7 @@ struct call {
     struct node_request request;
     struct sim_node *node;
     struct buf command;
+    struct buf event; /* it counts only if the call reaches the leader directly */
     bool is_answered;
     bool is_echo; /* a late copy: no call follows it */
     unsigned tries;
@@ -343,6 +345,7 @@ static void run_call(struct sim *sim, struct sim_event *event)
         }
         sim->team->open_count--;
         buf_finish(&call->command);
+        buf_finish(&call->event);
         free(call);
         return;
     }
@@ -353,6 +356,7 @@ static void run_call(struct sim *sim, struct sim_event *event)
                                           .may_repeat = true,
                                           .command = call->command.data,
                                           .command_size = (uint32_t)call->command.size,
+                                          .event = buf_bytes(&call->event),
                                           .done = on_done};
     if (call->node->is_up && node_submit(call->node->node, &call->request) == 0) {
         sim_node_wake(call->node);
@@ -367,6 +371,7 @@ static void start_call(struct sim *sim, struct bytes command, bool is_echo)
     CHECK(call != NULL);
     call->is_echo = is_echo;
     buf_append(&call->command, command.data, command.size);
+    team_describe_event(command, &call->event);
     sim->team->open_count++;
     continue_after(sim, call, sim_between(sim, 1 * US, is_echo ? 800 * MS : 5 * MS));
 }

@@ -10,6 +10,8 @@
 
 #include <string.h>
 
+static struct buf event; /* of the last forward() */
+
 /* The role `all` has every permission on everything, and `none` has none. */
 static int setup(void **state)
 {
@@ -44,6 +46,7 @@ static int teardown(void **state)
     struct auth *auth = testing->auth;
     testing_close(testing);
     auth_close(auth);
+    buf_finish(&event);
     return 0;
 }
 
@@ -64,10 +67,9 @@ static enum node_outcome forward(struct testing *testing, const char *role, cons
     json_pack_protobuf(&caller.base, &described);
     command_encode(&command, &encoded);
     assert_int_equal(command_decode(buf_bytes(&encoded), &command), 0);
-    struct buf event = {0};
+    buf_reset(&event);
     enum node_outcome outcome =
         dispatch_judge(testing->dispatch, buf_bytes(&described), buf_bytes(&encoded), &event);
-    buf_finish(&event);
     buf_finish(&described);
     buf_finish(&encoded);
     return outcome;
@@ -124,6 +126,24 @@ static void test_the_upload_of_an_import_is_checked_as_an_import(void **state)
     assert_int_equal(forward(*state, "none", "UploadFile", upload), NODE_FORBIDDEN);
 }
 
+static void test_a_follower_cannot_avoid_an_event_by_naming_another_method(void **state)
+{
+    static const char *const methods[] = {"DeleteChannel", "PurgeChannel", "SetTopic"};
+    for (size_t i = 0; i < sizeof(methods) / sizeof(methods[0]); i++) {
+        struct admin_event found;
+        assert_int_equal(forward(*state, "all", methods[i], on_channel(COMMAND_DELETE_CHANNEL)),
+                         NODE_OK);
+        assert_int_equal(admin_event_decode(buf_bytes(&event), &found), 0);
+        assert_true(bytes_equal(found.method, bytes_of_text("DeleteChannel")));
+        assert_true(bytes_equal(found.actor_id, bytes_of_text("ann")));
+        assert_true(bytes_equal(found.target, bytes_of_text("a")));
+        assert_int_equal(found.list, EVENTS_OF_ADMINS);
+    }
+    assert_int_equal(forward(*state, "all", "DeleteChannel", on_channel(COMMAND_SET_TOPIC)),
+                     NODE_OK);
+    assert_int_equal(event.size, 0);
+}
+
 static void test_every_rule_is_the_only_one_of_a_known_kind(void **state)
 {
     for (size_t i = 0; services[i] != NULL; i++) {
@@ -165,6 +185,7 @@ int main(void)
         cmocka_unit_test(test_no_kind_passes_without_a_permission),
         cmocka_unit_test(test_a_method_of_accounts_covers_only_its_own_kinds),
         cmocka_unit_test(test_the_upload_of_an_import_is_checked_as_an_import),
+        cmocka_unit_test(test_a_follower_cannot_avoid_an_event_by_naming_another_method),
         cmocka_unit_test(test_every_rule_is_the_only_one_of_a_known_kind),
         cmocka_unit_test(test_every_refusal_has_one_status),
     };

@@ -5,9 +5,11 @@
 
 #include "base/array.h"
 #include "base/errors.h"
+#include "chat/admin_events/admin_event.h"
 #include "chat/attention/upkeep.h"
 #include "chat/files/file_queries.h"
 #include "chat/messages/stale_records.h"
+#include "chat/organization/organization.h"
 #include "chat/people/erasure_walk.h"
 #include "chat/records/checker.h"
 #include "chat/records/record_queries.h"
@@ -40,6 +42,19 @@ static inline void samples_backfill(struct chat *chat)
     }
 }
 
+static inline void samples_set_organization(struct chat *chat)
+{
+    struct buf entry = {0};
+    organization_encode_command(&(struct organization_change){{"Fernwick", 8}, {"image", 5}},
+                                &entry);
+    admin_event_attach(&(struct admin_event){.actor_id = {"operator", 8},
+                                             .method = {"SetRoles", 8},
+                                             .target = {"nobody", 6}},
+                       &entry);
+    assert_int_equal(recorded_apply(chat, buf_bytes(&entry)).outcome, COMMAND_OK);
+    buf_finish(&entry);
+}
+
 static inline void samples_apply(struct samples *samples, struct store *store,
                                  const char *tests_dir, enum samples_extent extent)
 {
@@ -58,6 +73,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     }
     recorded_log_close(&log);
     samples_backfill(samples->chat);
+    samples_set_organization(samples->chat);
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
 }
 
