@@ -339,14 +339,19 @@ static json_t *describe(const struct record *record, const struct backup_names *
     for (size_t i = 0; line != NULL && i < record->count; i++) {
         const struct member *member = &record->members[i];
         const char *name = common_name(member->name);
-        if (!is_shown(member) || (name != NULL && json_object_get(line, name) != NULL)) {
+        /* A stored id may be the former one of a channel that was made private. */
+        const bool is_life = name != NULL && member->meaning == MEANS_LIFE && member->unit == 0 &&
+                             number_of(member) != 0;
+        if (!is_shown(member) ||
+            (name != NULL && !is_life && json_object_get(line, name) != NULL)) {
             continue;
         }
         if (name == NULL) {
             spell(member->name, spelled);
             name = spelled;
         }
-        CHECK(json_object_get(line, name) == NULL); /* the row uses a name twice, or "type" */
+        /* The row uses no name twice, nor "type". */
+        CHECK(is_life || json_object_get(line, name) == NULL);
         if (json_object_set_new(line, name, show_member(member, names)) != 0) {
             json_decref(line);
             line = NULL;

@@ -219,9 +219,10 @@ static void publish(struct chat *chat)
         /* Readers hear nothing of what happens in the trash. */
         const bool stays_absent = channel->published.is_trashed &&
                                   (channel->state.is_trashed || channel->state.is_deleted);
-        /* It may have been created again in the same batch. */
+        /* It may have been created again in the same batch, or have left its id. */
         touched->is_deleted = channel->state.is_deleted || channel->state.is_trashed ||
-                              channel->state.created_index != channel->published.created_index;
+                              channel->state.created_index != channel->published.created_index ||
+                              channel->id != channel->published_id;
         if (channel_news_is_wanted(arrivals) && channel->arrivals_round != arrivals->round + 1 &&
             channel->state.last_sequence > channel->published.last_sequence) {
             channel->arrivals_round = arrivals->round + 1;

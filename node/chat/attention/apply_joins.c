@@ -1,6 +1,7 @@
 /* Who has joined which channel. */
 #include "base/errors.h"
 #include "chat/attention/apply_shared.h"
+#include "chat/make_private/apply_former_ids.h"
 
 #include <string.h>
 
@@ -79,7 +80,15 @@ void joins_put(const struct attended *at, const struct reader_key *reader,
                struct channel_settings settings)
 {
     const struct channel_settings before = joins_get(at, reader, false);
-    const bool was_joined = before.state == JOIN_CURRENT;
+    /* A join from before the channel was made private counts for nothing, and ends here. */
+    const bool is_former = before.state == JOIN_CURRENT && conversation_is_marked(at->stored_id);
+    if (is_former) {
+        settings.state = JOIN_ENDED;
+        records_put(at->records,
+                    RECORD_KEY(joined_channel_record, reader, before.stored_id, at->life),
+                    (struct bytes){0});
+    }
+    const bool was_joined = before.state == JOIN_CURRENT && !is_former;
     const bool is_joined = settings.state == JOIN_CURRENT;
     if (is_joined && !was_joined && settings.reader_id.size == 0) {
         repeat_backfill(at->records);
@@ -235,14 +244,14 @@ static bool forget_reader(struct record_access *records, struct reader_key reade
     size_t budget = ATTENTION_STEP_RECORDS;
     struct bytes id;
     for (struct record_key key = {0}; budget > 0 && records_next(records, joins, &key, &id);) {
-        const struct attended at = {records, NULL, attention_key_number(record_key_bytes(&key), 0),
-                                    id, 0};
-        struct attended live;
-        if (joins_open_kept_channel(records, id, &live)) {
-            live.channel->pins--;
-            if (live.life == at.life) {
-                joins_put(&at, &reader, (struct channel_settings){0});
-            }
+        struct overlay_channel *channel = NULL;
+        const int rc = apply_find_recorded_channel(records->chat, id, &channel);
+        records_fail(records, rc == ERR_NOT_FOUND ? 0 : rc);
+        if (rc == 0 && apply_life_of(channel) == attention_key_number(record_key_bytes(&key), 0)) {
+            const struct attended at = attended_of(records, channel);
+            channel->pins++;
+            joins_put(&at, &reader, (struct channel_settings){0});
+            channel->pins--;
         }
         records_put(records, key, (struct bytes){0});
         budget--;

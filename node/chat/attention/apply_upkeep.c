@@ -39,12 +39,12 @@ static void enter_channel(struct sweeper *sweeper, uint64_t life, struct bytes s
         return;
     }
     sweeper->at = (struct attended){.records = records, .life = life, .stored_id = stored_id};
-    if (!conversation_is_marked(stored_id)) {
+    /* The id may be the former one of a channel that was made private. */
+    if ((records_get_conversation(records, life).flags & CONVERSATION_IS_PRIVATE) == 0) {
         sweeper->floor = 0;
-    } else if (records_get_member(records, life, sweeper->subject, &member)) {
-        sweeper->floor = member.floor;
     } else {
-        sweeper->floor = records_get_conversation(records, life).flags != 0 ? UINT64_MAX : 0;
+        sweeper->floor = records_get_member(records, life, sweeper->subject, &member) ? member.floor
+                                                                                      : UINT64_MAX;
     }
 }
 

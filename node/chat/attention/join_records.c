@@ -18,7 +18,8 @@ static void restore_settings(struct checker *checker, const struct record *index
         checker_has(checker, RECORD_KEY(channel_settings_record, channel->life, reader))) {
         return;
     }
-    const bool has_id = index->type == &joined_reader_record;
+    const bool has_id =
+        index->type == &joined_reader_record && !conversation_is_marked(channel->id);
     const bool is_joined = has_id || checker_has(checker, RECORD_KEY(joined_channel_record, reader,
                                                                      channel->id, channel->life));
     const bool wants_all =

@@ -8,6 +8,7 @@
 #include "chat/channels/apply_member_list.h"
 #include "chat/channels/apply_trim.h"
 #include "chat/hooks/apply_hooks.h"
+#include "chat/make_private/apply_former_ids.h"
 #include "chat/messages/apply_kinds.h"
 #include "chat/messages/apply_message.h"
 #include "chat/trash/apply_trash.h"
@@ -184,8 +185,8 @@ int apply_create_channel(struct chat *chat, uint64_t index, const struct command
         }
         id = bytes_of_text(chosen);
     }
-    if (rc == 0 && channel->state.is_trashed) {
-        out->outcome = COMMAND_CHANNEL_IN_TRASH;
+    if (rc == 0 && (channel->state.is_trashed || apply_is_tombstone(channel))) {
+        out->outcome = channel->state.is_trashed ? COMMAND_CHANNEL_IN_TRASH : COMMAND_CHANNEL_MOVED;
         return 0;
     }
     bool is_there = rc == 0 && !channel->state.is_deleted;

@@ -7,6 +7,7 @@
 #include "chat/channels/apply_reach.h"
 #include "chat/files/apply_bucket.h"
 #include "chat/import/apply_target.h"
+#include "chat/make_private/apply_former_ids.h"
 
 #include <string.h>
 
@@ -420,7 +421,7 @@ static struct file_home find_home(struct record_access *records, const struct fi
     struct overlay_channel *channel;
     int rc = file->state == FILE_DISCARDED
                  ? ERR_NOT_FOUND
-                 : apply_find_kept_channel(records->chat, file->channel_id, &channel);
+                 : apply_find_recorded_channel(records->chat, file->channel_id, &channel);
     if (rc != 0) {
         records->rc = rc == ERR_NOT_FOUND ? 0 : rc;
         return (struct file_home){0};

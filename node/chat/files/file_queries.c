@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "chat/chat_internal.h"
+#include "chat/make_private/move_queries.h"
 #include "chat/messages/records.h"
 #include "chat/records/record_queries.h"
 
@@ -64,7 +65,7 @@ static int judge(struct chat *chat, const uint8_t *id, uint64_t now_ms, bool *is
     struct file_home home = {0};
     int rc = chat_find_file(chat, id, &memory, &file);
     if (rc == 0 && file.state != FILE_DISCARDED) {
-        rc = chat_find_kept_channel(chat, file.channel_id, &channel);
+        rc = chat_find_recorded_channel(chat, file.channel_id, &channel);
         if (rc == 0) {
             home = (struct file_home){channel_info_life(&channel), channel.first_sequence};
         }

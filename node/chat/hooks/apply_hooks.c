@@ -318,3 +318,41 @@ int apply_forget_hooks(struct chat *chat, struct overlay_channel *channel)
     channel->pins--;
     return records_finish(&records);
 }
+
+static bool is_of_member(struct record_access *records, const struct hook *hook)
+{
+    const struct share share = share_of(hook);
+    struct channel_member member;
+    return hook->creator.size > 0 && records_get_member(records, hook->life, share.holder, &member);
+}
+
+void records_move_hooks(struct record_access *records, const struct hook *heir)
+{
+    const struct record_key key = RECORD_KEY(hook_list_record, heir->life);
+    const struct bytes list = records_get(records, key);
+    if (list.size == 0) {
+        return;
+    }
+    struct hook_counts counts = get_counts(records);
+    struct buf kept = {0};
+    for (size_t at = 0; at + HOOK_ID_BYTES <= list.size; at += HOOK_ID_BYTES) {
+        const uint8_t *id = (const uint8_t *)list.data + at;
+        struct hook hook;
+        if (!get_hook(records, id, &hook)) {
+            continue;
+        }
+        if (hook.kind != HOOK_INCOMING || !is_of_member(records, &hook)) {
+            drop(records, id, &hook, &counts);
+            continue;
+        }
+        struct hook adopted = *heir;
+        adopted.kind = hook.kind;
+        adopted.name = hook.name;
+        adopted.secret = hook.secret;
+        put_holding(records, id, &hook, false);
+        (void)put_hook(records, id, &adopted, 0);
+        buf_append(&kept, id, HOOK_ID_BYTES);
+    }
+    records_put_buf(records, key, &kept);
+    put_counts(records, &counts);
+}

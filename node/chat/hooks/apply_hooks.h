@@ -17,6 +17,9 @@ int apply_hook(struct chat *chat, const struct command *command, struct hook_pos
                enum command_outcome *outcome);
 /* Removes the hooks of a channel that is deleted. */
 int apply_forget_hooks(struct chat *chat, struct overlay_channel *channel);
+/* For a channel that is made private, once it has its members. Their incoming hooks get the
+ * creator, roles and channel of `heir`, also beyond that creator's share. The others end. */
+void records_move_hooks(struct record_access *records, const struct hook *heir);
 /* Adds a hook, if it exists, to its creator's holding. */
 void records_count_hook(struct record_access *records, const uint8_t *id);
 /* Removes a hook if it exists and is of this creator. */

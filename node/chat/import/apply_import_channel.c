@@ -7,6 +7,7 @@
 #include "chat/channels/apply_members.h"
 #include "chat/import/apply_import.h"
 #include "chat/import/apply_target.h"
+#include "chat/make_private/apply_former_ids.h"
 
 #include <string.h>
 
@@ -34,9 +35,13 @@ static bool find_channel(struct import_view *view, struct bytes stored_id,
 {
     struct record_access *records = &CONTAINER_OF(view, struct step, view)->members.records;
     struct overlay_channel *channel = NULL;
-    int rc = records->rc == 0 ? apply_find_kept_channel(records->chat, stored_id, &channel)
-                              : records->rc;
+    int rc =
+        records->rc == 0 ? apply_find_channel(records->chat, stored_id, &channel) : records->rc;
     records_fail(records, rc == ERR_NOT_FOUND ? 0 : rc);
+    if (rc == 0 && channel->state.is_deleted) {
+        out->is_made_private = apply_is_tombstone(channel);
+        return false;
+    }
     if (rc == 0) {
         *out = import_target_of(channel);
     }

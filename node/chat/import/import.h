@@ -89,7 +89,12 @@ void import_channel_encode(const struct import_channel *change, struct buf *out)
 int import_channel_decode(struct bytes data, struct import_channel *out);
 
 /* Why an import skips a channel. The numbers are hashed. */
-enum import_skip { IMPORT_SKIPS_NOTHING, IMPORT_SKIPS_DELETED, IMPORT_SKIPS_TRASHED };
+enum import_skip {
+    IMPORT_SKIPS_NOTHING,
+    IMPORT_SKIPS_DELETED,
+    IMPORT_SKIPS_TRASHED,
+    IMPORT_SKIPS_MADE_PRIVATE
+};
 
 /* The items of its result. The result's sequence counts the refused members. */
 struct import_channel_result {

@@ -106,6 +106,15 @@ static bool skip_trashed(struct import_plan *plan)
     return plan->is_trashed;
 }
 
+static bool skip_made_private(const struct import_channel *change, struct import_plan *plan)
+{
+    if (plan->target.is_made_private) {
+        *plan = (struct import_plan){
+            .kind = (enum import_kind)change->kind, .is_deleted = true, .is_made_private = true};
+    }
+    return plan->is_made_private;
+}
+
 /* False: the source has no channel yet, or has to choose again. */
 static bool follow_binding(struct import_view *view, const struct command *command,
                            const struct import_channel *change, struct import_plan *plan)
@@ -119,6 +128,9 @@ static bool follow_binding(struct import_view *view, const struct command *comma
     }
     plan->stored_id = binding.stored_id;
     load(view, plan);
+    if (skip_made_private(change, plan)) {
+        return true;
+    }
     if (!plan->exists || plan->target.life != binding.life) {
         *plan = (struct import_plan){.kind = (enum import_kind)change->kind,
                                      .is_deleted = conversation_is_marked(binding.stored_id)};
@@ -160,7 +172,7 @@ enum command_outcome import_make_plan(struct import_view *view, const struct com
     if (change->kind == IMPORT_PUBLIC || direct.size > 0) {
         load(view, out);
     }
-    if (skip_trashed(out)) {
+    if (skip_trashed(out) || skip_made_private(change, out)) {
         return COMMAND_OK;
     }
     if (!out->exists) {

@@ -15,6 +15,7 @@ struct import_target {
     int64_t last_timestamp_ms;
     struct store_retention retention;
     bool is_trashed;
+    bool is_made_private; /* set although the channel is not found */
 };
 
 /* After an error, which they keep in `*rc`, both functions find nothing. */
@@ -28,10 +29,11 @@ struct import_view {
 
 struct import_plan {
     enum import_kind kind;
-    bool is_deleted; /* or as good as; then the rest is empty */
-    bool is_trashed; /* with is_deleted */
-    bool exists;     /* otherwise it is to be created */
-    bool is_bound;   /* to this source already */
+    bool is_deleted;      /* or as good as; then the rest is empty */
+    bool is_trashed;      /* with is_deleted */
+    bool is_made_private; /* the same */
+    bool exists;          /* otherwise it is to be created */
+    bool is_bound;        /* to this source already */
     struct bytes stored_id;
     struct private_id memory;
     struct import_target target;
@@ -45,9 +47,10 @@ enum command_outcome import_make_plan(struct import_view *view, const struct com
 
 static inline struct import_channel_result import_result_of(const struct import_plan *plan)
 {
-    const enum import_skip skip = plan->is_trashed   ? IMPORT_SKIPS_TRASHED
-                                  : plan->is_deleted ? IMPORT_SKIPS_DELETED
-                                                     : IMPORT_SKIPS_NOTHING;
+    const enum import_skip skip = plan->is_trashed        ? IMPORT_SKIPS_TRASHED
+                                  : plan->is_made_private ? IMPORT_SKIPS_MADE_PRIVATE
+                                  : plan->is_deleted      ? IMPORT_SKIPS_DELETED
+                                                          : IMPORT_SKIPS_NOTHING;
     return (struct import_channel_result){(uint8_t)plan->kind, (uint8_t)skip};
 }
 

@@ -8,6 +8,7 @@
 #include "chat/channels/conversation_queries.h"
 #include "chat/chat_internal.h"
 #include "chat/import/import_plan.h"
+#include "chat/make_private/move_queries.h"
 #include "chat/messages/records.h"
 
 #include <stdio.h>
@@ -116,6 +117,12 @@ static bool find_channel(struct import_view *view, struct bytes stored_id,
     int64_t last_ms = 0;
     int rc =
         reading->rc == 0 ? chat_find_kept_channel(reading->chat, stored_id, &info) : reading->rc;
+    if (rc == ERR_NOT_FOUND) {
+        struct private_id moved;
+        rc = chat_find_move(reading->chat, stored_id, &moved);
+        out->is_made_private = rc == 0;
+        rc = rc == 0 ? ERR_NOT_FOUND : rc;
+    }
     rc = rc == 0 ? chat_find_channel_time(reading->chat, stored_id, &last_ms) : rc;
     reading->rc = rc == ERR_NOT_FOUND ? 0 : rc;
     if (rc == 0) {

@@ -1,6 +1,7 @@
 /* Collects what the rows' callbacks expect and require, and compares it with the store. */
 #include "base/array.h"
 #include "base/check.h"
+#include "chat/make_private/move.h"
 #include "chat/records/checker_internal.h"
 
 /* ---- lists of records ---- */
@@ -278,9 +279,31 @@ void record_merge_sum(const struct record_type *type, struct buf *total, struct 
     *total = encoded;
 }
 
+static bool is_former_id(struct checker *checker, struct bytes id, struct bytes stored_id)
+{
+    struct store_channel row;
+    return id.size > 0 && id.size <= STORE_ID_BYTES_MAX && conversation_is_marked(stored_id) &&
+           checker_ok(checker, checker->store->ops->get_channel(checker->read, id, &row)) &&
+           move_is_tombstone(&row.state, row.name) &&
+           bytes_equal(row.name, conversation_plain_id(stored_id));
+}
+
+/* An index may have either id of a channel that was made private. */
+static bool has_other_id(struct checker *checker, struct record_key key, struct bytes id)
+{
+    const size_t mark = checker_mark(checker);
+    const struct bytes other = checker_get(checker, key);
+    const bool is_other = is_former_id(checker, other, id) || is_former_id(checker, id, other);
+    checker_release(checker, mark);
+    return is_other;
+}
+
 static void require_if_different(struct checker *checker, struct bytes key, struct bytes value)
 {
-    if (!bytes_equal(checker_peek(checker, key), value)) {
+    struct record_key copy;
+    if (!bytes_equal(checker_peek(checker, key), value) &&
+        (checker->type->value.meaning != MEANS_CHANNEL_ID || record_key_copy(key, &copy) != 0 ||
+         !has_other_id(checker, copy, value))) {
         add(checker, &checker->required, key, value);
     }
 }

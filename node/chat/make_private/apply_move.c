@@ -1,0 +1,247 @@
+/* Makes a public channel private. The records are prepared first and the ids change last, so that
+ * an error leaves nothing behind. */
+#include "chat/make_private/apply_move.h"
+
+#include "base/errors.h"
+#include "chat/attention/apply_shared.h"
+#include "chat/channels/apply_channels.h"
+#include "chat/channels/apply_managers.h"
+#include "chat/channels/apply_member_list.h"
+#include "chat/hooks/apply_hooks.h"
+#include "chat/import/import.h"
+#include "chat/make_private/apply_former_ids.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* One command in progress. */
+struct step {
+    struct member_list members;
+    const struct command *command;
+    const struct move_change *change;
+    struct managed managed;
+    struct private_id memory; /* of members.stored_id */
+    struct members_entry *entries;
+    size_t entry_count;
+};
+
+/* ---- deciding ---- */
+
+/* Fills in `*out` if this very command has moved the channel before. False: the id is unused. */
+static bool is_id_taken(struct step *step, struct command_result *out)
+{
+    struct record_access *records = &step->members.records;
+    const struct bytes private_id = step->change->private_id;
+    struct overlay_channel *other = NULL;
+    int rc = apply_find_channel(records->chat, private_id, &other);
+    rc = rc == ERR_NOT_FOUND ? apply_find_channel(records->chat, step->members.stored_id, &other)
+                             : rc;
+    if (rc == ERR_NOT_FOUND) {
+        return false;
+    }
+    rc = rc == 0 ? apply_find_channel(records->chat, step->change->channel_id, &other) : rc;
+    if (rc != 0 || !apply_is_tombstone(other) ||
+        !bytes_equal(name_bytes(other->name), private_id)) {
+        records_fail(records, rc == ERR_NOT_FOUND ? 0 : rc);
+        out->outcome = COMMAND_REFUSED;
+        return true;
+    }
+    const struct command own = {.channel_id = private_id, .reach = REACH_PRIVATE};
+    struct reached reached;
+    records_fail(records, apply_reach(records->chat, step->command->guard.subject, &own,
+                                      REACH_FOR_MEMBER, &reached, &out->outcome));
+    if (reached.channel != NULL) {
+        const struct attended at = attended_of(records, reached.channel);
+        reached.channel->pins++;
+        attend_answer(&at, &reached, out);
+        reached.channel->pins--;
+    }
+    return true;
+}
+
+static bool is_listed(const struct step *step, const uint8_t key[ACCOUNT_KEY_BYTES])
+{
+    for (size_t i = 0; i < step->entry_count; i++) {
+        if (memcmp(step->entries[i].key, key, ACCOUNT_KEY_BYTES) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum command_outcome list_members(struct step *step)
+{
+    struct record_access *records = &step->members.records;
+    const bool needs_accounts = (step->change->options & MOVE_NEEDS_ACCOUNTS) != 0;
+    struct bytes list = step->change->member_ids;
+    step->entries = calloc(move_change_count(step->change), sizeof(*step->entries));
+    records_fail(records, step->entries == NULL ? ERR_NOMEM : 0);
+    for (struct bytes id; records->rc == 0 && account_list_next(&list, &id);) {
+        struct members_entry entry = {.member.subject = id};
+        struct account account;
+        account_subject_key(id, entry.key);
+        if (step->entry_count == 0) {
+            if (memcmp(entry.key, step->command->guard.subject, sizeof(entry.key)) != 0) {
+                return COMMAND_REFUSED;
+            }
+        } else if (is_listed(step, entry.key)) {
+            continue;
+        } else if (records_get_account(records, id, &account)
+                       ? (account.flags & ACCOUNT_IS_ERASED) != 0
+                       : needs_accounts) {
+            return COMMAND_USER_NOT_FOUND;
+        }
+        step->entries[step->entry_count++] = entry;
+    }
+    return COMMAND_OK;
+}
+
+static enum command_outcome decide(struct step *step)
+{
+    struct record_access *records = &step->members.records;
+    struct managed *managed = &step->managed;
+    enum command_outcome outcome = apply_find_managed(
+        records, step->command, step->change->channel_id, step->change->claims, managed);
+    if (outcome != COMMAND_OK) {
+        return outcome;
+    }
+    if (managed->reached.is_private) {
+        return COMMAND_NOT_PUBLIC;
+    }
+    if (step->change->life != 0 && step->change->life != apply_life_of(managed->reached.channel)) {
+        return COMMAND_CHANNEL_NOT_FOUND;
+    }
+    if ((managed->conversation.flags & CONVERSATION_IS_DEFAULT) != 0) {
+        return COMMAND_DEFAULT_CHANNEL;
+    }
+    outcome = apply_check_sole_writer(records, managed);
+    return outcome == COMMAND_OK ? list_members(step) : outcome;
+}
+
+/* ---- records ---- */
+
+/* Keeps the conversation for the result. */
+static void put_members(struct step *step)
+{
+    struct member_list *members = &step->members;
+    const struct conversation *before = &step->managed.conversation;
+    struct buf *result = &members->records.chat->applier.result;
+    members->conversation = (struct conversation){
+        .flags = CONVERSATION_IS_PRIVATE | (before->flags & CONVERSATION_IS_ARCHIVED),
+        .topic = before->topic,
+    };
+    members_add(members, step->entries, step->entry_count);
+    members->conversation.owner = members->conversation.oldest;
+    members_store(members);
+    buf_reset(result);
+    RECORD_ENCODE(conversation_record, &members->conversation, result);
+    records_fail(&members->records, buf_failed(result) ? ERR_NOMEM : 0);
+}
+
+static int compare_readers(const void *left, const void *right)
+{
+    return memcmp(left, right, sizeof(struct reader_key));
+}
+
+/* Members keep their settings. Who had not joined is not concerned by earlier mentions of everyone.
+ */
+static void put_readers(struct step *step, const struct attended *at)
+{
+    struct reader_key *readers = calloc(step->entry_count + 1, sizeof(*readers));
+    if (readers == NULL) {
+        records_fail(at->records, ERR_NOMEM);
+        return;
+    }
+    for (size_t i = 0; i < step->entry_count; i++) {
+        readers[i] = reader_key_of(step->entries[i].member.subject);
+        struct channel_settings settings = joins_get(at, &readers[i], false);
+        settings.floor = settings.state == JOIN_CURRENT ? settings.floor : at->last_sequence;
+        joins_put(at, &readers[i], settings);
+    }
+    qsort(readers, step->entry_count, sizeof(*readers), compare_readers);
+    const struct move_cleanup cleanup = {
+        .stored_id = at->stored_id,
+        .last_sequence = at->last_sequence,
+        .moved_ms = (uint64_t)step->command->timestamp_ms,
+        .members = {readers, step->entry_count * sizeof(*readers)},
+    };
+    RECORDS_PUT(at->records, &cleanup, move_cleanup_record, at->life);
+    free(readers);
+}
+
+static void put_records(struct step *step)
+{
+    struct member_list *members = &step->members;
+    struct attended at = attended_of(&members->records, step->managed.reached.channel);
+    const struct hook heir = {
+        .creator = step->entries[0].member.subject,
+        .roles = step->change->roles,
+        .has_account = (step->change->options & MOVE_CALLER_HAS_ACCOUNT) != 0,
+        .channel_id = members->stored_id,
+        .life = at.life,
+    };
+    at.stored_id = members->stored_id;
+    members->life = at.life;
+    put_members(step);
+    put_readers(step, &at);
+    records_move_hooks(&members->records, &heir);
+    /* An import may write to its channels without being a member. */
+    const struct record_key import = RECORD_KEY(import_state_record, at.life);
+    if (records_get(&members->records, import).size > 0) {
+        records_put(&members->records, import, (struct bytes){0});
+    }
+}
+
+/* ---- the ids ---- */
+
+static int move(struct step *step, struct command_result *out)
+{
+    struct chat *chat = step->members.records.chat;
+    struct applier *applier = &chat->applier;
+    struct overlay_channel *channel = step->managed.reached.channel;
+    struct overlay_channel *tombstone = NULL;
+    const struct store_channel row = {
+        .number = apply_index(chat),
+        .id = step->members.stored_id,
+        .name = step->change->private_id,
+        .state = {.created_index = step->members.life, .is_deleted = true},
+    };
+    int rc = apply_touch_channel(chat, channel);
+    rc = rc == 0 ? apply_reserve_touched(applier) : rc;
+    rc = rc == 0 ? overlay_move_channel(&chat->overlay, channel, &row, &tombstone) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    apply_touch(applier, tombstone);
+    meter_count_channel(&applier->meter, sizeof(row.state) + row.id.size + row.name.size);
+    apply_hash_bytes(&applier->working, row.id.data, row.id.size);
+    atomic_store(&chat->has_conversations, true);
+    apply_answer_channel(chat, &step->managed.reached, out);
+    out->items = buf_bytes(&applier->result);
+    return 0;
+}
+
+int apply_move(struct chat *chat, const struct command *command, const struct move_change *change,
+               struct command_result *out)
+{
+    struct step step = {
+        .members.records = {.chat = chat,
+                            .index = apply_index(chat),
+                            .now_ms = (uint64_t)command->timestamp_ms},
+        .command = command,
+        .change = change,
+    };
+    struct record_access *records = &step.members.records;
+    step.members.stored_id = conversation_mark_id(change->private_id, &step.memory);
+    if (is_id_taken(&step, out)) {
+        return records_finish(records);
+    }
+    out->outcome = decide(&step);
+    if (out->outcome == COMMAND_OK && records->rc == 0) {
+        put_records(&step);
+        records_fail(records, records->rc == 0 ? move(&step, out) : 0);
+    }
+    apply_release_managed(&step.managed);
+    free(step.entries);
+    return records_finish(records);
+}
