@@ -92,13 +92,42 @@ static void run_confirmation(struct reader_job *job, struct reader *reader)
 
 /* ---- results ---- */
 
+static void on_move_known(struct catch_up *catch_up, const struct dispatch_status *status)
+{
+    struct work *work = CONTAINER_OF(catch_up, struct work, catch_up);
+    (void)status; /* without a leader, what this node knows decides */
+    if (work->call->ready != NULL) {
+        work->call->ready(work->call);
+    } else {
+        work->call->method->row->applied(work);
+    }
+}
+
+/* The leader may have made the channel private, and a follower needs that entry to tell a member
+ * (access/moved.h). True: the call goes on once it has caught up. */
+static bool await_move(struct work *work)
+{
+    const struct node_request *request = &work->request;
+    const bool is_missed = request->outcome == NODE_OK
+                               ? request->result.outcome == COMMAND_CHANNEL_NOT_FOUND ||
+                                     request->result.outcome == COMMAND_CHANNEL_MOVED
+                               : request->outcome == NODE_HIDDEN;
+    if (!is_missed || work->call->caller.principal == NULL) {
+        return false;
+    }
+    struct node_status node;
+    node_get_status(work->dispatch->node, &node);
+    work->catch_up.done = on_move_known;
+    return node.raft.role != RAFT_LEADER && catch_up_await(work->dispatch, &work->catch_up);
+}
+
 static void request_done(struct node_request *request)
 {
     struct work *work = (struct work *)(void *)request;
     const struct method_row *handler = work->call->method->row;
     allowance_settle_bytes(work);
-    if (request->kind == NODE_REQUEST_COMMAND && may_be_of_changed_account(work) &&
-        try_again(work)) {
+    if (request->kind == NODE_REQUEST_COMMAND &&
+        ((may_be_of_changed_account(work) && try_again(work)) || await_move(work))) {
         return;
     }
     if (request->kind == NODE_REQUEST_READ && request->outcome == NODE_OK &&

@@ -3,6 +3,7 @@
 #include "base/errors.h"
 #include "chat/attention/preferences.h"
 #include "chat/files/file_queries.h"
+#include "dispatch/access/moved.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/fields.h"
 #include "dispatch/response_memory.h"
@@ -29,6 +30,17 @@ void work_keep(struct work *work, void *kept, void (*destroy)(void *kept))
     work->destroy_kept = destroy;
 }
 
+/* Returns the request, or the message of its batch that was refused. */
+static const ProtobufCMessage *refused_message(const struct work *work, struct bytes *channel_id)
+{
+    const ProtobufCMessage *message = work->call->request;
+    struct field_items items = fields_items_of(message);
+    message = work->item < items.count ? items.list[work->item] : message;
+    char **id = fields_find_text(message, "channel_id");
+    *channel_id = bytes_of_text(id != NULL ? *id : "");
+    return message;
+}
+
 void dispatch_finish_work(struct work *work, const ProtobufCMessage *response)
 {
     struct dispatch_call *call = work->call;
@@ -36,6 +48,11 @@ void dispatch_finish_work(struct work *work, const ProtobufCMessage *response)
     struct budget_claim reserved = {0};
     if (response != NULL && !response_memory_reserve(call, response, &reserved)) {
         response = NULL;
+    }
+    if (response == NULL && call->request != NULL && moved_may_amend(&call->status)) {
+        struct bytes channel_id;
+        (void)refused_message(work, &channel_id);
+        moved_amend_status(work->dispatch, &call->caller, channel_id, &call->status);
     }
     call->status.has_item = work->has_item && call->status.code != DISPATCH_OK;
     call->status.item = work->item;
@@ -257,17 +274,6 @@ void work_finish_with_error(struct work *work, int error)
 {
     dispatch_status_of_error(error, &work->call->status);
     dispatch_finish_work(work, NULL);
-}
-
-/* Returns the request, or the message of its batch that apply has refused. */
-static const ProtobufCMessage *refused_message(const struct work *work, struct bytes *channel_id)
-{
-    const ProtobufCMessage *message = work->call->request;
-    struct field_items items = fields_items_of(message);
-    message = work->item < items.count ? items.list[work->item] : message;
-    char **id = fields_find_text(message, "channel_id");
-    *channel_id = bytes_of_text(id != NULL ? *id : "");
-    return message;
 }
 
 static void refuse_member(struct work *work)

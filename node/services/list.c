@@ -9,6 +9,7 @@
 #include "services/hooks/hooks.h"
 #include "services/import/import.h"
 #include "services/kv/kv.h"
+#include "services/make_private/make_private.h"
 #include "services/messages/messages.h"
 #include "services/organization/organization.h"
 #include "services/people/people.h"
@@ -18,21 +19,10 @@
 #include "services/trash/trash.h"
 
 const struct service *const services[] = {
-    &cluster_service,
-    &kv_service,
-    &messages_service,
-    &channels_service,
-    &accounts_service,
-    &files_service,
-    &hooks_service,
-    &search_service,
-    &presence_service,
-    &people_service,
-    &attention_service,
-    &push_service,
-    &import_service,
-    &trash_service,
-    &organization_service,
-    &admin_events_service,
-    NULL,
+    &cluster_service,      &kv_service,           &messages_service,
+    &channels_service,     &accounts_service,     &files_service,
+    &hooks_service,        &search_service,       &presence_service,
+    &people_service,       &attention_service,    &push_service,
+    &import_service,       &trash_service,        &make_private_service,
+    &organization_service, &admin_events_service, NULL,
 };

@@ -2,6 +2,7 @@
 #include "dispatch/access/joined.h"
 
 #include "base/errors.h"
+#include "dispatch/access/moved.h"
 
 #include <string.h>
 
@@ -13,7 +14,7 @@ static int find_own(struct chat *chat, const struct reach_lister *lister, struct
 {
     struct reach_lister own = *lister;
     own.sees_all = false;
-    return reach_find_listed(chat, &own, stored_id, out);
+    return moved_find_listed(chat, &own, stored_id, out);
 }
 
 /* Watchers stay interested in a public channel in the trash, to hear of its return. The members of

@@ -2,6 +2,7 @@
  * arrive together share its barrier, so that a burst of them takes few of the node's requests. */
 #include "base/errors.h"
 #include "chat/channels/channel_news.h"
+#include "dispatch/access/moved.h"
 #include "dispatch/subscriptions/watch.h"
 
 #include <stdlib.h>
@@ -110,6 +111,10 @@ static void place(struct dispatch_subscription *subscription, const char *cluste
     int rc = !is_admitted               ? ERR_ACCESS
              : subscription->is_watcher ? place_watcher(subscription, &caller)
                                         : place_cursor(subscription, &channel);
+    if (!is_admitted && !subscription->is_watcher) {
+        moved_amend_status(subscription->reader->dispatch, &caller,
+                           bytes_of_text(subscription->channel_id), status);
+    }
     principal_drop(caller.principal);
     if (rc != 0) {
         if (subscription->is_watcher) {
@@ -321,8 +326,8 @@ int dispatch_subscribe(struct dispatch *dispatch, const struct dispatch_caller *
         (void)may_watch(dispatch, caller, watch, &status);
         texts.channel_id = watch->reader_id;
         texts.cluster_id = watch->prefix;
-    } else {
-        (void)may_subscribe(dispatch, caller, query, &status);
+    } else if (!may_subscribe(dispatch, caller, query, &status)) {
+        moved_amend_status(dispatch, caller, bytes_of_text(query->channel_id), &status);
     }
     if (status.code == DISPATCH_OK) {
         (void)clients_enter(dispatch->clients, caller, CLIENT_SUBSCRIPTION, &client, &status);

@@ -1,6 +1,7 @@
 /* Open subscriptions. A reader thread moves a cursor forward, one page at a time and only when the
  * frontend has asked for it. */
 #include "base/errors.h"
+#include "dispatch/access/moved.h"
 #include "dispatch/subscriptions/watch.h"
 
 /* A write to a socket costs as much as dozens of messages in it. So when a channel with many
@@ -42,8 +43,15 @@ void subscription_leave(struct dispatch_subscription *subscription)
 void subscription_end(struct dispatch_subscription *subscription,
                       const struct dispatch_status *status)
 {
+    struct dispatch_status amended = *status;
+    if (!subscription->is_watcher && moved_may_amend(status)) {
+        const struct dispatch_caller caller = subscription_caller(subscription);
+        moved_amend_status(subscription->reader->dispatch, &caller,
+                           bytes_of_text(subscription->channel_id), &amended);
+        principal_drop(caller.principal);
+    }
     subscription_leave(subscription);
-    subscription->events.ended(subscription->events.context, status);
+    subscription->events.ended(subscription->events.context, &amended);
 }
 
 bool dispatch_subscription_next(struct dispatch_subscription *subscription)
@@ -69,9 +77,10 @@ struct last_read {
     struct message_page *page; /* NULL: none */
     uint64_t channel_number;
     uint64_t created_index;
-    bool is_plain;  /* known to have no LEFT and no EDIT */
-    bool is_reused; /* the latest subscription has got it as it was */
-    bool is_paced;  /* so are the subscriptions that get it */
+    bool is_private; /* a channel that was made private keeps those two */
+    bool is_plain;   /* known to have no LEFT and no EDIT */
+    bool is_reused;  /* the latest subscription has got it as it was */
+    bool is_paced;   /* so are the subscriptions that get it */
 };
 
 static void end_removed(struct dispatch_subscription *subscription)
@@ -150,7 +159,8 @@ static int read_page(struct dispatch_subscription *subscription, struct last_rea
     }
     if (last->page != NULL && last->page->after_sequence == hub->after_sequence &&
         last->channel_number == hub->channel_number &&
-        last->created_index == subscription->created_index && !subscription->is_at_oldest) {
+        last->created_index == subscription->created_index &&
+        last->is_private == subscription->is_private && !subscription->is_at_oldest) {
         last->is_reused = !subscription->is_member || last->is_plain;
         return 0;
     }
@@ -159,7 +169,8 @@ static int read_page(struct dispatch_subscription *subscription, struct last_rea
     mailbox_begin_burst();
     page_unref(last->page);
     *last = (struct last_read){.channel_number = hub->channel_number,
-                               .created_index = subscription->created_index};
+                               .created_index = subscription->created_index,
+                               .is_private = subscription->is_private};
     struct private_id memory;
     struct channel_key key = {.number = hub->channel_number,
                               .created_index = subscription->created_index,

@@ -3,6 +3,7 @@
 #include "base/unconst.h"
 #include "chat/messages/records.h"
 #include "dispatch/access/joined.h"
+#include "dispatch/access/moved.h"
 #include "dispatch/subscriptions/channel_rows.h"
 #include "dispatch/subscriptions/watch.h"
 #include "json/json.h"
@@ -20,6 +21,7 @@ struct change {
     struct channel_info info;
     struct channel_row row;
     Raftogram__V1__UnreadRow unread;
+    char moved_to[PRIVATE_ID_BYTES + 1];
 };
 
 /* A response that is being built. */
@@ -54,6 +56,19 @@ static struct change *create_change(void)
     return change;
 }
 
+/* Uses the change's `info` as scratch memory. */
+static int find_move(const struct draft *draft, struct bytes stored_id, struct change *change)
+{
+    const int rc =
+        moved_find_own(draft->dispatch->chat, &draft->watch->lister, stored_id, &change->info);
+    if (rc == 0) {
+        change->message.move_case = RAFTOGRAM__V1__CHANNEL_CHANGE__MOVE_MOVED_TO;
+        change->message.moved_to =
+            memcpy(change->moved_to, channel_plain_id(&change->info), sizeof(change->moved_to));
+    }
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
 /* With joined_only, the client hears only of what it has. */
 static int add_gone(struct draft *draft, struct bytes stored_id, bool is_joined)
 {
@@ -68,8 +83,10 @@ static int add_gone(struct draft *draft, struct bytes stored_id, bool is_joined)
         return 0;
     }
     struct change *change = create_change();
-    if (change == NULL) {
-        return ERR_NOMEM;
+    const int rc = change != NULL ? find_move(draft, stored_id, change) : ERR_NOMEM;
+    if (rc != 0) {
+        free(change);
+        return rc;
     }
     memcpy(change->info.id, stored_id.data, stored_id.size);
     change->info.id[stored_id.size] = '\0';

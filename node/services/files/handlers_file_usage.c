@@ -4,6 +4,7 @@
 #include "chat/accounts/account_queries.h"
 #include "chat/accounts/share_queries.h"
 #include "chat/files/file_queries.h"
+#include "chat/make_private/move_queries.h"
 #include "dispatch/handler.h"
 #include "dispatch/shares.h"
 
@@ -80,7 +81,7 @@ static void try_author(struct chat *chat, const struct usage_rows *usage, const 
     struct file file;
     struct channel_info channel;
     if (chat_find_file(chat, file_id, &memory, &file) == 0 && file.state == FILE_ATTACHED &&
-        chat_find_kept_channel(chat, file.channel_id, &channel) == 0) {
+        chat_find_recorded_channel(chat, file.channel_id, &channel) == 0) {
         const struct channel_key key = channel_kept_key_of(&channel);
         struct message_page *page = NULL;
         if (chat_read_page(chat, &key, file.sequence - 1, 1, &page) == 0) {

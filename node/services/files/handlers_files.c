@@ -4,6 +4,7 @@
 #include "base/hex.h"
 #include "chat/files/file_queries.h"
 #include "chat/messages/records.h"
+#include "dispatch/access/moved.h"
 #include "dispatch/handler.h"
 #include "dispatch/shares.h"
 #include "dispatch/subscriptions/file_rows.h"
@@ -172,17 +173,20 @@ static int check_reader(struct work *work, const struct file *file)
     struct command sender = {.kind = COMMAND_FILE};
     int rc = ERR_NOT_FOUND;
     work_name_sender(work, &sender);
+    struct reach_lister lister;
+    reach_open_lister(dispatch, caller, caller->principal ? caller->principal->subject : NULL,
+                      &lister);
     if (file->state == FILE_ATTACHED) {
-        struct reach_lister lister;
-        reach_open_lister(dispatch, caller, caller->principal ? caller->principal->subject : NULL,
-                          &lister);
-        rc = reach_find_listed(dispatch->chat, &lister, file->channel_id, &channel);
-        reach_close_lister(&lister);
+        rc = moved_find_listed(dispatch->chat, &lister, file->channel_id, &channel);
         work->is_privileged = rc == 0 && channel_is_private(&channel) && !channel.is_member;
     } else if (file->state == FILE_UNATTACHED &&
                bytes_equal(file->owner, (struct bytes){sender.guard.subject, ACCOUNT_KEY_BYTES})) {
         rc = chat_find_channel(dispatch->chat, file->channel_id, &channel);
+        rc = rc == ERR_NOT_FOUND
+                 ? moved_find_own(dispatch->chat, &lister, file->channel_id, &channel)
+                 : rc;
     }
+    reach_close_lister(&lister);
     if (rc != 0) {
         return rc;
     }

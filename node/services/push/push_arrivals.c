@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "chat/channels/channel_news.h"
+#include "chat/make_private/move_queries.h"
 #include "chat/messages/history.h"
 #include "chat/messages/records.h"
 #include "dispatch/handler.h"
@@ -164,7 +165,8 @@ static void take(struct push_arrivals *arrivals)
             memcpy(id.endpoint, item.subject, sizeof(id.endpoint));
             rc = push_deliveries_add_test(arrivals->deliveries, &id);
         } else {
-            rc = chat_find_channel(chat, item.stored_id, &channel);
+            rc = chat_find_recorded_channel(chat, item.stored_id, &channel);
+            rc = rc == 0 && channel.is_trashed ? ERR_NOT_FOUND : rc;
             rc = rc == 0 ? add_window(arrivals, &channel, item.first_sequence - 1, seen_ms) : rc;
         }
         push_deliveries_note_error(arrivals->deliveries, rc);

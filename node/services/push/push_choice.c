@@ -6,6 +6,7 @@
 #include "base/thread.h"
 #include "chat/messages/records.h"
 #include "dispatch/access/joined.h"
+#include "dispatch/access/moved.h"
 #include "dispatch/access/standing.h"
 #include "dispatch/handler.h"
 
@@ -136,7 +137,7 @@ static int find_message(struct search *search, struct channel_info *channel)
     const struct reader_state *state = &search->state;
     struct reach_lister own = search->lister;
     own.sees_all = false; /* membership counts, not the permission `access` */
-    int rc = reach_find_listed(search->chat, &own, bytes_of_text(wish->stored_id), channel);
+    int rc = moved_find_listed(search->chat, &own, bytes_of_text(wish->stored_id), channel);
     rc = rc == 0 && channel_info_life(channel) != wish->life ? ERR_NOT_FOUND : rc;
     if (rc == 0) {
         rc = chat_find_reader_state(search->chat, channel, &search->reader, &search->state);

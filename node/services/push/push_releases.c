@@ -2,6 +2,7 @@
 #include "services/push/push_releases.h"
 
 #include "base/errors.h"
+#include "chat/make_private/move_queries.h"
 #include "chat/messages/history.h"
 #include "chat/messages/records.h"
 #include "services/push/push_audience.h"
@@ -79,8 +80,12 @@ static int take_step(struct release *release)
     struct push_releases *releases = release->releases;
     struct push_audience *audience = &release->audience;
     struct step step = {.release = release};
-    int rc = chat_find_channel(releases->chat, bytes_of_text(release->stored_id), &step.channel);
-    rc = rc == 0 && channel_info_life(&step.channel) != release->wish.life ? ERR_NOT_FOUND : rc;
+    int rc = chat_find_recorded_channel(releases->chat, bytes_of_text(release->stored_id),
+                                        &step.channel);
+    rc = rc == 0 &&
+                 (step.channel.is_trashed || channel_info_life(&step.channel) != release->wish.life)
+             ? ERR_NOT_FOUND
+             : rc;
     if (rc == 0 && !audience->walk.is_done) {
         rc = push_audience_collect(audience, releases->chat, &step.channel, &release->wish.range);
     }

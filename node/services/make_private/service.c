@@ -1,0 +1,57 @@
+/* The service `make_private`: its method, the leader's check of its command, and its refusals. */
+#include "chat/make_private/move.h"
+#include "dispatch/access/claims.h"
+#include "services/make_private/make_private.h"
+
+extern const struct method_row make_private_methods[];
+
+/* The hooks that the caller adopts act with these roles. */
+static bool has_roles(const struct principal *principal, struct bytes roles)
+{
+    for (struct bytes role; account_list_next(&roles, &role);) {
+        size_t i = 0;
+        while (i < principal->role_count &&
+               !bytes_equal(role, bytes_of_text(principal->roles[i]))) {
+            i++;
+        }
+        if (i == principal->role_count) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static enum node_outcome check(const struct trial *trial, const struct command *command)
+{
+    struct move_change change;
+    struct bytes owner_id;
+    if (move_change_decode(command->value, &change) != 0 || change.operation != MOVE_CHANNEL ||
+        !account_list_next(&change.member_ids, &owner_id) || !trial_is_caller(trial, owner_id) ||
+        !has_roles(trial->principal, change.roles) ||
+        !trial_has_rights(trial, AUTH_PRIVATE_CREATE)) {
+        return NODE_FORBIDDEN;
+    }
+    const enum node_outcome outcome = trial_check_claims(trial, change.channel_id, change.claims);
+    return outcome == NODE_OK && (change.claims & REACH_NOT_PUBLIC) == 0 &&
+                   auth_authorize(trial->rules, trial->principal, AUTH_READ, change.channel_id) !=
+                       AUTH_ALLOWED
+               ? NODE_FORBIDDEN
+               : outcome;
+}
+
+static const struct command_rule rules[] = {{COMMAND_MAKE_PRIVATE, .check = check}, {0}};
+
+/* Dispatch tells only members where a channel has moved (dispatch/access/moved.h). */
+static const struct refusal_row refusals[] = {
+    {COMMAND_CHANNEL_MOVED, DISPATCH_ALREADY_EXISTS, "CHANNEL_ID_RESERVED",
+     "this id was used by an earlier channel, and stays reserved: choose another"},
+    {COMMAND_DEFAULT_CHANNEL, DISPATCH_FAILED_PRECONDITION, "DEFAULT_CHANNEL",
+     "a default channel cannot be made private: remove it from the defaults first"},
+    {0},
+};
+
+const struct service make_private_service = {
+    .methods = {make_private_methods},
+    .rules = rules,
+    .refusals = refusals,
+};
