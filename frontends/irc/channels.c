@@ -2,6 +2,7 @@
  * private channels, topics and read marks. */
 #include "client.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -487,6 +488,11 @@ static void on_ended(struct feed_source *source, const struct dispatch_status *s
         skip_trimmed(channel, status->first_sequence);
     } else if (channel->is_joining) {
         channel->is_wanted = false;
+    } else if (status->moved_to[0] != '\0') {
+        char reason[IRC_LINE_BYTES_MAX];
+        snprintf(reason, sizeof(reason), "The channel was made private: JOIN %s",
+                 IRC_CHANNEL(status->moved_to));
+        throw_out(channel, reason);
     } else {
         throw_out(channel, status->message);
         irc_tick_within(client, 0); /* a direct channel may wait for its turn */

@@ -24,6 +24,7 @@ struct joining {
 };
 
 static irc_step join_next, subscribe;
+static void begin_join(struct irc_request *request, const char *name);
 
 /* Returns false at the end of the list. */
 static bool take_name(const char **rest, char name[IRC_LINE_BYTES_MAX])
@@ -109,18 +110,40 @@ static void explain(struct irc_request *request, const char *text)
     irc_reply(request, "NOTICE %s :%s: %s", request->client->nick, request->target, text);
 }
 
-static void give_up(struct irc_request *request)
+static void abandon(struct irc_request *request)
 {
     struct irc_channel *channel = channel_of(request);
     if (channel != NULL) {
         channel->is_joining = false;
         irc_unsubscribe(channel);
     }
+}
+
+static void give_up(struct irc_request *request)
+{
+    abandon(request);
+    join_next(request);
+}
+
+/* Joins a member to the channel that was made private. Clients know 470 from other networks. */
+static void forward(struct irc_request *request)
+{
+    const char *id = request->call.status.moved_to;
+    irc_numeric(request, 470, "%s %s :Forwarding: the channel was made private", request->target,
+                IRC_CHANNEL(id));
+    abandon(request);
+    snprintf(request->channel_id, sizeof(request->channel_id), "%s", id);
+    irc_name_of_channel(bytes_of_text(id), request->target);
+    begin_join(request, request->target);
     join_next(request);
 }
 
 static void refuse(struct irc_request *request)
 {
+    if (request->call.status.moved_to[0] != '\0') {
+        forward(request);
+        return;
+    }
     if (client_is_transient(&request->call.status) ||
         request->call.status.code == DISPATCH_UNAVAILABLE) {
         irc_numeric(request, 437, "%s :%s", request->target, request->call.status.message);
@@ -230,7 +253,8 @@ static void on_created(struct irc_request *request)
 
 static void on_not_created(struct irc_request *request)
 {
-    if (request->call.status.code == DISPATCH_PERMISSION_DENIED) {
+    if (request->call.status.code == DISPATCH_PERMISSION_DENIED ||
+        client_has_reason(&request->call.status, "CHANNEL_ID_RESERVED")) {
         request->call.status.reason = "CHANNEL_NOT_FOUND";
     }
     refuse(request);
@@ -291,7 +315,8 @@ static void on_subscribed(struct irc_request *request)
         lookup_owner(irc_then(request, on_owner, refuse), request->channel_id);
     } else if (is_open) {
         lookup_channel(irc_then(request, on_described, refuse), request->channel_id);
-    } else if (request->call.status.code != DISPATCH_NOT_FOUND || joining->has_created) {
+    } else if (request->call.status.code != DISPATCH_NOT_FOUND || joining->has_created ||
+               request->call.status.moved_to[0] != '\0') {
         refuse(request);
     } else if (namesake_looks_private(request->channel_id)) {
         explain(request, "You have no private channel with this id, and JOIN creates none: LIST "

@@ -248,6 +248,10 @@ void irc_reply_status(struct irc_request *request, int denied)
     } else if (client_has_reason(status, "CHANNEL_NOT_FOUND") ||
                client_has_reason(status, "USER_NOT_FOUND")) {
         irc_numeric(request, 401, "%s :No such nick", target);
+    } else if (status->moved_to[0] != '\0') {
+        irc_numeric(request, denied != 0 ? denied : 403,
+                    "%s :The channel was made private: JOIN %s", target,
+                    IRC_CHANNEL(status->moved_to));
     } else if (client_has_reason(status, "CHANNEL_ARCHIVED") && denied != 0) {
         irc_numeric(request, denied, "%s :This channel is archived: it can only be read", target);
     } else if (status->code == DISPATCH_PERMISSION_DENIED && denied != 0) {
