@@ -30,7 +30,7 @@ before(async () => {
 search: {enabled: true}
 files: {quota: 1MiB}
 webhooks: {allowed_hosts: ["${receiver.host}"]}`, auth: `    maker: {channels: {"*": [read, send, create]}, conversations: [create]}
-    keeper: {channels: {"*": [read, send, create, manage]}, conversations: [manage]}
+    keeper: {channels: {"*": [read, send, create, manage, moderate]}, conversations: [manage]}
     part: {channels: {"list-b*": [manage], "list-d": [manage]}}
     outsider: {channels: {"elsewhere": [read]}}` })).start();
   users.root = team.root;
@@ -84,6 +84,7 @@ for (const [kind, make] of Object.entries(KINDS)) {
       hits: (await call('bob', 'SearchMessages', { query: word })).hits,
     });
     const contents = () => Promise.all(['ReadHistory', 'ListPins', 'ListChannelMembers'].map((method) => call('bob', method, { channelId })));
+    await until('the index of follows', async () => !(await call('bob', 'ListThreads', {})).isPartial);
     const whole = await view();
     const wholeContents = await contents();
     assert.deepEqual(Object.values(whole).map(({ length }) => length), [1, 1, 1, 1, 1, 1]);
@@ -128,7 +129,7 @@ for (const [kind, make] of Object.entries(KINDS)) {
     const irc = new IrcClient(follower.irc);
     t.after(() => irc.close());
     await irc.register('bob', { pass: tokenOf('bob') });
-    if (kind === 'public') irc.send(`JOIN #${channelId}`);
+    irc.send(`JOIN #${channelId}`);
     await irc.seen(new RegExp(` JOIN .*${channelId}`));
 
     await trash('ann', channelId);
@@ -269,14 +270,14 @@ test('an import skips a channel in the trash', async () => {
 });
 
 test('raftogramctl trashes, lists and restores, and on a terminal asks before it deletes', async () => {
-  const flags = ['-addr', follower.grpc, '-timeout', '40s', '-token-file', saveSecret(team.cluster.dir, 'root.token', tokenOf('root'))];
+  const flags = ['-addr', follower.grpc, '-timeout', '40s', '-token-file', saveSecret(team.cluster.dir, 'max.token', tokenOf('max'))];
   const run = async (...args) => (await ctl([...flags, 'channel', ...args])).stdout;
   const type = async (reply, ...args) => JSON.parse((await promisify(execFile)('python3', [join(ROOT, 'tests/integration/lib/terminal.py'),
     JSON.stringify([['(yes/no)', `${reply}\n`]]), join(BUILD, 'raftogramctl'), ...flags, 'channel', ...args])).stdout);
   const channelId = await create('by-ctl');
   await say('ann', channelId, 'text');
   assert.match(await run('trash', channelId), /by-ctl is in the trash/);
-  assert.match(await run('trashed'), /^by-ctl +by-ctl +1 +root +20\d\d-/m);
+  assert.match(await run('trashed'), /^by-ctl +1 +max +20\d\d-/m);
   assert.deepEqual(idsOf(JSON.parse(await run('trashed', '-o', 'json'))), [channelId]);
   assert.match(await run('restore', channelId), /by-ctl is restored/);
   for (const args of [['delete', channelId], ['purge', channelId, 'all']]) {
