@@ -44,6 +44,7 @@
 #define SIM_NODES_MAX 7
 #define SIM_NEVER UINT64_MAX
 #define SIM_EPOCH_MS INT64_C(1700000000000) /* the true wall time when a run begins */
+#define SIM_TRASH_MS 300
 /* All clocks but the broken one are closer to the truth than this, and a broken one is further. */
 #define SIM_CLOCK_ERROR_MS INT64_C(86400000)
 #define MS NS_PER_MS

@@ -184,7 +184,8 @@ static void compare_follows(const struct team_replica *replica, int person)
     CHECK(followed_list_load(&list) == 0);
     size_t listed = 0;
     for (int i = 0; i < TEAM_CHANNELS; i++) {
-        const uint64_t life = team_life(&replica->state->channels[i]);
+        const struct channel_info *channel = &replica->state->channels[i];
+        const uint64_t life = channel->is_trashed ? 0 : team_life(channel);
         CHECK(chat_walk_records(replica->chat, NULL, RECORD_PREFIX(follower_record, life), SIZE_MAX,
                                 count_follow, &follows) == 0);
         for (size_t j = 0; j < list.count; j++) {
@@ -340,6 +341,7 @@ static void follow(void *context, const struct team_entry *entry)
         if (team_is_new_life(entry, i)) {
             model->channels[i] = (struct channel){0};
         }
+        model->channels[i].is_default &= !info->is_trashed;
         follow_people(&model->channels[i], entry, info->last_sequence);
         if (i == entry->channel && info->number != 0 &&
             entry->result.outcome != COMMAND_ACCOUNT_CHANGED) {

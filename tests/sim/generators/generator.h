@@ -23,7 +23,8 @@ struct team_person {
     uint64_t flags; /* enum account_flag */
 };
 
-/* The people and channels as the reference has them. A channel that is not there is all zero. */
+/* The people and channels as the reference has them. A channel that is not there is all zero. One
+ * in the trash is there. */
 struct team_state {
     struct team_person people[TEAM_PEOPLE];
     struct channel_info channels[TEAM_CHANNELS];
@@ -67,6 +68,7 @@ struct team_draft {
 struct generator {
     unsigned weight;
     size_t model_bytes; /* the model starts zeroed */
+    bool knows_trash;   /* otherwise `follow` does not see what the trash has refused */
     /* Completes the draft. False: no command fits now. */
     bool (*generate)(void *model, struct team_draft *draft);
     /* The rest may be NULL. This one sees the commands of all generators. */

@@ -13,19 +13,14 @@ extern const struct generator organization_generator;
 extern const struct generator preferences_generator;
 extern const struct generator push_generator;
 extern const struct generator shares_generator;
+extern const struct generator trash_generator;
 
 const struct generator *const team_generators[] = {
-    &accounts_generator,
-    &admin_events_generator,
-    &attention_generator,
-    &channels_generator,
-    &cluster_generator,
-    &erasure_generator,
-    &import_generator,
-    &messages_generator,
-    &organization_generator,
-    &preferences_generator,
-    &push_generator,
-    &shares_generator,
-    NULL,
+    &accounts_generator,     &admin_events_generator,
+    &attention_generator,    &channels_generator,
+    &cluster_generator,      &erasure_generator,
+    &import_generator,       &messages_generator,
+    &organization_generator, &preferences_generator,
+    &push_generator,         &shares_generator,
+    &trash_generator,        NULL,
 };

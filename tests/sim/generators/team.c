@@ -80,7 +80,7 @@ void team_expect(const struct team_entry *entry, enum command_outcome outcome)
 void team_walk_messages(struct chat *chat, const struct channel_info *channel, uint64_t after,
                         void (*each)(void *context, const struct message *message), void *context)
 {
-    const struct channel_key key = channel_whole_key_of(channel);
+    const struct channel_key key = channel_kept_key_of(channel);
     if (after + 1 < channel->first_sequence) {
         after = channel->first_sequence - 1;
     }
@@ -116,7 +116,7 @@ static void read_state(struct chat *chat, struct team_state *out)
     }
     for (int i = 0; i < TEAM_CHANNELS; i++) {
         struct channel_info info;
-        if (team_is_found(chat_find_channel(chat, bytes_of_text(stored_ids[i]), &info))) {
+        if (team_is_found(chat_find_kept_channel(chat, bytes_of_text(stored_ids[i]), &info))) {
             out->channels[i] = info;
         }
     }
@@ -160,6 +160,21 @@ static bool is_of_other_clients(const struct command *command)
            (command->channel_id.size > 0 && team_find_channel(command->channel_id) == TEAM_NONE);
 }
 
+/* Newer kinds name their channel in a value, which only their own generator decodes. */
+static bool is_refused_by_trash(const struct team_entry *entry)
+{
+    const bool is_missing = entry->result.outcome == COMMAND_CHANNEL_NOT_FOUND;
+    for (int i = 0; i < TEAM_CHANNELS; i++) {
+        if (entry->before->channels[i].is_trashed &&
+            (entry->channel == i ? entry->result.outcome != COMMAND_OK ||
+                                       entry->command.kind == COMMAND_IMPORT_CHANNEL
+                                 : entry->channel == TEAM_NONE && is_missing)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void trace_entry(const struct team_entry *entry, struct bytes data)
 {
     struct buf text = {0};
@@ -201,7 +216,8 @@ bool sim_team_apply(struct sim *sim, raft_index index, struct bytes data, uint64
         trace_entry(&entry, data);
     }
     for (size_t i = 0; team_generators[i] != NULL; i++) {
-        if (team_generators[i]->follow != NULL) {
+        if (team_generators[i]->follow != NULL &&
+            (team_generators[i]->knows_trash || !is_refused_by_trash(&entry))) {
             team_generators[i]->follow(team->models[i], &entry);
         }
     }
