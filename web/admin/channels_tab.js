@@ -47,6 +47,18 @@ const mayManage = ({ login }, { channelId, isPrivate }) =>
   (isPrivate ? ['manage', 'access'].some((permission) => login.allowsOnConversations(permission)) : login.allows('manage', channelId));
 
 /**
+ * A section with its one button at the side.
+ * @param {string} title
+ * @param {string} note
+ * @param {HTMLElement | null} control
+ */
+function setting(title, note, control) {
+  const element = section(title, note, control);
+  element.classList.add('is-setting');
+  return element;
+}
+
+/**
  * @param {Admin} admin
  * @param {Channel} channel
  * @param {View} view
@@ -71,14 +83,14 @@ function managingSections({ client, login }, channel, { redraw, finish }) {
   };
   const mayMakePrivate = !isPrivate && login.allows('read', channelId) && login.allowsOnConversations('create');
   return [
-    section('Posting', policyText(channel) || 'Everybody in it can post.', control('admin-policy', 'Choose who can post…', restrict)),
-    isPrivate || (isArchived && !isDefault) ? null : section('Default channel', isDefault ? 'New accounts join it, except guests.' : 'New accounts join the default channels. This is not one.',
+    setting('Posting', policyText(channel) || 'Everybody in it can post.', control('admin-policy', 'Choose who can post…', restrict)),
+    isPrivate || (isArchived && !isDefault) ? null : setting('Default channel', isDefault ? 'New accounts join it, except guests.' : 'New accounts join the default channels. This is not one.',
       control('admin-default', isDefault ? 'Remove from the defaults' : 'Make it a default', setDefault)),
-    mayMakePrivate ? section('Privacy', isDefault ? 'A default channel cannot be made private.' : 'It is public. Making it private cannot be undone.',
+    mayMakePrivate ? setting('Privacy', isDefault ? 'A default channel cannot be made private.' : 'It is public. Making it private cannot be undone.',
       isDefault ? null : control('admin-private', 'Make private…', makePrivate)) : null,
-    section('Archive', isArchived ? 'It is archived: people can read and search it, but not write.' : 'An archived channel can be read and searched, but nobody can write in it.',
+    setting('Archive', isArchived ? 'It is archived: people can read and search it, but not write.' : 'An archived channel can be read and searched, but nobody can write in it.',
       control('admin-archive', isArchived ? 'Unarchive' : 'Archive', archive)),
-    section('Delete', 'It moves to the trash, from where it can be restored for a while.', control('admin-trash', 'Delete…', trash, 'is-warning')),
+    setting('Delete', 'It moves to the trash, from where it can be restored for a while.', control('admin-trash', 'Delete…', trash, 'is-warning')),
   ];
 }
 

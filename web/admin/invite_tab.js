@@ -2,7 +2,7 @@
 import { newRoleChoice } from '../accounts/account_fields.js';
 import { ChannelPicker } from '../people/channel_picker.js';
 import { directory } from '../people/directory.js';
-import { make } from '../lib/dom.js';
+import { make, setText } from '../lib/dom.js';
 import { endDateField } from '../guests/end_date.js';
 import { plural } from '../lib/format.js';
 import { CALL_OPTIONS, field, form, secret, select } from '../lib/forms.js';
@@ -41,14 +41,16 @@ export function inviteTab(admin) {
   const roles = newRoleChoice(allRoles, 'member');
   const uses = select('invite-uses', [1, 5, 25, 100].map((count) => [plural(count, 'person', 'people'), count]));
   const lifetime = select('invite-lifetime', [['7 days', 7 * DAY_MS], ['1 day', DAY_MS], ['30 days', 30 * DAY_MS]]);
-  const colleagues = kindOf('invite-colleagues', 'Colleagues', 'They can use whatever their roles allow.');
-  const guests = kindOf('invite-guests', 'Guests', 'They see only the channels that you choose.');
+  const colleagues = kindOf('invite-colleagues', 'Colleagues', 'What their roles allow');
+  const guests = kindOf('invite-guests', 'Guests', 'Only the channels that you choose');
   const kinds = make('fieldset', { class: 'choices' }, make('legend', {}, 'Who'), make('div', { class: 'field-pair' }, colleagues.element, guests.element));
   const end = endDateField('invite-last-day');
   const picker = new ChannelPicker({ client, max: CHANNELS_AT_ONCE_MAX, isOffered: ({ channelId, isPrivate }) => !isPrivate || admin.isMemberOf(channelId) });
-  const channels = make('details', { id: 'invite-channels', class: 'disclosure' }, make('summary', {}, 'Channels to start in'), picker.element);
+  const summary = make('summary');
+  const channels = make('details', { id: 'invite-channels', class: 'disclosure' }, summary, picker.element);
   const followKind = () => {
     const isGuest = guests.radio.checked;
+    setText(summary, isGuest ? 'Their channels' : 'Channels to start in, beside the defaults');
     roles.element.hidden = isGuest;
     end.element.hidden = !isGuest;
     end.control.disabled = !isGuest; // a hidden field must not fail the form's validation

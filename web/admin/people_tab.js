@@ -10,11 +10,15 @@ import { dateText } from '../lib/times.js';
 /** @type {Record<string, import('../people/people_search.js').Filter>} */
 const FILTERS = { Everybody: 'EVERYBODY', Guests: 'GUESTS', Unclaimed: 'UNCLAIMED', Disabled: 'DISABLED' };
 
-/** @param {import('../raftogram.js').User} user */
-function tagsOf({ roles, isDisabled, isGuest, isUnclaimed, guestUntilUnixMs = '0' }) {
+/**
+ * @param {import('../raftogram.js').User} user
+ * @param {boolean} isOfUnclaimed the list has only such accounts
+ */
+function tagsOf({ roles, isDisabled, isGuest, isUnclaimed, guestUntilUnixMs = '0' }, isOfUnclaimed) {
+  if (isDisabled) return [];
   const end = Number(guestUntilUnixMs) > 0 ? [`until ${dateText(guestUntilUnixMs)}`] : [];
-  const tags = isDisabled ? [] : [...isUnclaimed ? ['unclaimed'] : [], ...isGuest ? end : roles];
-  return tags.map((tag) => make('span', { class: 'tag' }, tag));
+  const waiting = isUnclaimed && !isOfUnclaimed ? [make('span', { class: 'tag is-waiting' }, 'unclaimed')] : [];
+  return [...waiting, ...(isGuest ? end : roles).map((tag) => make('span', { class: 'tag' }, tag))];
 }
 
 /**
@@ -30,7 +34,7 @@ export function peopleTab(admin, show) {
   choice.element.addEventListener('change', () => { claiming.hidden = read() !== 'UNCLAIMED'; });
   /** @type {PeopleSearch} */
   const search = new PeopleSearch({
-    tagsOf,
+    tagsOf: (user) => tagsOf(user, read() === 'UNCLAIMED'),
     filter: { element: make('div', {}, choice.element, claiming), read },
     onChoose: (user) => showAccount(admin, user, show, () => {
       show([search.element]);

@@ -8,7 +8,7 @@ const SENTENCES = {
   SetGuest: ['person', 'changed the guest access of'],
   SetDisabled: ['person', 'disabled or enabled'],
   EraseUser: ['person', 'erased'],
-  CreateInvite: ['person', 'created a password link for'],
+  CreateInvite: ['person', 'created a claim or reset link for'],
   LinkIdentity: ['person', 'linked', 'to single sign-on'],
   SetGroup: ['group', 'created or changed the group'],
   DeleteGroup: ['group', 'deleted the group'],
