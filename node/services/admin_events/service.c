@@ -2,6 +2,7 @@
 #include "base/errors.h"
 #include "base/hex.h"
 #include "chat/admin_events/admin_event.h"
+#include "chat/make_private/move_queries.h"
 #include "dispatch/handler.h"
 #include "raftogram/v1/accounts.pb-c.h"
 #include "services/accounts/accounts.h"
@@ -56,11 +57,14 @@ static bool list_prepare(struct work *work)
                               "page_token must be the next_page_token of an earlier response"));
 }
 
-/* The id tells, also after the channel's deletion. */
+/* Neither the form of the id nor the record of its move ends with the channel's deletion. */
 static int is_private(struct chat *chat, struct bytes channel_id, bool *out)
 {
-    *out = conversation_may_be_private(channel_id);
-    return 0;
+    struct private_id moved_to;
+    const int rc =
+        conversation_may_be_private(channel_id) ? 0 : chat_find_move(chat, channel_id, &moved_to);
+    *out = rc == 0;
+    return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
 /* Returns the copy, and moves `*at` past its NUL. */

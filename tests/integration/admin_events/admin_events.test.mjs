@@ -6,7 +6,7 @@ import { ctl } from '../lib/ctl.mjs';
 import { saveSecret } from '../lib/logins.mjs';
 
 const ROLES = `    keeper: {channels: {"*": [read, send, create, manage]}, conversations: [create]}
-    chief: {channels: {"*": [read, send, create, manage]}, conversations: [create, manage], cluster: [users, operate]}
+    chief: {channels: {"*": [read, send, create, manage, moderate]}, conversations: [create, manage], cluster: [users]}
 `;
 
 let team;
@@ -95,6 +95,19 @@ test('a private channel is named only with conversations: [manage], also once it
     await call(kim, 'DeleteChannel', { channelId });
   }, team.root), ['kim ArchiveChannel ', 'kim DeleteChannel ']);
   assert.deepEqual((await list({ limit: 2 })).events.map(({ target }) => target), [channelId, channelId]);
+});
+
+test('a channel that is made private takes its earlier events along, and keeps them so once it is deleted', async () => {
+  await call(kim, 'CreateChannel', { channelId: 'oops' });
+  await call(kim, 'TrashChannel', { channelId: 'oops' });
+  await call(kim, 'RestoreChannel', { channelId: 'oops' });
+  const newest = async (limit, caller) => (await list({ limit }, caller)).events.map(brief).reverse();
+  assert.deepEqual(await newest(2, team.root), ['kim TrashChannel oops', 'kim RestoreChannel oops']);
+  const { channelId } = (await call(kim, 'MakeChannelPrivate', { channelId: 'oops', memberIds: ['chief'] })).channel;
+  await call(kim, 'DeleteChannel', { channelId });
+  assert.deepEqual(await newest(4, team.root), ['kim TrashChannel ', 'kim RestoreChannel ', 'kim MakeChannelPrivate ', 'kim DeleteChannel ']);
+  assert.deepEqual(await newest(4, chief),
+    ['kim TrashChannel oops', 'kim RestoreChannel oops', 'kim MakeChannelPrivate oops', `kim DeleteChannel ${channelId}`]);
 });
 
 test('a page token works on any node, and later events do not disturb it', async () => {

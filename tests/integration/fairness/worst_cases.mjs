@@ -88,6 +88,11 @@ const accounts = {
     await member.call('SetAvatar', { image: avatar() });
     return { request: { userId: member.userId }, check: isOver(1 / 16) };
   },
+  GetOrganization: constant,
+  async GetLogo(member) {
+    await member.workspace.admin.call('SetOrganization', { logo: avatar() });
+    return { request: {}, check: isOver(1 / 16) };
+  },
   async WhoAmI(member) {
     await member.call('SetStatus', { text: quotes(256) });
     return { request: {} };
