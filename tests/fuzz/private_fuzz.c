@@ -7,6 +7,7 @@
 #include "chat/attention/join_change.h"
 #include "chat/attention/upkeep.h"
 #include "chat/channels/conversation_queries.h"
+#include "chat/trash/trash.h"
 #include "input.h"
 #include "replicas.h"
 
@@ -19,7 +20,7 @@ static const enum command_kind kinds[] = {
     COMMAND_CREATE_PRIVATE, COMMAND_ADD_MEMBERS,    COMMAND_REMOVE_MEMBER,  COMMAND_SET_OWNER,
     COMMAND_SET_TOPIC,      COMMAND_SEND_MESSAGE,   COMMAND_MARK_READ,      COMMAND_UPDATE_CHANNEL,
     COMMAND_PURGE_CHANNEL,  COMMAND_DELETE_CHANNEL, COMMAND_CREATE_CHANNEL, COMMAND_UPKEEP,
-    COMMAND_CHANGE_JOINS};
+    COMMAND_CHANGE_JOINS,   COMMAND_TRASH};
 
 static void take_entry(struct input *input, struct buf *out)
 {
@@ -66,6 +67,18 @@ static void take_entry(struct input *input, struct buf *out)
                                          .guard = command.guard},
                        out);
         buf_finish(&value);
+    } else if (command.kind == COMMAND_TRASH) {
+        struct private_id memory;
+        const bool is_stored_id = detail % 4 == TRASH_EXPIRE && detail >= 128;
+        const struct trash_change change = {
+            .operation = detail % 4,
+            .channel_id = is_stored_id ? conversation_mark_id(command.channel_id, &memory)
+                                       : command.channel_id,
+            .claims = command.reach | (unsigned)command.flags << 8,
+            .user_id = command.author_id,
+            .keep_ms = detail / 4 % 4};
+        trash_append_command(
+            &change, (struct command){.guard = command.guard, .timestamp_ms = 1 + who / 16}, out);
     } else {
         command_encode(&command, out);
     }
@@ -77,7 +90,7 @@ static void check_members(struct chat *chat, struct bytes id)
     struct channel_info info;
     struct conversation conversation = {0};
     struct buf value = {0};
-    if (chat_find_private(chat, id, NULL, &info) == 0) {
+    if (chat_find_kept_private(chat, id, NULL, &info) == 0) {
         CHECK(chat_find_conversation(chat, &info, &value) == 0);
         CHECK(RECORD_DECODE(conversation_record, buf_bytes(&value), &conversation) == 0);
         CHECK(conversation.member_count > 0);
@@ -87,7 +100,7 @@ static void check_members(struct chat *chat, struct bytes id)
     for (size_t i = 0; i < sizeof(people) / sizeof(people[0]); i++) {
         uint8_t key[ACCOUNT_KEY_BYTES];
         account_subject_key(bytes_of_text(people[i]), key);
-        bool is_member = chat_find_private(chat, id, key, &info) == 0 && info.is_member;
+        bool is_member = chat_find_kept_private(chat, id, key, &info) == 0 && info.is_member;
         CHECK(is_member == (chat_find_membership(chat, key, id) == 0));
         CHECK(!is_member || info.stored_bytes <= info.total_bytes);
         count += is_member;

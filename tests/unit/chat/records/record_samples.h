@@ -7,6 +7,7 @@
 #include "base/errors.h"
 #include "chat/admin_events/admin_event.h"
 #include "chat/attention/upkeep.h"
+#include "chat/channels/managers.h"
 #include "chat/files/file_queries.h"
 #include "chat/messages/stale_records.h"
 #include "chat/organization/organization.h"
@@ -14,6 +15,7 @@
 #include "chat/records/checker.h"
 #include "chat/records/record_queries.h"
 #include "chat/records/record_types.h"
+#include "chat/trash/trash.h"
 #include "unit/chat/recorded_log.h"
 
 #define SAMPLES_CHANNELS_MAX 32
@@ -55,6 +57,23 @@ static inline void samples_set_organization(struct chat *chat)
     buf_finish(&entry);
 }
 
+static inline void samples_trash_channel(struct chat *chat, int64_t now_ms)
+{
+    const struct trash_change change = {TRASH_PUT, {"trashed", 7}, CLAIM_CREATE, {"tidy", 4}, 0};
+    struct command command = {.timestamp_ms = now_ms};
+    struct buf entry = {0};
+    command_encode(&(struct command){.kind = COMMAND_CREATE_CHANNEL,
+                                     .channel_id = change.channel_id,
+                                     .sender_id = change.user_id},
+                   &entry);
+    assert_int_equal(recorded_apply(chat, buf_bytes(&entry)).outcome, COMMAND_OK);
+    buf_reset(&entry);
+    account_subject_key(change.user_id, command.guard.subject);
+    trash_append_command(&change, command, &entry);
+    assert_int_equal(recorded_apply(chat, buf_bytes(&entry)).outcome, COMMAND_OK);
+    buf_finish(&entry);
+}
+
 static inline void samples_apply(struct samples *samples, struct store *store,
                                  const char *tests_dir, enum samples_extent extent)
 {
@@ -74,6 +93,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     recorded_log_close(&log);
     samples_backfill(samples->chat);
     samples_set_organization(samples->chat);
+    samples_trash_channel(samples->chat, samples->now_ms);
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
 }
 
@@ -104,10 +124,10 @@ static inline size_t samples_list_channels(struct chat *chat,
     for (size_t is_private = 0; is_private <= 1; is_private++) {
         size_t count;
         bool has_more;
-        assert_int_equal(
-            chat_list_channels(chat, (struct bytes){0}, (struct bytes){PRIVATE_MARK, is_private},
-                               SAMPLES_CHANNELS_MAX - total, out + total, &count, &has_more),
-            0);
+        assert_int_equal(chat_list_kept_channels(
+                             chat, (struct bytes){0}, (struct bytes){PRIVATE_MARK, is_private},
+                             SAMPLES_CHANNELS_MAX - total, out + total, &count, &has_more),
+                         0);
         assert_false(has_more);
         total += count;
     }
