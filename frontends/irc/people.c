@@ -3,7 +3,7 @@
  * Dispatch knows who is present in a channel, but not where a user is. So a client learns of those
  * who are present in a channel that it has joined, on any node and protocol. It can also ask for an
  * account by name. A connection to this node is disclosed only for somebody whom the client knows
- * of in one of these ways, or if there are no logins. */
+ * of in one of these ways, or if there are no logins. A guest learns of none by name. */
 #include "client.h"
 #include "common/wildcard.h"
 
@@ -45,8 +45,9 @@ struct profile {
 static struct profile profile_of(const struct irc_client *client, const struct person *person)
 {
     bool is_self = strcmp(person->user_id, client->user_id) == 0;
-    bool may_know =
-        person->is_present || person->has_account || client->session.caller.principal == NULL;
+    const struct principal *caller = client->session.caller.principal;
+    bool may_know = person->is_present || caller == NULL ||
+                    (person->has_account && !dispatch_identify(caller).is_guest);
     const struct irc_client *local = is_self    ? client
                                      : may_know ? irc_find_client(client->service, person->user_id)
                                                 : NULL;

@@ -123,6 +123,7 @@ static void append_identity(struct dispatch *dispatch, const struct principal *p
     buf_printf(out, "],\"expiresUnixMs\":\"%" PRId64 "\",\"grants\":", expires_ms);
     dispatch_append_grants(dispatch, principal, out);
     dispatch_append_all_roles(dispatch, principal, out);
+    buf_append_text(out, identity.is_guest ? ",\"isGuest\":true" : "");
     buf_append_byte(out, '}');
 }
 
@@ -143,7 +144,8 @@ bool ws_login_refresh(struct ws *ws)
     const struct principal *after = ws->session.caller.principal;
     if (!is_valid) {
         ws_close(ws, WS_CLOSE_LOGGED_OUT, "the credential is not valid any more", false);
-    } else if (!have_same_roles(dispatch_identify(before), dispatch_identify(after)) &&
+    } else if ((!have_same_roles(dispatch_identify(before), dispatch_identify(after)) ||
+                !dispatch_have_same_channels(before, after)) &&
                dispatch_has_accounts(dispatch)) {
         struct buf text = {0};
         ws_begin_text(&text);

@@ -3,6 +3,7 @@
 
 #include "base/array.h"
 #include "base/errors.h"
+#include "chat/guests/guest.h"
 #include "chat/push/push.h"
 
 #include <stdlib.h>
@@ -126,13 +127,11 @@ uint64_t records_count_role(struct record_access *records, struct bytes role)
     return value.size == sizeof(uint64_t) ? load_u64(value.data) : 0;
 }
 
-/* An unclaimed account does not count, because nobody may ever log in to it. */
 static void count_roles(struct record_access *records, const struct account *account, bool is_added)
 {
     struct bytes roles = account->roles;
     struct bytes role;
-    while ((account->flags & (ACCOUNT_IS_DISABLED | ACCOUNT_IS_UNCLAIMED)) == 0 &&
-           account_list_next(&roles, &role)) {
+    while (account_has_active_roles(account) && account_list_next(&roles, &role)) {
         uint64_t count = records_count_role(records, role);
         uint8_t value[sizeof(count)];
         count = is_added ? count + 1 : count - 1;
@@ -181,6 +180,14 @@ static void count_email(struct record_access *records, const struct account *acc
     records_put(records, key, (struct bytes){&holders, count == 0 ? 0 : sizeof(holders)});
 }
 
+static void index_end(struct record_access *records, const struct account *account, bool is_added)
+{
+    if (guest_end_of(account) != 0) {
+        records_put(records, RECORD_KEY(guest_end_record, guest_end_of(account), account->id),
+                    bytes_of_text(is_added ? "1" : ""));
+    }
+}
+
 /* An account takes its own slot again, so one person cannot push the others out. */
 static void note_rename(struct record_access *records, struct bytes id)
 {
@@ -217,6 +224,10 @@ void records_put_account(struct record_access *records, const struct account *be
     if (!bytes_equal(before->roles, after->roles) || before->flags != after->flags) {
         count_roles(records, before, false);
         count_roles(records, after, true);
+    }
+    if (guest_end_of(before) != guest_end_of(after)) {
+        index_end(records, before, false);
+        index_end(records, after, true);
     }
     RECORDS_PUT(records, after, account_record, after->id);
 }

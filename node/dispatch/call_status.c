@@ -133,6 +133,10 @@ void dispatch_status_encode(const struct dispatch_status *status, struct buf *ou
     if (status->moved_to[0] != '\0') {
         add_text(&metadata, moved_key, status->moved_to);
     }
+    char unclaimed_key[] = "unclaimed";
+    if (status->is_unclaimed) {
+        add_text(&metadata, unclaimed_key, "true");
+    }
     info.n_metadata = metadata.count;
     info.metadata = metadata.entries;
     pack_any(&info.base, "type.googleapis.com/google.rpc.ErrorInfo", &texts[count], &anys[count]);

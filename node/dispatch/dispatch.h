@@ -239,6 +239,7 @@ struct dispatch_status {
     uint64_t last_sequence;
     /* With CHANNEL_MOVED: the channel's new id, for the metadata. Otherwise empty. */
     char moved_to[40];
+    bool is_unclaimed; /* with USER_EXISTS: the account waits for its person, for the metadata */
 };
 
 /* Sets a status that a frontend decided on, such as INVALID_FIELD for a body that does not decode.

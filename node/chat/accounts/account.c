@@ -7,8 +7,8 @@
 
 #include <string.h>
 
-/* How many rows of their table the commands of format 5 have. */
-enum { PLAIN_CHANGE_FIELDS = 14 };
+/* How many rows of their table the commands of formats 5 and 10 have. */
+enum { PLAIN_CHANGE_FIELDS = 14, EXTENDED_CHANGE_FIELDS = 21 };
 
 /* ---- lists ---- */
 
@@ -112,6 +112,7 @@ static const struct record_field change_fields[] = {
     RECORD_BYTES(account_change, status, ACCOUNT_STATUS_BYTES_MAX),
     RECORD_NUMBER(account_change, until_ms),
     RECORD_BYTES(account_change, image, ACCOUNT_AVATAR_BYTES_MAX),
+    RECORD_BYTES(account_change, channels, ACCOUNT_CHANNELS_BYTES_MAX),
 };
 
 /* What an operation must have. */
@@ -149,13 +150,17 @@ static const struct {
     [ACCOUNT_SET_STATUS] = {"set_status", 0, 0, true},
     [ACCOUNT_SET_AVATAR] = {"set_avatar", 0, 0, true},
     [ACCOUNT_IMPORT] = {"import", NEEDS_ID, ACCOUNT_HASH_BYTES, true},
+    [ACCOUNT_SET_GUEST] = {"set_guest", 0, 0, false},
+    [ACCOUNT_END_GUEST] = {"end_guest", NEEDS_ID, 0, false},
+    [ACCOUNT_MARK_GUEST] = {"mark_guest", NEEDS_ID, 0, true},
 };
 
 void account_change_encode(const struct account_change *change, struct buf *out)
 {
-    record_encode(change_fields,
-                  change->is_extended ? RECORD_COUNT(change_fields) : PLAIN_CHANGE_FIELDS, change,
-                  out);
+    const size_t count = change->is_of_guests  ? RECORD_COUNT(change_fields)
+                         : change->is_extended ? EXTENDED_CHANGE_FIELDS
+                                               : PLAIN_CHANGE_FIELDS;
+    record_encode(change_fields, count, change, out);
 }
 
 static bool is_complete(const struct account_change *change)
@@ -186,9 +191,21 @@ int account_change_decode(struct bytes data, struct account_change *out)
 int account_change_decode_extended(struct bytes data, struct account_change *out)
 {
     *out = (struct account_change){.is_extended = true};
-    int rc = record_decode(change_fields, RECORD_COUNT(change_fields), data, out);
-    bool is_known = rc == 0 && out->operation > 0 && out->operation < RECORD_COUNT(operations);
+    int rc = record_decode(change_fields, EXTENDED_CHANGE_FIELDS, data, out);
+    bool is_known = rc == 0 && out->operation > 0 && out->operation <= ACCOUNT_IMPORT;
     return is_known && is_complete(out) ? 0 : ERR_CORRUPT;
+}
+
+int account_change_decode_of_guests(struct bytes data, struct account_change *out)
+{
+    *out = (struct account_change){.is_extended = true, .is_of_guests = true};
+    int rc = record_decode(change_fields, RECORD_COUNT(change_fields), data, out);
+    bool is_known =
+        rc == 0 && (out->operation == ACCOUNT_CREATE_INVITE ||
+                    (out->operation >= ACCOUNT_IMPORT && out->operation <= ACCOUNT_MARK_GUEST));
+    bool needs_no_token = is_known && out->operation != ACCOUNT_CREATE_INVITE;
+    return is_known && is_complete(out) && (!needs_no_token || out->token.size == 0) ? 0
+                                                                                     : ERR_CORRUPT;
 }
 
 const char *account_change_name(const struct account_change *change)

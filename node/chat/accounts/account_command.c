@@ -5,9 +5,12 @@ void account_change_append_command(const struct account_change *change, struct b
 {
     struct buf payload = {0};
     account_change_encode(change, &payload);
-    const struct command command = {.kind = change->is_extended ? COMMAND_ACCOUNT_EXTENDED
-                                                                : COMMAND_ACCOUNT,
-                                    .payload = buf_bytes(&payload)};
+    struct command command = {.kind = COMMAND_GUEST, .value = buf_bytes(&payload)};
+    if (!change->is_of_guests) {
+        command = (struct command){.kind = change->is_extended ? COMMAND_ACCOUNT_EXTENDED
+                                                               : COMMAND_ACCOUNT,
+                                   .payload = buf_bytes(&payload)};
+    }
     command_encode(&command, out);
     out->failed |= buf_failed(&payload);
     buf_finish(&payload);

@@ -18,7 +18,7 @@ static struct command_footprint account_footprint(const struct command *command)
     bool is_urgent =
         command_read_account(command, &change) == 0 && !account_change_can_wait(&change);
     return command_footprint_of(is_urgent ? FOOTPRINT_URGENT : FOOTPRINT_GROWS,
-                                ACCOUNT_FOLDED_BYTES_MAX);
+                                ACCOUNT_FOLDED_BYTES_MAX + command->value.size / 4);
 }
 
 /* Leaves out the hashes. */
@@ -63,6 +63,17 @@ const struct command_type accounts_commands[] = {
         .name = "account_extended",
         .format = 10,
         .fields = {COMMAND_FIELD(payload, ACCOUNT_EXTENDED_BYTES_MAX)},
+        .check = command_check_in_apply,
+        .apply = change_account,
+        .footprint = account_footprint,
+        .describe = describe_account,
+        .result_items_bytes_max = ACCOUNT_RESULT_BYTES_MAX,
+    },
+    {
+        .number = COMMAND_GUEST,
+        .name = "guest",
+        .format = COMMAND_TEAM_FORMAT,
+        .fields = {COMMAND_FIELD(value, ACCOUNT_CHANGE_BYTES_MAX + ACCOUNT_CHANNELS_BYTES_MAX)},
         .check = command_check_in_apply,
         .apply = change_account,
         .footprint = account_footprint,

@@ -7,6 +7,8 @@
 #include "chat/apply_record_access.h"
 #include "chat/attention/apply_attention.h"
 #include "chat/channels/conversation.h"
+#include "chat/guests/apply_guests.h"
+#include "chat/guests/apply_invites.h"
 
 #include <string.h>
 
@@ -22,6 +24,8 @@ struct step {
     uint8_t identities[ACCOUNT_IDENTITIES_BYTES_MAX];
     char roles[ACCOUNT_ROLES_BYTES_MAX];
     uint8_t avatar_version[ACCOUNT_KEY_BYTES];
+    uint64_t guest_until_ms; /* of a new account */
+    struct invite_notices notices;
 };
 
 int apply_check_guard(struct chat *chat, const struct command_guard *guard,
@@ -50,6 +54,12 @@ int apply_check_guard(struct chat *chat, const struct command_guard *guard,
 static bool has_flag(const struct account *account, unsigned flags)
 {
     return (account->flags & flags) != 0;
+}
+
+/* Older kinds of commands ignore the option. */
+static bool is_for_guest(const struct account_change *change)
+{
+    return change->is_of_guests && (change->options & ACCOUNT_WITH_GUEST) != 0;
 }
 
 /* An erased account is not found, so nothing changes it again. */
@@ -88,9 +98,10 @@ static void create_account(struct step *step, struct bytes id, struct bytes role
         .password_index = step->records.index,
         .flags = flags,
         .email = step->change->email,
+        .guest_until_ms = step->guest_until_ms,
     };
     records_put_account(&step->records, NULL, &step->account);
-    attention_note_account(&step->records, id, (flags & ACCOUNT_IS_BOT) != 0);
+    attention_note_account(&step->records, id, (flags & (ACCOUNT_IS_BOT | ACCOUNT_IS_GUEST)) == 0);
     records_restrict(&step->records, id);
     end_invites(step, id);
 }
@@ -142,8 +153,7 @@ static bool is_last_admin(struct step *step)
     const struct account *account = &step->account;
     struct bytes roles = step->change->admin_roles;
     struct bytes role;
-    if (has_flag(account, ACCOUNT_IS_DISABLED | ACCOUNT_IS_UNCLAIMED) ||
-        !account_lists_meet(account->roles, roles)) {
+    if (!account_has_active_roles(account) || !account_lists_meet(account->roles, roles)) {
         return false;
     }
     while (account_list_next(&roles, &role)) {
@@ -210,7 +220,8 @@ static bool redeem(struct step *step, struct account_token *invite)
     }
     if (!records_get_token(records, change->proof.data, invite) || invite->kind != ACCOUNT_INVITE ||
         !bytes_equal(invite->hash, change->proof) ||
-        records_is_expired(records, invite->expires_ms)) {
+        records_is_expired(records, invite->expires_ms) ||
+        records_is_expired(records, invite->guest_until_ms)) {
         return false;
     }
     if (invite->uses_left > 1) {
@@ -239,7 +250,9 @@ static enum command_outcome apply_register(struct step *step)
     if (is_taken(step, id)) {
         return COMMAND_USER_EXISTS;
     }
-    create_account(step, id, invite.roles, 0);
+    step->guest_until_ms = invite.guest_until_ms;
+    create_account(step, id, invite.roles, invite.is_guest != 0 ? ACCOUNT_IS_GUEST : 0);
+    invites_admit(&step->records, &invite, id, &step->notices);
     return open_session(step);
 }
 
@@ -541,7 +554,8 @@ static enum command_outcome apply_import(struct step *step)
         const bool is_bot = (change->options & ACCOUNT_WITH_BOT) != 0;
         create_account(step, find_free_id(step), change->roles,
                        (is_bot ? ACCOUNT_IS_BOT : ACCOUNT_IS_UNCLAIMED) |
-                           (is_disabled ? ACCOUNT_IS_DISABLED : 0u));
+                           (is_disabled ? ACCOUNT_IS_DISABLED : 0u) |
+                           (is_for_guest(change) ? ACCOUNT_IS_GUEST : 0u));
     } else if (!records_get_account(records, change->user_id, &step->account)) {
         return COMMAND_USER_NOT_FOUND;
     }
@@ -601,10 +615,9 @@ static enum command_outcome apply_set_roles(struct step *step)
     return COMMAND_OK;
 }
 
-static enum command_outcome apply_set_disabled(struct step *step)
+static enum command_outcome set_disabled(struct step *step, bool is_disabled)
 {
     struct bytes subject = step->change->user_id;
-    bool is_disabled = (step->change->options & ACCOUNT_WITH_DISABLED) != 0;
     struct account_standing standing = records_get_standing(&step->records, subject);
     if (is_disabled == (standing.is_disabled != 0)) {
         return COMMAND_OK;
@@ -625,6 +638,62 @@ static enum command_outcome apply_set_disabled(struct step *step)
     records_put_standing(&step->records, subject, &standing);
     end_invites(step, subject);
     records_end_push(&step->records, subject, (struct records_choice){0});
+    return COMMAND_OK;
+}
+
+static enum command_outcome apply_set_disabled(struct step *step)
+{
+    return set_disabled(step, (step->change->options & ACCOUNT_WITH_DISABLED) != 0);
+}
+
+/* ---- guests ---- */
+
+/* For one who is a guest already, only the end date changes. */
+static enum command_outcome apply_set_guest(struct step *step)
+{
+    const struct account_change *change = step->change;
+    const bool is_guest = is_for_guest(change);
+    if (!load_account(step, change->user_id)) {
+        return COMMAND_USER_NOT_FOUND;
+    }
+    if (is_guest && is_last_admin(step)) {
+        return COMMAND_LAST_ADMIN;
+    }
+    const bool was_guest = account_is_guest(&step->account);
+    struct account after = step->account;
+    after.flags ^= is_guest != was_guest ? ACCOUNT_IS_GUEST : 0;
+    after.guest_until_ms = is_guest ? change->until_ms : 0;
+    update_account(step, &after);
+    if (is_guest == was_guest) {
+        return COMMAND_OK;
+    }
+    /* Both ways can take a channel away. */
+    records_restrict(&step->records, after.id);
+    if (!is_guest) {
+        guests_end(&step->records, after.id);
+        return COMMAND_OK;
+    }
+    end_invites(step, after.id);
+    return guests_begin(&step->records, after.id, change->channels);
+}
+
+/* An admin may have moved the date since the leader looked. */
+static enum command_outcome apply_end_guest(struct step *step)
+{
+    if (!load_account(step, step->change->user_id) ||
+        !records_is_expired(&step->records, guest_end_of(&step->account))) {
+        return COMMAND_OK;
+    }
+    records_add_admin_event(&step->records,
+                            &(struct admin_event){.method = bytes_of_text("SetDisabled"),
+                                                  .target = step->account.id,
+                                                  .list = EVENTS_OF_ADMINS});
+    return set_disabled(step, true);
+}
+
+static enum command_outcome apply_mark_guest(struct step *step)
+{
+    guests_mark_more(&step->records, step->change->user_id);
     return COMMAND_OK;
 }
 
@@ -667,7 +736,17 @@ static enum command_outcome apply_create_invite(struct step *step)
     invite.roles = change->roles;
     invite.user_id = change->user_id;
     invite.is_owner_configured = (change->options & ACCOUNT_WITH_CONFIGURED_ACTOR) != 0;
-    return records_add_token(&step->records, &invite) ? COMMAND_OK : COMMAND_TOO_MANY_TOKENS;
+    invite.is_guest = is_for_guest(change);
+    invite.guest_until_ms = invite.is_guest != 0 ? change->until_ms : 0;
+    struct buf channels = {0};
+    enum command_outcome outcome =
+        invites_find_channels(&step->records, change->actor, change->channels, &channels);
+    invite.channels = buf_bytes(&channels);
+    if (outcome == COMMAND_OK && !records_add_token(&step->records, &invite)) {
+        outcome = COMMAND_TOO_MANY_TOKENS;
+    }
+    buf_finish(&channels);
+    return outcome;
 }
 
 static enum command_outcome apply_revoke(struct step *step)
@@ -721,6 +800,9 @@ int apply_account(struct chat *chat, uint64_t index, const struct command *comma
         [ACCOUNT_SET_STATUS] = apply_set_status,
         [ACCOUNT_SET_AVATAR] = apply_set_avatar,
         [ACCOUNT_IMPORT] = apply_import,
+        [ACCOUNT_SET_GUEST] = apply_set_guest,
+        [ACCOUNT_END_GUEST] = apply_end_guest,
+        [ACCOUNT_MARK_GUEST] = apply_mark_guest,
     };
     struct account_change change;
     if (command_read_account(command, &change) != 0) {
@@ -743,8 +825,9 @@ int apply_account(struct chat *chat, uint64_t index, const struct command *comma
     if (is_first) {
         records_put(&step.records, RECORD_KEY(accounts_marker_record), bytes_of_text("1"));
     }
+    records_fail(&step.records, buf_failed(result) ? ERR_NOMEM : 0);
+    invites_announce(&step.records, command, &step.notices, out->outcome == COMMAND_OK);
     int rc = records_finish(&step.records);
-    rc = rc == 0 && buf_failed(result) ? ERR_NOMEM : rc;
     if (rc == 0 && out->outcome == COMMAND_OK) {
         atomic_store(&chat->account_changes.has_accounts, true);
         out->sequence = step.expires_ms;

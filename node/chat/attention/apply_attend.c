@@ -2,6 +2,7 @@
 #include "base/errors.h"
 #include "chat/attention/apply_shared.h"
 #include "chat/channels/apply_channels.h"
+#include "chat/guests/apply_guests.h"
 
 #include <string.h>
 
@@ -146,6 +147,7 @@ static enum command_outcome decide(const struct step *step, struct command_resul
         return COMMAND_OK;
     case ATTENTION_LEAVE:
         joins_leave(&step->at, &step->reader, step->is_migrating);
+        guests_revoke(&step->at, step->command->author_id);
         return COMMAND_OK;
     case ATTENTION_SET_SETTINGS:
         set_settings(step);

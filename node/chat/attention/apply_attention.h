@@ -32,6 +32,9 @@ int apply_upkeep(struct chat *chat, const struct command *command, struct comman
 /* For somebody who is removed from a private channel. */
 void attention_note_departure(struct record_access *records, struct bytes member_id);
 
+/* The same for a command that itself needs COMMAND_UPKEEP_FORMAT. */
+void attention_order_sweep(struct record_access *records, struct bytes user_id);
+
 /* ---- apply_refusals.c ---- */
 
 /* Sets `outcome` to COMMAND_CHANNEL_ARCHIVED if the channel is. */
@@ -53,8 +56,9 @@ int attention_note_creator(struct chat *chat, uint64_t life, struct bytes id,
 /* For a new member of a private channel. */
 void attention_note_member(struct record_access *records, const struct overlay_channel *channel,
                            struct bytes member_id);
-/* Has a new account start with an empty inbox, and in the default channels. */
-void attention_note_account(struct record_access *records, struct bytes user_id, bool is_bot);
+/* Has a new account start with an empty inbox. */
+void attention_note_account(struct record_access *records, struct bytes user_id,
+                            bool joins_defaults);
 /* One bounded step of removing an erased reader's joins and inbox. True: nothing is left. */
 bool attention_forget_reader(struct record_access *records, struct bytes user_id);
 

@@ -2,13 +2,26 @@
 #include "base/errors.h"
 #include "chat/attention/apply_shared.h"
 #include "chat/attention/upkeep.h"
+#include "chat/guests/guest.h"
+
+bool items_is_shut_out(const struct attended *at, struct bytes reader_id)
+{
+    uint8_t subject[ACCOUNT_KEY_BYTES];
+    struct account account;
+    if (!attention_has_upkeep(at->records) ||
+        !records_get_account(at->records, reader_id, &account) || !account_is_guest(&account)) {
+        return false;
+    }
+    account_subject_key(reader_id, subject);
+    return records_get(at->records, RECORD_KEY(guest_member_record, at->life, subject)).size == 0;
+}
 
 bool items_may_read(const struct attended *at, struct bytes reader_id)
 {
     uint8_t subject[ACCOUNT_KEY_BYTES];
     struct channel_member member;
     if (!conversation_is_marked(at->stored_id)) {
-        return true;
+        return !items_is_shut_out(at, reader_id);
     }
     account_subject_key(reader_id, subject);
     return records_get_member(at->records, at->life, subject, &member);

@@ -1,6 +1,7 @@
 /* Adds people to a public channel, or removes one (join_change.h). */
 #include "chat/attention/apply_shared.h"
 #include "chat/attention/join_change.h"
+#include "chat/guests/apply_guests.h"
 
 static bool may_join(struct record_access *records, const struct command *command, struct bytes id)
 {
@@ -13,6 +14,16 @@ static bool may_join(struct record_access *records, const struct command *comman
     return memcmp(subject, command->guard.subject, sizeof(subject)) == 0;
 }
 
+static enum command_outcome admit_guest(const struct attended *at, const struct join_change *change,
+                                        struct bytes id)
+{
+    struct account account;
+    if (!records_get_account(at->records, id, &account) || !account_is_guest(&account)) {
+        return COMMAND_OK;
+    }
+    return (change->options & JOINS_OF_GUESTS) != 0 ? guests_grant(at, id) : COMMAND_FORBIDDEN;
+}
+
 static enum command_outcome add(const struct attended *at, const struct command *command,
                                 const struct join_change *change)
 {
@@ -22,6 +33,10 @@ static enum command_outcome add(const struct attended *at, const struct command 
     for (struct bytes id; account_list_next(&list, &id);) {
         if (needs_accounts && !may_join(at->records, command, id)) {
             return COMMAND_USER_NOT_FOUND;
+        }
+        const enum command_outcome outcome = admit_guest(at, change, id);
+        if (outcome != COMMAND_OK) {
+            return outcome;
         }
         joins_add(at, id, is_migrating);
     }
@@ -45,9 +60,10 @@ static enum command_outcome decide(const struct attended *at, const struct comma
         return (conversation.flags & CONVERSATION_IS_ARCHIVED) != 0 ? COMMAND_CHANNEL_ARCHIVED
                                                                     : add(at, command, change);
     }
-    const struct reader_key reader =
-        reader_key_of((struct bytes){change->user_ids.data, change->user_ids.size - 1});
+    const struct bytes id = {change->user_ids.data, change->user_ids.size - 1};
+    const struct reader_key reader = reader_key_of(id);
     joins_leave(at, &reader, joins_is_migrating(at->records, command));
+    guests_revoke(at, id);
     return COMMAND_OK;
 }
 

@@ -272,13 +272,14 @@ bool attention_forget_reader(struct record_access *records, struct bytes user_id
     return has_no_follows && forget_reader(records, reader);
 }
 
-void attention_note_account(struct record_access *records, struct bytes user_id, bool is_bot)
+void attention_note_account(struct record_access *records, struct bytes user_id,
+                            bool joins_defaults)
 {
     const struct reader_key reader = reader_key_of(user_id);
     (void)forget_reader(records, reader);
     struct bytes ids = records_get(records, RECORD_KEY(default_channels_record));
     struct attended at;
-    for (struct bytes id; !is_bot && account_list_next(&ids, &id);) {
+    for (struct bytes id; joins_defaults && account_list_next(&ids, &id);) {
         if (!joins_open_channel(records, id, &at)) {
             continue;
         }

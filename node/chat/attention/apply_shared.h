@@ -43,7 +43,9 @@ static inline void attention_leave_to_backfill(struct record_access *records)
 
 /* ---- apply_items.c: inboxes ---- */
 
-/* False in a private channel of which the reader is no member. */
+/* True for a guest who is no member of the public channel. */
+bool items_is_shut_out(const struct attended *at, struct bytes reader_id);
+/* False for such a guest, and in a private channel of which the reader is no member. */
 bool items_may_read(const struct attended *at, struct bytes reader_id);
 /* True for a former member whose follows and items a sweep has yet to remove. */
 bool items_has_left(const struct attended *at, const struct reader_key *reader);

@@ -9,14 +9,19 @@
 /* ---- sweeps ---- */
 
 /* Starting over could starve the end of a long inbox, so a running sweep is repeated instead. */
+void attention_order_sweep(struct record_access *records, struct bytes user_id)
+{
+    const struct reader_key reader = reader_key_of(user_id);
+    struct inbox_sweep sweep = {.user_id = user_id};
+    (void)RECORDS_FIND(records, &sweep, inbox_sweep_record, &reader);
+    sweep.is_repeated |= sweep.stage != SWEEP_FOLLOWS || sweep.after.size > 0;
+    RECORDS_PUT(records, &sweep, inbox_sweep_record, &reader);
+}
+
 void attention_note_departure(struct record_access *records, struct bytes member_id)
 {
-    const struct reader_key reader = reader_key_of(member_id);
-    struct inbox_sweep sweep = {.user_id = member_id};
     if (attention_has_upkeep(records)) {
-        (void)RECORDS_FIND(records, &sweep, inbox_sweep_record, &reader);
-        sweep.is_repeated |= sweep.stage != SWEEP_FOLLOWS || sweep.after.size > 0;
-        RECORDS_PUT(records, &sweep, inbox_sweep_record, &reader);
+        attention_order_sweep(records, member_id);
     } else {
         attention_leave_to_backfill(records);
     }
@@ -26,9 +31,18 @@ void attention_note_departure(struct record_access *records, struct bytes member
 struct sweeper {
     struct attended at; /* the channel of the last record, without `channel` */
     const struct reader_key *reader;
+    struct bytes user_id;
     uint8_t subject[ACCOUNT_KEY_BYTES];
     uint64_t floor; /* what comes before it is hidden; UINT64_MAX: the reader is no member */
 };
+
+static bool is_kept(const struct attended *at)
+{
+    struct overlay_channel *channel = NULL;
+    int rc = apply_find_kept_channel(at->records->chat, at->stored_id, &channel);
+    records_fail(at->records, rc == ERR_NOT_FOUND ? 0 : rc);
+    return rc == 0 && apply_life_of(channel) == at->life;
+}
 
 /* The records of a deleted channel are left to their own sweeper. */
 static void enter_channel(struct sweeper *sweeper, uint64_t life, struct bytes stored_id)
@@ -41,7 +55,9 @@ static void enter_channel(struct sweeper *sweeper, uint64_t life, struct bytes s
     sweeper->at = (struct attended){.records = records, .life = life, .stored_id = stored_id};
     /* The id may be the former one of a channel that was made private. */
     if ((records_get_conversation(records, life).flags & CONVERSATION_IS_PRIVATE) == 0) {
-        sweeper->floor = 0;
+        const bool is_hidden =
+            items_is_shut_out(&sweeper->at, sweeper->user_id) && is_kept(&sweeper->at);
+        sweeper->floor = is_hidden ? UINT64_MAX : 0;
     } else {
         sweeper->floor = records_get_member(records, life, sweeper->subject, &member) ? member.floor
                                                                                       : UINT64_MAX;
@@ -80,6 +96,7 @@ static void continue_sweep(struct record_access *records, const struct reader_ke
     if (!RECORDS_FIND(records, &sweep, inbox_sweep_record, reader)) {
         return;
     }
+    sweeper.user_id = sweep.user_id;
     account_subject_key(sweep.user_id, sweeper.subject);
     records_fail(records, sweep.after.size > 0 ? record_key_copy(sweep.after, &key) : 0);
     if (sweep.stage == SWEEP_FOLLOWS && sweep_records(&sweeper, SWEEP_FOLLOWS, &key)) {
@@ -182,7 +199,10 @@ static bool backfill_accounts(struct record_access *records, struct record_key *
         }
         if (record_key_parse(&account_record, record_key_bytes(key), &parts)) {
             account_subject_key(parts.person, subject);
-            if (records_get(records, RECORD_KEY(past_member_record, subject)).size > 0) {
+            struct account account;
+            if (records_get(records, RECORD_KEY(past_member_record, subject)).size > 0 ||
+                (records_get_account(records, parts.person, &account) &&
+                 account_is_guest(&account))) {
                 attention_note_departure(records, parts.person);
             }
         }

@@ -36,7 +36,7 @@ static bool is_valid(const struct join_change *change)
                              : change->operation == JOINS_REMOVE ? 1
                                                                  : 0;
     return list.size == 0 && count > 0 && count <= count_max &&
-           change->options <= (JOINS_OF_ACCOUNTS | JOINS_BY_CREATOR) &&
+           change->options <= (JOINS_OF_ACCOUNTS | JOINS_BY_CREATOR | JOINS_OF_GUESTS) &&
            command_is_required_text(change->channel_id, COMMAND_ID_BYTES_MAX);
 }
 

@@ -15,6 +15,7 @@ enum join_option {
      * CONVERSATION_MEMBERS_MAX is the limit. */
     JOINS_OF_ACCOUNTS = 1 << 0,
     JOINS_BY_CREATOR = 1 << 1, /* the sender must be the creator, and the channel no default */
+    JOINS_OF_GUESTS = 1 << 2,  /* the sender may give guests access */
 };
 
 struct join_change {

@@ -2,6 +2,7 @@
 #include "chat/channels/apply_member_list.h"
 
 #include "base/errors.h"
+#include "chat/guests/apply_guests.h"
 
 #include <string.h>
 
@@ -66,6 +67,7 @@ void members_add(struct member_list *members, const struct members_entry *entrie
         member.newer = i + 1 == count ? (struct bytes){0} : key_bytes(entries[i + 1].key);
         put_member(members, entries[i].key, &member);
         put_membership(members, entries[i].key, "1");
+        guests_note_member(&members->records, members->life, member.subject, conversation);
         records_put(&members->records, RECORD_KEY(past_member_record, entries[i].key),
                     bytes_of_text("1"));
     }
@@ -95,6 +97,7 @@ void members_remove(struct member_list *members, const uint8_t key[ACCOUNT_KEY_B
         conversation->owner = conversation->oldest;
     }
     conversation->member_count--;
+    guests_note_departure(&members->records, members->life, member->subject, conversation);
     drop_member(members, key);
 }
 
@@ -151,6 +154,7 @@ int apply_forget_conversation(struct chat *chat, struct overlay_channel *channel
     channel->pins++;
     members.conversation = records_get_conversation(&members.records, members.life);
     drop_members(&members);
+    guests_forget_channel(&members.records, members.life, &members.conversation);
     channel->pins--;
     if ((members.conversation.flags & CONVERSATION_IS_DIRECT) != 0) {
         records_put(&members.records, conversation_key_of_direct(members.conversation.people),

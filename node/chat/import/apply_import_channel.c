@@ -5,6 +5,7 @@
 #include "chat/channels/apply_channels.h"
 #include "chat/channels/apply_member_list.h"
 #include "chat/channels/apply_members.h"
+#include "chat/guests/apply_guests.h"
 #include "chat/import/apply_import.h"
 #include "chat/import/apply_target.h"
 #include "chat/make_private/apply_former_ids.h"
@@ -68,7 +69,10 @@ static void join_public(struct step *step)
     for (struct bytes id; account_list_next(&list, &id);) {
         const struct reader_key reader = reader_key_of(id);
         struct channel_settings settings = joins_get(&at, &reader, false);
-        if ((flags_of(step, id) & ACCOUNT_IS_ERASED) != 0) {
+        const uint64_t flags = flags_of(step, id);
+        const bool needs_access = settings.state == JOIN_NEVER && (flags & ACCOUNT_IS_GUEST) != 0;
+        if ((flags & ACCOUNT_IS_ERASED) != 0 ||
+            (needs_access && guests_grant(&at, id) != COMMAND_OK)) {
             step->refused_count++;
         } else if (settings.state == JOIN_NEVER) {
             settings.state = JOIN_CURRENT;
@@ -140,12 +144,12 @@ static void join_private(struct step *step)
     records_fail(&members->records, buf_failed(&step->announced) ? ERR_NOMEM : 0);
     members_add(members, step->entries, step->is_used ? 0 : step->entry_count);
     if (step->channel == NULL && step->plan.kind == IMPORT_DIRECT) {
-        members->conversation.flags = CONVERSATION_IS_PRIVATE | CONVERSATION_IS_DIRECT;
+        members->conversation.flags |= CONVERSATION_IS_PRIVATE | CONVERSATION_IS_DIRECT;
         members->conversation.people = step->change.members;
         records_put(&members->records, conversation_key_of_direct(step->change.members),
                     step->command->channel_id);
     } else if (step->channel == NULL) {
-        members->conversation.flags = CONVERSATION_IS_PRIVATE;
+        members->conversation.flags |= CONVERSATION_IS_PRIVATE;
         members->conversation.owner = choose_owner(step);
     }
 }

@@ -7,6 +7,7 @@
 #include "chat/channels/apply_channels.h"
 #include "chat/channels/apply_managers.h"
 #include "chat/channels/apply_member_list.h"
+#include "chat/guests/apply_guests.h"
 #include "chat/hooks/apply_hooks.h"
 #include "chat/import/import.h"
 #include "chat/make_private/apply_former_ids.h"
@@ -130,6 +131,7 @@ static void put_members(struct step *step)
         .flags = CONVERSATION_IS_PRIVATE | (before->flags & CONVERSATION_IS_ARCHIVED),
         .topic = before->topic,
     };
+    guests_forget_channel(&members->records, members->life, &step->managed.conversation);
     members_add(members, step->entries, step->entry_count);
     members->conversation.owner = members->conversation.oldest;
     members_store(members);

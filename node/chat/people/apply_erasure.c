@@ -7,6 +7,7 @@
 #include "chat/attention/apply_preferences.h"
 #include "chat/channels/apply_channels.h"
 #include "chat/files/apply_files.h"
+#include "chat/guests/apply_guests.h"
 #include "chat/hooks/apply_hooks.h"
 #include "chat/messages/apply_kinds.h"
 #include "chat/messages/apply_message.h"
@@ -65,6 +66,9 @@ static enum command_outcome begin(struct step *step)
         return COMMAND_OK;
     }
     records_erase_account(&step->records, &account, change->items);
+    if (account_is_guest(&account)) {
+        guests_end(&step->records, change->user_id);
+    }
     records_forget_preferences(&step->records, change->user_id);
     set_erasing(step, true);
     step->erasure =

@@ -178,7 +178,8 @@ bool access_begin_call(struct dispatch *dispatch, struct dispatch_call *call)
 
 bool access_may_lag(const struct dispatch_caller *caller)
 {
-    return caller->principal != NULL && caller->principal->kind == PRINCIPAL_ACCOUNT;
+    return caller->principal != NULL &&
+           (caller->principal->kind == PRINCIPAL_ACCOUNT || caller->principal->guest != NULL);
 }
 
 /* ---- rights ---- */
@@ -211,8 +212,9 @@ static bool decide_right(const struct question *question, uint32_t right, struct
         break;
     case AUTH_FORBIDDEN:
         dispatch_status_set(question->status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
-                            "no role of %s allows %s here", question->principal->subject,
-                            method->name);
+                            question->principal->guest != NULL ? "the guest %s may not call %s here"
+                                                               : "no role of %s allows %s here",
+                            question->principal->subject, method->name);
         break;
     }
     return refuse(question, target, "FORBIDDEN");
@@ -300,13 +302,26 @@ static bool decide_request(const struct question *question, const ProtobufCMessa
     return true;
 }
 
+/* It comes last, so that a hidden channel stays hidden. */
+static bool decide_guest(const struct question *question)
+{
+    if (question->principal->guest == NULL ||
+        (question->method->row->flags & METHOD_NO_GUESTS) == 0) {
+        return true;
+    }
+    dispatch_status_set(question->status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
+                        "a guest may not call %s", question->method->name);
+    return refuse(question, (struct bytes){0}, "FORBIDDEN");
+}
+
 bool access_allow(struct dispatch *dispatch, const struct dispatch_caller *caller,
                   const struct dispatch_method *method, const ProtobufCMessage *request,
                   struct bytes key, struct dispatch_status *status)
 {
     struct question question = {dispatch, caller, method, status, NULL, NULL, false, false};
     bool is_allowed = open_question(&question) &&
-                      (question.rules == NULL || decide_request(&question, request, key));
+                      (question.rules == NULL ||
+                       (decide_request(&question, request, key) && decide_guest(&question)));
     close_question(&question);
     return is_allowed;
 }
@@ -318,8 +333,9 @@ bool access_allow_call(struct dispatch *dispatch, struct dispatch_call *call, st
                                 NULL,     NULL,          !is_final,    is_public};
     bool is_allowed = call->method->is_open ||
                       (open_question(&question) &&
-                       (question.rules == NULL || (decide_request(&question, call->request, key) &&
-                                                   decide_right(&question, further_right, key))));
+                       (question.rules == NULL ||
+                        (decide_request(&question, call->request, key) &&
+                         decide_right(&question, further_right, key) && decide_guest(&question))));
     close_question(&question);
     return is_allowed;
 }

@@ -1,4 +1,5 @@
 /* What the roles of a caller allow, for a page that shows only that. */
+#include "auth/guest.h"
 #include "dispatch/access/login.h"
 #include "dispatch/dispatch_internal.h"
 #include "json/json.h"
@@ -70,12 +71,34 @@ static void append_role(struct buf *out, const struct auth_grants *grants)
     buf_append_byte(out, '}');
 }
 
+/* As if it were a role. */
+static void append_guest(struct buf *out, const struct principal_guest *guest)
+{
+    buf_append_text(out, "{\"channels\":{");
+    for (size_t i = 0; i < guest->channel_count; i++) {
+        buf_append_text(out, i == 0 ? "" : ",");
+        json_append_string(out, guest->channels[i]);
+        buf_append_byte(out, ':');
+        append_rights(out, AUTH_GUEST_CHANNEL_RIGHTS);
+    }
+    buf_append_text(out, "},\"kv\":{},\"cluster\":[],\"conversations\":");
+    append_rights(out, AUTH_GUEST_CLUSTER_RIGHTS);
+    buf_append_byte(out, '}');
+}
+
+bool dispatch_have_same_channels(const struct principal *a, const struct principal *b)
+{
+    return (a->guest == NULL && b->guest == NULL) || principal_has_same_rights(a, b);
+}
+
 void dispatch_append_grants(struct dispatch *dispatch, const struct principal *principal,
                             struct buf *out)
 {
     bool is_first = true;
     buf_append_byte(out, '[');
-    if (access_is_on(dispatch) && principal != NULL) {
+    if (access_is_on(dispatch) && principal_is_guest(principal)) {
+        append_guest(out, principal->guest);
+    } else if (access_is_on(dispatch) && principal != NULL) {
         struct auth_rules *rules = auth_acquire(dispatch->options.auth);
         struct auth_grants grants;
         for (size_t role = 0; auth_get_grants(rules, role, &grants); role++) {
@@ -95,6 +118,9 @@ bool dispatch_offers(struct dispatch *dispatch, const struct principal *principa
                      const struct dispatch_method *method)
 {
     if (method->is_of_accounts && !dispatch_has_accounts(dispatch)) {
+        return false;
+    }
+    if (principal_is_guest(principal) && (method->row->flags & METHOD_NO_GUESTS) != 0) {
         return false;
     }
     if (!access_is_on(dispatch) || principal == NULL || method->right == 0) {

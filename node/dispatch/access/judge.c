@@ -133,7 +133,8 @@ static bool lacks_guard(struct dispatch *dispatch, struct auth_rules *rules,
 }
 
 /* Returns NULL if the caller is not described, or not known here. */
-static struct principal *read_caller(struct auth_rules *rules, const Phalanx__Caller *caller)
+static struct principal *read_caller(struct dispatch *dispatch, struct auth_rules *rules,
+                                     const Phalanx__Caller *caller)
 {
     struct bytes roles[AUTH_ROLES_MAX];
     struct principal *principal = NULL;
@@ -145,7 +146,21 @@ static struct principal *read_caller(struct auth_rules *rules, const Phalanx__Ca
     }
     (void)auth_from_forward(rules, bytes_of_text(caller->subject), roles, caller->n_roles,
                             &principal);
+    if (principal != NULL && standing_find_forwarded(dispatch, rules, &principal) != 0) {
+        principal_drop(principal);
+        return NULL;
+    }
     return principal;
+}
+
+/* A follower that still takes a former guest for one names no roles. After FORBIDDEN it catches up
+ * and decides again. */
+static bool may_lack_roles(const struct trial *trial, const struct command *command)
+{
+    return trial->principal != NULL && trial->principal->role_count == 0 &&
+           command->guard.as_of != 0 &&
+           !account_is_unchanged(chat_account_changes(trial->dispatch->chat),
+                                 command->guard.subject, command->guard.as_of);
 }
 
 static enum node_outcome judge(struct dispatch *dispatch, struct auth_rules *rules,
@@ -172,7 +187,7 @@ static enum node_outcome judge(struct dispatch *dispatch, struct auth_rules *rul
     if (trial.method->row->judged_as != NULL) {
         trial.method = dispatch_method_by_name(trial.method->row->judged_as);
     }
-    trial.principal = read_caller(rules, caller);
+    trial.principal = read_caller(dispatch, rules, caller);
     bool is_known = trial.principal != NULL
                         ? !lacks_guard(dispatch, rules, trial.principal, &command)
                         : rule->is_open;
@@ -181,6 +196,11 @@ static enum node_outcome judge(struct dispatch *dispatch, struct auth_rules *rul
                                     : NODE_FORBIDDEN;
     if (outcome == NODE_OK) {
         events_describe(rules, trial.principal, called, &command, event);
+    }
+    if ((outcome == NODE_OK && principal_is_guest(trial.principal) &&
+         (trial.method->row->flags & METHOD_NO_GUESTS) != 0) ||
+        (outcome == NODE_HIDDEN && may_lack_roles(&trial, &command))) {
+        outcome = NODE_FORBIDDEN;
     }
     principal_drop(trial.principal);
     return outcome;

@@ -59,6 +59,7 @@ struct dispatch_identity dispatch_identify(const struct principal *principal)
         .roles = principal->roles,
         .role_count = principal->role_count,
         .expires_ms = principal->expires_ms,
+        .is_guest = principal_is_guest(principal),
     };
 }
 

@@ -96,8 +96,11 @@ struct dispatch_identity {
     const char *const *roles;
     size_t role_count;
     int64_t expires_ms; /* wall time; INT64_MAX: never */
+    bool is_guest;
 };
 struct dispatch_identity dispatch_identify(const struct principal *principal);
+/* False if only one is a guest, or both are guests of different channels. */
+bool dispatch_have_same_channels(const struct principal *a, const struct principal *b);
 /* Appends what its roles allow as JSON: a list with an object for each, as auth.roles has it. */
 void dispatch_append_grants(struct dispatch *dispatch, const struct principal *principal,
                             struct buf *out);

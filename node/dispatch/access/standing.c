@@ -1,7 +1,9 @@
 /* Principals and their accounts. */
 #include "dispatch/access/standing.h"
 
+#include "auth/guest.h"
 #include "base/errors.h"
+#include "chat/guests/guest.h"
 #include "dispatch/dispatch_internal.h"
 
 #include <assert.h>
@@ -58,6 +60,64 @@ uint64_t standing_role_bits(const struct auth_rules *rules, struct bytes roles)
     return bits;
 }
 
+/* ---- guests ---- */
+
+/* Replaces the principal with a guest's. The one that it replaces must never be marked as checked,
+ * or its holders would keep their roles. */
+static int make_guest(struct dispatch *dispatch, const struct auth_rules *rules,
+                      struct principal **principal)
+{
+    struct buf channels = {0};
+    struct principal *guest = NULL;
+    int rc = chat_list_guest_channels(dispatch->chat, (*principal)->standing.key, &channels);
+    rc = rc == 0 ? auth_from_guest(rules, *principal, buf_bytes(&channels), &guest) : rc;
+    if (rc == 0) {
+        principal_drop(*principal);
+        *principal = guest;
+    }
+    buf_finish(&channels);
+    return rc;
+}
+
+/* The same, if its subject is a guest. */
+static int check_guest(struct dispatch *dispatch, const struct auth_rules *rules,
+                       struct principal **principal)
+{
+    struct buf memory = {0};
+    struct account account;
+    int rc =
+        chat_find_account(dispatch->chat, bytes_of_text((*principal)->subject), &memory, &account);
+    rc = rc == 0 && account_is_guest(&account) ? make_guest(dispatch, rules, principal) : rc;
+    buf_finish(&memory);
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
+/* Remembers the guest, so that the leader does not load their channels for every command. The key
+ * ends with zeros, so no token has it as its hash. */
+int standing_find_forwarded(struct dispatch *dispatch, struct auth_rules *rules,
+                            struct principal **principal)
+{
+    struct principal *caller = *principal;
+    if (caller->role_count > 0 || !auth_accounts_of(rules)->is_enabled) {
+        return 0;
+    }
+    memcpy(caller->token, caller->standing.key, sizeof(caller->standing.key));
+    struct principal *known = auth_recall_token(rules, caller->token, 0);
+    if (known != NULL && standing_is_current(dispatch, known)) {
+        principal_drop(caller);
+        *principal = known;
+        return 0;
+    }
+    principal_drop(known);
+    const uint64_t as_of = begin_look_up(dispatch);
+    int rc = check_guest(dispatch, rules, principal);
+    if (rc == 0 && principal_is_guest(*principal)) {
+        atomic_store(&(*principal)->standing.as_of, as_of);
+        auth_remember_token(rules, *principal);
+    }
+    return rc;
+}
+
 /* ---- credentials of accounts ---- */
 
 /* `password` is the SHA-256 of the hash that the account must have, or NULL. */
@@ -80,6 +140,11 @@ static enum auth_result find_owner(struct dispatch *dispatch, const struct auth_
     if (result == AUTH_OK) {
         result = result_of(auth_from_account(
             rules, user_id, standing_role_bits(rules, account.roles), expires_ms, out));
+    }
+    if (result == AUTH_OK && account_is_guest(&account) && make_guest(dispatch, rules, out) != 0) {
+        principal_drop(*out);
+        *out = NULL;
+        result = AUTH_NO_MEMORY;
     }
     buf_finish(&memory);
     return result;
@@ -153,7 +218,7 @@ static enum auth_result recheck_account(struct dispatch *dispatch, struct auth_r
             : find_password(dispatch, rules, bytes_of_text(principal->subject),
                             principal->credential, out);
     /* Whoever still holds the earlier principal need not look again. */
-    if (result == AUTH_OK && has_same_rules && (*out)->role_bits == principal->role_bits) {
+    if (result == AUTH_OK && has_same_rules && principal_has_same_rights(*out, principal)) {
         atomic_store(&principal->standing.as_of, checked_at(*out));
     }
     return result;
@@ -176,8 +241,11 @@ static int check_identity(struct dispatch *dispatch, const struct principal *pri
     return rc;
 }
 
-static enum auth_result check_subject(struct dispatch *dispatch, struct principal *principal)
+/* May replace the principal. */
+static enum auth_result check_subject(struct dispatch *dispatch, const struct auth_rules *rules,
+                                      struct principal **checked)
 {
+    const struct principal *principal = *checked;
     uint64_t as_of = begin_look_up(dispatch);
     struct account_standing standing = {0};
     int rc = 0;
@@ -202,8 +270,11 @@ static enum auth_result check_subject(struct dispatch *dispatch, struct principa
     if (principal->standing.has_account && principal->profile.issuer != NULL) {
         rc = check_identity(dispatch, principal);
     }
+    if (rc == 0 && principal->standing.has_account) {
+        rc = check_guest(dispatch, rules, checked);
+    }
     if (rc == 0) {
-        atomic_store(&principal->standing.as_of, as_of);
+        atomic_store(&(*checked)->standing.as_of, as_of);
     }
     return result_of(rc);
 }
@@ -218,10 +289,19 @@ enum auth_result standing_recheck(struct dispatch *dispatch, struct auth_rules *
     if (principal->kind == PRINCIPAL_ACCOUNT) {
         return recheck_account(dispatch, rules, principal, out);
     }
+    const bool is_stale_guest =
+        principal->guest != NULL && (principal->generation != auth_generation(rules) ||
+                                     !standing_is_current(dispatch, principal));
     struct principal *fresh = NULL;
-    enum auth_result result = auth_recheck(rules, principal, clock_wall_ms(clock_system()), &fresh);
+    enum auth_result result =
+        auth_recheck(rules, is_stale_guest ? principal->guest->credential : principal,
+                     clock_wall_ms(clock_system()), &fresh);
     if (result == AUTH_OK && is_enabled && !standing_is_current(dispatch, fresh)) {
-        result = check_subject(dispatch, fresh);
+        result = check_subject(dispatch, rules, &fresh);
+    }
+    if (result == AUTH_OK && fresh != principal && fresh->kind == PRINCIPAL_TOKEN &&
+        (is_stale_guest || fresh->guest != NULL)) {
+        auth_remember_token(rules, fresh);
     }
     if (result == AUTH_OK) {
         *out = fresh;

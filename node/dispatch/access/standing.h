@@ -33,6 +33,10 @@ enum auth_result standing_find_password(struct dispatch *dispatch, struct auth_r
 enum auth_result standing_find_subject(struct dispatch *dispatch, struct auth_rules *rules,
                                        struct bytes subject, bool has_account, struct bytes roles,
                                        struct principal **out);
+/* For the caller of a forwarded command: replaces a principal without roles with that of the guest
+ * who has its subject, if there is one. Errors: ERR_NOMEM, those of the store. */
+int standing_find_forwarded(struct dispatch *dispatch, struct auth_rules *rules,
+                            struct principal **principal);
 /* Exchanges the principal of a JWT from the OpenID provider for one of the person's account.
  * AUTH_TOKEN_MISSING: there is no such account yet. */
 enum auth_result standing_find_person(struct dispatch *dispatch, struct auth_rules *rules,

@@ -93,6 +93,10 @@ static int fill_row(const struct channel_info *info, struct bytes record, struct
     channel->is_direct = (conversation.flags & CONVERSATION_IS_DIRECT) != 0;
     channel->is_default = (conversation.flags & CONVERSATION_IS_DEFAULT) != 0;
     channel->is_archived = (conversation.flags & CONVERSATION_IS_ARCHIVED) != 0;
+    if ((conversation.flags & CONVERSATION_HAS_GUESTS) != 0) {
+        channel->guests_case = RAFTOGRAM__V1__CHANNEL__GUESTS_HAS_GUESTS;
+        channel->has_guests = true;
+    }
     channel->joined_count = (uint32_t)conversation.member_count;
     channel->member_count = channel->is_private ? channel->joined_count : 0;
     row->texts = NULL;

@@ -196,11 +196,14 @@ static void check_caller(struct dispatch_subscription *subscription)
     struct dispatch_status status = {0};
     struct dispatch_caller caller = subscription_caller(subscription);
     refresh_caller(subscription, &caller);
+    subscription->is_of_guest = principal_is_guest(caller.principal);
     if (!is_still_allowed(subscription, &caller, &status)) {
         if (status.code == DISPATCH_NOT_FOUND) {
             /* The caller has known the channel. */
             dispatch_status_set(&status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
-                                "no role of the caller allows to read this channel any more");
+                                subscription->is_of_guest
+                                    ? "the guest is no longer a member of the channel"
+                                    : "no role of the caller allows to read this channel any more");
         }
         subscription_end(subscription, &status);
     } else {

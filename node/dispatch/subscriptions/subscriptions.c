@@ -2,6 +2,7 @@
  * frontend has asked for it. */
 #include "base/errors.h"
 #include "dispatch/access/moved.h"
+#include "dispatch/access/standing.h"
 #include "dispatch/subscriptions/watch.h"
 
 /* A write to a socket costs as much as dozens of messages in it. So when a channel with many
@@ -296,9 +297,27 @@ static void serve_changes(struct dispatch_subscription *subscription)
     }
 }
 
+/* A guest who has been removed gets no further page, even before the next sweep. True: the
+ * subscription is served again after its check. */
+static bool defer_for_check(struct dispatch_subscription *subscription)
+{
+    pthread_mutex_lock(&subscription->lock);
+    const bool is_outdated =
+        standing_is_outdated(subscription->reader->dispatch, subscription->caller.caller.principal);
+    if (is_outdated) {
+        hub_make_ready(&subscription->hub);
+    }
+    pthread_mutex_unlock(&subscription->lock);
+    if (is_outdated) {
+        subscription_check_soon(subscription);
+    }
+    return is_outdated;
+}
+
 static void serve(struct dispatch_subscription *subscription, struct last_read *last)
 {
-    if (!subscription->is_open || !may_read(subscription)) {
+    if (!subscription->is_open || (subscription->is_of_guest && defer_for_check(subscription)) ||
+        !may_read(subscription)) {
         return;
     }
     if (subscription->is_watcher) {

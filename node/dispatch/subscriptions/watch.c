@@ -1,6 +1,7 @@
 /* Finds the watchers of each changed channel. */
 #include "dispatch/subscriptions/watch.h"
 
+#include "auth/guest.h"
 #include "base/array.h"
 #include "base/check.h"
 #include "base/errors.h"
@@ -513,8 +514,32 @@ static bool have_same_rights(const struct reach_lister *a, const struct reach_li
     if (first == NULL || second == NULL) {
         return first == second && a->is_limited == b->is_limited;
     }
-    return a->view.rules == b->view.rules && first->role_bits == second->role_bits &&
+    return a->view.rules == b->view.rules && principal_has_same_rights(first, second) &&
            a->is_for_other == b->is_for_other;
+}
+
+/* Notes the channels of one guest that the other lacks, as the watch's lister sees them. */
+static void note_difference(struct watch *watch, const struct principal_guest *guest,
+                            const struct principal_guest *other, bool may_be_gone)
+{
+    for (size_t i = 0; i < guest->channel_count; i++) {
+        if (!auth_guest_has(other, guest->channels[i])) {
+            note(watch, &(struct channel_news_item){.stored_id = guest->channels[i],
+                                                    .may_be_gone = may_be_gone});
+        }
+    }
+}
+
+/* A guest's channels are known by name, so nothing has to be listed again. A listing would also
+ * miss those that the guest has left, or that are deleted. */
+static void renew_guest(struct watch *watch, struct reach_lister *now)
+{
+    struct reach_lister before = watch->lister;
+    note_difference(watch, before.view.principal->guest, now->view.principal->guest, true);
+    watch->lister = *now;
+    note_difference(watch, now->view.principal->guest, before.view.principal->guest, false);
+    note_inbox(watch, NEWS_INBOX);
+    reach_close_lister(&before);
 }
 
 void watch_renew(struct watch *watch, const struct dispatch_caller *caller)
@@ -523,6 +548,12 @@ void watch_renew(struct watch *watch, const struct dispatch_caller *caller)
     open_lister(watch, caller, &now);
     if (have_same_rights(&watch->lister, &now)) {
         reach_close_lister(&now);
+        return;
+    }
+    if (watch->phase != WATCH_FORMER && principal_is_guest(watch->lister.view.principal) &&
+        principal_is_guest(now.view.principal) && watch->lister.is_for_other == now.is_for_other &&
+        memcmp(watch->lister.reader, now.reader, sizeof(now.reader)) == 0) {
+        renew_guest(watch, &now);
         return;
     }
     if (watch->phase == WATCH_FORMER) {

@@ -25,6 +25,7 @@ static void destroy_work(void *kept)
     buf_finish(&task->admin_roles);
     buf_finish(&task->folded);
     buf_finish(&task->previous);
+    buf_finish(&task->channels);
     free(task->row);
     explicit_bzero(task, sizeof(*task));
     free(task);
@@ -49,7 +50,8 @@ struct account_work *accounts_begin(struct work *work, enum account_operation op
     task->change.actor = bytes_of_text(caller != NULL ? caller->subject : "");
     task->change.is_extended = operation > ACCOUNT_REVOKE;
     if (operation == ACCOUNT_SET_ROLES || operation == ACCOUNT_SET_DISABLED ||
-        operation == ACCOUNT_LINK || operation == ACCOUNT_CREATE_TICKET) {
+        operation == ACCOUNT_LINK || operation == ACCOUNT_CREATE_TICKET ||
+        operation == ACCOUNT_SET_GUEST) {
         accounts_list_roles(task->rules, auth_roles_with(task->rules, AUTH_USERS),
                             &task->admin_roles);
     }
@@ -167,9 +169,11 @@ bool accounts_encode(struct account_work *task)
     task->change.admin_roles = buf_bytes(&task->admin_roles);
     task->change.folded = buf_bytes(&task->folded);
     task->change.previous = buf_bytes(&task->previous);
+    task->change.channels = buf_bytes(&task->channels);
     account_change_append_command(&task->change, command);
     command->failed |= buf_failed(&task->roles) || buf_failed(&task->admin_roles) ||
-                       buf_failed(&task->folded) || buf_failed(&task->previous);
+                       buf_failed(&task->folded) || buf_failed(&task->previous) ||
+                       buf_failed(&task->channels);
     return work_prepare_encoded(task->work);
 }
 
@@ -247,6 +251,8 @@ struct user_row *accounts_create_row(const struct account *account, bool is_whol
         row->user.claim_case = RAFTOGRAM__V1__USER__CLAIM_IS_UNCLAIMED;
         row->user.is_unclaimed = true;
     }
+    row->user.is_guest = account_is_guest(account);
+    row->user.guest_until_unix_ms = is_whole ? (int64_t)account->guest_until_ms : 0;
     row->user.is_external = is_whole && (account->flags & ACCOUNT_IS_EXTERNAL) != 0;
     copy_text(row->email, is_whole ? account->email : (struct bytes){0});
     row->user.email = row->email;
@@ -330,7 +336,8 @@ bool accounts_find_event(const struct command *command, enum account_operation o
                          struct admin_event *out)
 {
     struct account_change change;
-    if ((command->kind != COMMAND_ACCOUNT && command->kind != COMMAND_ACCOUNT_EXTENDED) ||
+    if ((command->kind != COMMAND_ACCOUNT && command->kind != COMMAND_ACCOUNT_EXTENDED &&
+         command->kind != COMMAND_GUEST) ||
         command_read_account(command, &change) != 0 || change.operation != operation) {
         return false;
     }

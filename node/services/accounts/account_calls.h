@@ -36,6 +36,7 @@ struct account_work {
     struct buf admin_roles;
     struct buf folded;
     struct buf previous;
+    struct buf channels;
     struct auth_secret secret; /* a new token or invite code */
     uint8_t proof[ACCOUNT_HASH_BYTES];
     char ticket[AUTH_SECRET_BYTES_MAX + 1 + ACCOUNT_ID_BYTES_MAX];
@@ -71,6 +72,9 @@ bool accounts_check_free(struct account_work *task);
 bool accounts_check_sign_on(struct account_work *task);
 /* Makes the change about the caller, who must have an account. */
 bool accounts_take_caller(struct account_work *task);
+/* In handlers_guests.c: takes is_guest, channel_ids and guest_until_unix_ms. */
+bool accounts_take_invited_channels(struct account_work *task,
+                                    const Raftogram__V1__CreateInviteRequest *request);
 /* Encodes the change as the request's command. */
 bool accounts_encode(struct account_work *task);
 

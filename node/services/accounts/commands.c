@@ -81,6 +81,7 @@ static enum node_outcome check_shares(const struct trial *trial, const struct co
 const struct command_rule accounts_rules[] = {
     {COMMAND_ACCOUNT, .check = check_account, .is_open = true, .is_of_accounts = true},
     {COMMAND_ACCOUNT_EXTENDED, .check = check_account, .is_open = true, .is_of_accounts = true},
+    {COMMAND_GUEST, .check = check_account, .is_of_accounts = true},
     {COMMAND_SHARES, .check = check_shares, .needs_no_caller = is_recount},
     {0},
 };
@@ -116,6 +117,8 @@ const struct refusal_row accounts_refusals[] = {
      "log in with your password, and connect again"},
     {COMMAND_IS_BOT, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
      "a bot cannot use single sign-on: create a token for it"},
+    {COMMAND_TOO_MANY_GUEST_CHANNELS, DISPATCH_FAILED_PRECONDITION, "TOO_MANY_GUEST_CHANNELS",
+     "a guest has at most 1000 public channels: remove this person from some"},
     {COMMAND_TOKEN_NOT_FOUND, DISPATCH_NOT_FOUND, "TOKEN_NOT_FOUND", "no such token"},
     {COMMAND_TOO_MANY_TOKENS, DISPATCH_RESOURCE_EXHAUSTED, "TOO_MANY_TOKENS",
      "an account has at most 100 API tokens and 1000 open invites: "

@@ -250,12 +250,12 @@ struct query {
     const char **found; /* ids, ascending; with room for one beyond the limit */
 };
 
-static bool is_match(const struct query *query, const struct person *person)
+static bool is_match(struct bytes wanted, struct bytes words)
 {
     struct bytes word;
-    for (struct bytes rest = query->words; words_next(&rest, &word);) {
+    for (struct bytes rest = wanted; words_next(&rest, &word);) {
         const char *space = (const char *)word.data - 1;
-        if (memmem(person->words, person->size, space, word.size + 1) == NULL) {
+        if (memmem(words.data, words.size, space, word.size + 1) == NULL) {
             return false;
         }
     }
@@ -268,7 +268,7 @@ static void consider(struct query *query, const struct person *person)
     const char *id = person->id;
     if (strcmp(id, query->after) <= 0 ||
         (query->count == query->limit && strcmp(id, query->found[query->count - 1]) >= 0) ||
-        !is_match(query, person)) {
+        !is_match(query->words, (struct bytes){person->words, person->size})) {
         return;
     }
     size_t place = 0;
@@ -336,6 +336,22 @@ int directory_find(struct directory *directory, struct bytes query_text, const c
     free((void *)query.found);
     buf_finish(&folded);
     return rc == 0 && buf_failed(out) ? ERR_NOMEM : rc;
+}
+
+bool directory_matches(struct bytes query_text, const struct account *account, struct buf *memory)
+{
+    struct buf wanted = {0};
+    struct bytes word;
+    buf_reset(memory);
+    (void)words_fold(query_text, &wanted);
+    (void)words_fold(account->id, memory);
+    (void)words_fold(account->name, memory);
+    memory->failed |= buf_failed(&wanted);
+    struct bytes rest = buf_bytes(&wanted);
+    const bool is_found = !buf_failed(memory) && words_next(&rest, &word) &&
+                          is_match(buf_bytes(&wanted), buf_bytes(memory));
+    buf_finish(&wanted);
+    return is_found;
 }
 
 void directory_init(struct directory *directory, struct chat *chat)

@@ -32,5 +32,7 @@ void directory_finish(struct directory *directory);
  * Errors: ERR_NOMEM, those of the store. */
 int directory_find(struct directory *directory, struct bytes query_text, const char *after,
                    size_t limit, struct buf *out);
+/* True if the query would find the account. Without memory it is false, and `memory` has failed. */
+bool directory_matches(struct bytes query_text, const struct account *account, struct buf *memory);
 
 #endif

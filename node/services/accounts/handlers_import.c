@@ -36,6 +36,8 @@ static bool import_prepare(struct work *work)
     task->change.options = (request->is_bot ? ACCOUNT_WITH_BOT : 0u) |
                            (request->is_disabled ? ACCOUNT_WITH_DISABLED : 0u) |
                            (request->use_existing ? ACCOUNT_WITH_EXISTING : 0u);
+    task->change.is_of_guests = request->is_guest && !request->use_existing;
+    task->change.options |= task->change.is_of_guests ? ACCOUNT_WITH_GUEST : 0u;
     work->command.failed = buf_failed(&reserved);
     const bool is_prepared = accounts_encode(task);
     buf_finish(&reserved);

@@ -215,6 +215,25 @@ static int check_code(struct account_work *task, bool *is_reset)
     return rc;
 }
 
+/* Whoever has been imported is likely to try their old name. False: the call has been ended. */
+static bool check_unclaimed(struct account_work *task)
+{
+    struct dispatch_status *status = &task->work->call->status;
+    struct buf memory = {0};
+    struct account account;
+    int rc = chat_find_account(task->work->dispatch->chat, task->change.user_id, &memory, &account);
+    buf_finish(&memory);
+    if (rc != 0 || (account.flags & ACCOUNT_IS_UNCLAIMED) == 0) {
+        return true;
+    }
+    dispatch_status_set(status, DISPATCH_ALREADY_EXISTS, "USER_EXISTS",
+                        "an account with this user id is waiting for its owner: if it is yours, "
+                        "ask an admin for your own link; otherwise choose another id");
+    status->is_unclaimed = true;
+    dispatch_finish_work(task->work, NULL);
+    return false;
+}
+
 /* The code comes first: without one, nobody learns which ids exist or makes the node hash. */
 static void register_check(struct catch_up *catch_up, const struct dispatch_status *status)
 {
@@ -234,7 +253,7 @@ static void register_check(struct catch_up *catch_up, const struct dispatch_stat
                 accounts_take_id(task, request->user_id)) &&
                check_length(work, "password", request->password, AUTH_PASSWORD_BYTES_MIN) &&
                accounts_take_display_name(task, request->display_name) &&
-               (is_reset || accounts_check_free(task))) {
+               (is_reset || (accounts_check_free(task) && check_unclaimed(task)))) {
         queue_password(task);
     }
 }

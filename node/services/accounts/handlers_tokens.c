@@ -57,6 +57,7 @@ static bool create_invite_prepare(struct work *work)
     task->change.uses = request->max_uses > 0 ? request->max_uses : 1;
     return (request->user_id[0] == '\0' || accounts_take_subject(task, request->user_id)) &&
            accounts_take_roles(task, request->roles, request->n_roles) &&
+           accounts_take_invited_channels(task, request) &&
            accounts_take_ttl(task,
                              request->ttl_ms > 0 ? request->ttl_ms : ACCOUNTS_INVITE_TTL_MS) &&
            accounts_take_secret(task, AUTH_INVITE_PREFIX) && accounts_encode(task);
@@ -224,6 +225,10 @@ static void name_invite(const struct account_token *invite, struct token_row *ro
     if (invite->user_id.size > 0) {
         (void)snprintf(row->name, sizeof(row->name), "password reset for %.*s",
                        (int)invite->user_id.size, (const char *)invite->user_id.data);
+        return;
+    }
+    if (invite->is_guest != 0) {
+        (void)snprintf(row->name, sizeof(row->name), "guest");
         return;
     }
     while (account_list_next(&roles, &role) && size + role.size + 2 < sizeof(row->name)) {

@@ -6,6 +6,7 @@
 #include "dispatch/handler.h"
 #include "services/accounts/account_calls.h"
 #include "services/accounts/accounts.h"
+#include "services/guests/guests.h"
 #include "services/hooks/hooks.h"
 
 #include <stdlib.h>
@@ -67,7 +68,12 @@ static void who_am_i_applied(struct work *work)
 struct user_rows {
     struct work *work;
     bool is_admin;
-    struct bytes prefix; /* not empty: only names that start with it */
+    /* What an account must have, beyond what its id was listed for. */
+    uint64_t flag;
+    struct bytes prefix;
+    struct bytes query;
+    char after[ACCOUNT_ID_BYTES_MAX + 1]; /* the last id that ListUsers has looked at */
+    struct contact_page *contacts;        /* of a guest */
     struct buf account;
     struct buf folded;
     size_t count;
@@ -102,7 +108,24 @@ static void finish_rows(struct user_rows *rows, int rc, const ProtobufCMessage *
     }
     buf_finish(&rows->account);
     buf_finish(&rows->folded);
+    free(rows->contacts);
     free(rows);
+}
+
+static bool is_wanted(struct user_rows *rows, const struct account *account)
+{
+    if ((account->flags & rows->flag) != rows->flag) {
+        return false;
+    }
+    if (rows->query.size > 0) {
+        return directory_matches(rows->query, account, &rows->folded);
+    }
+    if (bytes_has_prefix(account->id, rows->prefix)) {
+        return true;
+    }
+    buf_reset(&rows->folded);
+    accounts_fold(account->name, PREFIX_BYTES_MAX, &rows->folded);
+    return bytes_has_prefix(buf_bytes(&rows->folded), rows->prefix);
 }
 
 /* An unknown id is left out. */
@@ -113,14 +136,15 @@ static int add_row(struct user_rows *rows, struct bytes id)
     if (rc != 0) {
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }
-    if (rows->prefix.size > 0) {
-        buf_reset(&rows->folded);
-        accounts_fold(account.name, PREFIX_BYTES_MAX, &rows->folded);
-        if (!bytes_has_prefix(buf_bytes(&rows->folded), rows->prefix)) {
-            return buf_failed(&rows->folded) ? ERR_NOMEM : 0;
-        }
+    if (!is_wanted(rows, &account)) {
+        return buf_failed(&rows->folded) ? ERR_NOMEM : 0;
     }
-    bool is_caller = bytes_equal(id, bytes_of_text(rows->work->call->caller.principal->subject));
+    const struct principal *caller = rows->work->call->caller.principal;
+    bool is_caller = bytes_equal(id, bytes_of_text(caller->subject));
+    if (principal_is_guest(caller) && !is_caller) {
+        account = (struct account){
+            .id = account.id, .name = account.name, .avatar_version = account.avatar_version};
+    }
     struct user_row *row = accounts_create_row(&account, rows->is_admin || is_caller);
     if (row == NULL) {
         return ERR_NOMEM;
@@ -166,11 +190,22 @@ static void get_users_read(struct work *work)
     finish_rows(rows, rc, &response.base);
 }
 
+static const uint64_t filter_flags[] = {
+    [RAFTOGRAM__V1__LIST_USERS_REQUEST__FILTER__GUESTS] = ACCOUNT_IS_GUEST,
+    [RAFTOGRAM__V1__LIST_USERS_REQUEST__FILTER__UNCLAIMED] = ACCOUNT_IS_UNCLAIMED,
+    [RAFTOGRAM__V1__LIST_USERS_REQUEST__FILTER__DISABLED] = ACCOUNT_IS_DISABLED,
+};
+
 static bool list_users_prepare(struct work *work)
 {
     const Raftogram__V1__ListUsersRequest *request = (const void *)work->call->request;
     work->request.kind = NODE_REQUEST_READ;
+    work->further_right =
+        request->filter != RAFTOGRAM__V1__LIST_USERS_REQUEST__FILTER__EVERYBODY ? AUTH_USERS : 0;
     return accounts_check_enabled(work) &&
+           ((size_t)request->filter < sizeof(filter_flags) / sizeof(filter_flags[0]) ||
+            work_refuse_field(work, "INVALID_FIELD",
+                              "filter must be EVERYBODY, GUESTS, UNCLAIMED or DISABLED")) &&
            (request->prefix[0] == '\0' || request->query[0] == '\0' ||
             work_refuse_field(work, "INVALID_FIELD", "give prefix or query, but not both")) &&
            ((strlen(request->prefix) <= ACCOUNT_NAME_BYTES_MAX &&
@@ -181,46 +216,75 @@ static bool list_users_prepare(struct work *work)
                 "prefix and query must be at most 128 bytes, and after_user_id at most 32"));
 }
 
-/* Adds up to `limit` rows. It takes several rounds only for a prefix longer than the index has. */
-static int add_matches(struct user_rows *rows, struct bytes prefix, const char *after, size_t limit)
+/* Errors: also ERR_BUSY. */
+static int list_contacts(struct user_rows *rows, struct buf *ids, bool *has_more)
 {
-    char cursor[ACCOUNT_ID_BYTES_MAX + 1];
-    struct buf ids = {0};
+    struct contact_page *page = rows->contacts;
+    page->after = rows->after;
+    int rc = contacts_list(rows->work, page);
+    if (rc != 0) {
+        return rc;
+    }
+    for (size_t i = 0; i < page->count; i++) {
+        account_list_add(ids, bytes_of_text(page->ids[i]));
+    }
+    *has_more = page->count == CONTACTS_PAGE_MAX;
+    page->cursor = (struct contact_cursor){0};
+    page->count = 0;
+    return buf_failed(ids) ? ERR_NOMEM : 0;
+}
+
+/* Lists the next ids that may match: `count` of them, or more if add_row() will leave some out. */
+static int list_indexed(struct user_rows *rows, size_t count, struct buf *ids, bool *has_more)
+{
+    const Raftogram__V1__ListUsersRequest *request = (const void *)rows->work->call->request;
+    struct bytes prefix = buf_bytes(&rows->work->command);
     if (prefix.size > ACCOUNT_FOLDED_BYTES_MAX) {
         rows->prefix = prefix;
         prefix.size = ACCOUNT_FOLDED_BYTES_MAX;
     }
-    int rc;
-    size_t wanted;
-    size_t found;
-    do {
-        wanted = limit - rows->count;
-        found = 0;
-        buf_reset(&ids);
-        rc = chat_list_accounts(rows->work->dispatch->chat, prefix, bytes_of_text(after), wanted,
-                                &ids);
-        struct bytes id;
-        for (struct bytes rest = buf_bytes(&ids); rc == 0 && account_list_next(&rest, &id);) {
-            rc = id.size < sizeof(cursor) ? add_row(rows, id) : ERR_CORRUPT;
-            after = rc == 0 ? memcpy(cursor, id.data, id.size + 1) : after;
-            found++;
-        }
-    } while (rc == 0 && found == wanted && rows->count < limit);
-    buf_finish(&ids);
+    count = rows->flag != 0 || rows->prefix.size > 0 ? PAGE_LIMIT_MAX : count;
+    int rc = request->query[0] != '\0'
+                 ? directory_find(&accounts_indexes_of(rows->work)->directory,
+                                  bytes_of_text(request->query), rows->after, count, ids)
+                 : chat_list_accounts(rows->work->dispatch->chat, prefix,
+                                      bytes_of_text(rows->after), count, ids);
+    struct bytes id;
+    for (struct bytes rest = buf_bytes(ids); account_list_next(&rest, &id);) {
+        count--;
+    }
+    *has_more = count == 0;
     return rc;
 }
 
-static int add_found(struct user_rows *rows, const char *query, const char *after, size_t limit)
+static void list_some(struct reader_job *job, struct reader *reader)
 {
+    struct work *work = CONTAINER_OF(job, struct work, job);
+    const Raftogram__V1__ListUsersRequest *request = (const void *)work->call->request;
+    struct user_rows *rows = work->progress;
+    const size_t limit = work_clamp_limit(request->limit);
     struct buf ids = {0};
-    struct bytes id;
-    int rc = directory_find(&accounts_indexes_of(rows->work)->directory, bytes_of_text(query),
-                            after, limit, &ids);
-    for (struct bytes rest = buf_bytes(&ids); rc == 0 && account_list_next(&rest, &id);) {
-        rc = add_row(rows, id);
+    bool has_more = false;
+    (void)reader;
+    int rc = rows->contacts != NULL ? list_contacts(rows, &ids, &has_more)
+                                    : list_indexed(rows, limit + 1 - rows->count, &ids, &has_more);
+    struct bytes rest = buf_bytes(&ids);
+    for (struct bytes id; rc == 0 && rows->count <= limit && account_list_next(&rest, &id);) {
+        rc = id.size < sizeof(rows->after) ? add_row(rows, id) : ERR_CORRUPT;
+        if (rc == 0) {
+            memcpy(rows->after, id.data, id.size + 1);
+        }
     }
     buf_finish(&ids);
-    return rc;
+    if (rc == ERR_BUSY || (rc == 0 && has_more && rows->count <= limit)) {
+        work_post(work, list_some);
+        return;
+    }
+    Raftogram__V1__ListUsersResponse response = RAFTOGRAM__V1__LIST_USERS_RESPONSE__INIT;
+    response.has_more = rows->count > limit;
+    response.n_users = response.has_more ? limit : rows->count;
+    response.users = rows->list;
+    finish_rows(rows, rc, &response.base);
 }
 
 static void list_users_read(struct work *work)
@@ -230,17 +294,21 @@ static void list_users_read(struct work *work)
     if (rows == NULL) {
         return;
     }
-    size_t limit = work_clamp_limit(request->limit);
+    const bool is_guest = principal_is_guest(work->call->caller.principal);
     accounts_fold(bytes_of_text(request->prefix), PREFIX_BYTES_MAX, &work->command);
-    int rc = buf_failed(&work->command) ? ERR_NOMEM
-             : request->query[0] != '\0'
-                 ? add_found(rows, request->query, request->after_user_id, limit + 1)
-                 : add_matches(rows, buf_bytes(&work->command), request->after_user_id, limit + 1);
-    Raftogram__V1__ListUsersResponse response = RAFTOGRAM__V1__LIST_USERS_RESPONSE__INIT;
-    response.has_more = rows->count > limit;
-    response.n_users = response.has_more ? limit : rows->count;
-    response.users = rows->list;
-    finish_rows(rows, rc, &response.base);
+    memcpy(rows->after, request->after_user_id, strlen(request->after_user_id) + 1);
+    rows->flag = filter_flags[request->filter];
+    if (is_guest) {
+        rows->prefix = buf_bytes(&work->command);
+        rows->query = bytes_of_text(request->query);
+        rows->contacts = calloc(1, sizeof(*rows->contacts));
+    }
+    if (buf_failed(&work->command) || (is_guest && rows->contacts == NULL)) {
+        finish_rows(rows, ERR_NOMEM, NULL);
+        return;
+    }
+    work->progress = rows;
+    list_some(&work->job, NULL);
 }
 
 /* ---- SuggestUserId ---- */

@@ -18,6 +18,11 @@ static enum node_outcome check_joins(const struct trial *trial, const struct com
     const uint32_t right = change.operation == JOINS_ADD              ? AUTH_SEND
                            : (change.options & JOINS_BY_CREATOR) != 0 ? AUTH_CREATE
                                                                       : AUTH_MANAGE;
+    if ((change.options & JOINS_OF_GUESTS) != 0 &&
+        auth_authorize(trial->rules, trial->principal, AUTH_MANAGE, change.channel_id) ==
+            AUTH_FORBIDDEN) {
+        return NODE_FORBIDDEN;
+    }
     const enum node_outcome outcome =
         trial_check_channel(trial, &(struct command){.channel_id = change.channel_id});
     return outcome == NODE_OK && auth_authorize(trial->rules, trial->principal, right,

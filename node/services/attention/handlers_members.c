@@ -32,6 +32,7 @@ static bool deny(struct work *work, struct bytes channel_id, const char *rule)
 /* Apply reports an id without an account. False: the call has been ended. */
 static bool check_readers(struct work *work, const struct join_change *change)
 {
+    bool has_guests = false;
     struct dispatch_status *status = &work->call->status;
     struct auth_rules *rules = auth_acquire(work->dispatch->options.auth);
     struct bytes list = change->user_ids;
@@ -44,16 +45,21 @@ static bool check_readers(struct work *work, const struct join_change *change)
         if (result == AUTH_NO_MEMORY) {
             dispatch_status_of_error(ERR_NOMEM, status);
         } else if (result == AUTH_USER_DISABLED ||
-                   (result == AUTH_OK &&
+                   (result == AUTH_OK && !principal_is_guest(person) &&
                     auth_authorize(rules, person, AUTH_READ, change->channel_id) != AUTH_ALLOWED)) {
             dispatch_status_set(status, DISPATCH_FAILED_PRECONDITION, "CANNOT_READ",
                                 "nobody was added: %s %s", (const char *)id.data,
                                 result == AUTH_OK ? "has no role that allows reading this channel"
                                                   : "is disabled");
         }
+        has_guests |= principal_is_guest(person);
         principal_drop(person);
     }
     auth_release(rules);
+    if (has_guests && (change->options & JOINS_OF_GUESTS) == 0) {
+        return deny(work, change->channel_id,
+                    "adding a guest to a public channel needs the permissions read and manage");
+    }
     if (status->code != DISPATCH_OK) {
         dispatch_finish_work(work, NULL);
         return false;
@@ -101,6 +107,10 @@ static bool prepare_addition(struct work *work)
     if (!has_right(work, AUTH_SEND, change.channel_id)) {
         return deny(work, change.channel_id,
                     "adding people to a public channel needs the permission send");
+    }
+    if (has_right(work, AUTH_READ, change.channel_id) &&
+        has_right(work, AUTH_MANAGE, change.channel_id)) {
+        change.options |= JOINS_OF_GUESTS;
     }
     struct buf ids = {0};
     for (size_t i = 0; i < request->n_user_ids; i++) {

@@ -4,10 +4,12 @@
 #include "base/hex.h"
 #include "base/random.h"
 #include "base/text.h"
+#include "base/unconst.h"
 #include "chat/accounts/account_queries.h"
 #include "dispatch/handler.h"
 #include "dispatch/subscriptions/channel_rows.h"
 #include "services/attention/attention.h"
+#include "services/guests/guests.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -242,9 +244,22 @@ static bool add_person(const char *people[CONVERSATION_DIRECT_MAX], size_t *coun
     return true;
 }
 
+/* The request's ids may repeat. */
+static void open_direct_start(struct work *work)
+{
+    const Raftogram__V1__OpenDirectRequest *request = (const void *)work->call->request;
+    const char *people[CONVERSATION_DIRECT_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < request->n_user_ids; i++) {
+        (void)add_person(people, &count, request->user_ids[i]);
+    }
+    contacts_submit_for(work, unconst((const void *)people), count);
+}
+
 static bool open_direct_prepare(struct work *work)
 {
     const Raftogram__V1__OpenDirectRequest *request = (const void *)work->call->request;
+    work->start = principal_is_guest(work->call->caller.principal) ? open_direct_start : NULL;
     if (!check_logins(work) ||
         !check_people(work, "user_ids", request->user_ids, request->n_user_ids, 0, LISTED_MAX)) {
         return false;
@@ -454,12 +469,12 @@ static void list_members_read(struct work *work)
 
 const struct method_row private_methods[] = {
     METHOD(CREATE_PRIVATE_CHANNEL, "CreatePrivateChannel", AUTH_PRIVATE_CREATE,
-           METHOD_WRITES | METHOD_AUDITED, create_private_prepare, respond_channel,
-           .request_size = DISPATCH_REQUEST_LARGE),
+           METHOD_NO_GUESTS | METHOD_WRITES | METHOD_AUDITED, create_private_prepare,
+           respond_channel, .request_size = DISPATCH_REQUEST_LARGE),
     METHOD(OPEN_DIRECT, "OpenDirect", AUTH_PRIVATE_CREATE, METHOD_WRITES, open_direct_prepare,
            open_direct_applied),
-    METHOD(ADD_CHANNEL_MEMBERS, "AddChannelMembers", AUTH_READ, METHOD_WRITES | METHOD_AUDITED,
-           add_members_prepare, respond_channel,
+    METHOD(ADD_CHANNEL_MEMBERS, "AddChannelMembers", AUTH_READ,
+           METHOD_NO_GUESTS | METHOD_WRITES | METHOD_AUDITED, add_members_prepare, respond_channel,
            .forbidden =
                "the permission conversations: [manage] does not allow joining a private channel: "
                "ask a member to add you",

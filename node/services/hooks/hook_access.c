@@ -34,6 +34,7 @@ static int reach_private(struct chat *chat, const struct access_view *view, stru
     if (rc == 0 && !out->is_member) {
         return (rights & AUTH_PRIVATE_MANAGE) != 0 ? ERR_ACCESS : ERR_NOT_FOUND;
     }
+    rc = rc == 0 && principal_is_guest(view->principal) ? ERR_ACCESS : rc;
     return rc == 0 ? check_owner(chat, view->principal, out) : rc;
 }
 

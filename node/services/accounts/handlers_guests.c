@@ -1,0 +1,197 @@
+/* SetGuest, and the fields of CreateInvite that are about guests and channels. */
+#include "base/errors.h"
+#include "chat/attention/attention_queries.h"
+#include "dispatch/access/standing.h"
+#include "services/accounts/account_calls.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define LISTED_AT_ONCE 256
+
+static bool take_guest(struct account_work *task, bool is_guest, const char *field,
+                       int64_t until_ms)
+{
+    task->change.is_extended = task->change.is_of_guests = true;
+    task->change.options |= is_guest ? ACCOUNT_WITH_GUEST : 0;
+    task->change.until_ms = (uint64_t)until_ms;
+    if (until_ms == 0 || (until_ms > 0 && is_guest)) {
+        return true;
+    }
+    char text[96];
+    (void)snprintf(text, sizeof(text), "%s %s", field,
+                   is_guest ? "must not be negative" : "needs is_guest");
+    return work_refuse_field(task->work, "INVALID_FIELD", text);
+}
+
+/* ---- CreateInvite ---- */
+
+static const char *find_fault(const Raftogram__V1__CreateInviteRequest *request)
+{
+    if (request->user_id[0] != '\0') {
+        return "an invite with user_id is for an existing account: use SetGuest and "
+               "AddChannelMembers instead of is_guest and channel_ids";
+    }
+    if (request->guest_until_unix_ms > 0 &&
+        request->guest_until_unix_ms <= clock_wall_ms(clock_system())) {
+        return "guest_until_unix_ms must be in the future";
+    }
+    const char *fault = request->n_channel_ids > ACCOUNT_INVITE_CHANNELS_MAX
+                            ? "channel_ids must have at most 50 ids"
+                            : NULL;
+    for (size_t i = 0; fault == NULL && i < request->n_channel_ids; i++) {
+        fault = dispatch_channel_id_fault(request->channel_ids[i]);
+    }
+    return fault;
+}
+
+bool accounts_take_invited_channels(struct account_work *task,
+                                    const Raftogram__V1__CreateInviteRequest *request)
+{
+    if (!request->is_guest && request->n_channel_ids == 0 && request->guest_until_unix_ms == 0) {
+        return true;
+    }
+    const char *fault = find_fault(request);
+    if (fault != NULL) {
+        return work_refuse_field(task->work, "INVALID_FIELD", fault);
+    }
+    for (size_t i = 0; i < request->n_channel_ids; i++) {
+        account_list_add(&task->channels, bytes_of_text(request->channel_ids[i]));
+    }
+    return take_guest(task, request->is_guest, "guest_until_unix_ms", request->guest_until_unix_ms);
+}
+
+/* ---- SetGuest ---- */
+
+/* The search for the joined channels that the person's roles allow them to read. */
+struct survey {
+    struct principal *person;
+    struct chat_reader reader;
+    size_t count;
+    char after[COMMAND_ID_BYTES_MAX + 1];
+};
+
+/* Errors: ERR_FULL (there are too many), those of the store. */
+static int consider(struct account_work *task, struct survey *survey, struct bytes id)
+{
+    struct chat *chat = task->work->dispatch->chat;
+    struct channel_info channel;
+    struct reader_state state = {0};
+    if (auth_authorize(task->rules, survey->person, AUTH_READ, id) != AUTH_ALLOWED) {
+        return 0;
+    }
+    int rc = chat_find_kept_channel(chat, id, &channel);
+    rc = rc == 0 ? chat_find_reader_state(chat, &channel, &survey->reader, &state) : rc;
+    if (rc == 0 && state.is_joined) {
+        account_list_add(&task->channels, id);
+        rc = ++survey->count > ACCOUNT_GUEST_CHANNELS_MAX ? ERR_FULL : 0;
+    }
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
+static void end_survey(struct work *work, int rc)
+{
+    struct survey *survey = work->progress;
+    if (survey != NULL) {
+        principal_drop(survey->person);
+    }
+    free(survey);
+    work->progress = NULL;
+    if (rc == ERR_FULL) {
+        (void)work_refuse(work, COMMAND_TOO_MANY_GUEST_CHANNELS);
+    } else if (rc != 0) {
+        work_finish_with_error(work, rc);
+    } else if (accounts_encode(work->kept)) {
+        work_submit(work);
+    }
+}
+
+static void run_slice(struct reader_job *job, struct reader *reader)
+{
+    struct work *work = CONTAINER_OF(job, struct work, job);
+    struct survey *survey = work->progress;
+    struct buf ids = {0};
+    (void)reader;
+    int rc = chat_list_joined(work->dispatch->chat, &survey->reader, bytes_of_text(survey->after),
+                              (struct bytes){0}, LISTED_AT_ONCE, &ids);
+    const bool has_more = ids.size > 0;
+    struct bytes rest = buf_bytes(&ids);
+    for (struct bytes id; rc == 0 && account_list_next(&rest, &id);) {
+        (void)snprintf(survey->after, sizeof(survey->after), "%s", (const char *)id.data);
+        rc = consider(work->kept, survey, id);
+    }
+    buf_finish(&ids);
+    if (rc == 0 && has_more) {
+        work_post(work, run_slice);
+    } else {
+        end_survey(work, rc);
+    }
+}
+
+/* Leaves `person` NULL if there is nothing to find. Apply reports a missing account. */
+static int open_survey(struct account_work *task, struct survey *survey)
+{
+    struct chat *chat = task->work->dispatch->chat;
+    const struct bytes id = task->change.user_id;
+    struct buf memory = {0};
+    struct account account;
+    int rc = chat_find_account(chat, id, &memory, &account);
+    if (rc == 0 && !account_is_guest(&account)) {
+        rc = auth_from_account(task->rules, id, standing_role_bits(task->rules, account.roles),
+                               PRINCIPAL_NEVER, &survey->person);
+        rc = rc == 0 ? chat_find_reader(chat, id, true, &survey->reader) : rc;
+    }
+    buf_finish(&memory);
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
+static void begin_survey(struct catch_up *catch_up, const struct dispatch_status *status)
+{
+    struct account_work *task = CONTAINER_OF(catch_up, struct account_work, catch_up);
+    struct work *work = task->work;
+    if (status->code != DISPATCH_OK) {
+        work->call->status = *status;
+        dispatch_finish_work(work, NULL);
+        return;
+    }
+    struct survey *survey = work->progress = calloc(1, sizeof(*survey));
+    int rc = survey == NULL ? ERR_NOMEM : open_survey(task, survey);
+    if (rc == 0 && survey->person != NULL) {
+        work_post(work, run_slice);
+    } else {
+        end_survey(work, rc);
+    }
+}
+
+/* Apply knows no roles, so the command names the channels that the person may read. */
+static void set_guest_start(struct work *work)
+{
+    accounts_work_of(work)->catch_up.done = begin_survey;
+    if (!catch_up_await(work->dispatch, &accounts_work_of(work)->catch_up)) {
+        work->request.outcome = NODE_OVERLOADED;
+        work_finish_with_outcome(work);
+    }
+}
+
+static bool set_guest_prepare(struct work *work)
+{
+    const Raftogram__V1__SetGuestRequest *request = (const void *)work->call->request;
+    struct account_work *task = accounts_begin(work, ACCOUNT_SET_GUEST);
+    if (task == NULL || !accounts_take_subject(task, request->user_id) ||
+        !take_guest(task, request->is_guest, "until_unix_ms", request->until_unix_ms)) {
+        return false;
+    }
+    work->start = request->is_guest ? set_guest_start : NULL;
+    return request->is_guest || accounts_encode(task);
+}
+
+static bool set_guest_event(const struct command *command, struct admin_event *out)
+{
+    return accounts_find_event(command, ACCOUNT_SET_GUEST, out);
+}
+
+const struct method_row guest_methods[] = {
+    METHOD(SET_GUEST, "SetGuest", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED, set_guest_prepare,
+           accounts_respond_user, .event = set_guest_event),
+    {0},
+};

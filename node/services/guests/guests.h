@@ -1,0 +1,40 @@
+/* Whom a guest can find: their *contacts*, who have joined one of their public channels or are
+ * members of one of their private ones. The cost depends on those channels, not on the team.
+ *
+ * A search runs in slices, on a reader's thread. SetGuest is with the other methods of accounts. */
+#ifndef RAFTOGRAM_SERVICES_GUESTS_H
+#define RAFTOGRAM_SERVICES_GUESTS_H
+
+#include "chat/accounts/account.h"
+#include "dispatch/handler.h"
+
+#define CONTACTS_PAGE_MAX 1000
+
+/* A position among the caller's channels. Zeroed: before the first. */
+struct contact_cursor {
+    size_t public_count; /* that are done */
+    char private_id[PRIVATE_ID_BYTES + 1];
+};
+
+/* Zero it, and set `after`. */
+struct contact_page {
+    const char *after;
+    struct contact_cursor cursor;
+    size_t count;
+    char ids[CONTACTS_PAGE_MAX][ACCOUNT_ID_BYTES_MAX + 1]; /* ascending; the guest is among them */
+};
+
+/* Runs one slice of finding the first contacts after an id, for a call of a guest.
+ * Errors: ERR_BUSY (call it again), those of the store. */
+int contacts_list(const struct work *work, struct contact_page *page);
+
+/* Runs one slice of finding the contacts among `ids`, which it moves to the front. `*found_count`
+ * is 0 at first. Errors: as contacts_list(). */
+int contacts_find(const struct work *work, struct contact_cursor *cursor, char **ids, size_t count,
+                  size_t *found_count);
+
+/* For work->start of a guest's command: submits it if all of `ids` are contacts. They are at most
+ * CONVERSATION_DIRECT_MAX, and last as long as the call. */
+void contacts_submit_for(struct work *work, char *const *ids, size_t count);
+
+#endif
