@@ -239,6 +239,21 @@ const writes = {
   'UpdateChannel with a name': watchedChange((i) => ({ name: controls(1024, i) })),
   SetTopic: watchedChange((i) => ({ topic: controls(1024, i) })),
   ArchiveChannel: watchedChange((i) => ({ isArchived: i % 2 === 0 })),
+  async TrashChannel(member) { // each reads the channel for other authors, and counts the member's trash
+    const ids = await Promise.all(times(CALLS, () => publicChannel(member, longId())));
+    await send(member, ids[0], Array(4096).fill({}));
+    return { request: (i) => ({ channelId: ids[i] }) };
+  },
+  async RestoreChannel(member) { // the watchers of every member hear of it
+    const ids = await privateChannels(member, SLOW_CALLS, await people(member));
+    await member.callAll('TrashChannel', ids.map((channelId) => ({ channelId })));
+    await listeners(member, 'WatchChannels', { joinedOnly: true });
+    return { request: (i) => ({ channelId: ids[i] }), calls: SLOW_CALLS };
+  },
+  async ListTrash(member) {
+    await member.callAll('TrashChannel', (await privateChannels(member, 190)).map((channelId) => ({ channelId })));
+    return { request: { limit: 1000 }, calls: LARGE_CALLS, check: isOver(1) };
+  },
   JoinChannel: inEachChannel({}),
   SetChannelSettings: inEachChannel({ notify: 'ALL' }),
   async LeaveChannel(member) {
