@@ -35,39 +35,65 @@ static void end_join(struct step *step, const struct reader_key *reader)
     }
 }
 
-static void end_follow(struct step *step, uint64_t root, const struct reader_key *reader)
+static struct follower get_follower(struct step *step, uint64_t root,
+                                    const struct reader_key *reader)
 {
     struct follower follower;
     RECORDS_GET(step->at.records, &follower, follower_record, step->at.life, root, reader);
+    return follower;
+}
+
+static void end_follow(struct step *step, uint64_t root, const struct reader_key *reader)
+{
+    threads_end_follow(&step->at, root, reader);
+    step->cleanup.followed_sequence = step->at.last_sequence;
+}
+
+static void end_earlier_follow(struct step *step, uint64_t root, const struct reader_key *reader)
+{
+    const struct follower follower = get_follower(step, root, reader);
     if (follower.state == FOLLOWER_FOLLOWING && follower.followed_ms <= step->cleanup.moved_ms &&
         was_left_out(step, reader)) {
-        threads_end_follow(&step->at, root, reader);
+        end_follow(step, root, reader);
     }
 }
 
+/* After the move, somebody who was left out gets items only as a follower. A first reply makes one
+ * of those whom the root mentions. */
 static void withdraw_items(struct step *step, uint64_t sequence)
 {
+    const bool is_earlier = sequence <= step->cleanup.last_sequence;
     struct recipients recipients;
     RECORDS_GET(step->at.records, &recipients, recipients_record, step->at.life, sequence);
     const struct recipient *readers = recipients.readers.data;
     for (size_t i = 0; i < recipients.readers.size / sizeof(*readers); i++) {
-        if (was_left_out(step, &readers[i].key)) {
-            items_withdraw(&step->at, sequence, &readers[i].key);
-            step->spent++;
+        const struct reader_key *reader = &readers[i].key;
+        if (!was_left_out(step, reader)) {
+            continue;
         }
+        if (is_earlier && get_follower(step, sequence, reader).followed_cause == FOLLOW_MENTIONED) {
+            end_follow(step, sequence, reader);
+        }
+        if (is_earlier ||
+            (readers[i].causes == RECIPIENT_FOLLOWING &&
+             get_follower(step, recipients.root, reader).state == FOLLOWER_UNDECIDED)) {
+            items_withdraw(&step->at, sequence, reader);
+        }
+        step->spent++;
     }
 }
 
-/* Returns false for a record that is newer than the move. */
+/* Returns false for a message that is too new to concern anybody who was left out. */
 static bool clean_up(struct step *step, struct bytes key)
 {
     struct key_parts parts;
     if (record_key_parse(&channel_settings_record, key, &parts)) {
         end_join(step, parts.person.data);
     } else if (record_key_parse(&follower_record, key, &parts)) {
-        end_follow(step, parts.root, parts.person.data);
+        end_earlier_follow(step, parts.root, parts.person.data);
     } else if (record_key_parse(&recipients_record, key, &parts)) {
-        if (parts.sequence > step->cleanup.last_sequence) {
+        if (parts.sequence > step->cleanup.last_sequence &&
+            parts.sequence > step->cleanup.followed_sequence) {
             return false;
         }
         withdraw_items(step, parts.sequence);

@@ -45,6 +45,7 @@ static const struct record_field cleanup_fields[] = {
     RECORD_NUMBER(move_cleanup, last_sequence),
     RECORD_NUMBER(move_cleanup, moved_ms),
     RECORD_BYTES(move_cleanup, members, (MOVE_MEMBERS_MAX + 1) * sizeof(struct reader_key)),
+    RECORD_NUMBER(move_cleanup, followed_sequence),
     RECORD_NUMBER(move_cleanup, stage),
     RECORD_BYTES(move_cleanup, after, RECORD_KEY_BYTES_MAX),
 };

@@ -7,6 +7,7 @@
 #include "chat/attention/joined_readers.h"
 #include "chat/attention/mention_list.h"
 #include "chat/import/import.h"
+#include "chat/make_private/move_queries.h"
 #include "chat/records/record_type.h"
 #include "generators/generator.h"
 
@@ -86,10 +87,16 @@ struct inbox {
     bool has_wanted;
 };
 
+static int find_recorded(struct chat *chat, struct bytes stored_id, struct channel_info *out)
+{
+    const int rc = chat_find_recorded_channel(chat, stored_id, out);
+    return rc == 0 && out->is_trashed ? ERR_NOT_FOUND : rc;
+}
+
 static int find_channel(const struct inbox_walk *walk, struct bytes stored_id,
                         struct channel_info *out)
 {
-    return chat_find_channel(walk->chat, stored_id, out);
+    return find_recorded(walk->chat, stored_id, out);
 }
 
 static int take_item(void *context, const struct inbox_item *item)
@@ -153,7 +160,7 @@ static void check_mentions(const struct team_entry *entry)
 static int find_followed_channel(const struct followed_list *list, struct bytes stored_id,
                                  struct channel_info *out)
 {
-    return chat_find_channel(list->chat, stored_id, out);
+    return find_recorded(list->chat, stored_id, out);
 }
 
 struct follows {

@@ -10,7 +10,7 @@ struct model {
 /* The last public channel and the last private one come from imports. */
 static int find_missing(const struct team_draft *draft)
 {
-    const int channel = (int)sim_below(draft->sim, TEAM_CHANNELS - 1);
+    const int channel = (int)sim_below(draft->sim, TEAM_MOVED_CHANNEL);
     const bool is_missing =
         draft->state->channels[channel].number == 0 && channel != TEAM_PUBLIC_CHANNELS - 1;
     return is_missing ? channel : TEAM_NONE;
@@ -102,9 +102,11 @@ static bool generate(void *model, struct team_draft *draft)
 static void follow(void *context, const struct team_entry *entry)
 {
     struct model *model = context;
-    for (int i = 0; i < TEAM_CHANNELS; i++) {
+    const int from = team_moved_from(entry);
+    for (int i = TEAM_CHANNELS; i-- > 0;) {
         if (team_is_new_life(entry, i)) {
-            model->topics[i] = 0;
+            model->topics[i] =
+                i == TEAM_MOVED_CHANNEL && from != TEAM_NONE ? model->topics[from] : 0;
         }
     }
     if (entry->command.kind == COMMAND_SET_TOPIC && entry->result.outcome == COMMAND_OK) {

@@ -13,8 +13,9 @@
 
 #define TEAM_PEOPLE 6
 #define TEAM_STAYERS 3 /* the first people, who are never erased */
-#define TEAM_CHANNELS 6
+#define TEAM_CHANNELS 7
 #define TEAM_PUBLIC_CHANNELS 3 /* the first ones */
+#define TEAM_MOVED_CHANNEL 5   /* begins when one of those is made private */
 #define TEAM_COMMANDS_MAX 300  /* that the generators make in one run */
 #define TEAM_NONE (-1)
 
@@ -121,6 +122,18 @@ static inline bool team_is_new_life(const struct team_entry *entry, int channel)
 {
     return team_life(&entry->before->channels[channel]) !=
            team_life(&entry->after->channels[channel]);
+}
+
+/* Returns the public channel that the entry has made TEAM_MOVED_CHANNEL, or TEAM_NONE. */
+static inline int team_moved_from(const struct team_entry *entry)
+{
+    for (int i = 0; i < TEAM_PUBLIC_CHANNELS; i++) {
+        const raft_index life = team_life(&entry->before->channels[i]);
+        if (life != 0 && life == team_life(&entry->after->channels[TEAM_MOVED_CHANNEL])) {
+            return i;
+        }
+    }
+    return TEAM_NONE;
 }
 
 static inline bool team_is_found(int rc)

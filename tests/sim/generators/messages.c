@@ -108,6 +108,13 @@ static void follow(void *context, const struct team_entry *entry)
     if (entry->result.outcome != COMMAND_OK) {
         return;
     }
+    /* Its client ids move with a channel, and are repeated there. */
+    const int from = team_moved_from(entry);
+    for (size_t i = 0; from != TEAM_NONE && i < model->sent_count; i++) {
+        model->sent[i].channel =
+            model->sent[i].channel == from ? TEAM_MOVED_CHANNEL : model->sent[i].channel;
+        model->limited[TEAM_MOVED_CHANNEL] = model->limited[from];
+    }
     /* A first import sets the channel's time back. */
     if (command->kind == COMMAND_UPDATE_CHANNEL || command->kind == COMMAND_IMPORT_MESSAGES) {
         model->limited[entry->channel] = entry->index;
