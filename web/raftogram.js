@@ -1177,7 +1177,7 @@ export class Client {
     // Nothing was stored. Smaller batches isolate the cause, and keep many rejections cheap.
     const culprit = batch[batch.length === 1 ? 0 : error.data.item];
     // One by one, each message to a missing channel would hold up the queue for a commit.
-    const isAlike = (send) => error.reason === 'CHANNEL_NOT_FOUND' && send.channelId === culprit.channelId;
+    const isAlike = (send) => ['CHANNEL_NOT_FOUND', 'CHANNEL_MOVED'].includes(error.reason) && send.channelId === culprit.channelId;
     if (culprit) batch.filter((send) => send === culprit || isAlike(send)).forEach((send) => this.#endSend(send, error));
     else if (error.code === Status.UNIMPLEMENTED || error.code === METHOD_NOT_FOUND) this.#canBatch = false;
     this.#batchMax = Math.ceil(batch.length / 2);

@@ -66,8 +66,8 @@ func (d *Delivery) Mentions() bool {
 // of replies to it so far. If the message is delivered again after a crash, its replies are therefore not stored twice.
 // If the cluster has been restored since the message was read, the error is a [*ClusterChangedError].
 //
-// The reason CHANNEL_ARCHIVED, and in the inbox also FORBIDDEN, finishes the message, whatever the handler returns. It
-// would otherwise come first again, and stop the bot at every start.
+// The reasons CHANNEL_ARCHIVED and CHANNEL_RESTRICTED, and in the inbox also FORBIDDEN, finish the message, whatever the
+// handler returns. It would otherwise come first again, and stop the bot at every start.
 func (d *Delivery) Reply(ctx context.Context, payload []byte) (uint64, error) {
 	return d.ReplyWith(ctx, Outgoing{Payload: payload})
 }
@@ -94,7 +94,7 @@ func (d *Delivery) ReplyWith(ctx context.Context, reply Outgoing) (uint64, error
 	switch reason := asError(err).Reason; {
 	case reason == "CLUSTER_CHANGED":
 		return 0, &ClusterChangedError{asError(err)}
-	case reason == "CHANNEL_ARCHIVED", reason == "FORBIDDEN" && d.consumer.Inbox:
+	case reason == "CHANNEL_ARCHIVED", reason == "CHANNEL_RESTRICTED", reason == "FORBIDDEN" && d.consumer.Inbox:
 		d.consumer.marks.advance(d.place, d.Sequence)
 	}
 	return 0, err

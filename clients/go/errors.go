@@ -34,6 +34,9 @@ type Error struct {
 	// MessageID is the ID of the message that could not be sent. Sending it again with this ID stores it at most once.
 	MessageID string
 
+	// MovedTo is set with the reason CHANNEL_MOVED: the channel was made private, and has this ID now.
+	MovedTo string
+
 	metadata map[string]string
 	status   *status.Status
 	cause    error
@@ -75,7 +78,8 @@ type TrimmedError struct {
 func (e *TrimmedError) Error() string { return describe(e.Channel, e.Err) }
 func (e *TrimmedError) Unwrap() error { return e.Err }
 
-// AccessLostError reports that a channel which was being read is deleted, or that the caller may no longer read it.
+// AccessLostError reports that a channel which was being read is deleted or has a new ID, or that the caller may no
+// longer read it.
 type AccessLostError struct {
 	Channel string // empty if a consumer of all channels has lost all of them
 	Err     *Error
@@ -106,7 +110,7 @@ func readError(e *Error, channel string, wasOpen bool) error {
 		return &TrimmedError{channel, first, last, e}
 	case e.Reason == "CLUSTER_CHANGED":
 		return &ClusterChangedError{e}
-	case e.Reason == "REMOVED_FROM_CHANNEL", e.Reason == "CHANNEL_DELETED",
+	case e.Reason == "REMOVED_FROM_CHANNEL", e.Reason == "CHANNEL_DELETED", e.Reason == "CHANNEL_MOVED",
 		wasOpen && (e.Reason == "FORBIDDEN" || e.Reason == "CHANNEL_NOT_FOUND" || e.Code == codes.Unauthenticated):
 		return &AccessLostError{channel, e}
 	}
@@ -151,6 +155,9 @@ func asError(err error) *Error {
 		if info, ok := detail.(*errdetails.ErrorInfo); ok && info.Domain == "raftogram" {
 			e.Reason, e.metadata = info.Reason, info.Metadata
 		}
+	}
+	if e.Reason == "CHANNEL_MOVED" {
+		e.MovedTo = e.metadata["channel_id"]
 	}
 	return e
 }

@@ -99,7 +99,7 @@ func (m *marks) write(ctx context.Context, at place, sequence uint64) error {
 	_, err := k.client.messenger.MarkRead(inCluster(ctx, k.clusterID), request)
 	if err != nil {
 		switch asError(err).Reason {
-		case "CLUSTER_CHANGED", "CHANNEL_NOT_FOUND", "FORBIDDEN":
+		case "CLUSTER_CHANGED", "CHANNEL_NOT_FOUND", "CHANNEL_MOVED", "FORBIDDEN":
 			return nil
 		}
 	}

@@ -113,9 +113,10 @@ func (s *sender) reject(frame []*Pending, e *Error) {
 	failed := 0
 	if item, ok := e.number("item"); ok && item < uint64(len(frame)) || len(frame) == 1 {
 		culprit := frame[min(item, uint64(len(frame)-1))]
+		isMissing := e.Reason == "CHANNEL_NOT_FOUND" || e.Reason == "CHANNEL_MOVED"
 		for _, p := range frame {
 			// One by one, each message to a missing channel would hold up the queue for a commit.
-			if p == culprit || e.Reason == "CHANNEL_NOT_FOUND" && p.channel == culprit.channel {
+			if p == culprit || isMissing && p.channel == culprit.channel {
 				p.fail(e)
 				failed++
 			}

@@ -53,7 +53,8 @@ func (c *Client) send(ctx context.Context, message Outgoing, clusterID string) *
 	switch {
 	case isMalformed(message.Channel), isMalformed(message.Author), isMalformed(message.ID),
 		slices.ContainsFunc(message.FileIDs, isMalformed),
-		slices.ContainsFunc(message.Mentioned.GetUserIds(), isMalformed):
+		slices.ContainsFunc(message.Mentioned.GetUserIds(), isMalformed),
+		slices.ContainsFunc(message.Mentioned.GetGroupIds(), isMalformed):
 		p.fail(invalid("the channel, the author and the ids of a message must be UTF-8").because("INVALID_FIELD"))
 	case p.size > messageBytesMax:
 		p.fail(invalid("a payload of %d bytes is too large", len(message.Payload)).because("PAYLOAD_TOO_LARGE"))

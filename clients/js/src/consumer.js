@@ -174,7 +174,8 @@ export class Consumer {
           clientMessageId,
         }, options).catch((error) => {
           // Such a message would otherwise come first again, and stop the bot at every start.
-          if (error.reason === 'CHANNEL_ARCHIVED' || (error.reason === 'FORBIDDEN' && this.#options.inbox)) this.#marks.advance(place, sequence);
+          const isClosed = error.reason === 'CHANNEL_ARCHIVED' || error.reason === 'CHANNEL_RESTRICTED';
+          if (isClosed || (error.reason === 'FORBIDDEN' && this.#options.inbox)) this.#marks.advance(place, sequence);
           throw error;
         });
       },

@@ -19,10 +19,11 @@ export class ClusterChangedError extends RaftogramError {
 }
 
 export class AccessLostError extends RaftogramError {
-  /** @param {string} channelId @param {{code: number, reason: string}} cause */
-  constructor(channelId, { code, reason }) {
+  /** @param {string} channelId @param {{code: number, reason: string, data?: Record<string, unknown>}} cause */
+  constructor(channelId, { code, reason, data }) {
     super(`${channelId || 'the list of channels'} can no longer be read: ${reason}`, { code, data: { reason } });
     this.channelId = channelId;
+    this.movedTo = reason === 'CHANNEL_MOVED' ? String(data?.channelId ?? '') : '';
   }
 }
 
@@ -40,7 +41,7 @@ export function typed(error, channelId = '', hadAccess = false) {
   if (reason === 'CLUSTER_CHANGED') return Object.assign(new ClusterChangedError(error.message), { outcomeUnknown, clientMessageId });
   if (reason === 'CURSOR_TRIMMED') return new CursorTrimmedError(channelId, String(data.firstSequence), String(data.lastSequence));
   const isDenied = reason === 'FORBIDDEN' || reason === 'CHANNEL_NOT_FOUND' || error.code === Status.UNAUTHENTICATED;
-  const isLost = reason === 'REMOVED_FROM_CHANNEL' || reason === 'CHANNEL_DELETED' || (hadAccess && isDenied);
+  const isLost = ['REMOVED_FROM_CHANNEL', 'CHANNEL_DELETED', 'CHANNEL_MOVED'].includes(reason) || (hadAccess && isDenied);
   return isLost ? new AccessLostError(channelId, error) : error;
 }
 

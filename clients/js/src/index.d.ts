@@ -24,10 +24,12 @@ export class ClusterChangedError extends core.RaftogramError {
   constructor(message?: string);
 }
 
-/** The channel was deleted, or the caller may no longer read it. */
+/** The channel was deleted or has a new id, or the caller may no longer read it. */
 export class AccessLostError extends core.RaftogramError {
-  constructor(channelId: string, cause: { code: number; reason: string });
+  constructor(channelId: string, cause: { code: number; reason: string; data?: Record<string, unknown> });
   channelId: string;
+  /** With the reason CHANNEL_MOVED, the id that the channel got when it was made private. Otherwise empty. */
+  movedTo: string;
 }
 
 /** In PEM, as for tls.connect() of Node.js. */

@@ -70,7 +70,8 @@ class BaseDelivery(Message):
 
     def _finish_if_unanswerable(self, error: Error) -> None:
         """Such a message would otherwise come first again, and stop the bot at every start."""
-        if error.reason == "CHANNEL_ARCHIVED" or (error.reason == "FORBIDDEN" and self.reason is not None):
+        is_closed = error.reason in ("CHANNEL_ARCHIVED", "CHANNEL_RESTRICTED")
+        if is_closed or (error.reason == "FORBIDDEN" and self.reason is not None):
             self.ack()
 
     def _queue_reply(

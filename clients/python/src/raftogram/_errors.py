@@ -34,6 +34,11 @@ class Error(Exception):
         self.outcome_unknown = outcome_unknown
         self.metadata = dict(metadata or {})
 
+    @property
+    def moved_to(self) -> str:
+        """With the reason CHANNEL_MOVED, the id that the channel got when it was made private. Otherwise empty."""
+        return self.metadata.get("channel_id", "") if self.reason == "CHANNEL_MOVED" else ""
+
     def __str__(self) -> str:
         suffix = " (the outcome is unknown)" if self.outcome_unknown else ""
         return f"{self.reason or self.code.name}: {self.message}{suffix}"
@@ -96,10 +101,10 @@ class ClusterChangedError(Error):
 
 
 class AccessLostError(Error):
-    """The channel was deleted, or the caller may no longer read it."""
+    """The channel was deleted or has a new id, or the caller may no longer read it."""
 
     def __init__(self, channel_id: str, cause: Error) -> None:
-        super().__init__(cause.message, cause.code, cause.reason)
+        super().__init__(cause.message, cause.code, cause.reason, metadata=cause.metadata)
         self.channel_id = channel_id
 
 
@@ -159,7 +164,7 @@ def of_reader(error: Error, channel_id: str, *, was_open: bool) -> Error:
         first, last = error.metadata["first_sequence"], error.metadata["last_sequence"]
         return CursorTrimmedError(channel_id, int(first), int(last))
     is_refusal = error.reason in ("FORBIDDEN", "CHANNEL_NOT_FOUND") or error.code is StatusCode.UNAUTHENTICATED
-    if error.reason in ("REMOVED_FROM_CHANNEL", "CHANNEL_DELETED") or (was_open and is_refusal):
+    if error.reason in ("REMOVED_FROM_CHANNEL", "CHANNEL_DELETED", "CHANNEL_MOVED") or (was_open and is_refusal):
         return AccessLostError(channel_id, error)
     return error
 

@@ -100,7 +100,8 @@ class Marks:
         except Error as error:
             log.debug("the read mark of %r was not written: %s", channel_id, error)
             # The consumer learns of these when it reads.
-            if not isinstance(error, ClusterChangedError) and error.reason not in ("CHANNEL_NOT_FOUND", "FORBIDDEN"):
+            is_lost = error.reason in ("CHANNEL_NOT_FOUND", "CHANNEL_MOVED", "FORBIDDEN")
+            if not is_lost and not isinstance(error, ClusterChangedError):
                 self._failure = error
                 return
         with self._lock:

@@ -268,7 +268,7 @@ class Sender:
             self._retry.succeeded()
             if not batch or error.code is StatusCode.UNAUTHENTICATED:
                 rejected = self._unfinished()
-            elif 0 <= item < len(batch) and error.reason == "CHANNEL_NOT_FOUND":
+            elif 0 <= item < len(batch) and error.reason in ("CHANNEL_NOT_FOUND", "CHANNEL_MOVED"):
                 # One by one, each message to a missing channel would hold up the queue for a commit.
                 rejected = [each for each in batch if each.request.channel_id == batch[item].request.channel_id]
             elif 0 <= item < len(batch):

@@ -116,7 +116,7 @@ func describeError(err error) object {
 		return object{"type": "foreign", "message": err.Error()}
 	}
 	out := object{
-		"type": "error", "code": code.Code(e.Code).String(), "reason": e.Reason,
+		"type": "error", "code": code.Code(e.Code).String(), "reason": e.Reason, "movedTo": e.MovedTo,
 		"unknown": errors.Is(err, raftogram.ErrOutcomeUnknown), "message": err.Error(),
 	}
 	if e, ok := errors.AsType[*raftogram.TrimmedError](err); ok {

@@ -19,6 +19,7 @@ function errorOf(error) {
     unknown: error.outcomeUnknown,
     message: error.message,
     channel: error.channelId,
+    movedTo: error.movedTo ?? error.data?.channelId,
     first: Number(error.firstSequence ?? 0),
     last: Number(error.lastSequence ?? 0),
   };

@@ -60,6 +60,7 @@ def describe_error(error: BaseException) -> Json:
         "unknown": error.outcome_unknown,
         "message": str(error),
         "channel": getattr(error, "channel_id", None),
+        "movedTo": error.moved_to,
         "first": getattr(error, "first_sequence", None),
         "last": getattr(error, "last_sequence", None),
     }
