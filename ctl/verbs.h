@@ -36,6 +36,7 @@ extern const struct verb verb_login;
 extern const struct verb verb_logout;
 extern const struct verb verb_whoami;
 extern const struct verb verb_user;
+extern const struct verb verb_group;
 extern const struct verb verb_invite;
 extern const struct verb verb_events;
 extern const struct verb verb_organization;

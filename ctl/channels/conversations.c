@@ -14,15 +14,8 @@
 #include <string.h>
 
 #define SERVICE "/raftogram.v1.Messenger/"
-#define USERS_MAX 1000 /* of one request, and of one page of members */
 
 /* ---- lists of users ---- */
-
-struct users {
-    struct buf text; /* the ids, each ended by NUL */
-    char *ids[USERS_MAX];
-    size_t count;
-};
 
 static int refuse_empty_user(void)
 {
@@ -52,9 +45,7 @@ static int append_users(struct users *users, const char *list)
     }
 }
 
-/* Splits lists with commas between ids. Returns 0, or an exit code after a line on stderr. Finish
- * `out->text` in every case. */
-static int read_users(char *const *lists, size_t count, struct users *out)
+int conversation_read_users(char *const *lists, size_t count, struct users *out)
 {
     *out = (struct users){0};
     for (size_t i = 0; i < count; i++) {
@@ -73,6 +64,16 @@ static int read_users(char *const *lists, size_t count, struct users *out)
         id += strlen(id) + 1;
     }
     return 0;
+}
+
+void conversation_add_users_cell(struct table *table, char *const *ids, size_t count)
+{
+    struct buf text = {0};
+    for (size_t i = 0; i < count; i++) {
+        buf_printf(&text, "%s%s", i == 0 ? "" : ",", ids[i]);
+    }
+    table_add_text(table, count > 0 ? buf_text(&text) : "-");
+    buf_finish(&text);
 }
 
 /* ---- reading the members ---- */
@@ -157,7 +158,7 @@ int conversation_create(struct cluster *cluster, const struct arguments *argumen
     Raftogram__V1__Retention retention = RAFTOGRAM__V1__RETENTION__INIT;
     struct users users;
     char *list = field_of_text(arguments->members);
-    int code = read_users(&list, list[0] == '\0' ? 0 : 1, &users);
+    int code = conversation_read_users(&list, list[0] == '\0' ? 0 : 1, &users);
     request.name =
         field_of_text(arguments->name != NULL ? arguments->name : arguments->operands[1]);
     request.topic = field_of_text(arguments->topic);
@@ -208,7 +209,8 @@ int conversation_add_members(struct cluster *cluster, const struct arguments *ar
     Raftogram__V1__AddChannelMembersRequest request =
         RAFTOGRAM__V1__ADD_CHANNEL_MEMBERS_REQUEST__INIT;
     struct users users;
-    int code = read_users(arguments->operands + 2, arguments->operand_count - 2, &users);
+    int code =
+        conversation_read_users(arguments->operands + 2, arguments->operand_count - 2, &users);
     request.channel_id = arguments->operands[1];
     request.user_ids = users.ids;
     request.n_user_ids = users.count;
@@ -333,7 +335,7 @@ static int open_direct(struct cluster *cluster, const struct arguments *argument
 {
     Raftogram__V1__OpenDirectRequest request = RAFTOGRAM__V1__OPEN_DIRECT_REQUEST__INIT;
     struct users users;
-    int code = read_users(arguments->operands, 1, &users);
+    int code = conversation_read_users(arguments->operands, 1, &users);
     request.user_ids = users.ids;
     request.n_user_ids = users.count;
     if (code == 0) {

@@ -4,6 +4,21 @@
 #define RAFTOGRAM_CTL_CONVERSATIONS_H
 
 #include "cli/arguments.h"
+#include "cli/output.h"
+
+#define USERS_MAX 1000 /* of one request, and of one page of members */
+
+struct users {
+    struct buf text; /* the ids, each ended by NUL */
+    char *ids[USERS_MAX];
+    size_t count;
+};
+
+/* Splits lists with commas between ids. Returns 0, or an exit code after a line on stderr. Finish
+ * `out->text` in every case. */
+int conversation_read_users(char *const *lists, size_t count, struct users *out);
+/* Adds the ids to a table as one cell; "-" for none. */
+void conversation_add_users_cell(struct table *table, char *const *ids, size_t count);
 
 /* The cluster chooses the id, so the operand is the name. */
 int conversation_create(struct cluster *cluster, const struct arguments *arguments);

@@ -9,6 +9,7 @@
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "cli/output.h"
+#include "policy/policy.h"
 #include "raftogram/v1/messaging.pb-c.h"
 #include "trash/trash.h"
 #include "verbs.h"
@@ -416,6 +417,7 @@ static const struct action actions[] = {
     {"join", AN_ID, 1, 1, 0, joining_join},
     {"archive", AN_ID, 1, 1, 0, joining_set_archived},
     {"unarchive", AN_ID, 1, 1, 0, joining_set_archived},
+    {"policy", "CHANNEL [RULE=VALUE]...", 1, 6, 0, policy_run},
     {"default", AN_ID, 1, 1, 0, joining_set_default},
     {"undefault", AN_ID, 1, 1, 0, joining_set_default},
 };
@@ -429,7 +431,8 @@ static int run_channel(struct cluster *cluster, const struct arguments *argument
         complain(
             "channel is followed by list, info, create, update, purge, delete, trash, restore, "
             "trashed, topic, members, "
-            "add, remove, leave, owner, join, archive, unarchive, default or undefault, not by "
+            "add, remove, leave, owner, join, archive, unarchive, policy, default or undefault, "
+            "not by "
             "\"%s\"; see raftogramctl channel -h",
             name);
         return EXIT_USAGE;
@@ -482,6 +485,10 @@ const struct verb verb_channel = {
         "  join CHANNEL              adds a public channel to those that you follow\n"
         "  archive CHANNEL           makes it read-only; unarchive undoes that\n"
         "  default CHANNEL           has new accounts join it; undefault undoes that\n"
+        "  policy CHANNEL            shows who may post, reply, mention everyone and curate\n"
+        "    RULE=anyone|restricted    changes posting, replying, everyone or curating\n"
+        "    posters=USER[,...]        who may beside the managers; empty: nobody\n"
+        "    none                      removes the policy\n"
         "Limits are -max-messages N, -max-bytes SIZE, -max-age DURATION and -dedupe-window\n"
         "DURATION; 0 takes one away. The newest message stays, unless -expire-newest lets\n"
         "-max-age remove it. A channel that is created again with the id of a deleted one\n"
@@ -491,6 +498,7 @@ const struct verb verb_channel = {
         "  raftogramctl channel create alerts -max-age 24h -max-messages 100000\n"
         "  raftogramctl channel update alerts -max-age 0\n"
         "  raftogramctl channel purge alerts all\n"
+        "  raftogramctl channel policy news posting=restricted posters=ann,bob\n"
         "  raftogramctl channel create -private Plans -members bob,carol -topic Launch\n",
     .operands_min = 1,
     .operands_max = ARGUMENTS_OPERANDS_MAX,
@@ -499,6 +507,6 @@ const struct verb verb_channel = {
     .exclusive = {OPTION(LIMIT) | OPTION(WATCH), OPTION(QUERY) | OPTION(WATCH)},
     .first_operand = "list|info|create|update|purge|delete|trash|restore|trashed|topic|members|add|"
                      "remove|leave|owner|"
-                     "join|archive|unarchive|default|undefault",
+                     "join|archive|unarchive|policy|default|undefault",
     .run = run_channel,
 };

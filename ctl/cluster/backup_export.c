@@ -82,6 +82,17 @@ static int export_channel(void *context, const struct store_channel *channel)
     return rc == 0 ? end_if_output_is_gone() : rc;
 }
 
+/* Points to the ids of a list. Returns their number. */
+static size_t link_ids(struct bytes list, char **out, size_t count_max)
+{
+    char *text = unconst(list.data);
+    size_t count = 0;
+    for (size_t at = 0; at < list.size && count < count_max; at += strlen(text + at) + 1) {
+        out[count++] = text + at;
+    }
+    return count;
+}
+
 static void describe_attention(const struct message *message, Raftogram__V1__Mentioned *mentioned,
                                char *ids[MESSAGE_MENTIONS_MAX], Raftogram__V1__StoredMessage *row)
 {
@@ -96,13 +107,12 @@ static void describe_attention(const struct message *message, Raftogram__V1__Men
     if (!message->has_mentioned) {
         return;
     }
-    const struct bytes list = message_mentions(message);
-    char *text = unconst(list.data);
-    for (size_t at = 0; at < list.size && mentioned->n_user_ids < MESSAGE_MENTIONS_MAX;
-         at += strlen(text + at) + 1) {
-        ids[mentioned->n_user_ids++] = text + at;
-    }
+    const struct message_mentions lists = message_mentions(message);
     mentioned->user_ids = ids;
+    mentioned->n_user_ids = link_ids(lists.user_ids, ids, MESSAGE_MENTIONS_MAX);
+    mentioned->group_ids = ids + mentioned->n_user_ids;
+    mentioned->n_group_ids = link_ids(lists.group_ids, mentioned->group_ids,
+                                      MESSAGE_MENTIONS_MAX - mentioned->n_user_ids);
     mentioned->is_everyone = message->mentions_everyone;
     mentioned->is_here = message->mentions_here;
     row->decision_case = RAFTOGRAM__V1__STORED_MESSAGE__DECISION_MENTIONED;

@@ -89,12 +89,27 @@ static int read_plain_value(struct record *record, struct bytes value)
     return 0;
 }
 
+/* A record that uses nothing of a later format has the line that it had before. */
+static size_t count_fields(const struct record_value *row, const char *decoded)
+{
+    const size_t count = row->field_count - row->later_count;
+    for (size_t i = count; i < row->field_count; i++) {
+        const void *member = decoded + row->fields[i].offset;
+        if (row->fields[i].size_max == 0 ? *(const uint64_t *)member != 0
+                                         : ((const struct bytes *)member)->size > 0) {
+            return row->field_count;
+        }
+    }
+    return count;
+}
+
 static int read_fields(struct record *record, struct bytes value)
 {
     const struct record_value *row = &record->type->value;
     char *decoded = malloc(row->struct_size);
     int rc = decoded != NULL ? record_value_decode(record->type, value, decoded) : ERR_NOMEM;
-    for (size_t i = 0; rc == 0 && i < row->field_count; i++) {
+    const size_t count = rc == 0 ? count_fields(row, decoded) : 0;
+    for (size_t i = 0; i < count; i++) {
         const struct record_field *field = &row->fields[i];
         struct member member = {
             .name = field->name, .meaning = field->meaning, .size_max = field->size_max};

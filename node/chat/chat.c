@@ -4,14 +4,18 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "chat/chat_internal.h"
+#include "chat/groups/group.h"
 #include "chat/markers.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
-static_assert(ACCOUNT_RESULT_BYTES_MAX <= COMMAND_MESSAGES_MAX * COMMAND_ITEM_BYTES, "see below");
 /* Room for the largest result, so that hashing one in apply cannot run out of memory. */
-enum { SCRATCH_BYTES = COMMAND_MESSAGES_MAX * COMMAND_ITEM_BYTES + 4096 };
+enum { RESULT_ITEMS_BYTES_MAX = 36 << 10, SCRATCH_BYTES = RESULT_ITEMS_BYTES_MAX + 4096 };
+static_assert(COMMAND_MESSAGES_MAX * COMMAND_ITEM_BYTES <= RESULT_ITEMS_BYTES_MAX, "a batch fits");
+static_assert(ACCOUNT_RESULT_BYTES_MAX <= RESULT_ITEMS_BYTES_MAX, "an account fits");
+static_assert(CONVERSATION_BYTES_MAX <= RESULT_ITEMS_BYTES_MAX, "a conversation fits");
+static_assert(GROUP_CHANGE_BYTES_MAX <= RESULT_ITEMS_BYTES_MAX, "a group fits");
 
 static int read_stored_meta(struct store *store, struct store_meta *out, struct markers *markers)
 {

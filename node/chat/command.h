@@ -41,7 +41,8 @@
  * kinds also keep the indexes of follows and of joined readers, note who has left a private channel
  * (attention/upkeep.h), and note whether a holder of `manage` has archived a public one. The
  * mentions of a message may have is_here (attention/mention_list.h). It also adds the option
- * `event`, which is the size of an admin event. That follows the options and the file ids.
+ * `event`, which is the size of an admin event. That follows the options and the file ids. Sends,
+ * topics and pins may have the option `claims`, and obey their channel's policy (policy/policy.h).
  */
 #ifndef RAFTOGRAM_CHAT_COMMAND_H
 #define RAFTOGRAM_CHAT_COMMAND_H
@@ -190,6 +191,7 @@ struct command {
     bool resets_time;
     uint8_t reach;  /* enum command_reach; of a decoded SEND_MESSAGES: that of all its messages */
     uint8_t flags;  /* enum conversation_flag */
+    uint8_t claims; /* enum sender_claim (policy/policy.h); of a batch as `reach` */
     uint64_t share; /* FILE, HOOK: the most bytes or hooks that the sender may hold (shares.h) */
     uint8_t thread; /* enum command_thread; of a decoded SEND_MESSAGES: not 0 if any has one */
     uint8_t operation; /* ATTEND */
@@ -206,6 +208,15 @@ struct command {
      */
     struct bytes event;
 };
+
+/* For a new message. `target` may be NULL. Outside its thread, a reply to a thread-only message
+ * would be shown nowhere. */
+static inline bool command_is_thread_only(const struct command *message,
+                                          const struct message *target)
+{
+    return target != NULL && message->thread != THREAD_AND_CHANNEL &&
+           (message->thread == THREAD_ONLY || target->is_thread_only);
+}
 
 /* Why a command is refused before it is proposed, and (with the largest limits) in apply. */
 enum command_fault {

@@ -4,6 +4,7 @@
 #include "base/errors.h"
 #include "chat/attention/attention.h"
 #include "chat/files/file.h"
+#include "chat/policy/policy.h"
 
 #include <stddef.h>
 #include <string.h>
@@ -11,6 +12,11 @@
 static bool is_reach(uint64_t value)
 {
     return (value & REACH_PRIVATE) != 0;
+}
+
+static bool is_stated(uint64_t value)
+{
+    return (value & SENDER_IS_STATED) != 0;
 }
 
 static bool is_setting(uint64_t value)
@@ -60,6 +66,9 @@ const struct command_option command_options[] = {
     OPTION(42, "is_import", is_import, 1, 10, .kinds = KIND(FILE)),
     OPTION(43, "is_of_bucket", is_of_bucket, 1, 10, .kinds = KIND(FILE)),
     OPTION(44, "event", event.size, COMMAND_EVENT_BYTES_MAX, 11, ALL_KINDS),
+    OPTION(45, "claims", claims, (SENDER_HAS_CREATE << 1) - 1, 11,
+           .kinds = KIND(SEND_MESSAGE) | KIND(SET_TOPIC) | KIND(ATTEND), .is_valid = is_stated,
+           .raises_batch = true),
 };
 
 static inline uint64_t get(const struct command *command, const struct command_option *option)

@@ -59,6 +59,7 @@ struct overlay_channel {
     bool is_published;     /* false: made in the open batch */
     bool is_archive_known; /* apply's cache of the channel's record */
     bool is_archived;
+    uint8_t rules;             /* of its policy; known with is_archived */
     uint64_t durable_sequence; /* the store has the messages up to it */
     uint64_t generation;       /* the newest that lists the channel, */
     size_t generation_slot;    /*   and where */

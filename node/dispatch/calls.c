@@ -75,6 +75,10 @@ static bool may_be_of_changed_account(const struct work *work)
         return request->outcome == NODE_FORBIDDEN && work->tries == 0 &&
                access_is_on(work->dispatch);
     }
+    /* Once this node has applied the refusal, it knows of the policy, and of the caller's roles. */
+    if (request->result.outcome == COMMAND_CHANNEL_RESTRICTED) {
+        return work->tries == 0 && (work->may_lack_claims || access_may_lag(&work->call->caller));
+    }
     return request->result.outcome == COMMAND_ACCOUNT_CHANGED ||
            (request->result.outcome == COMMAND_NOT_AUTHOR && work->tries == 0 &&
             request->chain == NULL && access_may_lag(&work->call->caller));
@@ -205,7 +209,7 @@ static void try_call(struct work *work)
     if (!is_first) {
         call->status = (struct dispatch_status){0};
         work->request = (struct node_request){0};
-        work->is_admitted = work->has_item = work->is_stranger = false;
+        work->is_admitted = work->has_item = work->is_stranger = work->may_lack_claims = false;
         buf_reset(&work->command);
         buf_reset(&work->caller);
     }

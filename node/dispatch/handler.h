@@ -73,14 +73,15 @@ struct work {
     /* Set by prepare() of a read, or NULL: answers from memory alone, in dispatch_complete(), and
      * so saves the reader's thread. Returns false if the store has to be asked. */
     bool (*read_memory)(struct work *work);
-    bool is_admitted;   /* its fields are good, and the caller has the right */
-    bool is_denied;     /* the caller is not known, or has no right to call */
-    bool is_privileged; /* it uses `manage` or `access` of `conversations`, and is audited */
-    bool is_stranger;   /* reach_is_stranger(): its roles decide about every channel */
-    void *progress;     /* of a read in several slices, which frees it; NULL: not begun */
-    bool has_item;      /* a refusal is about one message of a batch, */
-    uint32_t item;      /* at this position */
-    uint64_t begin_ns;  /* slow.c's */
+    bool is_admitted;     /* its fields are good, and the caller has the right */
+    bool is_denied;       /* the caller is not known, or has no right to call */
+    bool is_privileged;   /* it uses `manage` or `access` of `conversations`, and is audited */
+    bool is_stranger;     /* reach_is_stranger(): its roles decide about every channel */
+    bool may_lack_claims; /* claims_state() knew of no policy */
+    void *progress;       /* of a read in several slices, which frees it; NULL: not begun */
+    bool has_item;        /* a refusal is about one message of a batch, */
+    uint32_t item;        /* at this position */
+    uint64_t begin_ns;    /* slow.c's */
     /* Optional, set by prepare(): about how many messages and records its command writes. With it,
      * more of a caller's commands can be in flight. The caller pays what apply measures. */
     uint32_t expected_rows;

@@ -6,6 +6,7 @@
 #include "services/channels/channels.h"
 #include "services/cluster/cluster.h"
 #include "services/files/files.h"
+#include "services/groups/groups.h"
 #include "services/hooks/hooks.h"
 #include "services/import/import.h"
 #include "services/kv/kv.h"
@@ -13,16 +14,16 @@
 #include "services/messages/messages.h"
 #include "services/organization/organization.h"
 #include "services/people/people.h"
+#include "services/policy/policy.h"
 #include "services/presence/presence.h"
 #include "services/push/push.h"
 #include "services/search/search.h"
 #include "services/trash/trash.h"
 
 const struct service *const services[] = {
-    &cluster_service,      &kv_service,           &messages_service,
-    &channels_service,     &accounts_service,     &files_service,
-    &hooks_service,        &search_service,       &presence_service,
-    &people_service,       &attention_service,    &push_service,
-    &import_service,       &trash_service,        &make_private_service,
-    &organization_service, &admin_events_service, NULL,
+    &cluster_service,      &kv_service,           &messages_service,     &channels_service,
+    &accounts_service,     &files_service,        &hooks_service,        &search_service,
+    &presence_service,     &people_service,       &attention_service,    &push_service,
+    &import_service,       &policy_service,       &groups_service,       &trash_service,
+    &make_private_service, &organization_service, &admin_events_service, NULL,
 };

@@ -38,7 +38,7 @@ static void put_message(struct buf *out, const struct store_message *row)
     }
     if (has_more) {
         buf_append_u64(out, head.thread_sequence);
-        put_bytes(out, message_mentions(message));
+        put_bytes(out, message_stored_mentions(message));
     }
 }
 

@@ -20,7 +20,7 @@ enum { FRAMING_BYTES = 56, SENDER_FRAMING_BYTES = 3, ATTENTION_FRAMING_BYTES = 2
 enum { FILE_GROWTH = 3 };
 enum { BLOCK_BYTES = 64 };
 static_assert((STORE_PAYLOAD_BYTES_MAX + 3 * STORE_ID_BYTES_MAX + MESSAGE_FILES_BYTES_MAX +
-               MESSAGE_MENTIONS_BYTES_MAX) /
+               MESSAGE_STORED_MENTIONS_BYTES_MAX) /
                       BLOCK_BYTES <
                   UINT16_MAX,
               "first_blocks holds every size");
@@ -49,7 +49,7 @@ struct message *message_create_from(uint64_t sequence, int64_t timestamp_ms,
     CHECK(parts->client_id.size <= UINT16_MAX);
     CHECK(parts->payload.size <= UINT32_MAX);
     CHECK(parts->sender_id.size <= UINT16_MAX);
-    CHECK(parts->mentions.size <= MESSAGE_MENTIONS_BYTES_MAX);
+    CHECK(parts->mentions.size <= MESSAGE_STORED_MENTIONS_BYTES_MAX);
     struct message *message = malloc(
         sizeof(*message) + parts->author_id.size + parts->client_id.size + parts->payload.size +
         parts->files.size + parts->mentions.size + parts->sender_id.size);
@@ -155,15 +155,51 @@ struct bytes message_sender_id(const struct message *message)
                           message->sender_size};
 }
 
-struct bytes message_mentions(const struct message *message)
+struct bytes message_stored_mentions(const struct message *message)
 {
     const struct bytes files = message_files(message);
     return (struct bytes){(const uint8_t *)files.data + files.size, message->mentions_size};
 }
 
+static const char separator[] = "@";
+
+/* Takes the ids before the next separator, and that. */
+static struct bytes take_part(struct bytes *list)
+{
+    const char *begin = list->data;
+    const char *end = list->size > 0 ? memchr(begin, separator[0], list->size - 1) : NULL;
+    const struct bytes part = {begin, end != NULL ? (size_t)(end - begin) : list->size};
+    *list = end != NULL ? (struct bytes){end + sizeof(separator),
+                                         list->size - part.size - sizeof(separator)}
+                        : (struct bytes){0};
+    return part;
+}
+
+struct message_mentions message_split_mentions(struct bytes stored)
+{
+    struct message_mentions mentions;
+    mentions.user_ids = take_part(&stored);
+    mentions.group_ids = take_part(&stored);
+    mentions.member_ids = stored;
+    return mentions;
+}
+
+struct message_mentions message_mentions(const struct message *message)
+{
+    return message_split_mentions(message_stored_mentions(message));
+}
+
+void message_add_groups(struct buf *out, struct bytes group_ids, struct bytes member_ids)
+{
+    buf_append(out, separator, sizeof(separator));
+    buf_append(out, group_ids.data, group_ids.size);
+    buf_append(out, separator, sizeof(separator));
+    buf_append(out, member_ids.data, member_ids.size);
+}
+
 bool message_mentions_are_valid(struct bytes list)
 {
-    return list.size == 0 || (list.size <= MESSAGE_MENTIONS_BYTES_MAX &&
+    return list.size == 0 || (list.size <= MESSAGE_STORED_MENTIONS_BYTES_MAX &&
                               ((const uint8_t *)list.data)[list.size - 1] == 0);
 }
 

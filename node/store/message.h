@@ -12,6 +12,9 @@
 
 #define MESSAGE_MENTIONS_MAX 64
 #define MESSAGE_MENTIONS_BYTES_MAX ((size_t)MESSAGE_MENTIONS_MAX * 33)
+#define MESSAGE_GROUP_MEMBERS_MAX 1000 /* whom the groups of one message reach */
+#define MESSAGE_STORED_MENTIONS_BYTES_MAX \
+    (MESSAGE_MENTIONS_BYTES_MAX + (size_t)MESSAGE_GROUP_MEMBERS_MAX * 33 + 4)
 
 enum message_kind {
     MESSAGE_PLAIN = 0,
@@ -65,7 +68,7 @@ struct message_parts {
     struct bytes payload;
     struct bytes files; /* a valid list (message_files.h) */
     struct bytes sender_id;
-    struct bytes mentions; /* ids, each followed by a 0 byte */
+    struct bytes mentions; /* as message_stored_mentions() */
 };
 /* The same, with files, mentions or a sender. */
 struct message *message_create_from(uint64_t sequence, int64_t timestamp_ms,
@@ -96,8 +99,18 @@ struct bytes message_payload(const struct message *message);
 struct bytes message_files(const struct message *message);
 /* Returns who wrote it under another person's account; empty if nobody did. */
 struct bytes message_sender_id(const struct message *message);
-/* Returns the mentioned accounts, each followed by a 0 byte. */
-struct bytes message_mentions(const struct message *message);
+/* Lists of ids, each followed by a 0 byte. */
+struct message_mentions {
+    struct bytes user_ids; /* the accounts that it names */
+    struct bytes group_ids;
+    struct bytes member_ids; /* of those groups, when it was sent */
+};
+struct message_mentions message_mentions(const struct message *message);
+/* Returns them as one list. If there are groups, the id "@" precedes them, and their members. */
+struct bytes message_stored_mentions(const struct message *message);
+struct message_mentions message_split_mentions(struct bytes stored);
+/* Appends to the user_ids what makes them such a list. */
+void message_add_groups(struct buf *out, struct bytes group_ids, struct bytes member_ids);
 bool message_mentions_are_valid(struct bytes list);
 /* Its flags of threads and mentions, as one number. */
 unsigned message_attention(const struct message *message);

@@ -331,7 +331,7 @@ static int take_message_fields(struct bytes_reader *reader, struct row_message *
             out->sender_id.size = value;
         } else if (number == MESSAGE_ATTENTION && value <= MESSAGE_ATTENTION_MAX) {
             out->attention = (uint8_t)value;
-        } else if (number == MESSAGE_MENTIONS_SIZE && value <= MESSAGE_MENTIONS_BYTES_MAX) {
+        } else if (number == MESSAGE_MENTIONS_SIZE && value <= MESSAGE_STORED_MENTIONS_BYTES_MAX) {
             out->mentions.size = value;
         } else if (number == MESSAGE_THREAD_SEQUENCE) {
             out->thread_sequence = value;

@@ -7,6 +7,7 @@
 #include "chat/apply_record_access.h"
 #include "chat/attention/apply_attention.h"
 #include "chat/channels/conversation.h"
+#include "chat/groups/group.h"
 #include "chat/guests/apply_guests.h"
 #include "chat/guests/apply_invites.h"
 
@@ -71,14 +72,15 @@ static bool load_account(struct step *step, struct bytes id)
 
 /* The id of a disabled subject stays taken, or a new account would inherit the block. So does
  * that of a past member of a private channel, whose messages and channels it would inherit. */
-static bool is_taken(struct step *step, struct bytes id)
+bool records_is_id_taken(struct record_access *records, struct bytes id)
 {
     struct account other;
     uint8_t key[ACCOUNT_KEY_BYTES];
     account_subject_key(id, key);
-    return records_get_account(&step->records, id, &other) ||
-           records_get(&step->records, RECORD_KEY(past_member_record, key)).size > 0 ||
-           records_get_standing(&step->records, id).is_disabled != 0;
+    return records_get_account(records, id, &other) ||
+           records_get(records, RECORD_KEY(past_member_record, key)).size > 0 ||
+           records_get(records, RECORD_KEY(group_record, id)).size > 0 ||
+           records_get_standing(records, id).is_disabled != 0;
 }
 
 static void end_invites(struct step *step, struct bytes owner)
@@ -247,7 +249,7 @@ static enum command_outcome apply_register(struct step *step)
     if (!account_is_id(id)) {
         return COMMAND_REFUSED;
     }
-    if (is_taken(step, id)) {
+    if (records_is_id_taken(&step->records, id)) {
         return COMMAND_USER_EXISTS;
     }
     step->guest_until_ms = invite.guest_until_ms;
@@ -272,7 +274,8 @@ static struct bytes find_free_id(struct step *step)
 {
     struct bytes id = step->change->user_id;
     uint64_t number = 1;
-    while (account_list_has(step->change->reserved, id) || is_taken(step, id)) {
+    while (account_list_has(step->change->reserved, id) ||
+           records_is_id_taken(&step->records, id)) {
         number += number == ACCOUNT_NUMBERED_IDS_MAX ? step->records.index : 1;
         id = account_number_id(step->change->user_id, number, step->id);
     }
@@ -522,7 +525,7 @@ static enum command_outcome apply_set_password(struct step *step)
 
 static enum command_outcome apply_create_bot(struct step *step)
 {
-    if (is_taken(step, step->change->user_id)) {
+    if (records_is_id_taken(&step->records, step->change->user_id)) {
         return COMMAND_USER_EXISTS;
     }
     create_account(step, step->change->user_id, step->change->roles, ACCOUNT_IS_BOT);
@@ -531,7 +534,7 @@ static enum command_outcome apply_create_bot(struct step *step)
 
 static enum command_outcome apply_create_user(struct step *step)
 {
-    if (is_taken(step, step->change->user_id)) {
+    if (records_is_id_taken(&step->records, step->change->user_id)) {
         return COMMAND_USER_EXISTS;
     }
     create_account(step, step->change->user_id, step->change->roles, ACCOUNT_IS_UNCLAIMED);

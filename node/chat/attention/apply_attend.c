@@ -3,6 +3,7 @@
 #include "chat/attention/apply_shared.h"
 #include "chat/channels/apply_channels.h"
 #include "chat/guests/apply_guests.h"
+#include "chat/policy/apply_policy.h"
 
 #include <string.h>
 
@@ -114,6 +115,10 @@ static enum command_outcome change_thread(const struct step *step, struct comman
 static enum command_outcome pin(const struct step *step)
 {
     const struct command *command = step->command;
+    if (!policy_allows(step->at.records, step->at.channel, command->guard.subject, command,
+                       RULE_CURATING)) {
+        return COMMAND_CHANNEL_RESTRICTED;
+    }
     struct message *message = NULL;
     int rc = command->target_sequence < step->reached.floor
                  ? ERR_NOT_FOUND

@@ -37,7 +37,7 @@ void attention_order_sweep(struct record_access *records, struct bytes user_id);
 
 /* ---- apply_refusals.c ---- */
 
-/* Sets `outcome` to COMMAND_CHANNEL_ARCHIVED if the channel is. */
+/* Sets `outcome` to COMMAND_CHANNEL_ARCHIVED if the channel is. Also loads its `rules`. */
 int attention_refuse_archived(struct chat *chat, struct overlay_channel *channel,
                               enum command_outcome *outcome);
 /* Sets `outcome` to COMMAND_FORBIDDEN if a public channel's creator alone may send the command, and
@@ -65,8 +65,8 @@ bool attention_forget_reader(struct record_access *records, struct bytes user_id
 /* ---- apply_recipients.c ---- */
 
 /* For a message that is about to be the channel's next one. `target` may be NULL. Fills in
- * thread_sequence and is_thread_only, and leaves only accounts in `mentions`, which is then a view
- * of `memory`. */
+ * thread_sequence and is_thread_only, and leaves only accounts in `mentions`, followed by the
+ * groups (store/message.h). That is then a view of `memory`. */
 int attention_note_message(struct chat *chat, struct overlay_channel *channel,
                            struct command *message, const struct message *target,
                            struct buf *memory, enum command_outcome *outcome);

@@ -2,6 +2,7 @@
 #include "base/errors.h"
 #include "chat/attention/apply_shared.h"
 #include "chat/attention/mention_list.h"
+#include "chat/groups/apply_groups.h"
 #include "chat/messages/apply_message.h"
 #include "chat/messages/records.h"
 #include "chat/records/record_types.h"
@@ -14,7 +15,7 @@ struct draft {
     uint64_t sequence;
     struct reader_key author;
     size_t count;
-    struct recipient readers[MESSAGE_MENTIONS_MAX + ATTENTION_PUSHED_MAX + 1];
+    struct recipient readers[ATTENTION_RECIPIENTS_MAX];
 };
 
 static void add_reader(struct draft *draft, const struct reader_key *reader, unsigned causes)
@@ -73,28 +74,37 @@ static void store_draft(const struct attended *at, struct draft *draft,
 
 /* ---- new messages and edits ---- */
 
-static void keep_accounts(struct record_access *records, struct command *message,
-                          struct buf *memory)
+/* Leaves only accounts in the entry, and appends the groups. */
+static void resolve_mentions(const struct attended *at, struct command *message, struct buf *memory)
 {
+    struct record_access *records = at->records;
     struct bytes list = message->mentions;
     struct mention_entry entry;
     if (!mention_list_next(&list, &entry) || entry.count == 0) {
         return;
     }
     struct buf ids = {0};
+    struct buf others = {0};
     struct account account;
     entry.count = 0;
     for (struct bytes id; account_list_next(&entry.ids, &id);) {
-        if (!account_list_has(buf_bytes(&ids), id) && records_get_account(records, id, &account) &&
-            (account.flags & ACCOUNT_IS_ERASED) == 0) {
+        if (account_list_has(buf_bytes(&ids), id)) {
+            continue;
+        }
+        if (!records_get_account(records, id, &account)) {
+            account_list_add(&others, id);
+        } else if ((account.flags & ACCOUNT_IS_ERASED) == 0) {
             account_list_add(&ids, id);
             entry.count++;
         }
     }
     entry.ids = buf_bytes(&ids);
     mention_list_add(memory, &entry);
-    records_fail(records, buf_failed(&ids) || buf_failed(memory) ? ERR_NOMEM : 0);
+    groups_add_mentions(at, message, buf_bytes(&others), memory);
+    records_fail(records,
+                 buf_failed(&ids) || buf_failed(&others) || buf_failed(memory) ? ERR_NOMEM : 0);
     message->mentions = buf_bytes(memory);
+    buf_finish(&others);
     buf_finish(&ids);
 }
 
@@ -104,8 +114,9 @@ static void add_mentions(const struct attended *at, struct draft *draft, struct 
 {
     struct mention_entry entry = {0};
     (void)mention_list_next(&list, &entry);
+    struct bytes members = message_split_mentions(list).member_ids;
     draft->recipients.flags |= entry.is_everyone ? RECIPIENTS_EVERYONE : 0;
-    for (struct bytes id; account_list_next(&entry.ids, &id);) {
+    for (struct bytes id; account_list_next(&entry.ids, &id) || account_list_next(&members, &id);) {
         if (items_may_read(at, id)) {
             const struct reader_key reader = reader_key_of(id);
             add_reader(draft, &reader, RECIPIENT_MENTIONED);
@@ -170,11 +181,10 @@ static void note_new(const struct attended *at, struct command *message,
     struct draft draft = {.recipients.time_ms = (uint64_t)apply_time_in(at->channel, message),
                           .sequence = at->last_sequence + 1,
                           .author = reader_key_of(message->author_id)};
-    /* Outside its thread, a reply to a thread-only message would be shown nowhere. */
     if (target != NULL && (message->thread != THREAD_NONE || target->is_thread_only)) {
         message->thread_sequence =
             target->thread_sequence != 0 ? target->thread_sequence : target->sequence;
-        message->is_thread_only = message->thread != THREAD_AND_CHANNEL;
+        message->is_thread_only = command_is_thread_only(message, target);
         draft.recipients.root = message->thread_sequence;
         draft.recipients.flags = message->is_thread_only ? RECIPIENTS_THREAD_ONLY : 0;
     }
@@ -236,7 +246,7 @@ int attention_note_message(struct chat *chat, struct overlay_channel *channel,
 {
     struct record_access records = {.chat = chat, .now_ms = (uint64_t)message->timestamp_ms};
     const struct attended at = attended_of(&records, channel);
-    keep_accounts(&records, message, memory);
+    resolve_mentions(&at, message, memory);
     if (message->message_kind == MESSAGE_PLAIN) {
         note_new(&at, message, target);
     } else if (target != NULL) {

@@ -6,12 +6,14 @@ int attention_refuse_archived(struct chat *chat, struct overlay_channel *channel
 {
     if (!channel->is_archive_known && atomic_load(&chat->has_conversations)) {
         struct record_access records = {.chat = chat};
-        uint64_t flags = records_get_conversation(&records, apply_life_of(channel)).flags;
+        const struct conversation conversation =
+            records_get_conversation(&records, apply_life_of(channel));
         if (records_finish(&records) != 0) {
             return records.rc;
         }
         channel->is_archive_known = true;
-        channel->is_archived = (flags & CONVERSATION_IS_ARCHIVED) != 0;
+        channel->is_archived = (conversation.flags & CONVERSATION_IS_ARCHIVED) != 0;
+        channel->rules = (uint8_t)conversation.rules;
     }
     if (channel->is_archive_known && channel->is_archived) {
         *outcome = COMMAND_CHANNEL_ARCHIVED;

@@ -6,14 +6,17 @@
 
 #include "chat/accounts/account.h"
 #include "store/client_id.h"
+#include "store/message.h"
 
 #define ATTENTION_PINS_MAX 100
 #define ATTENTION_DEFAULTS_MAX 100
 /* Followers of a thread into whose inbox each reply is written. For later ones the thread is
  * *crowded*: their inbox reads its index. */
 #define ATTENTION_PUSHED_MAX 50
-#define ATTENTION_CROWDED_MAX 200  /* the latest that an inbox reads, for each cause */
-#define ATTENTION_ITEMS_MAX 16384  /* that one command adds to inboxes, or removes */
+#define ATTENTION_CROWDED_MAX 200 /* the latest that an inbox reads, for each cause */
+#define ATTENTION_ITEMS_MAX 16384 /* that one command adds to inboxes, or removes */
+#define ATTENTION_RECIPIENTS_MAX \
+    (MESSAGE_MENTIONS_MAX + MESSAGE_GROUP_MEMBERS_MAX + ATTENTION_PUSHED_MAX + 1)
 #define ATTENTION_FOLLOWS_MAX 1000 /* the latest of a reader that are listed, for each cause */
 #define ATTENTION_UNREAD_MAX 100   /* so many unread items are counted */
 #define ATTENTION_INDEXED_ID_BYTES 64

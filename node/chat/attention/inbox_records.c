@@ -4,8 +4,6 @@
 
 #include <string.h>
 
-#define RECIPIENTS_MAX (MESSAGE_MENTIONS_MAX + ATTENTION_PUSHED_MAX + 1)
-
 /* ---- recipients ---- */
 
 struct draft {
@@ -14,7 +12,7 @@ struct draft {
     const struct message *message;
     uint64_t flags;
     size_t count;
-    struct recipient readers[RECIPIENTS_MAX];
+    struct recipient readers[ATTENTION_RECIPIENTS_MAX];
 };
 
 /* Whether a reader could see the message when it was sent is known only from their inbox. */
@@ -30,7 +28,7 @@ static void add_if_indexed(struct draft *draft, struct reader_key reader, unsign
     while (i < draft->count && memcmp(&draft->readers[i].key, &reader, sizeof(reader)) != 0) {
         i++;
     }
-    if (i < RECIPIENTS_MAX) {
+    if (i < ATTENTION_RECIPIENTS_MAX) {
         draft->readers[i].key = reader;
         draft->readers[i].causes |= (uint8_t)cause;
         draft->count += i == draft->count;
@@ -40,9 +38,10 @@ static void add_if_indexed(struct draft *draft, struct reader_key reader, unsign
 /* `text` is the message or its latest edit. */
 static void add_mentions(struct draft *draft, const struct message *text)
 {
-    struct bytes ids = message_mentions(text);
+    struct message_mentions mentions = message_mentions(text);
     draft->flags |= text->mentions_everyone ? RECIPIENTS_EVERYONE : 0;
-    for (struct bytes id; account_list_next(&ids, &id);) {
+    for (struct bytes id; account_list_next(&mentions.user_ids, &id) ||
+                          account_list_next(&mentions.member_ids, &id);) {
         add_if_indexed(draft, reader_key_of(id), RECIPIENT_MENTIONED);
     }
 }
@@ -173,7 +172,7 @@ static const struct record_field recipients_fields[] = {
     RECORD_NUMBER(recipients, flags),
     RECORD_FIELD(recipients, author, sizeof(struct reader_key), MEANS_READER),
     RECORD_FIELD(recipients, stored_id, STORE_ID_BYTES_MAX, MEANS_CHANNEL_ID),
-    RECORD_BYTES(recipients, readers, RECIPIENTS_MAX * sizeof(struct recipient)),
+    RECORD_BYTES(recipients, readers, ATTENTION_RECIPIENTS_MAX * sizeof(struct recipient)),
 };
 
 const struct record_type recipients_record = {

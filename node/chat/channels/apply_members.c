@@ -8,6 +8,7 @@
 #include "chat/channels/apply_member_list.h"
 #include "chat/hooks/apply_hooks.h"
 #include "chat/messages/apply_message.h"
+#include "chat/policy/apply_policy.h"
 #include "chat/trash/apply_trash.h"
 
 #include <stdlib.h>
@@ -190,7 +191,10 @@ static enum command_outcome decide(struct step *step)
     }
     if (step->command->kind == COMMAND_SET_TOPIC) {
         step->members.conversation.topic = step->command->payload;
-        return COMMAND_OK;
+        return policy_allows(&step->members.records, step->reached.channel,
+                             step->command->guard.subject, step->command, RULE_CURATING)
+                   ? COMMAND_OK
+                   : COMMAND_CHANNEL_RESTRICTED;
     }
     if (!step->reached.is_private) {
         return COMMAND_NOT_PRIVATE;

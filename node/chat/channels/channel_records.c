@@ -12,6 +12,9 @@ static const struct record_field conversation_fields[] = {
     RECORD_INTERNAL(conversation, newest, ACCOUNT_KEY_BYTES),
     RECORD_FIELD(conversation, people, CONVERSATION_LIST_BYTES(CONVERSATION_DIRECT_MAX),
                  MEANS_NAMES),
+    RECORD_NUMBER(conversation, rules),
+    RECORD_FIELD(conversation, posters, CONVERSATION_LIST_BYTES(CONVERSATION_POSTERS_MAX),
+                 MEANS_NAMES),
 };
 
 static bool is_conversation(const void *value)
@@ -26,11 +29,14 @@ const struct record_type conversation_record = {
     .name = "conversation",
     .format = 6,
     .key = {KEY_TAG("pc"), KEY_LIFE},
-    .value = {VALUE_STRUCT(conversation, conversation_fields), .is_valid = is_conversation},
+    .value = {VALUE_STRUCT(conversation, conversation_fields), .optional_count = 2,
+              .later_count = 2, .is_valid = is_conversation},
     .on_export = EXPORTED,
-    .if_lost = "left out with the topic and the archiving; the oldest member now owns a private "
+    .if_lost = "left out with the topic, the policy and the archiving; the oldest member now owns "
+               "a private "
                "channel, and new members see no history: set these again",
-    .on_erasure = POLICY_KEPT("a public channel names its creator, and a direct one its members"),
+    .on_erasure = POLICY_KEPT(
+        "a public channel names its creator, a direct one its members, and a policy its posters"),
     .on_channel_deletion = POLICY_REMOVED,
     .on_restore = RESTORE_KEEPS,
 };

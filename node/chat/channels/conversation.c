@@ -6,7 +6,8 @@
 #include <assert.h>
 #include <string.h>
 
-static_assert(CONVERSATION_TOPIC_BYTES_MAX + CONVERSATION_LIST_BYTES(CONVERSATION_DIRECT_MAX) +
+static_assert(CONVERSATION_TOPIC_BYTES_MAX +
+                      CONVERSATION_LIST_BYTES(CONVERSATION_DIRECT_MAX + CONVERSATION_POSTERS_MAX) +
                       128 <=
                   CONVERSATION_BYTES_MAX,
               "the largest record fits");

@@ -18,7 +18,8 @@
 #define CONVERSATION_ADDED_MAX 1000 /* by one command, beside a creator */
 #define CONVERSATION_DIRECT_MAX 9   /* members of a direct channel */
 #define CONVERSATION_LIST_BYTES(count) ((size_t)(count) * (ACCOUNT_SUBJECT_BYTES_MAX + 1))
-#define CONVERSATION_BYTES_MAX 4096 /* of an encoded struct conversation */
+#define CONVERSATION_POSTERS_MAX 100
+#define CONVERSATION_BYTES_MAX 32768 /* of an encoded struct conversation */
 
 /* True for the form that the ids of private channels have. A public channel may have it too. */
 bool conversation_may_be_private(struct bytes id);
@@ -69,7 +70,9 @@ struct conversation {
     struct bytes owner;
     struct bytes oldest;
     struct bytes newest;
-    struct bytes people; /* of a direct channel: a list of its members, sorted */
+    struct bytes people;  /* of a direct channel: a list of its members, sorted */
+    uint64_t rules;       /* enum policy_rule (policy/policy.h); 0: it has no policy */
+    struct bytes posters; /* a list */
 };
 /* Without one, a channel is public and has no topic. */
 RECORD_TYPE(conversation_record, struct conversation, uint64_t life);

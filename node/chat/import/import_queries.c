@@ -7,6 +7,7 @@
 #include "chat/attention/attention_queries.h"
 #include "chat/channels/conversation_queries.h"
 #include "chat/chat_internal.h"
+#include "chat/groups/group_queries.h"
 #include "chat/import/import_plan.h"
 #include "chat/make_private/move_queries.h"
 #include "chat/messages/records.h"
@@ -43,6 +44,7 @@ static int find_taken(struct chat *chat, const struct account_change *change, st
         account_list_has(change->reserved, id) ? 0 : chat_find_account(chat, id, &memory, &account);
     buf_finish(&memory);
     rc = rc == ERR_NOT_FOUND ? chat_find_past_member(chat, key) : rc;
+    rc = rc == ERR_NOT_FOUND ? chat_find_group(chat, id) : rc;
     if (rc != ERR_NOT_FOUND) {
         return rc;
     }

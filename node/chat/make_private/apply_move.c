@@ -130,6 +130,8 @@ static void put_members(struct step *step)
     members->conversation = (struct conversation){
         .flags = CONVERSATION_IS_PRIVATE | (before->flags & CONVERSATION_IS_ARCHIVED),
         .topic = before->topic,
+        .rules = before->rules,
+        .posters = before->posters,
     };
     guests_forget_channel(&members->records, members->life, &step->managed.conversation);
     members_add(members, step->entries, step->entry_count);

@@ -44,7 +44,8 @@ static struct message *create_message(const struct command *command, struct mess
     struct bytes list = command->mentions;
     struct mention_entry mentioned = {0};
     if (list.size > 0 && mention_list_next(&list, &mentioned)) {
-        parts->mentions = mentioned.ids;
+        /* Apply has put the groups behind the entry. */
+        parts->mentions = (struct bytes){mentioned.ids.data, mentioned.ids.size + list.size};
     }
     struct message *message = message_create_from(sequence, timestamp_ms, parts);
     if (message != NULL) {

@@ -8,6 +8,7 @@
 #include "chat/files/apply_files.h"
 #include "chat/messages/apply_kinds.h"
 #include "chat/messages/apply_message.h"
+#include "chat/policy/apply_policy.h"
 
 #include <stdlib.h>
 
@@ -47,6 +48,22 @@ static int append_checked(struct chat *chat, struct overlay_channel *channel,
     return rc;
 }
 
+/* The same in a channel with a policy. */
+static int append_if_allowed(struct chat *chat, struct overlay_channel *channel,
+                             const uint8_t sender[ACCOUNT_KEY_BYTES], const struct command *command,
+                             const struct message *target, const struct client_id_digest *client_id,
+                             enum command_outcome *outcome)
+{
+    struct command allowed = *command;
+    struct buf mentions = {0};
+    int rc = policy_check_message(chat, channel, sender, &allowed, target, &mentions, outcome);
+    if (rc == 0 && *outcome == COMMAND_OK) {
+        rc = append_checked(chat, channel, sender, &allowed, target, client_id, outcome);
+    }
+    buf_finish(&mentions);
+    return rc;
+}
+
 /* Sets `out` to the sequence: that of an earlier message with the same client id, or a new one.
  * Nothing is stored unless `*outcome` is COMMAND_OK. */
 static int store_message(struct chat *chat, struct overlay_channel *channel,
@@ -77,7 +94,9 @@ static int store_message(struct chat *chat, struct overlay_channel *channel,
         rc = apply_prepare_kind(chat, channel, command, outcome, &repeated, &target);
     }
     if (rc == 0 && *outcome == COMMAND_OK && repeated == 0) {
-        rc = append_checked(chat, channel, sender, command, target, client_id, outcome);
+        rc = channel->rules == 0
+                 ? append_checked(chat, channel, sender, command, target, client_id, outcome)
+                 : append_if_allowed(chat, channel, sender, command, target, client_id, outcome);
     }
     message_unref(target);
     *out = (struct command_item){repeated != 0 ? repeated : channel->state.last_sequence,

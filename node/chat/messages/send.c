@@ -33,6 +33,7 @@ int command_take_messages(struct bytes_reader *reader, bool may_have_options, st
         int rc = take_message(reader, may_have_options, &message, format);
         command.has_options |= message.has_options;
         command.reach |= message.reach;
+        command.claims |= message.claims;
         command.thread |= message.thread;
         command.file_ids = message.file_ids.size > 0 ? message.file_ids : command.file_ids;
         if (rc != 0 || command.message_count == COMMAND_MESSAGES_MAX) {

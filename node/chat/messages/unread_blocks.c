@@ -5,6 +5,7 @@
 #include "base/errors.h"
 #include "chat/chat_internal.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #define MENTIONS_MAX 4096 /* of a block that is not dense */
@@ -140,20 +141,25 @@ static bool counts(const struct message *message)
            !message_is_imported(message);
 }
 
+#define TAGS_MAX (1 + MESSAGE_MENTIONS_MAX + MESSAGE_GROUP_MEMBERS_MAX) /* of one message */
+static_assert(MENTION_TAGS_MAX <= TAGS_MAX, "those of a text fit");
+
 /* The tags of stored mentions, as the text would have them. Returns their number. */
 static size_t find_stored(const struct message *message, const struct mention_reader *reader,
-                          bool is_dense, uint32_t tags[MENTION_TAGS_MAX])
+                          bool is_dense, uint32_t tags[TAGS_MAX])
 {
-    struct bytes ids = message_mentions(message);
+    struct message_mentions ids = message_mentions(message);
     size_t count = 0;
     if (reader != NULL) {
         tags[0] = reader->own;
-        return account_list_has(ids, reader->id);
+        return account_list_has(ids.user_ids, reader->id) ||
+               account_list_has(ids.member_ids, reader->id);
     }
     if (message->mentions_everyone) {
         tags[count++] = mention_tag(bytes_of_text("channel"));
     }
-    for (struct bytes id; count + 2 <= MENTION_TAGS_MAX && account_list_next(&ids, &id);) {
+    for (struct bytes id; count < TAGS_MAX && (account_list_next(&ids.user_ids, &id) ||
+                                               account_list_next(&ids.member_ids, &id));) {
         tags[count++] = is_dense ? mention_reader_of(id).first : mention_tag(id);
     }
     return count;
@@ -165,7 +171,7 @@ static int find_names(const struct message_page *page, const struct mention_read
 {
     for (size_t i = 0; i < page->count; i++) {
         const struct message *message = page->messages[i];
-        uint32_t tags[MENTION_TAGS_MAX];
+        uint32_t tags[TAGS_MAX];
         size_t count;
         if (!counts(message) && (message->kind != MESSAGE_EDIT || message->is_thread_only)) {
             continue;

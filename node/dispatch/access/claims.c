@@ -1,6 +1,9 @@
 /* What a caller's roles say about managing a channel. */
 #include "dispatch/access/claims.h"
 
+#include "chat/policy/policy.h"
+#include "chat/policy/policy_hints.h"
+
 static uint64_t public_claims(const struct auth_rules *rules, const struct principal *principal,
                               struct bytes id)
 {
@@ -22,17 +25,34 @@ uint64_t claims_of_view(const struct access_view *view, struct bytes channel_id)
            ((rights & AUTH_PRIVATE_ACCESS) != 0 ? REACH_ACCESS : 0);
 }
 
-uint64_t claims_prepare(struct work *work, struct bytes channel_id, struct command *command)
+static uint64_t claims_of_caller(const struct work *work, struct bytes channel_id)
 {
-    struct command target = {.channel_id = channel_id};
     struct access_view view;
-    reach_prepare(work, &target);
-    work_name_sender(work, command);
     const bool is_limited =
         access_open_view(work->dispatch, &work->call->caller, AUTH_MANAGE, &view);
     const uint64_t claims = claims_of_view(is_limited ? &view : NULL, channel_id);
     access_close_view(&view);
-    return (claims & ~(uint64_t)CLAIMS_REACH) | target.reach;
+    return claims;
+}
+
+uint64_t claims_prepare(struct work *work, struct bytes channel_id, struct command *command)
+{
+    struct command target = {.channel_id = channel_id};
+    reach_prepare(work, &target);
+    work_name_sender(work, command);
+    return (claims_of_caller(work, channel_id) & ~(uint64_t)CLAIMS_REACH) | target.reach;
+}
+
+void claims_state(struct work *work, struct command *command)
+{
+    if (!chat_may_have_policy(work->dispatch->chat, command->channel_id)) {
+        work->may_lack_claims = true;
+        return;
+    }
+    const uint64_t claims = claims_of_caller(work, command->channel_id);
+    command->claims = SENDER_IS_STATED | ((claims & CLAIM_MANAGE) != 0 ? SENDER_HAS_MANAGE : 0) |
+                      ((claims & CLAIM_CREATE) != 0 ? SENDER_HAS_CREATE : 0);
+    work_name_sender(work, command);
 }
 
 enum node_outcome trial_check_claims(const struct trial *trial, struct bytes channel_id,

@@ -13,6 +13,10 @@
  */
 uint64_t claims_prepare(struct work *work, struct bytes channel_id, struct command *command);
 
+/* For a command that a policy may restrict: sets its option `claims`, and names the caller in its
+ * guard, if its channel may have one (chat/policy/policy_hints.h). */
+void claims_state(struct work *work, struct command *command);
+
 /* For reads: the claims of a view's caller, whatever its permission. NULL: auth.mode is off. */
 uint64_t claims_of_view(const struct access_view *view, struct bytes channel_id);
 

@@ -3,6 +3,7 @@
 #include "base/errors.h"
 #include "base/unconst.h"
 #include "chat/accounts/account_queries.h"
+#include "chat/policy/policy.h"
 #include "dispatch/access/events.h"
 #include "dispatch/access/standing.h"
 #include "dispatch/command_rows.h"
@@ -49,11 +50,18 @@ static enum node_outcome judge_target(const struct trial *trial, struct bytes ta
                : NODE_FORBIDDEN;
 }
 
-/* The follower says whether the caller may change the messages of others. */
+static bool lacks(const struct trial *trial, enum auth_right right, struct bytes channel_id)
+{
+    return auth_authorize(trial->rules, trial->principal, right, channel_id) != AUTH_ALLOWED;
+}
+
+/* The follower says whether the caller may change the messages of others, or manage the channel. */
 static bool claims_too_much(const struct trial *trial, const struct command *message)
 {
-    return message->is_moderator && auth_authorize(trial->rules, trial->principal, AUTH_MODERATE,
-                                                   message->channel_id) != AUTH_ALLOWED;
+    const struct bytes id = message->channel_id;
+    return (message->is_moderator && lacks(trial, AUTH_MODERATE, id)) ||
+           ((message->claims & SENDER_HAS_MANAGE) != 0 && lacks(trial, AUTH_MANAGE, id)) ||
+           ((message->claims & SENDER_HAS_CREATE) != 0 && lacks(trial, AUTH_CREATE, id));
 }
 
 static bool lacks_leader_right(const struct trial *trial, struct bytes channel_id)

@@ -6,6 +6,9 @@
 #include "base/unconst.h"
 #include "chat/channels/conversation_queries.h"
 #include "chat/messages/records.h"
+#include "chat/policy/policy.h"
+#include "chat/policy/policy_hints.h"
+#include "dispatch/access/claims.h"
 #include "dispatch/dispatch_internal.h"
 
 #include <stdlib.h>
@@ -73,6 +76,42 @@ static int fill_texts(const struct conversation *conversation, struct channel_ro
     return 0;
 }
 
+static Raftogram__V1__ChannelPolicy__Rule rule_of(uint64_t rules, enum policy_rule rule)
+{
+    return (rules & rule) != 0 ? RAFTOGRAM__V1__CHANNEL_POLICY__RULE__RESTRICTED
+                               : RAFTOGRAM__V1__CHANNEL_POLICY__RULE__ANYONE;
+}
+
+static int fill_policy(const struct conversation *conversation, struct channel_row *row)
+{
+    row->posters =
+        (char **)malloc(CONVERSATION_POSTERS_MAX * sizeof(char *) + conversation->posters.size);
+    if (row->posters == NULL) {
+        return ERR_NOMEM;
+    }
+    Raftogram__V1__ChannelPolicy *policy = row->channel.policy = &row->policy;
+    raftogram__v1__channel_policy__init(policy);
+    policy->posting = rule_of(conversation->rules, RULE_POSTING);
+    policy->replying = rule_of(conversation->rules, RULE_REPLYING);
+    policy->mentioning_everyone = rule_of(conversation->rules, RULE_EVERYONE);
+    policy->curating = rule_of(conversation->rules, RULE_CURATING);
+    policy->poster_ids = row->posters;
+    char *text = (char *)&row->posters[CONVERSATION_POSTERS_MAX];
+    struct bytes list = conversation->posters;
+    for (struct bytes id;
+         policy->n_poster_ids < CONVERSATION_POSTERS_MAX && account_list_next(&list, &id);) {
+        row->posters[policy->n_poster_ids++] = text;
+        text = copy_text(text, id);
+    }
+    row->flags = conversation->flags;
+    memset(row->owner, 0, sizeof(row->owner));
+    if (conversation->owner.size > 0) {
+        memcpy(row->owner, conversation->owner.data, sizeof(row->owner));
+    }
+    row->bytes += CHANNEL_ROW_BYTES + conversation->posters.size + 2 * policy->n_poster_ids;
+    return 0;
+}
+
 static int fill_row(const struct channel_info *info, struct bytes record, struct channel_row *row)
 {
     struct conversation conversation;
@@ -100,9 +139,15 @@ static int fill_row(const struct channel_info *info, struct bytes record, struct
     channel->joined_count = (uint32_t)conversation.member_count;
     channel->member_count = channel->is_private ? channel->joined_count : 0;
     row->texts = NULL;
+    row->posters = NULL;
     row->bytes = strlen(info->id) + strlen(info->name) + CHANNEL_ROW_BYTES;
-    return conversation.topic.size + conversation.people.size > 0 ? fill_texts(&conversation, row)
-                                                                  : 0;
+    rc =
+        conversation.topic.size + conversation.people.size > 0 ? fill_texts(&conversation, row) : 0;
+    rc = rc == 0 && conversation.rules != 0 ? fill_policy(&conversation, row) : rc;
+    if (rc != 0) {
+        channel_row_finish(row);
+    }
+    return rc;
 }
 
 int channel_row_load(struct chat *chat, const struct channel_info *info, struct channel_row *out)
@@ -120,12 +165,44 @@ int channel_row_load(struct chat *chat, const struct channel_info *info, struct 
         out->channel.activity_case = RAFTOGRAM__V1__CHANNEL__ACTIVITY_LAST_UNIX_MS;
         out->channel.last_unix_ms = last_unix_ms;
     }
+    if (rc == 0 && out->channel.policy != NULL) {
+        chat_note_policy(chat, bytes_of_text(info->id));
+    }
     buf_finish(&record);
     return rc;
 }
 
+void channel_row_show_manager(struct channel_row *row, const struct access_view *view)
+{
+    static const uint8_t nobody[ACCOUNT_KEY_BYTES];
+    Raftogram__V1__Channel *channel = &row->channel;
+    if (channel->policy == NULL || (view != NULL && view->principal == NULL)) {
+        return;
+    }
+    const struct conversation conversation = {.flags = row->flags,
+                                              .owner = {row->owner, sizeof(row->owner)}};
+    if (manager_role_of(claims_of_view(view, bytes_of_text(channel->channel_id)),
+                        view != NULL ? view->principal->standing.key : nobody, channel->is_private,
+                        &conversation) != MANAGER_NONE) {
+        channel->manager_case = RAFTOGRAM__V1__CHANNEL__MANAGER_IS_MANAGER;
+        channel->is_manager = true;
+    }
+}
+
+void channel_row_show_caller(struct channel_row *row, const struct work *work)
+{
+    struct access_view view;
+    if (row->channel.policy != NULL) {
+        const bool is_limited =
+            access_open_view(work->dispatch, &work->call->caller, AUTH_READ, &view);
+        channel_row_show_manager(row, is_limited ? &view : NULL);
+        access_close_view(&view);
+    }
+}
+
 void channel_row_finish(struct channel_row *row)
 {
+    free((void *)row->posters);
     free(row->texts);
 }
 
@@ -148,7 +225,20 @@ bool channel_row_of_result(struct work *work, struct channel_info *info, struct 
         work_finish_with_outcome(work);
         return false;
     }
+    channel_row_show_caller(out, work);
     return true;
+}
+
+void channel_row_respond(struct work *work)
+{
+    struct channel_info info;
+    struct channel_row row;
+    if (channel_row_of_result(work, &info, &row)) {
+        Raftogram__V1__ChannelResponse response = RAFTOGRAM__V1__CHANNEL_RESPONSE__INIT;
+        response.channel = &row.channel;
+        dispatch_finish_work(work, &response.base);
+        channel_row_finish(&row);
+    }
 }
 
 /* ---- unread messages ---- */

@@ -7,14 +7,19 @@
 #include "chat/messages/unread.h"
 #include "raftogram/v1/messaging.pb-c.h"
 
+struct access_view;
 struct dispatch;
 struct work;
 
 struct channel_row {
     Raftogram__V1__Channel channel;
     Raftogram__V1__Retention retention;
-    void *texts;  /* the topic and the members */
-    size_t bytes; /* about what it takes in a response */
+    Raftogram__V1__ChannelPolicy policy;
+    uint64_t flags; /* these two of the conversation, with a policy */
+    uint8_t owner[ACCOUNT_KEY_BYTES];
+    char **posters; /* and their texts */
+    void *texts;    /* the topic and the members */
+    size_t bytes;   /* about what it takes in a response */
 };
 
 /* `retention` may be NULL. */
@@ -23,9 +28,15 @@ struct store_retention channel_retention_of(const Raftogram__V1__Retention *rete
 /* Reads the rest of the channel. On success, finish the row.
  * Errors: ERR_NOT_FOUND (it was deleted meanwhile), those of the store. */
 int channel_row_load(struct chat *chat, const struct channel_info *info, struct channel_row *out);
+/* Completes a loaded row for its caller. NULL: auth.mode is off. */
+void channel_row_show_manager(struct channel_row *row, const struct access_view *view);
+/* The same for the caller of a unary call. */
+void channel_row_show_caller(struct channel_row *row, const struct work *work);
 void channel_row_finish(struct channel_row *row);
 /* For `applied`: fills in the channel of a command's result. False: the call has been ended. */
 bool channel_row_of_result(struct work *work, struct channel_info *info, struct channel_row *out);
+/* For `applied`: responds with a ChannelResponse. */
+void channel_row_respond(struct work *work);
 
 /* A finished count, which the next one can go on from. Zeroed: there is none. */
 struct unread_tally {

@@ -44,8 +44,9 @@ static void add_files(Raftogram__V1__StoredMessage *row, const struct message *m
 static size_t count_mentions(const struct message *message)
 {
     size_t count = 0;
-    struct bytes ids = message_mentions(message);
-    for (struct bytes id; ids.size > 0 && account_list_next(&ids, &id);) {
+    struct message_mentions ids = message_mentions(message);
+    for (struct bytes id; message->mentions_size > 0 && (account_list_next(&ids.user_ids, &id) ||
+                                                         account_list_next(&ids.group_ids, &id));) {
         count++;
     }
     return count;
@@ -71,13 +72,17 @@ static void add_attention(Raftogram__V1__StoredMessage *row, const struct messag
     mentioned->is_everyone = message->mentions_everyone;
     mentioned->is_here = message->mentions_here;
     mentioned->user_ids = (char **)(void *)(mentioned + 1);
-    struct bytes ids = message_mentions(message);
-    for (struct bytes id; ids.size > 0 && account_list_next(&ids, &id);) {
+    struct message_mentions ids = message_mentions(message);
+    for (struct bytes id; ids.user_ids.size > 0 && account_list_next(&ids.user_ids, &id);) {
         mentioned->user_ids[mentioned->n_user_ids++] = unconst(id.data);
+    }
+    mentioned->group_ids = mentioned->user_ids + mentioned->n_user_ids;
+    for (struct bytes id; ids.group_ids.size > 0 && account_list_next(&ids.group_ids, &id);) {
+        mentioned->group_ids[mentioned->n_group_ids++] = unconst(id.data);
     }
     row->decision_case = RAFTOGRAM__V1__STORED_MESSAGE__DECISION_MENTIONED;
     row->mentioned = mentioned;
-    *space = (void *)(mentioned->user_ids + mentioned->n_user_ids);
+    *space = (void *)(mentioned->group_ids + mentioned->n_group_ids);
 }
 
 struct stored_messages *stored_messages_create(const struct message_page *page)

@@ -143,6 +143,8 @@ static int add_channel(struct draft *draft, const struct channel_info *info)
         rc = channel_row_load(draft->dispatch->chat, &change->info, &change->row);
     }
     if (rc == 0) {
+        const struct reach_lister *lister = &draft->watch->lister;
+        channel_row_show_manager(&change->row, lister->is_limited ? &lister->view : NULL);
         keep(draft, change);
     } else {
         free(change);

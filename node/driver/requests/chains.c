@@ -1,8 +1,8 @@
 /* Chains of commands: their gates, and the deletions that make a gate necessary. */
 #include "base/checksum.h"
-#include "chat/attention/attention_queries.h"
 #include "chat/channels/conversation_queries.h"
 #include "chat/command_type.h"
+#include "chat/policy/policy_hints.h"
 #include "driver/node_internal.h"
 
 static raft_index *bucket_of(struct node *node, struct bytes channel_id)
@@ -36,10 +36,13 @@ static void note_deletions(struct node *node, const struct node_request *request
     }
 }
 
-static bool may_be_archived(struct node *node, const struct channel_info *channel)
+/* Under any policy, apply may refuse a message that was prepared without claims. */
+static bool may_be_closed(struct node *node, const struct channel_info *channel,
+                          const struct command *message)
 {
-    bool is_archived = false;
-    return chat_find_archived(node->chat, channel, &is_archived) != 0 || is_archived;
+    bool is_closed = false;
+    return chat_find_closed(node->chat, channel, &is_closed) != 0 || is_closed ||
+           (message->claims == 0 && chat_may_have_policy(node->chat, message->channel_id));
 }
 
 /* True if a channel that was there at `since_index` may not be there at the end of the log. */
@@ -59,12 +62,12 @@ static bool may_be_deleted(struct node *node, const struct command *message,
     if (message->reach != 0 &&
         chat_find_private(node->chat, channel_id, sender->subject, &channel) == 0) {
         return (!channel.is_member && (message->reach & REACH_ACCESS) == 0) ||
-               may_be_archived(node, &channel);
+               may_be_closed(node, &channel, message);
     }
     chat_begin_memory_reads();
     int rc = chat_find_channel(node->chat, channel_id, &channel);
     chat_end_memory_reads();
-    return rc != 0 || may_be_archived(node, &channel);
+    return rc != 0 || may_be_closed(node, &channel, message);
 }
 
 static bool may_miss_channel(struct node *node, const struct node_request *request)

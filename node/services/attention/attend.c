@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "base/hex.h"
+#include "dispatch/access/claims.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +15,9 @@ bool attend_prepare(struct work *work, const char *channel_id, const char *perso
     command.channel_id = bytes_of_text(channel_id);
     command.author_id = bytes_of_text(person_id);
     work_name_sender(work, &command);
+    if (command.operation == ATTENTION_PIN) {
+        claims_state(work, &command);
+    }
     return work_refuse_command(work, &command) && work_prepare_command(work, &command);
 }
 
@@ -23,13 +27,6 @@ void attend_respond_empty(struct work *work)
         const ProtobufCMessage response = PROTOBUF_C_MESSAGE_INIT(work->call->method->output);
         dispatch_finish_work(work, &response);
     }
-}
-
-bool attend_may_change_joins(const struct dispatch *dispatch)
-{
-    struct node_status node;
-    node_get_status(dispatch->node, &node);
-    return node.used_format >= COMMAND_UPKEEP_FORMAT || node.may_fence;
 }
 
 bool attend_prepare_read(struct work *work, const char *channel_id, const char *reader_id)

@@ -11,8 +11,6 @@ bool attend_prepare(struct work *work, const char *channel_id, const char *perso
                     struct command command);
 /* Responds with the method's response, without fields. */
 void attend_respond_empty(struct work *work);
-/* False while a COMMAND_CHANGE_JOINS would end the rollback to an earlier release. */
-bool attend_may_change_joins(const struct dispatch *dispatch);
 /* The prepare() of a read. False: the call has been ended. */
 bool attend_prepare_read(struct work *work, const char *channel_id, const char *reader_id);
 

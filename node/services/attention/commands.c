@@ -1,7 +1,6 @@
 /* The leader's checks of the commands of `attention`, and the statuses of their refusals. */
 #include "chat/attention/join_change.h"
 #include "dispatch/command_rows.h"
-#include "services/attention/attend.h"
 
 static enum node_outcome check_preference(const struct trial *trial, const struct command *command)
 {
@@ -11,8 +10,7 @@ static enum node_outcome check_preference(const struct trial *trial, const struc
 static enum node_outcome check_joins(const struct trial *trial, const struct command *command)
 {
     struct join_change change;
-    if (join_change_decode(command->value, &change) != 0 ||
-        !attend_may_change_joins(trial->dispatch)) {
+    if (join_change_decode(command->value, &change) != 0) {
         return NODE_FORBIDDEN;
     }
     const uint32_t right = change.operation == JOINS_ADD              ? AUTH_SEND

@@ -55,29 +55,18 @@ static bool archive_event(const struct command *command, struct admin_event *out
            admin_event_of_channel(out, command->channel_id);
 }
 
-static void respond_channel(struct work *work)
-{
-    struct channel_info info;
-    struct channel_row row;
-    if (channel_row_of_result(work, &info, &row)) {
-        Raftogram__V1__ChannelResponse response = RAFTOGRAM__V1__CHANNEL_RESPONSE__INIT;
-        response.channel = &row.channel;
-        dispatch_finish_work(work, &response.base);
-        channel_row_finish(&row);
-    }
-}
-
 const struct method_row join_methods[] = {
-    METHOD(JOIN_CHANNEL, "JoinChannel", AUTH_READ, METHOD_WRITES, join_prepare, respond_channel),
+    METHOD(JOIN_CHANNEL, "JoinChannel", AUTH_READ, METHOD_WRITES, join_prepare,
+           channel_row_respond),
     METHOD(LEAVE_CHANNEL, "LeaveChannel", AUTH_READ, METHOD_WRITES | METHOD_NO_ALLOWANCE,
-           leave_prepare, respond_channel),
+           leave_prepare, channel_row_respond),
     METHOD(SET_CHANNEL_SETTINGS, "SetChannelSettings", AUTH_READ,
            METHOD_WRITES | METHOD_NO_ALLOWANCE, settings_prepare, attend_respond_empty),
     METHOD(SET_CHANNEL_DEFAULT, "SetChannelDefault", AUTH_MANAGE, METHOD_WRITES | METHOD_AUDITED,
-           default_prepare, respond_channel),
+           default_prepare, channel_row_respond),
     METHOD(ARCHIVE_CHANNEL, "ArchiveChannel", AUTH_MANAGE | AUTH_CREATE,
            METHOD_WRITES | METHOD_AUDITED | METHOD_FOR_CREATOR | METHOD_NO_ALLOWANCE,
-           archive_prepare, respond_channel, .event = archive_event,
+           archive_prepare, channel_row_respond, .event = archive_event,
            .forbidden = "only a public channel's creator, a private one's owner, or a holder of "
                         "manage may archive it; a default channel needs manage, and so does "
                         "undoing what a holder of manage has archived"),

@@ -76,13 +76,6 @@ static bool prepare_change(struct work *work, const struct join_change *change)
         work_finish_with_error(work, rc);
         return false;
     }
-    if (!attend_may_change_joins(work->dispatch)) {
-        dispatch_status_set(&work->call->status, DISPATCH_FAILED_PRECONDITION, "NOT_FINALIZED",
-                            "others can be added to a public channel, or removed, once the upgrade "
-                            "is finalized: see raftogramctl upgrade finalize");
-        dispatch_finish_work(work, NULL);
-        return false;
-    }
     if ((change->options & JOINS_OF_ACCOUNTS) != 0 && !check_readers(work, change)) {
         return false;
     }

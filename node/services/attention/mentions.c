@@ -9,14 +9,16 @@
 #define MENTION_ROWS 2
 #define TARGET_ROWS 16 /* only apply knows whom a reply, an edit or a deletion concerns */
 
-/* An id that no account can have is left out, as apply leaves out those that none has. */
+/* An id that no account can have is left out, as apply leaves out those that none has. Groups
+ * share the ids of accounts, and apply tells them apart. */
 static void take_given(const Raftogram__V1__Mentioned *given, struct mention_text *out)
 {
     out->count = 0;
     out->is_everyone = given->is_everyone || given->is_here;
     out->is_here = given->is_here;
-    for (size_t i = 0; i < given->n_user_ids; i++) {
-        const struct bytes id = bytes_of_text(given->user_ids[i]);
+    for (size_t i = 0; i < given->n_user_ids + given->n_group_ids; i++) {
+        const struct bytes id = bytes_of_text(
+            i < given->n_user_ids ? given->user_ids[i] : given->group_ids[i - given->n_user_ids]);
         if (account_is_id(id)) {
             out->ids[out->count++] = id;
         }
@@ -58,8 +60,11 @@ const char *attention_add_mentions(const Raftogram__V1__SendMessageRequest *requ
     if (given != NULL && given->n_user_ids > MESSAGE_MENTIONS_MAX) {
         return "mentioned has at most 64 user_ids";
     }
+    if (given != NULL && given->n_user_ids + given->n_group_ids > MESSAGE_MENTIONS_MAX) {
+        return "mentioned has at most 64 user_ids and group_ids together";
+    }
     if (given != NULL && !has_text &&
-        (given->n_user_ids > 0 || given->is_everyone || given->is_here)) {
+        (given->n_user_ids + given->n_group_ids > 0 || given->is_everyone || given->is_here)) {
         return "only a MESSAGE or an EDIT can mention anybody";
     }
     if (request->also_in_channel && !request->in_thread) {

@@ -188,13 +188,13 @@ struct channel_rows {
 };
 
 /* Adds as many rows as fit into a response. */
-static int add_rows(struct chat *chat, struct channel_rows *rows, size_t count,
+static int add_rows(const struct work *work, struct channel_rows *rows, size_t count,
                     Raftogram__V1__ListChannelsResponse *response)
 {
     size_t bytes = 0;
     for (size_t i = 0; i < count; i++) {
         struct channel_row *row = &rows->rows[response->n_channels];
-        int rc = channel_row_load(chat, &rows->infos[i], row);
+        int rc = channel_row_load(work->dispatch->chat, &rows->infos[i], row);
         if (rc == ERR_NOT_FOUND) {
             continue;
         }
@@ -207,6 +207,7 @@ static int add_rows(struct chat *chat, struct channel_rows *rows, size_t count,
             response->has_more = true;
             break;
         }
+        channel_row_show_caller(row, work);
         rows->list[response->n_channels++] = &row->channel;
     }
     return 0;
@@ -243,7 +244,7 @@ static void respond_rows(struct work *work, int rc)
     Raftogram__V1__ListChannelsResponse response = RAFTOGRAM__V1__LIST_CHANNELS_RESPONSE__INIT;
     response.channels = rows->list;
     response.has_more = rows->has_more;
-    rc = rc == 0 ? add_rows(work->dispatch->chat, rows, rows->count, &response) : rc;
+    rc = rc == 0 ? add_rows(work, rows, rows->count, &response) : rc;
     if (rc == 0) {
         dispatch_finish_work(work, &response.base);
     } else {

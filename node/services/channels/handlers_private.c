@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "base/unconst.h"
 #include "chat/accounts/account_queries.h"
+#include "dispatch/access/claims.h"
 #include "dispatch/handler.h"
 #include "dispatch/subscriptions/channel_rows.h"
 #include "services/attention/attention.h"
@@ -335,12 +336,15 @@ static bool add_members_prepare(struct work *work)
 static bool prepare_change(struct work *work, enum command_kind kind, const char *channel_id,
                            const char *payload)
 {
-    const struct command command = {
+    struct command command = {
         .kind = kind,
         .channel_id = bytes_of_text(channel_id),
         .author_id = bytes_of_text(kind == COMMAND_REMOVE_MEMBER ? subject_of(work) : ""),
         .payload = bytes_of_text(payload),
     };
+    if (kind == COMMAND_SET_TOPIC) {
+        claims_state(work, &command);
+    }
     return work_refuse_command(work, &command) && work_prepare_command(work, &command);
 }
 

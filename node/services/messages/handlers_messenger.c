@@ -4,7 +4,7 @@
 #include "base/hex.h"
 #include "chat/files/file.h"
 #include "chat/messages/history.h"
-#include "dispatch/access/access.h"
+#include "dispatch/access/claims.h"
 #include "dispatch/handler.h"
 #include "services/attention/attention.h"
 #include "services/messages/deletions.h"
@@ -78,6 +78,9 @@ static bool complete_message(struct work *work, const Raftogram__V1__SendMessage
     command->file_ids = (struct bytes){ids->list, request->n_file_ids * FILE_ID_BYTES};
     if (!work_refuse_command(work, command)) {
         return false;
+    }
+    if (command->message_kind == MESSAGE_PLAIN || command->message_kind == MESSAGE_EDIT) {
+        claims_state(work, command);
     }
     if (request->n_file_ids == 0) {
         return true;
@@ -210,7 +213,9 @@ static bool send_messages_prepare(struct work *work)
             return false;
         }
         reach_prepare(work, &message);
-        guard = message.reach != 0 || message.file_ids.size > 0 ? message.guard : guard;
+        guard = message.reach != 0 || message.claims != 0 || message.file_ids.size > 0
+                    ? message.guard
+                    : guard;
         command_batch_add(&batch, &message);
         work->request.may_repeat &= message.client_message_id.size > 0;
     }

@@ -8,6 +8,7 @@
  *   its way unless an earlier frame was stored in each of its channels, or they are public and
  *   exist after the chain has begun. So is a frame with a message about another message, which
  *   apply may refuse too.
+ * - A frame is also alone in a channel that is archived, or whose posting is restricted.
  * - A follower forwards a chain frame by frame, so the others wait here and not in the node.
  *
  * Small frames that wait together and need not be alone form a group, which is one call and one log
@@ -16,7 +17,9 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/pool.h"
-#include "chat/attention/attention_queries.h"
+#include "chat/attention/attention.h"
+#include "chat/groups/group_queries.h"
+#include "chat/policy/policy_hints.h"
 #include "dispatch/handler.h"
 #include "services/messages/messages.h"
 #include "services/messages/plain_frame.h"
@@ -114,6 +117,7 @@ struct dispatch_publish {
     bool is_broken;          /* a submitted frame has failed: no later one is submitted */
     bool has_stored;         /* so the chain has begun, and notices every deletion from now on */
     bool is_ungrouped;       /* a group was too much for a limit: each frame is a call */
+    uint64_t retried_number; /* of the last frame that a policy has refused */
     size_t waiting_messages; /* since the last dispatch_publish_submit() */
     uint64_t last_number;    /* of the last frame that was taken */
     uint64_t acked_number;   /* of the last response that was taken */
@@ -203,22 +207,23 @@ static bool is_known(struct dispatch_publish *publish, const char *id)
     return channel != NULL;
 }
 
-/* A repeat or a deletion succeeds there, and so proves nothing about the next message. */
-static bool is_archived(struct chat *chat, struct bytes id)
+/* A repeat, a deletion or a reply may succeed there, and so proves nothing about the next message.
+ */
+static bool is_channel_closed(struct chat *chat, struct bytes id)
 {
     struct channel_info channel;
     bool is = false;
     return chat_has_conversations(chat) &&
            (chat_find_private(chat, id, NULL, &channel) == 0 ||
             chat_find_channel(chat, id, &channel) == 0) &&
-           chat_find_archived(chat, &channel, &is) == 0 && is;
+           chat_find_closed(chat, &channel, &is) == 0 && is;
 }
 
 static void learn(struct dispatch_publish *publish, const char *id)
 {
     size_t size = strlen(id);
     if (is_known(publish, id) || HASH_CNT(by_id, publish->known_channels) >= KNOWN_CHANNELS_MAX ||
-        is_archived(publish->dispatch->chat, bytes_of_text(id))) {
+        is_channel_closed(publish->dispatch->chat, bytes_of_text(id))) {
         return;
     }
     struct known_channel *channel = calloc(1, sizeof(*channel) + size);
@@ -246,7 +251,7 @@ static bool is_open_to_stream(struct dispatch_publish *publish, const char *text
         publish->has_stored && !conversation_may_be_private(id) && !conversation_is_marked(id) &&
         (!access_may_lag(caller) || access_is_granted(publish->dispatch, caller, AUTH_SEND, id)) &&
         chat_find_channel(chat, id, &channel) == 0 &&
-        (!chat_has_conversations(chat) || chat_find_archived(chat, &channel, &is_closed) == 0) &&
+        (!chat_has_conversations(chat) || chat_find_closed(chat, &channel, &is_closed) == 0) &&
         !is_closed;
     if (is_open) {
         learn(publish, text);
@@ -277,36 +282,49 @@ static bool may_lack_access(struct dispatch_publish *publish,
 /* So many messages never make too many inbox items. */
 #define NAMING_MESSAGES_MAX (ATTENTION_ITEMS_MAX / MESSAGE_MENTIONS_MAX)
 static_assert(DISPATCH_PUBLISH_GROUP_MESSAGES_MAX <= NAMING_MESSAGES_MAX, "nor does a group");
+/* The same once groups of people can be mentioned. */
+#define GROUP_NAMING_MESSAGES_MAX \
+    (ATTENTION_ITEMS_MAX / (GROUP_MEMBERSHIPS_MAX + GROUP_MEMBERS_MAX + MESSAGE_MENTIONS_MAX))
 
 /* The second sign is the first byte of a fullwidth at sign. */
 static bool may_name_anybody(const Raftogram__V1__SendMessageRequest *message)
 {
     const ProtobufCBinaryData *text = &message->payload;
     return message->mentioned != NULL
-               ? message->mentioned->n_user_ids > 0
+               ? message->mentioned->n_user_ids + message->mentioned->n_group_ids > 0
                : text->len > 0 && (memchr(text->data, '@', text->len) != NULL ||
                                    memchr(text->data, 0xef, text->len) != NULL);
 }
 
-static bool may_apply_refuse(struct dispatch_publish *publish, const struct frame *frame)
+/* `*naming` counts the messages of one call that may mention somebody. */
+static bool may_name_too_many(const struct dispatch_publish *publish, const struct frame *frame,
+                              size_t *naming)
+{
+    for (size_t i = 0; publish->caller.caller.principal != NULL && i < frame->request->n_messages;
+         i++) {
+        *naming += may_name_anybody(frame->request->messages[i]);
+    }
+    return *naming > NAMING_MESSAGES_MAX ||
+           (*naming > GROUP_NAMING_MESSAGES_MAX && chat_may_have_groups(publish->dispatch->chat));
+}
+
+static bool may_apply_refuse(struct dispatch_publish *publish, const struct frame *frame,
+                             size_t *naming)
 {
     const Raftogram__V1__PublishRequest *batch = frame->request;
     bool is_asked = false;
-    size_t naming = 0;
     for (size_t i = 0; i < batch->n_messages; i++) {
         const Raftogram__V1__SendMessageRequest *message = batch->messages[i];
         bool is_checked =
             i > 0 && strcmp(message->channel_id, batch->messages[i - 1]->channel_id) == 0;
-        naming += batch->n_messages > NAMING_MESSAGES_MAX && may_name_anybody(message);
-        if (naming > NAMING_MESSAGES_MAX || may_lack_access(publish, message, &is_asked) ||
-            message->target_sequence != 0 ||
+        if (may_lack_access(publish, message, &is_asked) || message->target_sequence != 0 ||
             message->kind != RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE || message->n_file_ids > 0 ||
             !(is_checked || is_known(publish, message->channel_id) ||
               is_open_to_stream(publish, message->channel_id))) {
             return true;
         }
     }
-    return false;
+    return may_name_too_many(publish, frame, naming);
 }
 
 /* Before the frame is submitted: if it fails, no other follows. */
@@ -343,7 +361,7 @@ static bool may_be_grouped(const struct dispatch_publish *publish, const struct 
 }
 
 /* Takes the waiting frames that can share the call of `first`. */
-static void gather_group(struct dispatch_publish *publish, struct frame *first)
+static void gather_group(struct dispatch_publish *publish, struct frame *first, size_t naming)
 {
     size_t messages = first->request->n_messages;
     size_t bytes = first->bytes;
@@ -356,7 +374,7 @@ static void gather_group(struct dispatch_publish *publish, struct frame *first)
         bytes += frame->bytes;
         if (messages > DISPATCH_PUBLISH_GROUP_MESSAGES_MAX ||
             bytes > DISPATCH_PUBLISH_GROUP_BYTES_MAX || !may_be_grouped(publish, frame) ||
-            may_apply_refuse(publish, frame)) {
+            may_apply_refuse(publish, frame, &naming)) {
             return;
         }
         list_remove(&frame->waiting_link);
@@ -405,13 +423,22 @@ static void absorb_group(struct dispatch_publish *publish, struct frame *first)
     }
 }
 
+/* A frame may have been prepared before this node knew of its channel's policy, and of the caller's
+ * roles. Dispatch has caught up since, so it gets one more try. */
+static bool is_retried(const struct dispatch_publish *publish, const struct frame *frame)
+{
+    const char *reason = frame->call.status.reason;
+    return frame->state == FRAME_FAILED && frame->number > publish->retried_number &&
+           reason != NULL && strcmp(reason, "CHANNEL_RESTRICTED") == 0;
+}
+
 /* Gives a refusal of one message to the frame that has it. The frames before that one wait again.
  * So do all, if a limit has refused the group at once: some of them may fit. */
 static void split_group(struct dispatch_publish *publish, struct frame *first, bool is_at_once)
 {
     struct dispatch_status status = first->call.status;
     const size_t count = first->group_count;
-    if (count == 1 ||
+    if (count == 1 || is_retried(publish, first) ||
         !(status.has_item || (is_at_once && status.code == DISPATCH_RESOURCE_EXHAUSTED))) {
         return;
     }
@@ -430,13 +457,27 @@ static void split_group(struct dispatch_publish *publish, struct frame *first, b
     }
 }
 
-/* Goes on with the frames of a split group, if all before them are stored. Nothing is on its way.
- * The new chain knows of no earlier deletion, so the channels have to be learned again. */
+/* The later frames have failed with it, or would fail again. */
+static void wait_again(struct dispatch_publish *publish, struct frame *frame)
+{
+    for (; frame != NULL && frame->request != NULL; frame = next_frame(publish, &frame->link)) {
+        frame->state = FRAME_WAITING;
+        frame->group_count = 1;
+    }
+}
+
+/* Goes on with a retried frame or those of a split group, if all before them are stored. Nothing is
+ * on its way. The new chain knows of no earlier deletion, so the channels have to be learned again.
+ */
 static void resume_after_split(struct dispatch_publish *publish)
 {
     struct frame *frame = next_frame(publish, &publish->frames);
     while (frame != NULL && frame->state == FRAME_STORED) {
         frame = next_frame(publish, &frame->link);
+    }
+    if (frame != NULL && is_retried(publish, frame)) {
+        publish->retried_number = frame->number;
+        wait_again(publish, frame);
     }
     if (frame == NULL || frame->state != FRAME_WAITING) {
         return;
@@ -612,7 +653,8 @@ void dispatch_publish_submit(struct dispatch_publish *publish)
         }
         struct frame *frame = LIST_ENTRY(publish->waiting.next, struct frame, waiting_link);
         bool is_forwarded = publish->may_forward && !leads(publish->dispatch);
-        bool is_doubtful = may_apply_refuse(publish, frame);
+        size_t naming = 0;
+        bool is_doubtful = may_apply_refuse(publish, frame, &naming);
         bool is_alone = is_forwarded || is_doubtful;
         if (publish->submitted_count > 0 && (is_alone || publish->is_alone)) {
             return;
@@ -624,7 +666,7 @@ void dispatch_publish_submit(struct dispatch_publish *publish)
         if (is_doubtful) {
             learn_channels(publish, frame);
         } else if (!is_alone) {
-            gather_group(publish, frame);
+            gather_group(publish, frame, naming);
         }
         submit(publish, frame, is_alone);
     }
@@ -894,7 +936,7 @@ enum dispatch_publish_news dispatch_publish_take(struct dispatch_publish *publis
         return DISPATCH_PUBLISH_NOTHING;
     }
     const struct frame *first = LIST_ENTRY(publish->frames.next, const struct frame, link);
-    if (first->state != FRAME_FAILED) {
+    if (first->state != FRAME_FAILED || is_retried(publish, first)) {
         return DISPATCH_PUBLISH_NOTHING;
     }
     publish->has_failed = true;

@@ -163,8 +163,8 @@ static void append_body(struct dispatch *dispatch, const struct content *content
 {
     const struct message *message = content->original;
     const struct bytes others[] = {message_sender_id(message), content_editor_id(content)};
-    struct mentions mentions = {dispatch,
-                                message_mentions(content->edit != NULL ? content->edit : message)};
+    struct mentions mentions = {
+        dispatch, message_mentions(content->edit != NULL ? content->edit : message).user_ids};
     const struct plain_options options = {BODY_BYTES_MAX, append_mention, &mentions};
     struct buf plain = {0};
     plain_append(content_text(content), &options, &plain);

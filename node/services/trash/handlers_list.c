@@ -221,6 +221,7 @@ static int respond(struct work *work, struct listing *list)
         struct item *item = &items[response.n_channels];
         rc = load_item(list, bytes_of_text(list->ids[done]), node.trash_ms, item);
         if (rc == 0) {
+            channel_row_show_caller(&item->row, work);
             bytes += item->row.bytes + strlen(item->trashed_by);
             messages[response.n_channels++] = &item->message;
             work->is_privileged |= channel_is_private(&item->info) && !item->info.is_member;

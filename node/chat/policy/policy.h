@@ -1,0 +1,48 @@
+/* A channel's policy: who may post, reply, mention everyone and curate (docs/design/policy.md). It
+ * is stored in the channel's struct conversation, as `rules` and `posters`. */
+#ifndef RAFTOGRAM_CHAT_POLICY_H
+#define RAFTOGRAM_CHAT_POLICY_H
+
+#include "chat/channels/managers.h"
+
+#define POLICY_CHANGE_BYTES_MAX \
+    (CONVERSATION_LIST_BYTES(CONVERSATION_POSTERS_MAX) + COMMAND_ID_BYTES_MAX + 64)
+
+/* The numbers are stored. */
+enum policy_rule {
+    RULES_ARE_SET = 1 << 0, /* the channel has a policy, even if that restricts nothing */
+    RULE_POSTING = 1 << 1,
+    RULE_REPLYING = 1 << 2,
+    RULE_EVERYONE = 1 << 3,
+    RULE_CURATING = 1 << 4,
+    RULES_BY_MANAGE = 1 << 5, /* the creator cannot change them; not in commands */
+};
+
+/* The option `claims` of a command that a policy may restrict. Without it apply cannot tell whether
+ * the sender manages a public channel. The numbers are stored. */
+enum sender_claim {
+    SENDER_IS_STATED = 1 << 0, /* always set; the guard names the sender */
+    SENDER_HAS_MANAGE = 1 << 1,
+    SENDER_HAS_CREATE = 1 << 2,
+};
+
+/* Returns an enum manager_claim for a command's options. */
+static inline uint64_t policy_claims_of(const struct command *command)
+{
+    return command->reach | ((command->claims & SENDER_HAS_MANAGE) != 0 ? CLAIM_MANAGE : 0u) |
+           ((command->claims & SENDER_HAS_CREATE) != 0 ? CLAIM_CREATE : 0u);
+}
+
+/* The value of a COMMAND_SET_POLICY. */
+struct policy_change {
+    uint64_t claims; /* enum manager_claim */
+    uint64_t rules;  /* 0: remove the policy */
+    struct bytes channel_id;
+    struct bytes posters; /* a list (account.h) */
+};
+
+/* Errors: ERR_CORRUPT. */
+int policy_change_decode(struct bytes value, struct policy_change *out);
+void policy_change_encode(const struct policy_change *change, struct buf *out);
+
+#endif

@@ -1,0 +1,268 @@
+/* SetGroup, DeleteGroup and ListGroups. */
+#include "base/errors.h"
+#include "base/text_file.h"
+#include "base/unconst.h"
+#include "chat/groups/group_queries.h"
+#include "dispatch/access/account_fields.h"
+#include "dispatch/handler.h"
+#include "raftogram/v1/accounts.pb-c.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define LISTED_BYTES_MAX (64u << 10) /* a response ends with the group that passes it */
+
+/* ---- rows ---- */
+
+/* A Group, with views of `texts`. Zeroed: it needs no finish. */
+struct group_row {
+    Raftogram__V1__Group group;
+    struct buf texts; /* a list: the id, the name and the members */
+};
+
+/* Errors: ERR_NOMEM. */
+static int fill_row(struct group_row *row)
+{
+    struct bytes list = buf_bytes(&row->texts);
+    struct bytes id;
+    struct bytes name;
+    raftogram__v1__group__init(&row->group);
+    if (buf_failed(&row->texts) || !account_list_next(&list, &id) ||
+        !account_list_next(&list, &name)) {
+        return ERR_NOMEM;
+    }
+    row->group.group_id = unconst(id.data);
+    row->group.name = unconst(name.data);
+    /* A member has at least two bytes. */
+    row->group.member_ids = (char **)calloc(list.size / 2 + 1, sizeof(char *));
+    while (row->group.member_ids != NULL && account_list_next(&list, &id)) {
+        row->group.member_ids[row->group.n_member_ids++] = unconst(id.data);
+    }
+    return row->group.member_ids != NULL ? 0 : ERR_NOMEM;
+}
+
+static void finish_row(struct group_row *row)
+{
+    free((void *)row->group.member_ids);
+    buf_finish(&row->texts);
+}
+
+/* ---- changes. None is repeated: a second one could undo what came in between ---- */
+
+static bool check_id(struct work *work, const char *group_id)
+{
+    return accounts_check_enabled(work) &&
+           (account_is_id(bytes_of_text(group_id)) ||
+            work_refuse_field(work, "INVALID_FIELD",
+                              "group_id must be 1 to 32 lower-case letters, digits, - and _, and "
+                              "start with a letter"));
+}
+
+static bool prepare_change(struct work *work, const struct group_change *change)
+{
+    struct buf value = {0};
+    group_change_encode(change, &value);
+    work->command.failed |= buf_failed(&value);
+    const bool is_prepared = work_prepare_command(
+        work, &(struct command){.kind = COMMAND_GROUP, .value = buf_bytes(&value)});
+    buf_finish(&value);
+    return is_prepared;
+}
+
+static int compare_ids(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+/* Returns NULL, or one line that says why the request is refused. */
+static const char *list_members(const Raftogram__V1__SetGroupRequest *request, struct buf *out)
+{
+    const char *ids[GROUP_MEMBERS_MAX];
+    if (request->n_member_ids > GROUP_MEMBERS_MAX) {
+        return "a group has at most 1000 member_ids";
+    }
+    for (size_t i = 0; i < request->n_member_ids; i++) {
+        ids[i] = request->member_ids[i];
+        if (!account_is_id(bytes_of_text(ids[i]))) {
+            return "member_ids: each must be the id of an account";
+        }
+    }
+    qsort((void *)ids, request->n_member_ids, sizeof(*ids), compare_ids);
+    for (size_t i = 0; i < request->n_member_ids; i++) {
+        if (i == 0 || strcmp(ids[i - 1], ids[i]) != 0) {
+            account_list_add(out, bytes_of_text(ids[i]));
+        }
+    }
+    return NULL;
+}
+
+/* Only an admin may learn which ids the configuration has. */
+static void set_start(struct work *work)
+{
+    const Raftogram__V1__SetGroupRequest *request = (const void *)work->call->request;
+    const struct bytes id = bytes_of_text(request->group_id);
+    struct auth_rules *rules = auth_acquire(work->dispatch->options.auth);
+    uint64_t roles;
+    const bool is_taken = accounts_is_reserved(id) || auth_find_name(rules, id, &roles);
+    auth_release(rules);
+    if (is_taken) {
+        (void)work_refuse(work, COMMAND_USER_EXISTS);
+    } else {
+        work_submit(work);
+    }
+}
+
+static bool set_prepare(struct work *work)
+{
+    const Raftogram__V1__SetGroupRequest *request = (const void *)work->call->request;
+    const struct bytes id = bytes_of_text(request->group_id);
+    const struct bytes name = text_trim(bytes_of_text(request->name));
+    if (!check_id(work, request->group_id)) {
+        return false;
+    }
+    if (name.size > 0 && (name.size > ACCOUNT_NAME_BYTES_MAX || !auth_is_subject(name))) {
+        return work_refuse_field(work, "INVALID_FIELD",
+                                 "name must be at most 128 bytes, without control characters");
+    }
+    struct buf members = {0};
+    const char *fault = list_members(request, &members);
+    const struct group_change change = {GROUP_SET, id, name.size > 0 ? name : id,
+                                        buf_bytes(&members)};
+    work->command.failed |= buf_failed(&members);
+    work->start = set_start;
+    const bool is_prepared = fault == NULL ? prepare_change(work, &change)
+                                           : work_refuse_field(work, "INVALID_FIELD", fault);
+    buf_finish(&members);
+    return is_prepared;
+}
+
+static bool delete_prepare(struct work *work)
+{
+    const Raftogram__V1__DeleteGroupRequest *request = (const void *)work->call->request;
+    const struct group_change change = {.operation = GROUP_DELETE,
+                                        .group_id = bytes_of_text(request->group_id)};
+    return check_id(work, request->group_id) && prepare_change(work, &change);
+}
+
+static void respond_group(struct work *work)
+{
+    const struct command_result *result = &work->request.result;
+    struct dispatch_status *status = &work->call->status;
+    if (work->request.outcome == NODE_OK && result->outcome == COMMAND_USER_NOT_FOUND) {
+        dispatch_status_of_refusal(result->outcome, status);
+        dispatch_status_set(status, status->code, status->reason, "member_ids: %.*s has no account",
+                            (int)result->items.size, (const char *)result->items.data);
+        dispatch_finish_work(work, NULL);
+        return;
+    }
+    if (work_refuse_result(work)) {
+        return;
+    }
+    struct group_change change;
+    struct group_row row = {0};
+    int rc = group_change_decode(result->items, &change);
+    if (rc == 0) {
+        account_list_add(&row.texts, change.group_id);
+        account_list_add(&row.texts, change.name);
+        buf_append(&row.texts, change.members.data, change.members.size);
+        rc = fill_row(&row);
+    }
+    if (rc == 0) {
+        Raftogram__V1__GroupResponse response = RAFTOGRAM__V1__GROUP_RESPONSE__INIT;
+        response.group = &row.group;
+        dispatch_finish_work(work, &response.base);
+    } else {
+        work->request.outcome = NODE_COMMIT_UNKNOWN;
+        work_finish_with_outcome(work);
+    }
+    finish_row(&row);
+}
+
+static bool describe_event(const struct command *command, enum group_operation operation,
+                           struct admin_event *out)
+{
+    struct group_change change;
+    if (command->kind != COMMAND_GROUP || group_change_decode(command->value, &change) != 0) {
+        return false;
+    }
+    out->target = change.group_id;
+    return change.operation == operation;
+}
+
+static bool set_event(const struct command *command, struct admin_event *out)
+{
+    return describe_event(command, GROUP_SET, out);
+}
+
+static bool delete_event(const struct command *command, struct admin_event *out)
+{
+    return describe_event(command, GROUP_DELETE, out);
+}
+
+/* ---- ListGroups ---- */
+
+static bool list_prepare(struct work *work)
+{
+    const Raftogram__V1__ListGroupsRequest *request = (const void *)work->call->request;
+    work->request.kind = NODE_REQUEST_READ;
+    return accounts_check_enabled(work) &&
+           (strlen(request->after_group_id) <= ACCOUNT_ID_BYTES_MAX ||
+            work_refuse_field(work, "INVALID_FIELD", "after_group_id must be at most 32 bytes"));
+}
+
+struct group_rows {
+    size_t count; /* to be finished */
+    struct group_row rows[PAGE_LIMIT_MAX + 1];
+    Raftogram__V1__Group *list[PAGE_LIMIT_MAX];
+};
+
+static int load_rows(struct work *work, struct group_rows *rows,
+                     Raftogram__V1__ListGroupsResponse *response)
+{
+    const Raftogram__V1__ListGroupsRequest *request = (const void *)work->call->request;
+    const char *after = request->after_group_id;
+    response->groups = rows->list;
+    for (size_t bytes = 0;;) {
+        struct group_row *row = &rows->rows[rows->count++];
+        int rc = chat_next_group(work->dispatch->chat, bytes_of_text(after), &row->texts);
+        response->has_more = rc == 0;
+        if (rc != 0 || response->n_groups == work_clamp_limit(request->limit) ||
+            bytes >= LISTED_BYTES_MAX) {
+            return rc == ERR_NOT_FOUND ? 0 : rc;
+        }
+        rc = fill_row(row);
+        if (rc != 0) {
+            return rc;
+        }
+        rows->list[response->n_groups++] = &row->group;
+        bytes += row->texts.size;
+        after = row->group.group_id;
+    }
+}
+
+static void list_read(struct work *work)
+{
+    Raftogram__V1__ListGroupsResponse response = RAFTOGRAM__V1__LIST_GROUPS_RESPONSE__INIT;
+    struct group_rows *rows = calloc(1, sizeof(*rows));
+    int rc = rows != NULL ? load_rows(work, rows, &response) : ERR_NOMEM;
+    if (rc == 0) {
+        dispatch_finish_work(work, &response.base);
+    } else {
+        work_finish_with_error(work, rc);
+    }
+    for (size_t i = 0; rows != NULL && i < rows->count; i++) {
+        finish_row(&rows->rows[i]);
+    }
+    free(rows);
+}
+
+const struct method_row groups_methods[] = {
+    METHOD(SET_GROUP, "SetGroup", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED, set_prepare,
+           respond_group, .request_size = DISPATCH_REQUEST_LARGE, .event = set_event),
+    METHOD(DELETE_GROUP, "DeleteGroup", AUTH_USERS,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, delete_prepare, respond_group,
+           .event = delete_event),
+    METHOD(LIST_GROUPS, "ListGroups", ANY_CALLER, METHOD_NO_GUESTS, list_prepare,
+           work_finish_with_outcome, list_read),
+    {0},
+};
