@@ -81,6 +81,26 @@ static void note_options(struct buf *out, size_t begin, uint8_t version)
     }
 }
 
+/* The same for a send. An option may bring it to a version with a sender_id and mentions, which are
+ * then inserted empty. */
+static void note_send_options(struct buf *out, size_t begin, uint8_t version)
+{
+    if (version >= COMMAND_ATTENTION_FORMAT && !buf_failed(out) &&
+        out->data[begin + OFFSET_VERSION] < COMMAND_ATTENTION_FORMAT) {
+        size_t at = begin + COMMAND_HEADER_BYTES;
+        size_t size = 2 * sizeof(uint32_t);
+        if (out->data[begin + OFFSET_VERSION] == COMMAND_SENDER_FORMAT) {
+            at += sizeof(uint32_t) + (load_u32(out->data + at) & ~HAS_REACTION_SHARE);
+            size = sizeof(uint32_t);
+        }
+        if (buf_extend(out, size) != NULL) {
+            memmove(out->data + at + size, out->data + at, out->size - size - at);
+            memset(out->data + at, 0, size);
+        }
+    }
+    note_options(out, begin, version);
+}
+
 static void append_guard(struct buf *out, size_t begin, const struct command_guard *guard)
 {
     buf_append(out, guard->subject, sizeof(guard->subject));
@@ -178,7 +198,12 @@ void command_encode(const struct command *command, struct buf *out)
     size_t begin = out->size;
     append_head(out, type, command);
     bool is_batch = command->kind == COMMAND_SEND_MESSAGES;
-    note_options(out, begin, is_batch ? batch_format(command) : append_record(out, type, command));
+    const uint8_t version = is_batch ? batch_format(command) : append_record(out, type, command);
+    if (type->head == COMMAND_HEAD_SENDER) {
+        note_send_options(out, begin, version);
+    } else {
+        note_options(out, begin, version);
+    }
     buf_append(out, command->messages.data, command->messages.size);
     end_command(out, begin, &command->guard);
 }
@@ -214,7 +239,7 @@ void command_batch_add(struct command_batch *batch, const struct command *messag
     }
     batch->channel_id = message->channel_id;
     const struct command_type *type = command_type_find(COMMAND_SEND_MESSAGE);
-    note_options(batch->out, batch->begin, append_record(batch->out, type, &written));
+    note_send_options(batch->out, batch->begin, append_record(batch->out, type, &written));
 }
 
 /* Takes the fields, and options if `may_have_options`. Sets out->has_options, and raises `*format`
@@ -272,8 +297,10 @@ bool command_has_sender(struct bytes data)
 static bool has_valid_mentions(const struct command *command)
 {
     size_t count = command->kind == COMMAND_SEND_MESSAGES ? command->message_count : 1;
-    return command->mentions.size > 0 ? mention_list_is_valid(command->mentions, count)
-                                      : command->thread == THREAD_NONE;
+    return command->mentions.size > 0
+               ? mention_list_is_valid(command->mentions, count)
+               : command->thread == THREAD_NONE &&
+                     (command->sender_id.size > 0 || !command->has_reaction_share);
 }
 
 bool command_is_of_newer_version(struct bytes data)

@@ -137,7 +137,7 @@ test('raftogramctl sets, lists and deletes them, and a backup with them is sound
   assert.match(await run('group', 'list'), /\nzed +The last +bob,cy\n$/);
   assert.deepEqual(JSON.parse(await run('group', 'list', '-o', 'json')).groups.at(-1).memberIds, ['bob', 'cy']);
   const file = `${team.cluster.dir}/groups.backup`;
-  await run('backup', file);
+  await run('backup', 'save', file);
   await ctl(['backup', 'verify', file]);
   assert.match(await run('backup', 'export', file), /"groupIds":\["big","part"\]/);
   assert.equal(await run('group', 'delete', 'zed'), 'zed deleted\n');

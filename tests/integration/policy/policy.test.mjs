@@ -243,4 +243,7 @@ test('without logins everybody is a manager', async (t) => {
   const { channel } = await client.call(client.messenger, 'SetChannelPolicy', { channelId: 'a', policy: { posting: RESTRICTED } });
   assert.deepEqual([channel.policy.posting, channel.isManager], [RESTRICTED, true]);
   assert.equal(Number((await client.send({ channelId: 'a', payload: Buffer.from('hello') })).sequence), 1);
+  await client.createChannel({ channelId: 'b' });
+  const { results } = await client.call(client.messenger, 'SendMessages', { messages: [{ channelId: 'b' }, { channelId: 'a' }] });
+  assert.deepEqual(results.map(({ sequence }) => Number(sequence)), [1, 2]);
 });
