@@ -161,7 +161,7 @@ test('axe finds nothing in the dialogs, and a narrow screen holds them', TIMEOUT
     assert.ok(await dialog.evaluate((element) => element.scrollWidth <= element.clientWidth), 'the dialog is too wide');
     await shot(page, `settings-${width}`);
     await page.getByRole('button', { name: 'Delete…' }).click();
-    await page.getByRole('heading', { name: 'Delete looks?' }).waitFor();
+    await page.getByRole('heading', { name: 'Delete #looks?' }).waitFor();
     assert.deepEqual(await findings(), []);
     await shot(page, `settings-confirm-${width}`);
   }

@@ -1,0 +1,39 @@
+// A guest in the chat: how members see one, and what one is offered.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { findings } from '../lib/axe.mjs';
+import { say } from '../lib/browser.mjs';
+import { openDetails } from '../lib/details.mjs';
+import { RETRY, office, press, see } from '../lib/office.mjs';
+
+const scene = office();
+
+test('a guest is added after a warning, is labelled, is offered only what works, and is warned before leaving', async () => {
+  const { code } = await scene.root.call('CreateInvite', { isGuest: true }, RETRY);
+  const gus = await scene.team.register(code, 'gus', 'Gus');
+  await scene.bob.call('SetProfile', { displayName: 'Bob (guest)' }, RETRY);
+  await scene.bob.send({ channelId: 'general', text: 'earlier words' });
+  const [admin, guest] = await Promise.all([scene.open(scene.root, '#general'), scene.open(gus, '')]);
+  await see(guest, '#welcome', 'You are a guest');
+
+  await say(admin, '/invite @gus ');
+  await see(admin, '#confirm-dialog', /Add a guest\?Gus \(guest\) will see.*back to the first one/);
+  await press(admin, 'Add', '#confirm-dialog');
+  await see(admin, '#composer-audience', 'Guests can read');
+  await see(guest, '#messages', 'earlier words');
+  await say(guest, 'hello');
+  await see(admin, '#messages .message:has(.name-guest)', 'hello');
+  assert.equal(await admin.locator('#messages .name-guest').count(), 1);
+  assert.deepEqual(await findings(admin, '#conversation'), []);
+
+  assert.equal(await guest.locator('#new-channel-button:visible, #browse-button:visible, #trash-button:not([hidden]), [role=alert]:visible').count(), 0);
+  await openDetails(guest, 'Members');
+  await see(guest, '.members', 'Gus Guest');
+  assert.deepEqual(await guest.locator('#details-dialog').getByRole('button', { name: /Add people|Remove/ }).count(), 0);
+  await guest.getByRole('tab', { name: 'About' }).click();
+  await guest.getByRole('button', { name: 'Leave the channel' }).click();
+  await see(guest, '#confirm-dialog', 'cannot return');
+  await press(guest, 'Leave', '#confirm-dialog');
+  await see(guest, '#welcome', 'You are a guest');
+  await admin.locator('#composer-audience').waitFor({ state: 'hidden' });
+});

@@ -1,0 +1,73 @@
+// Deleting a channel in the chat, and the ways back.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { findings } from '../lib/axe.mjs';
+import { openDetails } from '../lib/details.mjs';
+import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
+import { fromAccountMenu } from '../lib/sidebar.mjs';
+
+const scene = office();
+
+async function remove(page) {
+  await openDetails(page, 'Settings');
+  await press(page, 'Delete…');
+  await press(page, 'Delete', '#confirm-dialog');
+}
+
+test('a creator gets a deleted channel back by Undo, from the trash, and when creating its id', async () => {
+  await scene.channel('plans', scene.ann);
+  await scene.ann.send({ channelId: 'plans', text: 'first plan' });
+  const page = await scene.open(scene.ann, '#plans');
+  await remove(page);
+  await see(page, '#sidebar-note', '#plans is in the trash');
+  await press(page, 'Undo');
+  await see(page, '#messages', 'first plan');
+
+  await remove(page);
+  await see(page, '#channel-title', 'general');
+  await fromAccountMenu(page, '#trash-button');
+  await see(page, '#trash-list', /plans.*Deleted by ann/);
+  assert.deepEqual(await findings(page, '#trash-dialog'), []);
+  await press(page, 'Restore: #plans');
+  await see(page, '#messages', 'first plan');
+
+  await scene.ann.call('TrashChannel', { channelId: 'plans' }, RETRY);
+  await see(page, '#timeline', 'deleted');
+  await page.click('#new-channel-button');
+  await page.fill('#channel-name', 'Plans');
+  await press(page, 'Create');
+  await press(page, 'Restore it');
+  await see(page, '#messages', 'first plan');
+});
+
+test('whoever was writing in a trashed channel is offered their text, also in a private one', async () => {
+  await scene.channel('lunch');
+  const { channel } = await scene.root.call('CreatePrivateChannel', { name: 'Secret', memberIds: ['bob'] }, RETRY);
+  const page = await scene.open(scene.bob, '');
+  for (const channelId of ['lunch', channel.channelId]) {
+    await page.click(`#channel-list a[href="#${channelId}"]`);
+    await page.fill('#composer-text', `draft for ${channelId}`);
+    await scene.root.call('TrashChannel', { channelId }, RETRY);
+    await see(page, '#timeline', 'deleted');
+    await press(page, 'Show', '#send-alerts');
+    assert.equal(await page.inputValue('#unsent-text'), `draft for ${channelId}`);
+    await press(page, 'Discard it');
+  }
+  assert.doesNotMatch(await page.evaluate(() => JSON.stringify([{ ...localStorage }, { ...sessionStorage }])), /draft for/);
+});
+
+test('on a node without a trash, nothing is deleted before a second question', async () => {
+  await scene.channel('old');
+  const page = await scene.open(scene.root, '#old');
+  await interceptCalls(page, ({ id, method }, socket) => {
+    if (method.endsWith('TrashChannel')) socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: { code: -32601, message: 'no such method' } }));
+    return method.endsWith('TrashChannel');
+  });
+  await remove(page);
+  await see(page, '#confirm-dialog', 'There is no trash');
+  const exists = async () => (await scene.root.call('ListChannels', { prefix: 'old' }, RETRY)).channels.length > 0;
+  assert.ok(await exists());
+  await press(page, 'Delete permanently');
+  await see(page, '#channel-title', 'general');
+  assert.ok(!await exists());
+});
