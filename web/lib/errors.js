@@ -17,10 +17,16 @@ const BY_REASON = {
   CHANNEL_NOT_FOUND: 'there is no such channel',
   CHANNEL_DELETED: 'the channel was deleted',
   CHANNEL_ARCHIVED: 'the channel is archived',
+  CHANNEL_ID_RESERVED: 'an earlier channel had this id. Choose another one',
   CHANNEL_IN_TRASH: 'a channel with this id is in the trash',
   CHANNEL_MOVED: 'the channel has been made private',
   CHANNEL_RESTRICTED: 'only some people may do that in this channel',
+  DEFAULT_CHANNEL: 'new people join this channel automatically. Remove it from the default channels first',
+  JOINS_INCOMPLETE: 'not all members of this channel are known yet. Choose them one by one',
+  TRASH_FULL: 'you have too many channels in the trash. Ask an admin to delete some of them permanently',
   GROUP_NOT_FOUND: 'there is no such group',
+  TOO_MANY_GROUPS: 'there are too many groups. Delete one first',
+  TOO_MANY_GUEST_CHANNELS: 'that guest is in too many channels. Remove them from some first',
   REMOVED_FROM_CHANNEL: 'you are no longer a member',
   TARGET_NOT_FOUND: 'that message is not there any more',
   NOT_AUTHOR: 'only its author may do that',
@@ -64,6 +70,16 @@ const CODE_IN_TEXT = /[A-Z]{2,}_[A-Z]{2,}|\b(?:UNAVAILABLE|UNAUTHENTICATED|UNIMP
  * @param {{reason?: string, code?: number}} error
  */
 export const isTooOld = ({ reason, code }) => reason === 'MEMBER_TOO_OLD' || code === 12 || code === -32601;
+
+/**
+ * For the calls of a channel's managers, whose refusal a creator would not expect.
+ * @param {{reason?: string}} error
+ * @returns {never}
+ */
+export function throwForManager(error) {
+  if (error.reason !== 'FORBIDDEN') throw error;
+  throw new Error('it needs an admin. A channel’s creator may do it only until others have written there, and cannot undo what an admin has set');
+}
 
 /**
  * Returns the end of a sentence, such as "Not sent: …".

@@ -1,6 +1,7 @@
 // The dialog that makes a public channel private, for the people chosen in it. It needs lib/dialogs.css.
 import { openDialog } from '../lib/dialog.js';
 import { make, setText } from '../lib/dom.js';
+import { throwForManager } from '../lib/errors.js';
 import { plural } from '../lib/format.js';
 import { CALL_OPTIONS, form } from '../lib/forms.js';
 import { labelOf, titleOf } from '../people/channel_names.js';
@@ -47,7 +48,7 @@ export async function openMakePrivate({ client, channel, onDone }) {
   async function action() {
     // An empty list would mean everybody who has joined.
     const memberIds = picker.userIds.length > 0 ? picker.userIds : [me];
-    const response = await client.call('MakeChannelPrivate', { channelId, memberIds }, CALL_OPTIONS);
+    const response = await client.call('MakeChannelPrivate', { channelId, memberIds }, CALL_OPTIONS).catch(throwForManager);
     dialog.close();
     onDone?.(response.channel);
   }

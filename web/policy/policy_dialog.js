@@ -1,6 +1,7 @@
 // The dialog that edits who may do what in a channel. It needs lib/dialogs.css.
 import { openDialog } from '../lib/dialog.js';
 import { make } from '../lib/dom.js';
+import { throwForManager } from '../lib/errors.js';
 import { CALL_OPTIONS, form } from '../lib/forms.js';
 import { labelOf, titleOf } from '../people/channel_names.js';
 import { PeoplePicker } from '../people/people_picker.js';
@@ -46,7 +47,8 @@ export function openPolicy({ client, channel, onDone }) {
 
   async function action() {
     const rules = Object.fromEntries(RULES.map((rule, i) => [rule, boxes[i].checked ? 'ANYONE' : 'RESTRICTED']));
-    const response = await client.call('SetChannelPolicy', { channelId, policy: { ...rules, posterIds: posters.hidden ? [] : picker.userIds } }, CALL_OPTIONS);
+    const posterIds = posters.hidden ? [] : picker.userIds;
+    const response = await client.call('SetChannelPolicy', { channelId, policy: { ...rules, posterIds } }, CALL_OPTIONS).catch(throwForManager);
     dialog.close();
     onDone?.(response.channel);
   }

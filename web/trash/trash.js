@@ -1,6 +1,6 @@
 // Moves a channel to the trash, and brings it back.
 import { confirmed } from '../lib/confirm.js';
-import { isTooOld } from '../lib/errors.js';
+import { isTooOld, throwForManager } from '../lib/errors.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
@@ -43,7 +43,7 @@ export async function trashChannel(client, channel) {
     await remove(client, 'TrashChannel', channel.channelId);
     return 'trashed';
   } catch (/** @type {any} */ error) {
-    if (!isTooOld(error)) throw error;
+    if (!isTooOld(error)) throwForManager(error);
     return await deleteForGood(client, channel, 'There is no trash until all servers are upgraded.') ? 'deleted' : '';
   }
 }
