@@ -70,9 +70,15 @@ void accounts_add_user(struct table *table, const Raftogram__V1__User *user)
     }
     const char *person = user->is_external ? "external" : "user";
     table_add_text(table, user->user_id[0] != '\0' ? user->user_id : "(anonymous)");
-    table_add_text(table, user->is_bot ? "bot" : person);
+    table_add_text(table, user->is_guest ? "guest" : user->is_bot ? "bot" : person);
     const char *erased = user->is_erasing ? "erasing" : "erased";
-    const char *state = user->is_disabled ? "disabled" : "enabled";
+    char time[ACCOUNTS_TIME_BYTES];
+    char until[sizeof("until ") + ACCOUNTS_TIME_BYTES];
+    snprintf(until, sizeof(until), "until %s",
+             accounts_format_time(user->guest_until_unix_ms, time));
+    const char *state = user->is_disabled                ? "disabled"
+                        : user->guest_until_unix_ms != 0 ? until
+                                                         : "enabled";
     table_add_text(table, user->is_erased ? erased : state);
     if (table->headers == all_headers) {
         table_add_text(table, roles.size > 0 ? buf_text(&roles) : "-");

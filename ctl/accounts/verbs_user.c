@@ -6,6 +6,7 @@
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "cli/prompt.h"
+#include "guests/guests.h"
 #include "people/leavers.h"
 #include "verbs.h"
 #include "json/json.h"
@@ -67,6 +68,11 @@ static int create_invite(struct cluster *cluster, const struct arguments *argume
     request.max_uses = arguments->uses;
     request.ttl_ms = arguments->ttl_ms;
     request.user_id = field_of_text(user_id);
+    struct invited_channels channels;
+    code = guests_fill_invite(arguments, &channels, &request);
+    if (code != 0) {
+        return code;
+    }
     const struct cluster_call call = {
         .kind = CALL_ONCE,
         .path = ACCOUNTS_PATH("CreateInvite"),
@@ -88,7 +94,7 @@ static int create_invite(struct cluster *cluster, const struct arguments *argume
         accounts_say(stderr, "It expires at %s. To withdraw it: raftogramctl token revoke %s",
                      accounts_format_time(response->expires_unix_ms, time), response->token_id);
         suggest_login(arguments, user_id == NULL);
-        if (user_id == NULL && roles.count == 0) {
+        if (user_id == NULL && roles.count == 0 && !request.is_guest) {
             accounts_say(stderr, "It grants no roles; give them with -roles.");
         }
     }
@@ -99,6 +105,10 @@ static int create_invite(struct cluster *cluster, const struct arguments *argume
 static int run_invite(struct cluster *cluster, const struct arguments *arguments)
 {
     if ((arguments->options & OPTION(UNCLAIMED)) != 0) {
+        if ((arguments->options & (OPTION(GUEST) | OPTION(CHANNELS) | OPTION(UNTIL))) != 0) {
+            complain("-guest, -channels and -until are for new accounts, not for -unclaimed");
+            return EXIT_USAGE;
+        }
         return unclaimed_invite(cluster, arguments);
     }
     if (arguments->prefix != NULL) {
@@ -110,9 +120,14 @@ static int run_invite(struct cluster *cluster, const struct arguments *arguments
 
 const struct verb verb_invite = {
     .name = "invite",
-    .synopsis = "[-roles R] [-uses N] [-ttl D] [-unclaimed]",
+    .synopsis = "[-roles R] [-guest] [-channels C] [-uses N] [-ttl D] [-unclaimed]",
     .summary = "Prints a link that creates an account",
     .help = "  -roles R   roles of the new account, with commas between them (default none)\n"
+            "  -guest     the account is a guest, who sees only the channels of which they are a\n"
+            "             member\n"
+            "  -until T   with -guest: when the account is disabled: 2031-03-01, 30d\n"
+            "  -channels C\n"
+            "             channels of which it becomes a member, with commas between them\n"
             "  -uses N    how many people can register with it (default 1)\n"
             "  -ttl D     lifetime: 15m, 8h, 30d (default 7d)\n"
             "  -unclaimed instead, prints CSV with a link for each person who was imported or\n"
@@ -125,8 +140,10 @@ const struct verb verb_invite = {
             "Examples:\n"
             "  raftogramctl invite -roles member\n"
             "  raftogramctl invite -roles member -uses 20 -ttl 1d\n"
+            "  raftogramctl invite -guest -channels project-x -until 90d\n"
             "  raftogramctl invite -unclaimed -ttl 30d > invites.csv\n",
-    .options = OPTION(ROLES) | OPTION(USES) | OPTION(TTL) | OPTION(UNCLAIMED) | OPTION(PREFIX),
+    .options = OPTION(ROLES) | OPTION(USES) | OPTION(TTL) | OPTION(UNCLAIMED) | OPTION(PREFIX) |
+               OPTION(GUEST) | OPTION(CHANNELS) | OPTION(UNTIL),
     .exclusive = {OPTION(UNCLAIMED) | OPTION(ROLES), OPTION(UNCLAIMED) | OPTION(USES)},
     .run = run_invite,
 };
@@ -185,8 +202,8 @@ static int list(struct cluster *cluster, const struct arguments *arguments)
     struct table table = {0};
     uint64_t left = arguments->limit != 0 ? arguments->limit : UINT64_MAX;
     bool has_more = true;
-    int code = 0;
-    while (has_more && left > 0) {
+    int code = guests_read_filter(arguments, &request.filter);
+    while (code == 0 && has_more && left > 0) {
         request.limit = left < PAGE_USERS ? (uint32_t)left : PAGE_USERS;
         Raftogram__V1__ListUsersResponse *page;
         code = cluster_call(cluster, &call, (ProtobufCMessage **)&page);
@@ -268,6 +285,18 @@ static int set_roles(struct cluster *cluster, const struct arguments *arguments)
     request.n_roles = roles.count;
     return change_user(cluster, arguments, ACCOUNTS_PATH("SetRoles"), request.user_id,
                        &request.base);
+}
+
+/* guest and unguest. */
+static int set_guest(struct cluster *cluster, const struct arguments *arguments)
+{
+    Raftogram__V1__SetGuestRequest request = RAFTOGRAM__V1__SET_GUEST_REQUEST__INIT;
+    request.user_id = arguments->operands[1];
+    request.is_guest = strcmp(arguments->operands[0], "guest") == 0;
+    int code = guests_read_end(arguments, &request.until_unix_ms);
+    return code != 0 ? code
+                     : change_user(cluster, arguments, ACCOUNTS_PATH("SetGuest"), request.user_id,
+                                   &request.base);
 }
 
 /* disable, block and enable. SetDisabled accepts any subject, so a mistyped id would succeed. */
@@ -426,9 +455,12 @@ static int change_password(struct cluster *cluster, const struct arguments *argu
 static int run_user(struct cluster *cluster, const struct arguments *arguments)
 {
     static const struct action actions[] = {
-        {"list", "no argument", 0, 0, OPTION(PREFIX) | OPTION(QUERY) | OPTION(LIMIT), list},
+        {"list", "no argument", 0, 0,
+         OPTION(PREFIX) | OPTION(QUERY) | OPTION(FILTER) | OPTION(LIMIT), list},
         {"show", "USER", 1, 1, 0, show},
         {"roles", "USER ROLE[,...]", 2, 2, 0, set_roles},
+        {"guest", "USER", 1, 1, OPTION(UNTIL), set_guest},
+        {"unguest", "USER", 1, 1, 0, set_guest},
         {"disable", "USER", 1, 1, 0, set_disabled},
         {"block", "SUBJECT", 1, 1, 0, set_disabled},
         {"enable", "USER", 1, 1, 0, set_disabled},
@@ -443,8 +475,8 @@ static int run_user(struct cluster *cluster, const struct arguments *arguments)
     const struct action *action =
         action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);
     if (action == NULL) {
-        complain("user takes list, show, roles, disable, block, enable, erase, bot, create, link, "
-                 "reset, name or password; see raftogramctl user -h");
+        complain("user takes list, show, roles, guest, unguest, disable, block, enable, erase, "
+                 "bot, create, link, reset, name or password; see raftogramctl user -h");
         return EXIT_USAGE;
     }
     return action_run(action, cluster, arguments);
@@ -452,8 +484,8 @@ static int run_user(struct cluster *cluster, const struct arguments *arguments)
 
 const struct verb verb_user = {
     .name = "user",
-    .synopsis = "list|show|roles|disable|block|enable|erase|bot|create|link|reset|name|password "
-                "[ARGUMENT]...",
+    .synopsis = "list|show|roles|guest|unguest|disable|block|enable|erase|bot|create|link|reset|"
+                "name|password [ARGUMENT]...",
     .summary = "Shows and changes accounts",
     .help =
         "For everyone:\n"
@@ -465,7 +497,11 @@ const struct verb verb_user = {
         "  list [-prefix P] [-limit N]      lists accounts whose id or name begins with P\n"
         "  list -query WORD [-limit N]      or in which a word, such as a surname, begins with "
         "WORD\n"
+        "  list -filter F                   only guests, unclaimed or disabled accounts\n"
         "  roles USER ROLE[,...]            replaces the roles; '' removes all\n"
+        "  guest USER [-until T]            makes a guest, who keeps the channels that they have\n"
+        "                                   joined, or changes the end date: 2031-03-01, 30d\n"
+        "  unguest USER                     lets a guest's roles count again\n"
         "  disable USER                     locks an account out, and lists what to hand over\n"
         "  block SUBJECT                    the same, but needs no account: for the subject of\n"
         "                                   a JWT, a certificate or the users file\n"
@@ -486,8 +522,10 @@ const struct verb verb_user = {
     .operands_min = 1,
     .operands_max = ARGUMENTS_OPERANDS_MAX,
     .options = OPTION(PREFIX) | OPTION(QUERY) | OPTION(LIMIT) | OPTION(NAME) | OPTION(ROLES) |
-               OPTION(TTL) | OPTION(PASSWORD_FILE) | OPTION(MESSAGES),
+               OPTION(TTL) | OPTION(PASSWORD_FILE) | OPTION(MESSAGES) | OPTION(FILTER) |
+               OPTION(UNTIL),
     .first_operand =
-        "list|show|roles|disable|block|enable|erase|bot|create|link|reset|name|password",
+        "list|show|roles|guest|unguest|disable|block|enable|erase|bot|create|link|reset|name|"
+        "password",
     .run = run_user,
 };

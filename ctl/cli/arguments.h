@@ -88,6 +88,9 @@ struct arguments {
     const char *creator;         /* NULL: not given */
     const char *query;           /* NULL: not given */
     const char *without;         /* NULL: not given */
+    const char *channels;        /* with commas between them; NULL: not given */
+    const char *until;           /* NULL: not given */
+    const char *filter;          /* NULL: not given */
     uint64_t thread;             /* 0: not given */
     const char *page;            /* NULL: not given */
     const char *files_dir;       /* a path, as given; NULL: not given */
