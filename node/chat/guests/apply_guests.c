@@ -162,6 +162,7 @@ static bool find_kept(struct record_access *records, struct bytes stored_id, str
     return rc == 0;
 }
 
+/* The marking ends with a step that finds nothing. */
 static void mark_after(struct record_access *records, struct bytes user_id, struct record_key key)
 {
     struct account account;
@@ -170,11 +171,9 @@ static void mark_after(struct record_access *records, struct bytes user_id, stru
     const bool is_guest =
         records_get_account(records, user_id, &account) && account_is_guest(&account);
     const struct record_key memberships = RECORD_PREFIX(membership_record, subject);
-    for (size_t i = 0; i < GUEST_MARKED_AT_ONCE; i++) {
-        if (!records_next(records, memberships, &key, NULL)) {
-            records_put(records, RECORD_KEY(guest_marking_record, user_id), none);
-            return;
-        }
+    size_t count = 0;
+    for (; count < GUEST_MARKED_AT_ONCE && records_next(records, memberships, &key, NULL);
+         count++) {
         const struct bytes id = {key.data + memberships.size, key.size - memberships.size};
         struct private_id memory;
         struct attended at;
@@ -183,8 +182,8 @@ static void mark_after(struct record_access *records, struct bytes user_id, stru
             (void)change_channel(&at, user_id, is_guest);
         }
     }
-    RECORDS_PUT(records, &(struct guest_marking){record_key_bytes(&key)}, guest_marking_record,
-                user_id);
+    const struct guest_marking marking = {record_key_bytes(&key)};
+    RECORDS_PUT(records, count > 0 ? &marking : NULL, guest_marking_record, user_id);
 }
 
 void guests_mark_more(struct record_access *records, struct bytes user_id)

@@ -10,9 +10,7 @@
 #include "chat/accounts/account.h"
 
 #define GUESTS_OF_CHANNEL_MAX 10000
-#ifndef GUEST_MARKED_AT_ONCE
 #define GUEST_MARKED_AT_ONCE 256 /* private channels, by one command */
-#endif
 
 struct chat;
 

@@ -64,7 +64,7 @@ const struct record_type guest_member_record = {
     .on_export = EXPORTED,
     .if_lost = "left out; add the guest again, unless it is a private channel",
     .reconcile = reconcile_members,
-    .on_erasure = POLICY_CHANGED("removed; those of direct channels a moment later"),
+    .on_erasure = POLICY_CHANGED("removed; in many private channels, a moment later"),
     .on_channel_deletion = POLICY_REMOVED,
     .on_restore = RESTORE_KEEPS,
 };
@@ -126,7 +126,7 @@ const struct record_type guest_member_count_record = {
     .derive = derive_member_counts,
     .merge = record_merge_sum,
     .reconcile = reconcile_flags,
-    .on_erasure = POLICY_UNRELATED,
+    .on_erasure = POLICY_CHANGED("it follows the memberships that it counts"),
     .on_channel_deletion = POLICY_REMOVED,
     .on_restore = RESTORE_KEEPS,
 };
@@ -148,7 +148,7 @@ const struct record_type guest_channel_count_record = {
     .derive = derive_channel_counts,
     .merge = record_merge_sum,
     .on_erasure = POLICY_REMOVED,
-    .on_channel_deletion = POLICY_UNRELATED,
+    .on_channel_deletion = POLICY_CHANGED("it follows the memberships that it counts"),
     .on_restore = RESTORE_KEEPS,
 };
 

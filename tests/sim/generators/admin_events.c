@@ -53,6 +53,15 @@ static void follow(void *context, const struct team_entry *entry)
         CHECK(model->count < EVENTS_MAX);
         model->events[model->count++] = hash_of(&event, (uint64_t)entry->command.timestamp_ms);
     }
+    for (int i = 0; entry->command.kind == COMMAND_GUEST && i < TEAM_PEOPLE; i++) {
+        if (team_has_flag(entry->after, i, ACCOUNT_IS_DISABLED) &&
+            !team_has_flag(entry->before, i, ACCOUNT_IS_DISABLED)) {
+            event = (struct admin_event){.method = bytes_of_text("SetDisabled"),
+                                         .target = team_person_id(i)};
+            CHECK(model->count < EVENTS_MAX);
+            model->events[model->count++] = hash_of(&event, (uint64_t)entry->command.timestamp_ms);
+        }
+    }
 }
 
 struct walk {

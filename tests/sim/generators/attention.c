@@ -39,7 +39,7 @@ static bool generate_join_change(struct team_draft *draft)
         account_list_add(&draft->payload, team_person_id((int)sim_below(sim, TEAM_PEOPLE)));
     }
     const struct join_change change = {.operation = is_removal ? JOINS_REMOVE : JOINS_ADD,
-                                       .options = JOINS_OF_ACCOUNTS,
+                                       .options = JOINS_OF_ACCOUNTS | JOINS_OF_GUESTS,
                                        .channel_id = draft->command.channel_id,
                                        .user_ids = buf_bytes(&draft->payload)};
     join_change_encode(&change, &draft->value);
@@ -141,7 +141,7 @@ static void check_mentions(const struct team_entry *entry)
     for (struct bytes id; account_list_next(&mentions.ids, &id);) {
         const int person = team_find_person(id);
         if (person == entry->author || !entry->after->people[person].exists ||
-            team_has_flag(entry->after, person, ACCOUNT_IS_ERASED)) {
+            team_has_flag(entry->after, person, ACCOUNT_IS_ERASED | ACCOUNT_IS_GUEST)) {
             continue;
         }
         struct inbox inbox = {.replica = &replica,

@@ -7,6 +7,7 @@ extern const struct generator attention_generator;
 extern const struct generator channels_generator;
 extern const struct generator cluster_generator;
 extern const struct generator erasure_generator;
+extern const struct generator guests_generator;
 extern const struct generator import_generator;
 extern const struct generator make_private_generator;
 extern const struct generator messages_generator;
@@ -17,9 +18,12 @@ extern const struct generator shares_generator;
 extern const struct generator trash_generator;
 
 const struct generator *const team_generators[] = {
-    &accounts_generator,     &admin_events_generator, &attention_generator,
-    &channels_generator,     &cluster_generator,      &erasure_generator,
-    &import_generator,       &make_private_generator, &messages_generator,
-    &organization_generator, &preferences_generator,  &push_generator,
-    &shares_generator,       &trash_generator,        NULL,
+    &accounts_generator,     &admin_events_generator,
+    &attention_generator,    &channels_generator,
+    &cluster_generator,      &erasure_generator,
+    &guests_generator,       &import_generator,
+    &make_private_generator, &messages_generator,
+    &organization_generator, &preferences_generator,
+    &push_generator,         &shares_generator,
+    &trash_generator,        NULL,
 };

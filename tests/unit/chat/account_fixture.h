@@ -99,6 +99,12 @@ static inline struct account_change revocation(const char *actor, unsigned token
                                    .proof = {hash_of(token).data, ACCOUNT_KEY_BYTES}};
 }
 
+static inline struct account_change of_guests(struct account_change change)
+{
+    change.is_extended = change.is_of_guests = true;
+    return change;
+}
+
 /* ---- applying ---- */
 
 /* The payload is in memory that the next call reuses. */
@@ -109,10 +115,12 @@ static inline struct command account_command(struct account_change change)
     account_change_encode(&change, &payload);
     CHECK(!buf_failed(&payload));
     memcpy(memory, payload.data, payload.size);
-    const struct command command = {.kind = change.is_extended ? COMMAND_ACCOUNT_EXTENDED
-                                                               : COMMAND_ACCOUNT,
-                                    .timestamp_ms = NOW_MS,
-                                    .payload = {memory, payload.size}};
+    struct command command = {.kind = change.is_of_guests  ? COMMAND_GUEST
+                                      : change.is_extended ? COMMAND_ACCOUNT_EXTENDED
+                                                           : COMMAND_ACCOUNT,
+                              .timestamp_ms = NOW_MS};
+    *(change.is_of_guests ? &command.value : &command.payload) =
+        (struct bytes){memory, payload.size};
     buf_finish(&payload);
     return command;
 }

@@ -114,7 +114,7 @@ static void apply_with_failures(struct fixture *f, struct command command)
         if (rc != 0) {
             assert_memory_equal(&before, &after, sizeof(before));
         }
-        assert_true(n < 100);
+        assert_true(n < 400);
     }
     assert_int_equal(result.outcome, COMMAND_OK);
     assert_int_equal(after.applied_index, before.applied_index + 1);
@@ -122,6 +122,44 @@ static void apply_with_failures(struct fixture *f, struct command command)
 }
 
 /* The second chat never runs out of memory. */
+static void apply_to_both(struct fixture both[2], struct command command)
+{
+    struct store_meta metas[2];
+    struct buf records[2];
+    apply_with_failures(&both[0], command);
+    DONE(&both[1], command);
+    for (int k = 0; k < 2; k++) {
+        flush(&both[k]);
+        fixture_restart(&both[k]);
+        chat_get_meta(both[k].chat, &metas[k]);
+        records[k] = dump_records(&both[k]);
+    }
+    assert_memory_equal(&metas[0], &metas[1], sizeof(metas[0]));
+    assert_true(bytes_equal(buf_bytes(&records[0]), buf_bytes(&records[1])));
+    buf_finish(&records[0]);
+    buf_finish(&records[1]);
+}
+
+/* One command appends to several channels. */
+static void test_an_invited_guest_without_memory_ends_up_the_same(void **state)
+{
+    long before = begin();
+    struct account_change invite = of_guests(invitation("ann", 10, 1));
+    invite.options = ACCOUNT_WITH_GUEST;
+    invite.channels = LIST(ROOM "\0a\0" ROOM2);
+    struct fixture both[2];
+    open_with_contents(&both[0]);
+    open_with_contents(&both[1]);
+    apply_to_both(both, creation(ROOM, LIST("ann"), 0));
+    apply_to_both(both, creation(ROOM2, LIST("ann"), 0));
+    apply_to_both(both, account_command(invite));
+    apply_to_both(both, account_command(registration(10, "gus", 11)));
+    assert_int_equal(seen_by(&both[0], "gus").last_sequence, 1);
+    fixture_close(&both[0]);
+    fixture_close(&both[1]);
+    assert_int_equal(outstanding, before);
+}
+
 static void test_members_without_memory_end_up_the_same(void **state)
 {
     long before = begin();
@@ -144,20 +182,7 @@ static void test_members_without_memory_end_up_the_same(void **state)
     open_with_contents(&both[0]);
     open_with_contents(&both[1]);
     for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
-        struct store_meta metas[2];
-        struct buf records[2];
-        apply_with_failures(&both[0], commands[i]);
-        DONE(&both[1], commands[i]);
-        for (int k = 0; k < 2; k++) {
-            flush(&both[k]);
-            fixture_restart(&both[k]);
-            chat_get_meta(both[k].chat, &metas[k]);
-            records[k] = dump_records(&both[k]);
-        }
-        assert_memory_equal(&metas[0], &metas[1], sizeof(metas[0]));
-        assert_true(bytes_equal(buf_bytes(&records[0]), buf_bytes(&records[1])));
-        buf_finish(&records[0]);
-        buf_finish(&records[1]);
+        apply_to_both(both, commands[i]);
     }
     fixture_close(&both[0]);
     fixture_close(&both[1]);
@@ -293,6 +318,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_create_without_memory_leaves_nothing_behind),
         cmocka_unit_test(test_apply_without_memory_changes_nothing),
+        cmocka_unit_test(test_an_invited_guest_without_memory_ends_up_the_same),
         cmocka_unit_test(test_members_without_memory_end_up_the_same),
         cmocka_unit_test(test_flush_without_memory_keeps_the_generation),
         cmocka_unit_test(test_queries_without_memory_say_so),

@@ -5,10 +5,12 @@
 
 #include "base/array.h"
 #include "base/errors.h"
+#include "chat/accounts/account_command.h"
 #include "chat/admin_events/admin_event.h"
 #include "chat/attention/upkeep.h"
 #include "chat/channels/managers.h"
 #include "chat/files/file_queries.h"
+#include "chat/guests/guest.h"
 #include "chat/messages/stale_records.h"
 #include "chat/organization/organization.h"
 #include "chat/people/erasure_walk.h"
@@ -74,6 +76,40 @@ static inline void samples_trash_channel(struct chat *chat, int64_t now_ms)
     buf_finish(&entry);
 }
 
+/* Finishes with the marking of their private channel under way. */
+static inline void samples_make_guest(struct chat *chat)
+{
+    static const char people[] = "visitor\0host";
+    const struct bytes id = {people, strlen(people)};
+    const struct command channels[] = {
+        {.kind = COMMAND_CREATE_CHANNEL, .channel_id = {"visited", 7}},
+        {.kind = COMMAND_ATTEND,
+         .operation = ATTENTION_JOIN,
+         .channel_id = {"visited", 7},
+         .author_id = id},
+        {.kind = COMMAND_CREATE_PRIVATE,
+         .channel_id = bytes_of_text("pv0000000000000000000000000000cafe"),
+         .payload = {people, sizeof(people)}},
+    };
+    struct account_change change = {
+        .operation = ACCOUNT_CREATE_USER, .user_id = id, .is_extended = true};
+    struct buf entries[RECORD_COUNT(channels) + 2] = {0};
+    account_change_append_command(&change, &entries[0]);
+    for (size_t i = 0; i < RECORD_COUNT(channels); i++) {
+        command_encode(&channels[i], &entries[1 + i]);
+    }
+    change.operation = ACCOUNT_SET_GUEST;
+    change.options = ACCOUNT_WITH_GUEST;
+    change.until_ms = INT64_MAX;
+    change.is_of_guests = true;
+    change.channels = (struct bytes){"visited", 8};
+    account_change_append_command(&change, &entries[1 + RECORD_COUNT(channels)]);
+    for (size_t i = 0; i < RECORD_COUNT(entries); i++) {
+        assert_int_equal(recorded_apply(chat, buf_bytes(&entries[i])).outcome, COMMAND_OK);
+        buf_finish(&entries[i]);
+    }
+}
+
 static inline void samples_apply(struct samples *samples, struct store *store,
                                  const char *tests_dir, enum samples_extent extent)
 {
@@ -92,6 +128,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     }
     recorded_log_close(&log);
     samples_backfill(samples->chat);
+    samples_make_guest(samples->chat);
     samples_set_organization(samples->chat);
     samples_trash_channel(samples->chat, samples->now_ms);
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
@@ -175,6 +212,14 @@ static inline bool samples_sweep_inbox(struct samples *samples)
     return samples_submit(samples, &entry);
 }
 
+static inline bool samples_mark_guests(struct samples *samples)
+{
+    struct buf entry = {0};
+    const int rc = guest_find_step(samples->chat, (uint64_t)samples->now_ms, &entry);
+    assert_true(rc == 0 || rc == ERR_NOT_FOUND);
+    return samples_submit(samples, &entry);
+}
+
 /* Does what the leader would, until nothing is left to do, and flushes. */
 static inline void samples_run_jobs(struct samples *samples)
 {
@@ -187,7 +232,7 @@ static inline void samples_run_jobs(struct samples *samples)
     }
     assert_int_equal(rc, ERR_NOT_FOUND);
     while (samples_drop_stale_records(samples) || samples_sweep_files(samples) ||
-           samples_sweep_inbox(samples)) {
+           samples_sweep_inbox(samples) || samples_mark_guests(samples)) {
     }
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
 }
