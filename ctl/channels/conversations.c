@@ -124,10 +124,9 @@ static int find_members(struct cluster *cluster, char *channel_id, char *const *
 
 /* ---- changes ---- */
 
-/* Calls a method that returns the channel. Prints it as JSON, or else its id and `outcome`. */
-static int change_channel(struct cluster *cluster, const struct arguments *arguments,
-                          enum call_kind kind, const char *path, const char *channel_id,
-                          const ProtobufCMessage *request, const char *outcome)
+int conversation_change(struct cluster *cluster, const struct arguments *arguments,
+                        enum call_kind kind, const char *path, const char *channel_id,
+                        const ProtobufCMessage *request, const char *outcome)
 {
     Raftogram__V1__ChannelResponse *response;
     int code = channel_call(cluster, kind, path, channel_id, request,
@@ -169,8 +168,8 @@ int conversation_create(struct cluster *cluster, const struct arguments *argumen
     channel_set_retention(arguments, &retention);
     request.retention = (arguments->options & OPTIONS_OF_RETENTION) != 0 ? &retention : NULL;
     if (code == 0) {
-        code = change_channel(cluster, arguments, CALL_ONCE, SERVICE "CreatePrivateChannel", "",
-                              &request.base, "created");
+        code = conversation_change(cluster, arguments, CALL_ONCE, SERVICE "CreatePrivateChannel",
+                                   "", &request.base, "created");
     }
     buf_finish(&users.text);
     return code;
@@ -181,9 +180,9 @@ int conversation_set_topic(struct cluster *cluster, const struct arguments *argu
     Raftogram__V1__SetTopicRequest request = RAFTOGRAM__V1__SET_TOPIC_REQUEST__INIT;
     request.channel_id = arguments->operands[1];
     request.topic = arguments->operands[2];
-    return change_channel(cluster, arguments, CALL_ONCE, SERVICE "SetTopic", request.channel_id,
-                          &request.base,
-                          request.topic[0] == '\0' ? "has no topic" : "has the new topic");
+    return conversation_change(cluster, arguments, CALL_ONCE, SERVICE "SetTopic",
+                               request.channel_id, &request.base,
+                               request.topic[0] == '\0' ? "has no topic" : "has the new topic");
 }
 
 static void describe_addition(const struct users *users, const bool *was_member, struct buf *out)
@@ -221,8 +220,8 @@ int conversation_add_members(struct cluster *cluster, const struct arguments *ar
     if (code == 0) {
         struct buf outcome = {0};
         describe_addition(&users, was_member, &outcome);
-        code = change_channel(cluster, arguments, CALL_ONCE, SERVICE "AddChannelMembers",
-                              request.channel_id, &request.base, buf_text(&outcome));
+        code = conversation_change(cluster, arguments, CALL_ONCE, SERVICE "AddChannelMembers",
+                                   request.channel_id, &request.base, buf_text(&outcome));
         buf_finish(&outcome);
     }
     buf_finish(&users.text);
@@ -238,8 +237,8 @@ int conversation_set_owner(struct cluster *cluster, const struct arguments *argu
         return refuse_empty_user();
     }
     /* A repeat would be refused, because the caller is no longer the owner. */
-    return change_channel(cluster, arguments, CALL_ONCE, SERVICE "SetChannelOwner",
-                          request.channel_id, &request.base, "has the new owner");
+    return conversation_change(cluster, arguments, CALL_ONCE, SERVICE "SetChannelOwner",
+                               request.channel_id, &request.base, "has the new owner");
 }
 
 static int require_member(struct cluster *cluster, char *channel_id, char *user_id)

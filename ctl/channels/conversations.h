@@ -19,6 +19,10 @@ struct users {
 int conversation_read_users(char *const *lists, size_t count, struct users *out);
 /* Adds the ids to a table as one cell; "-" for none. */
 void conversation_add_users_cell(struct table *table, char *const *ids, size_t count);
+/* Calls a method that returns the channel. Prints it as JSON, or else its id and `outcome`. */
+int conversation_change(struct cluster *cluster, const struct arguments *arguments,
+                        enum call_kind kind, const char *path, const char *channel_id,
+                        const ProtobufCMessage *request, const char *outcome);
 
 /* The cluster chooses the id, so the operand is the name. */
 int conversation_create(struct cluster *cluster, const struct arguments *arguments);

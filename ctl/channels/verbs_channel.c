@@ -9,6 +9,7 @@
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "cli/output.h"
+#include "make_private/make_private.h"
 #include "policy/policy.h"
 #include "raftogram/v1/messaging.pb-c.h"
 #include "trash/trash.h"
@@ -418,6 +419,7 @@ static const struct action actions[] = {
     {"archive", AN_ID, 1, 1, 0, joining_set_archived},
     {"unarchive", AN_ID, 1, 1, 0, joining_set_archived},
     {"policy", "CHANNEL [RULE=VALUE]...", 1, 6, 0, policy_run},
+    {"private", AN_ID, 1, 1, OPTION(MEMBERS) | OPTION(YES), make_private_run},
     {"default", AN_ID, 1, 1, 0, joining_set_default},
     {"undefault", AN_ID, 1, 1, 0, joining_set_default},
 };
@@ -430,10 +432,8 @@ static int run_channel(struct cluster *cluster, const struct arguments *argument
     if (action == NULL) {
         complain(
             "channel is followed by list, info, create, update, purge, delete, trash, restore, "
-            "trashed, topic, members, "
-            "add, remove, leave, owner, join, archive, unarchive, policy, default or undefault, "
-            "not by "
-            "\"%s\"; see raftogramctl channel -h",
+            "trashed, topic, members, add, remove, leave, owner, join, archive, unarchive, policy, "
+            "private, default or undefault, not by \"%s\"; see raftogramctl channel -h",
             name);
         return EXIT_USAGE;
     }
@@ -489,6 +489,9 @@ const struct verb verb_channel = {
         "    RULE=anyone|restricted    changes posting, replying, everyone or curating\n"
         "    posters=USER[,...]        who may beside the managers; empty: nobody\n"
         "    none                      removes the policy\n"
+        "  private CHANNEL           makes a public one private for good, and prints its new id\n"
+        "    -members USER[,...]       its members, besides you (default: who has joined it)\n"
+        "    -yes                      does not ask first on a terminal\n"
         "Limits are -max-messages N, -max-bytes SIZE, -max-age DURATION and -dedupe-window\n"
         "DURATION; 0 takes one away. The newest message stays, unless -expire-newest lets\n"
         "-max-age remove it. A channel that is created again with the id of a deleted one\n"
@@ -507,6 +510,6 @@ const struct verb verb_channel = {
     .exclusive = {OPTION(LIMIT) | OPTION(WATCH), OPTION(QUERY) | OPTION(WATCH)},
     .first_operand = "list|info|create|update|purge|delete|trash|restore|trashed|topic|members|add|"
                      "remove|leave|owner|"
-                     "join|archive|unarchive|policy|default|undefault",
+                     "join|archive|unarchive|policy|private|default|undefault",
     .run = run_channel,
 };

@@ -10,6 +10,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <termios.h>
 #include <unistd.h>
@@ -59,6 +60,25 @@ int prompt_line(const char *label, struct buf *out)
         }
         buf_append_byte(out, (uint8_t)byte);
     }
+}
+
+bool prompt_is_attended(const struct arguments *arguments)
+{
+    return (arguments->options & OPTION(YES)) == 0 && !arguments->is_json &&
+           prompt_has_terminal() && isatty(STDERR_FILENO) == 1;
+}
+
+int prompt_confirm(const char *refusal)
+{
+    struct buf reply = {0};
+    int code = prompt_line("Go on? (yes/no)", &reply);
+    if (code == 0 && strcasecmp(buf_text(&reply), "yes") != 0 &&
+        strcasecmp(buf_text(&reply), "y") != 0) {
+        complain("%s", refusal);
+        code = EXIT_REFUSED;
+    }
+    buf_finish(&reply);
+    return code;
 }
 
 static int check_password(const struct password *password)

@@ -6,6 +6,7 @@
 #define RAFTOGRAM_CTL_PROMPT_H
 
 #include "base/buf.h"
+#include "cli/arguments.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -19,6 +20,12 @@ struct password {
 bool prompt_has_terminal(void);
 /* Reads one line from the terminal, with echo. */
 int prompt_line(const char *label, struct buf *out);
+
+/* Whether to ask before a step that cannot be undone. A script that passes -yes, redirects its
+ * input or its errors, or reads JSON is never asked. */
+bool prompt_is_attended(const struct arguments *arguments);
+/* Asks whether to go on. `refusal` is the error message for any reply but yes. */
+int prompt_confirm(const char *refusal);
 
 /* Reads passwords from `path`, one a line. If it is NULL or "-", reads them from stdin, where a
  * terminal prompts for each without echo. */

@@ -9,8 +9,6 @@
 #include "json/json.h"
 
 #include <stdio.h>
-#include <strings.h>
-#include <unistd.h>
 
 #define SERVICE "/raftogram.v1.Messenger/"
 #define PAGE_CHANNELS_MAX 1000 /* of one ListTrash */
@@ -119,22 +117,12 @@ int trash_list(struct cluster *cluster, const struct arguments *arguments)
 
 /* ---- the question ---- */
 
-/* A script that redirects its input or its errors, or that reads JSON, is never asked. */
 int trash_confirm(const struct arguments *arguments, const char *what)
 {
-    if ((arguments->options & OPTION(YES)) != 0 || arguments->is_json || !prompt_has_terminal() ||
-        isatty(STDERR_FILENO) != 1) {
+    if (!prompt_is_attended(arguments)) {
         return 0;
     }
-    struct buf reply = {0};
     accounts_say(stderr, "This removes %s %s for good.", what, arguments->operands[1]);
     accounts_say(stderr, "\"raftogramctl channel trash\" hides a channel, and can be undone.");
-    int code = prompt_line("Go on? (yes/no)", &reply);
-    if (code == 0 && strcasecmp(buf_text(&reply), "yes") != 0 &&
-        strcasecmp(buf_text(&reply), "y") != 0) {
-        complain("nothing was removed");
-        code = EXIT_REFUSED;
-    }
-    buf_finish(&reply);
-    return code;
+    return prompt_confirm("nothing was removed");
 }
