@@ -7,6 +7,7 @@
 #include "chat/attention/join_change.h"
 #include "chat/attention/upkeep.h"
 #include "chat/channels/conversation_queries.h"
+#include "chat/make_private/move.h"
 #include "chat/trash/trash.h"
 #include "input.h"
 #include "replicas.h"
@@ -20,7 +21,32 @@ static const enum command_kind kinds[] = {
     COMMAND_CREATE_PRIVATE, COMMAND_ADD_MEMBERS,    COMMAND_REMOVE_MEMBER,  COMMAND_SET_OWNER,
     COMMAND_SET_TOPIC,      COMMAND_SEND_MESSAGE,   COMMAND_MARK_READ,      COMMAND_UPDATE_CHANNEL,
     COMMAND_PURGE_CHANNEL,  COMMAND_DELETE_CHANNEL, COMMAND_CREATE_CHANNEL, COMMAND_UPKEEP,
-    COMMAND_CHANGE_JOINS,   COMMAND_TRASH};
+    COMMAND_CHANGE_JOINS,   COMMAND_TRASH,          COMMAND_MAKE_PRIVATE};
+
+/* `sender` has the channel, the author and the rights. A cleanup's life is a log index. */
+static void append_move(const struct command *sender, struct bytes others, uint8_t detail,
+                        struct buf *out)
+{
+    struct buf members = {0};
+    struct buf value = {0};
+    account_list_add(&members, sender->author_id);
+    buf_append(&members, others.data, others.size);
+    const struct move_change move = {
+        .operation = MOVE_CHANNEL,
+        .options = detail / 2 % 4,
+        .claims = sender->reach | (unsigned)sender->flags << 8,
+        .channel_id = sender->channel_id,
+        .private_id = bytes_of_text(PICK(ids, detail)),
+        .member_ids = buf_bytes(&members),
+    };
+    const struct move_change cleanup = {.operation = MOVE_CLEAN_UP, .life = detail % ENTRIES_MAX};
+    move_change_encode(detail < 128 ? &move : &cleanup, &value);
+    command_encode(
+        &(struct command){.kind = sender->kind, .value = buf_bytes(&value), .guard = sender->guard},
+        out);
+    buf_finish(&members);
+    buf_finish(&value);
+}
 
 static void take_entry(struct input *input, struct buf *out)
 {
@@ -79,6 +105,8 @@ static void take_entry(struct input *input, struct buf *out)
             .keep_ms = detail / 4 % 4};
         trash_append_command(
             &change, (struct command){.guard = command.guard, .timestamp_ms = 1 + who / 16}, out);
+    } else if (command.kind == COMMAND_MAKE_PRIVATE) {
+        append_move(&command, buf_bytes(&list), detail, out);
     } else {
         command_encode(&command, out);
     }

@@ -250,6 +250,13 @@ const writes = {
     await listeners(member, 'WatchChannels', { joinedOnly: true });
     return { request: (i) => ({ channelId: ids[i] }), calls: SLOW_CALLS };
   },
+  async MakeChannelPrivate(member) { // each lists those who have joined, checks their roles, and makes them members
+    const ids = await Promise.all(times(SLOW_CALLS, () => publicChannel(member, longId())));
+    const userIds = await people(member);
+    await member.callAll('AddChannelMembers', ids.map((channelId) => ({ channelId, userIds })));
+    await listeners(member, 'WatchChannels', { joinedOnly: true });
+    return { request: (i) => ({ channelId: ids[i] }), calls: SLOW_CALLS, check: ({ channel }) => channel.memberCount > 1000 };
+  },
   async ListTrash(member) {
     await member.callAll('TrashChannel', (await privateChannels(member, 190)).map((channelId) => ({ channelId })));
     return { request: { limit: 1000 }, calls: LARGE_CALLS, check: isOver(1) };

@@ -1,0 +1,148 @@
+// MakeChannelPrivate with guests, policies, the trash, imports, erasure, large channels and raftogramctl, on one node.
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { promisify } from 'node:util';
+import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { BUILD, ROOT, until } from '../lib/cluster.mjs';
+import { base64, openStream, textOf } from '../lib/conversations.mjs';
+import { ctl } from '../lib/ctl.mjs';
+import { download, upload } from '../lib/files.mjs';
+import { saveSecret } from '../lib/logins.mjs';
+
+const ROLES = '    keeper: {channels: {"*": [read, send, create, manage]}, conversations: [create], cluster: [users]}';
+const MOVED = 'NOT_FOUND CHANNEL_MOVED';
+const ABSENT = 'NOT_FOUND CHANNEL_NOT_FOUND';
+
+let team, node, ann, bob;
+
+before(async () => {
+  team = await (await Team.create({ size: 1, auth: ROLES, extra: 'files: {quota: 16MiB}' })).start();
+  [node] = team.cluster.nodes;
+  [ann, bob] = await Promise.all([team.join('ann', ['keeper']), team.join('bob')]);
+});
+after(() => team.destroy());
+
+const create = (channelId) => team.call(ann, 'CreateChannel', { channelId });
+const say = (who, channelId, text, more) => team.call(who, 'SendMessage', { channelId, payload: base64(text), ...more });
+const hide = async (channelId, memberIds = ['bob']) => (await team.call(ann, 'MakeChannelPrivate', { channelId, memberIds })).channel;
+const history = async (who, channelId) => (await team.call(who, 'ReadHistory', { channelId })).messages.map(textOf);
+const idsOf = async (who) => (await team.call(who, 'ListChannels')).channels.map(({ channelId }) => channelId);
+
+test('a guest keeps the channel only as a member', async (t) => {
+  const [gil, gus] = await Promise.all(['gil', 'gus'].map((id) => team.join(id)));
+  await Promise.all(['visited', 'joined'].map(create));
+  for (const userId of ['gil', 'gus']) await team.call(ann, 'SetGuest', { userId, isGuest: true });
+  await team.call(ann, 'AddChannelMembers', { channelId: 'visited', userIds: ['gil', 'gus'] });
+  await team.call(ann, 'AddChannelMembers', { channelId: 'joined', userIds: ['gil'] });
+  await say(gus, 'visited', 'before');
+  const open = (method, request) => Promise.all([gil, gus].map((who) => openStream(team, 'grpc', node, who, method, request)));
+  const [subscriptions, watchers] = await Promise.all([open('Subscribe', { channelId: 'visited' }), open('WatchChannels', {})]);
+  t.after(() => [...subscriptions, ...watchers].forEach((stream) => stream.close()));
+  await Promise.all(subscriptions.map((stream) => stream.until('a message', () => stream.messages.length > 0)));
+  await Promise.all(watchers.map((stream) => stream.complete()));
+
+  const { channelId: id } = await hide('visited', ['gil']);
+  await say(gil, id, 'after');
+  assert.deepEqual(await history(gil, id), ['before', 'after']);
+  assert.deepEqual(await Promise.all([history(gil, 'visited'), history(gus, 'visited'), history(gus, id)].map(outcomeOf)), [MOVED, ABSENT, ABSENT]);
+  assert.equal(await subscriptions[0].ended(), MOVED);
+  assert.doesNotMatch(await subscriptions[1].ended(), /MOVED/);
+  const gone = await Promise.all(watchers.map((stream) => stream.until('the end', () => stream.changes.find(({ isGone }) => isGone))));
+  assert.deepEqual(gone.map(({ movedTo }) => movedTo), [id, undefined]);
+  await watchers[0].until('the new channel', () => watchers[0].list.get(id));
+  assert.deepEqual(await idsOf(gus), []);
+
+  const joined = await hide('joined', []);
+  assert.deepEqual((await idsOf(gil)).sort(), [id, joined.channelId].sort());
+  await team.call(gil, 'RemoveChannelMember', { channelId: id, userId: 'gil' });
+  assert.deepEqual(await Promise.all([history(gil, 'visited'), history(gil, id)].map(outcomeOf)), [ABSENT, ABSENT]);
+});
+
+test('the policy, the retention and the archived state carry over', async () => {
+  await create('news');
+  await team.call(ann, 'UpdateChannel', { channelId: 'news', retention: { maxMessages: 7 } });
+  await team.call(ann, 'SetChannelPolicy', { channelId: 'news', policy: { posting: 'RESTRICTED', posterIds: ['root'] } });
+  await team.call(ann, 'ArchiveChannel', { channelId: 'news', isArchived: true });
+  const { channelId, policy, retention, isArchived } = await hide('news', ['bob', 'root']);
+  assert.deepEqual([policy.posting, policy.posterIds, retention.maxMessages, isArchived], ['RESTRICTED', ['root'], '7', true]);
+  await team.call(ann, 'ArchiveChannel', { channelId, isArchived: false });
+  assert.deepEqual(await Promise.all([ann, team.root, bob].map((who) => outcomeOf(say(who, channelId, 'x')))),
+    ['OK', 'OK', 'PERMISSION_DENIED CHANNEL_RESTRICTED']);
+});
+
+test('the trash hides both ids, and a restore brings back the messages, files and inbox items from before the move', async () => {
+  await create('tidied');
+  const { fileId } = await upload(node, 'tidied', 'contents', { headers: ann });
+  await say(ann, 'tidied', '@bob look', { fileIds: [fileId] });
+  await team.call(ann, 'TrashChannel', { channelId: 'tidied' });
+  assert.equal(await outcomeOf(hide('tidied')), ABSENT);
+  await team.call(ann, 'RestoreChannel', { channelId: 'tidied' });
+  const { channelId } = await hide('tidied');
+  const look = async () => [await outcomeOf(history(bob, 'tidied')), (await download(node, fileId, bob)).status,
+    (await team.call(bob, 'ListInbox')).items.filter((item) => item.channelId === channelId).length];
+
+  await team.call(ann, 'TrashChannel', { channelId });
+  assert.deepEqual(await look(), [ABSENT, 404, 0]);
+  await team.call(ann, 'RestoreChannel', { channelId });
+  assert.deepEqual(await look(), [MOVED, 200, 1]);
+  assert.deepEqual(await history(bob, channelId), ['@bob look']);
+});
+
+test('an import is told that its channel was made private, and writes to neither id', async () => {
+  const request = { sourceKey: 'slack:C1', channelId: 'imported' };
+  await team.call(ann, 'ImportChannel', request);
+  const { channelId: id } = await hide('imported');
+  for (const more of [{}, { dryRun: true }, { sourceKey: 'slack:C2' }, { channelId: 'renamed' }]) {
+    const response = await team.call(ann, 'ImportChannel', { ...request, ...more });
+    assert.deepEqual([response.isMadePrivate, response.created, response.channelId], [true, false, '']);
+  }
+  const messages = [{ sourceKey: 'm', authorId: 'bob', timestampUnixMs: 1000, payload: base64('old') }];
+  for (const channelId of ['imported', id]) await assert.rejects(team.call(ann, 'ImportMessages', { channelId, messages }));
+  assert.deepEqual(await history(bob, id), []);
+});
+
+test('an erasure removes what somebody who was left out has written there', async () => {
+  const eve = await team.join('eve');
+  await create('erased');
+  const { fileId } = await upload(node, 'erased', 'contents', { headers: eve });
+  await say(eve, 'erased', '@bob mine', { fileIds: [fileId] });
+  await say(bob, 'erased', 'kept');
+  const { channelId } = await hide('erased');
+  await team.call(ann, 'SetDisabled', { userId: 'eve', isDisabled: true });
+  await until('the end of the erasure', async () => !(await team.call(ann, 'EraseUser', { userId: 'eve', eraseMessages: true })).isErasing);
+  assert.deepEqual((await history(bob, channelId)).filter((text) => text !== ''), ['kept']);
+  assert.equal((await download(node, fileId, bob)).status, 404);
+});
+
+test('more than 1000 others who have joined are an error, and 1000 all become members', async () => {
+  const userIds = Array.from({ length: 1000 }, (_, i) => `u${i}`);
+  for (let i = 0; i < userIds.length; i += 50) {
+    await Promise.all(userIds.slice(i, i + 50).map((userId) => team.call(ann, 'CreateUser', { userId, roles: ['member'] })));
+  }
+  await create('crowd');
+  await team.call(ann, 'AddChannelMembers', { channelId: 'crowd', userIds });
+  await team.call(bob, 'JoinChannel', { channelId: 'crowd' });
+  assert.equal(await outcomeOf(hide('crowd', [])), 'FAILED_PRECONDITION TOO_MANY_CHANNEL_MEMBERS');
+  await team.call(bob, 'LeaveChannel', { channelId: 'crowd' });
+  assert.equal((await hide('crowd', [])).memberCount, 1001);
+});
+
+test('raftogramctl prints the new id, and on a terminal says that there is no way back and asks', async () => {
+  const token = saveSecret(team.cluster.dir, 'ann.token', ann.authorization.replace('Bearer ', ''));
+  const command = ['-addr', node.grpc, '-token-file', token, 'channel', 'private'];
+  const type = async (reply, ...args) => JSON.parse((await promisify(execFile)('python3', [join(ROOT, 'tests/integration/lib/terminal.py'),
+    JSON.stringify([['(yes/no)', `${reply}\n`]]), join(BUILD, 'raftogramctl'), ...command, ...args])).stdout);
+  await Promise.all(['typed', 'scripted'].map(create));
+  const { screen, code } = await type('no', 'typed', '-members', 'bob');
+  assert.match(screen, /no way back[^]*except you and bob[^]*still public/);
+  assert.equal(code, 1);
+  assert.equal((await type('yes', 'typed', '-members', '')).code, 2);
+  assert.equal(await outcomeOf(history(bob, 'typed')), 'OK');
+  assert.match((await type('yes', 'typed', '-members', 'bob')).screen, /^pv[0-9a-f]{32} /m);
+  assert.equal(await outcomeOf(history(bob, 'typed')), MOVED);
+
+  const { channelId, memberCount } = JSON.parse((await ctl([...command, 'scripted', '-o', 'json'])).stdout);
+  assert.deepEqual([channelId.length, memberCount], [34, 1]);
+});
