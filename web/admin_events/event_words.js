@@ -12,7 +12,6 @@ const SENTENCES = {
   LinkIdentity: ['person', 'linked', 'to single sign-on'],
   SetGroup: ['group', 'created or changed the group'],
   DeleteGroup: ['group', 'deleted the group'],
-  SetOrganization: ['none', 'changed the organization’s name or logo'],
   SetChannelPolicy: ['channel', 'changed who may post in'],
   ArchiveChannel: ['channel', 'archived or unarchived'],
   TrashChannel: ['channel', 'moved', 'to the trash'],
@@ -26,6 +25,7 @@ const SENTENCES = {
 const OF_SERVER = {
   SetDisabled: ['person', 'disabled', 'after their last day as a guest'],
   DeleteChannel: ['channel', 'deleted', 'after its time in the trash'],
+  SignOn: ['person', 'gave', 'other roles, as single sign-on said'],
 };
 
 /**

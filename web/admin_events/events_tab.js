@@ -15,6 +15,8 @@ import { timeText } from '../lib/times.js';
 
 const EVENTS_FORMAT = 11; // the command format from which events are recorded
 const LOOKUPS_AT_ONCE = 10;
+// Status does not say which of the two a cluster is.
+const NOT_FINALIZED = 'If your servers were upgraded or restored, they record no events yet, because the upgrade is not finalized. A new installation records them from the start.';
 
 // The names of the channels that events refer to.
 class ChannelNames {
@@ -82,7 +84,7 @@ async function explainUpgrade({ client, allows }, place) {
     done.focus();
   };
   place.replaceChildren(
-    make('p', { class: 'part-news' }, 'No events are recorded yet, because the upgrade of your servers is not finalized. A new installation starts like this too.'),
+    make('p', { class: 'part-news' }, NOT_FINALIZED),
     allows('operate') ? form({ id: 'finalize-form', submit: 'Finalize the upgrade…', action, look: '' }) : '');
 }
 

@@ -49,7 +49,7 @@ function groupForm(client, group, onSaved) {
   };
   return form({ id: 'group-form', submit: group ? 'Save group' : 'Create group', action },
     make('div', { class: 'field-pair' }, field('Name', name), group ? null : field('Handle', id, 'what follows the @')),
-    make('fieldset', { class: 'choices' }, make('legend', {}, 'Members'), picker.element));
+    make('fieldset', {}, make('legend', {}, 'Members'), picker.element));
 }
 
 /**

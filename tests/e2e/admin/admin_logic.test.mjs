@@ -1,0 +1,15 @@
+// The texts of the admin's area that need no browser.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { linkTable } from '../../../web/admin/link_table.js';
+import { wordsOf } from '../../../web/admin_events/event_words.js';
+
+test('a name in the table of links can neither be a formula nor begin another cell or row', () => {
+  const names = ['=1+1', ' @SUM(A1)', '＋1', '"=1', 'Ann\t=1\nbob', 'Zoë-Ann'];
+  const [, ...lines] = linkTable(names.map((displayName) => ({ userId: 'ann', displayName, link: 'L' }))).split('\n');
+  assert.deepEqual(lines, ['\'=1+1', '\'@SUM(A1)', '\'＋1', '\'"=1', 'Ann =1 bob', 'Zoë-Ann'].map((cell) => `ann\t${cell}\t\tL`));
+});
+
+test('an event of a later release is shown with its method and target', () => {
+  assert.deepEqual(wordsOf({ actorId: 'ann', method: 'constructor', target: 'x' }), { kind: 'none', before: 'called constructor for x', after: '' });
+});
