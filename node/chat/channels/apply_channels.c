@@ -11,7 +11,7 @@
 #include "chat/make_private/apply_former_ids.h"
 #include "chat/messages/apply_kinds.h"
 #include "chat/messages/apply_message.h"
-#include "chat/trash/apply_trash.h"
+#include "chat/trash/apply_trashed.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -9,7 +9,7 @@
 #include "chat/hooks/apply_hooks.h"
 #include "chat/messages/apply_message.h"
 #include "chat/policy/apply_policy.h"
-#include "chat/trash/apply_trash.h"
+#include "chat/trash/apply_trashed.h"
 
 #include <stdlib.h>
 #include <string.h>

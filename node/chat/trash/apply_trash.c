@@ -8,51 +8,7 @@
 #include "chat/channels/apply_managers.h"
 #include "chat/hooks/apply_hooks.h"
 #include "chat/messages/apply_message.h"
-#include "chat/trash/trash.h"
-
-/* ---- records ---- */
-
-static void put_trashed(struct record_access *records, uint64_t life, const struct trashed *trashed,
-                        bool is_added)
-{
-    const struct bytes id = trashed->stored_id;
-    const struct bytes value = is_added ? id : (struct bytes){0};
-    RECORDS_PUT(records, is_added ? trashed : NULL, trashed_record, life);
-    records_put(records, RECORD_KEY(trash_index_record, TRASH_ALL, id, life), value);
-    if (trashed->keeper.size > 0) {
-        records_put(records, RECORD_KEY(trash_index_record, trashed->keeper.data, id, life), value);
-    }
-}
-
-/* Returns the record that it has removed. */
-static struct trashed take_trashed(struct record_access *records,
-                                   const struct overlay_channel *channel)
-{
-    struct trashed trashed = {.stored_id = channel_id(channel)};
-    (void)RECORDS_FIND(records, &trashed, trashed_record, apply_life_of(channel));
-    put_trashed(records, apply_life_of(channel), &trashed, false);
-    return trashed;
-}
-
-int apply_forget_trashed(struct chat *chat, struct overlay_channel *channel)
-{
-    if (!channel->state.is_trashed) {
-        return 0;
-    }
-    struct record_access records = {.chat = chat};
-    channel->pins++;
-    (void)take_trashed(&records, channel);
-    channel->pins--;
-    return records_finish(&records);
-}
-
-void records_set_keeper(struct record_access *records, const struct overlay_channel *channel,
-                        struct bytes owner)
-{
-    struct trashed trashed = take_trashed(records, channel);
-    trashed.keeper = owner;
-    put_trashed(records, apply_life_of(channel), &trashed, true);
-}
+#include "chat/trash/apply_trashed.h"
 
 /* ---- the operations of managers ---- */
 
@@ -116,7 +72,7 @@ static enum command_outcome put(struct record_access *records, const struct comm
         .keeper =
             managed->role == MANAGER_BY_MANAGE ? (struct bytes){0} : managed->conversation.owner,
     };
-    put_trashed(records, apply_life_of(channel), &trashed, true);
+    records_put_trashed(records, apply_life_of(channel), &trashed, true);
     move(records, channel, true);
     return COMMAND_OK;
 }
@@ -127,7 +83,7 @@ static enum command_outcome restore(struct record_access *records, const struct 
 {
     struct overlay_channel *channel = managed->reached.channel;
     const struct attended at = attended_of(records, channel);
-    if (channel->state.is_trashed && take_trashed(records, channel).keeper.size == 0 &&
+    if (channel->state.is_trashed && records_take_trashed(records, channel).keeper.size == 0 &&
         managed->role == MANAGER_CREATOR) {
         return COMMAND_FORBIDDEN;
     }

@@ -32,14 +32,7 @@ int trash_change_decode(struct bytes value, struct trash_change *out)
     return rc == 0 && !is_valid(out) ? ERR_CORRUPT : rc;
 }
 
-void trash_append_command(const struct trash_change *change, struct command command,
-                          struct buf *out)
+void trash_change_encode(const struct trash_change *change, struct buf *out)
 {
-    struct buf value = {0};
-    record_encode(fields, RECORD_COUNT(fields), change, &value);
-    command.kind = COMMAND_TRASH;
-    command.value = buf_bytes(&value);
-    command_encode(&command, out);
-    out->failed |= buf_failed(&value);
-    buf_finish(&value);
+    record_encode(fields, RECORD_COUNT(fields), change, out);
 }

@@ -27,7 +27,7 @@ static int look(void *context, struct bytes key, struct bytes value)
     const struct trash_change change = {.operation = TRASH_EXPIRE,
                                         .channel_id = trashed.stored_id,
                                         .keep_ms = step->node->trash_ms};
-    trash_append_command(&change, (struct command){0}, step->command);
+    trash_append_command(&change, (struct command){.kind = COMMAND_TRASH}, step->command);
     /* Members can cause any number of these. */
     struct admin_event event = {.method = bytes_of_text("DeleteChannel"),
                                 .list = EVENTS_OF_MEMBERS};

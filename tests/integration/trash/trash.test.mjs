@@ -1,4 +1,5 @@
 // TrashChannel, RestoreChannel and ListTrash, through a follower.
+// Long: it tries every way to a channel, for a public and a private one.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';

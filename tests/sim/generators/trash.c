@@ -37,7 +37,9 @@ static bool generate(void *model, struct team_draft *draft)
                                        .channel_id = bytes_of_text(info->id),
                                        .keep_ms = 1 + sim_below(sim, SIM_TRASH_MS)};
     }
-    trash_append_command(&change, (struct command){.guard = draft->command.guard}, &draft->value);
+    trash_append_command(&change,
+                         (struct command){.kind = COMMAND_TRASH, .guard = draft->command.guard},
+                         &draft->value);
     CHECK(command_decode(buf_bytes(&draft->value), &draft->command) == 0);
     return true;
 }

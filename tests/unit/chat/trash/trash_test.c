@@ -13,7 +13,7 @@ static struct fixture *const f = &fixture;
 static enum command_outcome change(const char *sender, struct trash_change change, int64_t now_ms)
 {
     struct buf encoded = {0};
-    struct command command = {.timestamp_ms = now_ms};
+    struct command command = {.kind = COMMAND_TRASH, .timestamp_ms = now_ms};
     change.user_id = bytes_of_text(sender);
     account_subject_key(change.user_id, command.guard.subject);
     trash_append_command(&change, command, &encoded);
