@@ -57,7 +57,7 @@ static void reconcile_members(struct checker *checker)
 }
 
 const struct record_type guest_member_record = {
-    .name = "guest of a channel",
+    .name = "channel guest",
     .format = 11,
     .key = {KEY_TAG("Vm"), KEY_LIFE, KEY_SUBJECT},
     .value = {VALUE_BYTES("user_id", MEANS_USER_ID, ACCOUNT_ID_BYTES_MAX)},

@@ -165,7 +165,8 @@ static void follow_account(struct model *model, const struct team_entry *entry)
         const uint8_t session = ((const uint8_t *)change.proof.data)[1];
         person->has_session[session] = false;
         end_subscriptions(person, entry, session);
-    } else if (entry->before->people[number].flags != entry->after->people[number].flags) {
+    } else if (team_has_flag(entry->before, number, ACCOUNT_IS_DISABLED) !=
+               team_has_flag(entry->after, number, ACCOUNT_IS_DISABLED)) {
         for (uint8_t i = 0; i < TEAM_SESSIONS; i++) {
             end_subscriptions(person, entry, i);
         }
@@ -176,7 +177,8 @@ static void follow(void *context, const struct team_entry *entry)
 {
     if (entry->command.kind == COMMAND_PUSH) {
         follow_push(context, entry);
-    } else if (entry->command.kind == COMMAND_ACCOUNT && entry->result.outcome == COMMAND_OK) {
+    } else if ((entry->command.kind == COMMAND_ACCOUNT || entry->command.kind == COMMAND_GUEST) &&
+               entry->result.outcome == COMMAND_OK) {
         follow_account(context, entry);
     }
 }
