@@ -730,8 +730,9 @@ document.addEventListener('click', (event) => {
   const groupId = event.target.closest('a[data-group]')?.dataset.group;
   if (!groupId) return;
   event.preventDefault();
+  event.stopPropagation(); // a message would follow the link, to a person's card
   withGroupCard(({ openGroupCard }) => openGroupCard(groupId, (userId) => people.open(userId)));
-});
+}, { capture: true });
 
 // The address names the channel, so that a plain link to a part of the page would open another one.
 byId('skip-link').addEventListener('click', (event) => {

@@ -9,6 +9,7 @@ import { perFrame } from '../lib/dom.js';
 import { slug } from '../lib/format.js';
 import { CountOverlaps } from './count_overlaps.js';
 import { InboxCount } from './inbox_count.js';
+import { movedTo } from '../make_private/moves.js';
 import { onDemand } from '../lib/on_demand.js';
 import { textBefore } from './read_marks.js';
 import { isAddressed } from '../references.js';
@@ -70,6 +71,7 @@ export class Channels {
   #preview = null; // {channelId, watch}: the open channel, if it is not listed
   #slugs = { of: null, ids: new Map() }; // channel ids by name, for one state of #sorted
   #misses = new Map(); // when each #name was looked up that no channel had, or is being looked up
+  #oldIds = new Set(); // #names that turned out to be of the user's private channels, from when they were public
   #seeks = 0; // in this IDLE_MS
   inbox = new InboxCount(() => this.onChange());
   changingLevels = new Map(); // channelId -> the newest call that sets its level; until that ends, the watch is behind
@@ -161,7 +163,7 @@ export class Channels {
 
   // The channel that #word means in a text: the one of that id, or else a public one of that name.
   idOf(word) {
-    if (this.get(word)) return word;
+    if (this.get(word) || this.#oldIds.has(word)) return word;
     const name = slug(word);
     if (this.#slugs.of !== this.#sorted) {
       const all = [...this.#others.values(), ...this.#sorted].filter(isPublic);
@@ -182,7 +184,15 @@ export class Channels {
       .catch((error) => (isPassing(error) ? null : { channels: [] }));
     const named = found?.channels.filter((channel) => isPublic(channel) && slug(channel.name) === slug(word));
     for (const channel of named ?? []) this.add(channel);
+    if (found && !this.idOf(word)) await this.#seekMoved(word);
     if (!found || this.idOf(word)) this.#misses.delete(word);
+  }
+
+  async #seekMoved(channelId) {
+    if (!this.#sorted.some(({ isPrivate, isDirect }) => isPrivate && !isDirect)) return;
+    if (!await this.#client.call('ReadHistory', { channelId, limit: 1 }).then(() => '', movedTo)) return;
+    this.#oldIds.add(channelId);
+    this.onChange();
   }
 
   // A text that changes when messages of these channels may have. Those that are not listed are not watched.
@@ -278,8 +288,8 @@ export class Channels {
 
   // Returns whether there were any.
   #takeMoves(changes) {
-    const moves = changes.filter(({ movedTo }) => movedTo);
-    for (const { channel, movedTo } of moves) this.onMoved(channel.channelId, movedTo);
+    const moves = changes.filter((change) => change.movedTo);
+    for (const change of moves) this.onMoved(change.channel.channelId, change.movedTo);
     return moves.length > 0;
   }
 

@@ -30,5 +30,6 @@ test('a group is completed, sent, highlighted for its members only, and shows wh
   await member.click('a[data-group=sales]');
   await see(member, '#group-card-list', 'ann');
   assert.deepEqual(await findings(member, '#group-card'), []);
+  assert.equal(await member.locator('dialog[open]').count(), 1);
   assert.equal(await member.locator('.is-mention').count(), 1);
 });

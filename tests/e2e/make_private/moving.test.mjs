@@ -48,7 +48,9 @@ test('a later visit finds the draft, star and saved message again, and an old li
   await page.goto('about:blank');
   const { channel: { channelId } } = await scene.root.call('MakeChannelPrivate', { channelId: 'hiring' }, RETRY);
 
+  await scene.root.send({ channelId: 'general', text: 'see #hiring' });
   await page.goto(`${scene.team.url}#general`);
+  await see(page, '#messages a[href="#hiring"]', '#hiring');
   await page.click(`[data-section=starred] a[href="#${channelId}"]`);
   await see(page, '#messages', /the candidate.*Saved for later/);
   assert.equal(await page.inputValue('#composer-text'), 'my opinion');
