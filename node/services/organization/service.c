@@ -122,7 +122,7 @@ static bool get_prepare(struct work *work)
 {
     work->request.kind = NODE_REQUEST_READ;
     work->start = start_read;
-    return true;
+    return accounts_check_enabled(work);
 }
 
 static void get_organization_read(struct work *work)
