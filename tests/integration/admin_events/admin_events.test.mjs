@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { until } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { saveSecret } from '../lib/logins.mjs';
 
@@ -56,6 +57,10 @@ test('each change is one event, on the leader and through a follower, over every
     await call(kim, 'CreateChannel', { channelId });
     const steps = [
       ['root', 'SetRoles', { userId, roles: ['reader'] }],
+      ['root', 'SetGuest', { userId, isGuest: true }],
+      ['root', 'SetGroup', { groupId: 'oncall', name: 'On call', memberIds: ['kim'] }],
+      ['kim', 'SetChannelPolicy', { channelId, policy: { posting: 'RESTRICTED' } }],
+      ['chief', 'DeleteGroup', { groupId: 'oncall' }],
       ['kim', 'ArchiveChannel', { channelId, isArchived: true }],
       ['root', 'CreateInvite', { userId }],
       ['kim', 'ArchiveChannel', { channelId, isArchived: false }],
@@ -67,7 +72,7 @@ test('each change is one event, on the leader and through a follower, over every
     const callers = { root: team.root, operator: team.operator, kim, chief };
     assert.deepEqual(await eventsOf(async () => {
       for (const [actor, method, request] of steps) await team[protocol](node, callers[actor], method, request);
-    }), steps.map(([actor, method, request]) => `${actor} ${method} ${request.userId ?? request.channelId}`));
+    }), steps.map(([actor, method, request]) => `${actor} ${method} ${request.userId ?? request.groupId ?? request.channelId}`));
   }
 });
 
@@ -108,6 +113,14 @@ test('a channel that is made private takes its earlier events along, and keeps t
   assert.deepEqual(await newest(4, team.root), ['kim TrashChannel ', 'kim RestoreChannel ', 'kim MakeChannelPrivate ', 'kim DeleteChannel ']);
   assert.deepEqual(await newest(4, chief),
     ['kim TrashChannel oops', 'kim RestoreChannel oops', 'kim MakeChannelPrivate oops', `kim DeleteChannel ${channelId}`]);
+});
+
+test("a guest's end is an event without an actor", async () => {
+  await team.join('gus');
+  assert.deepEqual(await eventsOf(async () => {
+    await call(team.root, 'SetGuest', { userId: 'gus', isGuest: true, untilUnixMs: Date.now() + 1000 });
+    await until('the end', async () => (await call(team.root, 'GetUsers', { userIds: ['gus'] })).users[0].isDisabled);
+  }), ['root SetGuest gus', ' SetDisabled gus']);
 });
 
 test('a page token works on any node, and later events do not disturb it', async () => {

@@ -39,6 +39,9 @@ before(async () => {
   await team.call(ann, 'SetStatus', { text: 'away 🌴' });
   await team.call(ann, 'SetAvatar', { image: Buffer.from(PNG, 'base64') });
   await team.call(bob, 'SetPreference', { key: 'draft', value: TEXT });
+  await team.call(team.root, 'SetOrganization', { name: 'Fernwick', logo: Buffer.from(PNG, 'base64') });
+  await team.call(ann, 'CreateChannel', { channelId: 'old' });
+  await team.call(ann, 'TrashChannel', { channelId: 'old' });
 
   // The records of a channel's first life must not pass for those of its second.
   await team.call(ann, 'CreateChannel', { channelId: 'c' });

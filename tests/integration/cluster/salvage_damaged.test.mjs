@@ -117,6 +117,7 @@ async function populate() {
   ids.direct = (await call('ann', 'OpenDirect', { userIds: ['bob'] })).channel.channelId;
   for (const channelId of [ids.private, ids.direct]) await call('ann', 'SendMessage', { channelId, payload: base64('secret'), mentioned: { userIds: ['bob'] } });
   for (const key of ['lost', 'kept', 'theme']) await call('ann', 'SetPreference', { key, value: `the ${key} preference` });
+  await call('root', 'SetOrganization', { name: 'the lost organization' });
   await runImport();
   ids.hook = await call('ann', 'CreateIncomingHook', { channelId: 'general', name: 'ci' });
   for (const [key, value] of [['lost', 'first value'], ['kept', 'second value']]) {
@@ -294,6 +295,16 @@ test('a damaged preference is left out, and no longer counts toward the limit', 
   assert.deepEqual((await call('ann', 'ListPreferences')).preferences.map(({ key }) => key), ['kept', 'theme']);
   for (let i = 0; i < 254; i++) await call('ann', 'SetPreference', { key: `${i}`, value: 'x' });
   assert.match(await outcome('ann', 'SetPreference', { key: 'more', value: 'x' }), /TOO_MANY_PREFERENCES/);
+});
+
+test('a damaged name of the organization is left out, and admin events go on after the restore', async () => {
+  damage('the lost organization', { width: 2 });
+  assert.match(await salvage(), /organization.*: left out/);
+  await restore();
+  assert.equal((await call('root', 'GetOrganization')).name, '');
+  await call('root', 'SetDisabled', { userId: 'bob', isDisabled: true });
+  const { events } = await call('root', 'ListAdminEvents');
+  assert.deepEqual([events[0].target, events.at(-1).method, events.some(({ target }) => target === 'eve')], ['bob', 'SetDisabled', true]);
 });
 
 test('a blank page costs the messages on it', async () => {
