@@ -2498,7 +2498,12 @@ type Channel struct {
 	//
 	//	*Channel_LastUnixMs
 	Activity isChannel_Activity `protobuf_oneof:"activity"`
-	Policy   *ChannelPolicy     `protobuf:"bytes,17,opt,name=policy,proto3" json:"policy,omitempty"` // absent until one is set
+	// Absent until one is set.
+	//
+	// Types that are valid to be assigned to Rules:
+	//
+	//	*Channel_Policy
+	Rules isChannel_Rules `protobuf_oneof:"rules"`
 	// With a policy, set if the caller is one of the channel's managers. Absent otherwise.
 	//
 	// Types that are valid to be assigned to Manager:
@@ -2666,9 +2671,18 @@ func (x *Channel) GetLastUnixMs() int64 {
 	return 0
 }
 
+func (x *Channel) GetRules() isChannel_Rules {
+	if x != nil {
+		return x.Rules
+	}
+	return nil
+}
+
 func (x *Channel) GetPolicy() *ChannelPolicy {
 	if x != nil {
-		return x.Policy
+		if x, ok := x.Rules.(*Channel_Policy); ok {
+			return x.Policy
+		}
 	}
 	return nil
 }
@@ -2714,6 +2728,16 @@ type Channel_LastUnixMs struct {
 }
 
 func (*Channel_LastUnixMs) isChannel_Activity() {}
+
+type isChannel_Rules interface {
+	isChannel_Rules()
+}
+
+type Channel_Policy struct {
+	Policy *ChannelPolicy `protobuf:"bytes,17,opt,name=policy,proto3,oneof"`
+}
+
+func (*Channel_Policy) isChannel_Rules() {}
 
 type isChannel_Manager interface {
 	isChannel_Manager()
@@ -2815,7 +2839,7 @@ func (x *ChannelPolicy) GetPosterIds() []string {
 type SetChannelPolicyRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ChannelId     string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
-	Policy        *ChannelPolicy         `protobuf:"bytes,2,opt,name=policy,proto3" json:"policy,omitempty"` // absent: anyone may do everything
+	Policy        *ChannelPolicy         `protobuf:"bytes,2,opt,name=policy,proto3" json:"policy,omitempty"` // absent: remove it, so that anyone may do everything
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7130,7 +7154,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\treader_id\x18\x06 \x01(\tR\breaderId\"d\n" +
 	"\x14ListChannelsResponse\x121\n" +
 	"\bchannels\x18\x01 \x03(\v2\x15.raftogram.v1.ChannelR\bchannels\x12\x19\n" +
-	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"\xb4\x05\n" +
+	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"\xbf\x05\n" +
 	"\aChannel\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x12\n" +
@@ -7155,14 +7179,15 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"creator_id\x18\x0e \x01(\tR\tcreatorId\x12!\n" +
 	"\fjoined_count\x18\x0f \x01(\rR\vjoinedCount\x12\"\n" +
 	"\flast_unix_ms\x18\x10 \x01(\x03H\x00R\n" +
-	"lastUnixMs\x123\n" +
-	"\x06policy\x18\x11 \x01(\v2\x1b.raftogram.v1.ChannelPolicyR\x06policy\x12\x1f\n" +
+	"lastUnixMs\x125\n" +
+	"\x06policy\x18\x11 \x01(\v2\x1b.raftogram.v1.ChannelPolicyH\x01R\x06policy\x12\x1f\n" +
 	"\n" +
-	"is_manager\x18\x12 \x01(\bH\x01R\tisManager\x12\x1f\n" +
+	"is_manager\x18\x12 \x01(\bH\x02R\tisManager\x12\x1f\n" +
 	"\n" +
-	"has_guests\x18\x13 \x01(\bH\x02R\thasGuestsB\n" +
+	"has_guests\x18\x13 \x01(\bH\x03R\thasGuestsB\n" +
 	"\n" +
-	"\bactivityB\t\n" +
+	"\bactivityB\a\n" +
+	"\x05rulesB\t\n" +
 	"\amanagerB\b\n" +
 	"\x06guests\"\xdd\x02\n" +
 	"\rChannelPolicy\x12:\n" +
@@ -7868,6 +7893,7 @@ func file_raftogram_v1_messaging_proto_init() {
 	}
 	file_raftogram_v1_messaging_proto_msgTypes[30].OneofWrappers = []any{
 		(*Channel_LastUnixMs)(nil),
+		(*Channel_Policy)(nil),
 		(*Channel_IsManager)(nil),
 		(*Channel_HasGuests)(nil),
 	}

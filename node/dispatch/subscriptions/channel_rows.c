@@ -90,6 +90,7 @@ static int fill_policy(const struct conversation *conversation, struct channel_r
         return ERR_NOMEM;
     }
     Raftogram__V1__ChannelPolicy *policy = row->channel.policy = &row->policy;
+    row->channel.rules_case = RAFTOGRAM__V1__CHANNEL__RULES_POLICY;
     raftogram__v1__channel_policy__init(policy);
     policy->posting = rule_of(conversation->rules, RULE_POSTING);
     policy->replying = rule_of(conversation->rules, RULE_REPLYING);

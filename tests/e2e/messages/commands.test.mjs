@@ -159,7 +159,7 @@ test('@here is sent as such', async () => {
   await ann.call('FinalizeUpgrade', {}, RETRY);
   await open('other');
   await say(page, '@here and @bs, lunch');
-  assert.deepEqual((await arrived('other', 2)).mentioned, { userIds: ['bs'], isEveryone: true, isHere: true });
+  assert.deepEqual((await arrived('other', 2)).mentioned, { userIds: ['bs'], isEveryone: true, isHere: true, groupIds: [] });
 });
 
 test('a message that waits for its file is sent where it was written, or its failure shows elsewhere', async () => {

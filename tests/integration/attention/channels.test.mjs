@@ -167,7 +167,7 @@ describe('attention in channels', { concurrency: true }, () => {
     await say('ann', channelId, '', { kind: 'DELETE', targetSequence: await say('ann', channelId, '@bo') });
     const { messages } = await call('bo', 'ReadHistory', { channelId });
     assert.deepEqual(messages.map(({ mentioned }) => mentioned),
-      [{ userIds: [], isEveryone: false, isHere: false }, { userIds: ['bo'], isEveryone: false, isHere: false }, undefined, undefined]);
+      [{ userIds: [], isEveryone: false, isHere: false, groupIds: [] }, { userIds: ['bo'], isEveryone: false, isHere: false, groupIds: [] }, undefined, undefined]);
     const mentionsOf = async (headers) => (await team.connect(node, headers, 'ListUnread', { afterChannelId: 'give', limit: 1 })).rows[0].mentions;
     assert.deepEqual([await mentionsOf(logins.bo), await mentionsOf(logins.boss), await mentionsOf(team.operator)], ['1', undefined, '1']);
   });

@@ -87,8 +87,8 @@ test('replies go to a thread, and history, tail and an export show that', async 
   const linesOf = (text) => text.trimEnd().split('\n').map((line) => JSON.parse(line));
   const fieldsOf = ({ threadSequence, isThreadOnly, mentioned }) => ({ threadSequence, isThreadOnly, mentioned });
   const exported = linesOf(await run('root', 'backup', 'export', backup)).filter(({ type, channelId }) => type === 'message' && channelId === 't');
-  assert.deepEqual(fieldsOf(exported[1]), { threadSequence: '1', isThreadOnly: true, mentioned: { userIds: ['root'], isEveryone: false, isHere: false } });
-  assert.deepEqual(exported.at(-1).mentioned, { userIds: [], isEveryone: true, isHere: true });
+  assert.deepEqual(fieldsOf(exported[1]), { threadSequence: '1', isThreadOnly: true, mentioned: { userIds: ['root'], isEveryone: false, isHere: false, groupIds: [] } });
+  assert.deepEqual(exported.at(-1).mentioned, { userIds: [], isEveryone: true, isHere: true, groupIds: [] });
   assert.deepEqual(exported.map(fieldsOf), linesOf(await run('bo', 'history', 't', '-o', 'json')).map(fieldsOf));
 });
 

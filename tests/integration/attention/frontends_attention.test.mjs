@@ -108,6 +108,6 @@ test('server-sent events and outgoing hooks have the thread and the mentions', a
     replies.push((await until('the event', () => reader.events.find(({ data }) => data.sequence === '2'))).data);
   }
   for (const { threadSequence, isThreadOnly, mentioned } of replies) {
-    assert.deepEqual([threadSequence, isThreadOnly, mentioned], ['1', true, { userIds: ['ann'], isEveryone: true, isHere: false }]);
+    assert.deepEqual([threadSequence, isThreadOnly, mentioned], ['1', true, { userIds: ['ann'], isEveryone: true, isHere: false, groupIds: [] }]);
   }
 });

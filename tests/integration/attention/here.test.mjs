@@ -5,7 +5,7 @@ import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
 import { base64 } from '../lib/conversations.mjs';
 import { IrcClient } from '../lib/irc.mjs';
 
-const EVERYONE = { userIds: [], isEveryone: true, isHere: false };
+const EVERYONE = { userIds: [], isEveryone: true, isHere: false, groupIds: [] };
 const HERE = { ...EVERYONE, isHere: true };
 
 let team;
@@ -32,7 +32,7 @@ async function sendAll() {
 }
 
 test('before format 11 it is stored as a mention of everyone, and does not bring that format into use', async () => {
-  const expected = [EVERYONE, { ...EVERYONE, userIds: ['root'] }, EVERYONE, { userIds: [], isEveryone: false, isHere: false }, EVERYONE];
+  const expected = [EVERYONE, { ...EVERYONE, userIds: ['root'] }, EVERYONE, { userIds: [], isEveryone: false, isHere: false, groupIds: [] }, EVERYONE];
   assert.deepEqual(await sendAll(), expected);
   assert.deepEqual(await sendAll(), expected);
   for (const node of team.cluster.nodes) assert.ok(node.process.events('data_dir_fenced').every(({ format }) => format < 11));
@@ -40,7 +40,7 @@ test('before format 11 it is stored as a mention of everyone, and does not bring
 
 test('once finalized it is stored, is never read from the text of a program, and outlasts a restart', async () => {
   await team.call(team.operator, 'FinalizeUpgrade', {});
-  const expected = [HERE, { ...HERE, userIds: ['root'] }, EVERYONE, { userIds: [], isEveryone: false, isHere: false }, HERE];
+  const expected = [HERE, { ...HERE, userIds: ['root'] }, EVERYONE, { userIds: [], isEveryone: false, isHere: false, groupIds: [] }, HERE];
   assert.deepEqual(await sendAll(), expected);
   await follower.process.stop();
   team.cluster.startNode(follower.index);

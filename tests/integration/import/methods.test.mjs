@@ -92,7 +92,7 @@ test('history keeps its times and threads, and is news to nobody', async () => {
   assert.deepEqual(stored.map((m) => [`${m.payload}`, m.timestampUnixMs - THEN, m.threadSequence, m.isThreadOnly, m.isImported, m.clientMessageId]), [
     ['root', 0, undefined, undefined, true, ''], ['👍', 0, undefined, undefined, true, ''],
     ['reply', 1, '1', true, true, ''], ['zebra', 2, '1', undefined, true, '']]);
-  assert.deepEqual(stored[2].mentioned, { userIds: ['bob'], isEveryone: true, isHere: false });
+  assert.deepEqual(stored[2].mentioned, { userIds: ['bob'], isEveryone: true, isHere: false, groupIds: [] });
   assert.equal((await team.ws(follower, bob, 'ReadHistory', { channelId })).messages[0].isImported, true);
   assert.equal((await call(bob, 'ListPins', { channelId })).pins[0].text, 'root');
   const [thread] = (await call(bob, 'GetThreads', { channelId, rootSequences: [1] })).threads;

@@ -173,7 +173,7 @@ test('responses and watchers show the policy, and who manages the channel', asyn
   const watch = await openStream(team, 'ws', follower, users.ann, 'WatchChannels', { prefix: channelId });
   t.after(() => watch.close());
   await watch.complete();
-  assert.equal((await listed('ann', channelId)).policy, null);
+  assert.equal((await listed('ann', channelId)).policy, undefined);
   const posterIds = Array.from({ length: 100 }, (_, i) => String(i).padStart(256, 'p'));
   const policy = { ...OPEN, curating: RESTRICTED, posterIds };
   const { channel } = await set('max', channelId, policy);
@@ -187,7 +187,7 @@ test('responses and watchers show the policy, and who manages the channel', asyn
   }
   await call('max', 'DeleteChannel', { channelId });
   await create(channelId);
-  assert.equal((await listed('ann', channelId)).policy, null);
+  assert.equal((await listed('ann', channelId)).policy, undefined);
 });
 
 test('a stream stores nothing after the frame that a new policy refuses', async () => {
@@ -225,7 +225,7 @@ test('raftogramctl shows and changes it', async () => {
   assert.deepEqual(JSON.parse((await run('posters=', 'everyone=anyone', '-o', 'json')).stdout), { ...OPEN, posting: RESTRICTED });
   await ctl([...flags, 'channel', 'policy', channelId, 'posting=some'], { code: 2 });
   await run('none');
-  assert.equal((await listed('max', channelId)).policy, null);
+  assert.equal((await listed('max', channelId)).policy, undefined);
 });
 
 test('a sender without an account is known as a poster', async () => {

@@ -1059,9 +1059,7 @@ class Channel(_message.Message):
         """of a direct channel, sorted"""
 
     @_builtins.property
-    def policy(self) -> Global___ChannelPolicy:
-        """absent until one is set"""
-
+    def policy(self) -> Global___ChannelPolicy: ...
     def __init__(
         self,
         *,
@@ -1085,9 +1083,9 @@ class Channel(_message.Message):
         is_manager: _builtins.bool = ...,
         has_guests: _builtins.bool = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "guests", b"guests", "has_guests", b"has_guests", "is_manager", b"is_manager", "last_unix_ms", b"last_unix_ms", "manager", b"manager", "policy", b"policy", "retention", b"retention"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "guests", b"guests", "has_guests", b"has_guests", "is_manager", b"is_manager", "last_unix_ms", b"last_unix_ms", "manager", b"manager", "policy", b"policy", "retention", b"retention", "rules", b"rules"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "channel_id", b"channel_id", "creator_id", b"creator_id", "first_sequence", b"first_sequence", "guests", b"guests", "has_guests", b"has_guests", "is_archived", b"is_archived", "is_default", b"is_default", "is_direct", b"is_direct", "is_manager", b"is_manager", "is_private", b"is_private", "joined_count", b"joined_count", "last_sequence", b"last_sequence", "last_unix_ms", b"last_unix_ms", "manager", b"manager", "member_count", b"member_count", "member_ids", b"member_ids", "name", b"name", "policy", b"policy", "retention", b"retention", "stored_bytes", b"stored_bytes", "topic", b"topic"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "channel_id", b"channel_id", "creator_id", b"creator_id", "first_sequence", b"first_sequence", "guests", b"guests", "has_guests", b"has_guests", "is_archived", b"is_archived", "is_default", b"is_default", "is_direct", b"is_direct", "is_manager", b"is_manager", "is_private", b"is_private", "joined_count", b"joined_count", "last_sequence", b"last_sequence", "last_unix_ms", b"last_unix_ms", "manager", b"manager", "member_count", b"member_count", "member_ids", b"member_ids", "name", b"name", "policy", b"policy", "retention", b"retention", "rules", b"rules", "stored_bytes", b"stored_bytes", "topic", b"topic"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType_activity: _TypeAlias = _typing.Literal["last_unix_ms"]  # noqa: Y015
     _WhichOneofArgType_activity: _TypeAlias = _typing.Literal["activity", b"activity"]  # noqa: Y015
@@ -1095,12 +1093,16 @@ class Channel(_message.Message):
     _WhichOneofArgType_guests: _TypeAlias = _typing.Literal["guests", b"guests"]  # noqa: Y015
     _WhichOneofReturnType_manager: _TypeAlias = _typing.Literal["is_manager"]  # noqa: Y015
     _WhichOneofArgType_manager: _TypeAlias = _typing.Literal["manager", b"manager"]  # noqa: Y015
+    _WhichOneofReturnType_rules: _TypeAlias = _typing.Literal["policy"]  # noqa: Y015
+    _WhichOneofArgType_rules: _TypeAlias = _typing.Literal["rules", b"rules"]  # noqa: Y015
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_activity) -> _WhichOneofReturnType_activity | None: ...
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_guests) -> _WhichOneofReturnType_guests | None: ...
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_manager) -> _WhichOneofReturnType_manager | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_rules) -> _WhichOneofReturnType_rules | None: ...
 
 Global___Channel: _TypeAlias = Channel  # noqa: Y015
 
@@ -1168,7 +1170,7 @@ class SetChannelPolicyRequest(_message.Message):
     channel_id: _builtins.str
     @_builtins.property
     def policy(self) -> Global___ChannelPolicy:
-        """absent: anyone may do everything"""
+        """absent: remove it, so that anyone may do everything"""
 
     def __init__(
         self,
