@@ -1,4 +1,4 @@
-// Policies, the trash, making private, guests, groups and the organization, while a release without them is a member.
+// Members of public channels, policies, the trash, making private, guests, groups and the organization, while a release without them is a member.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Team, outcomeOf } from '../integration/lib/accounts.mjs';
@@ -6,6 +6,8 @@ import { until } from '../integration/lib/cluster.mjs';
 import { RELEASES, TODAY, assertNothingQuarantined } from './lib/builds.mjs';
 
 const CALLS = {
+  AddChannelMembers: { channelId: 'restricted', userIds: ['root'] },
+  RemoveChannelMember: { channelId: 'restricted', userId: 'root' },
   SetChannelPolicy: { channelId: 'restricted', policy: { posting: 'RESTRICTED' } },
   TrashChannel: { channelId: 'trashed' },
   MakeChannelPrivate: { channelId: 'moved' },

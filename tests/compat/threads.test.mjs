@@ -42,7 +42,6 @@ for (const release of RELEASES.filter((build) => build.has('FollowThread') && !b
     assert.deepEqual(await listed(), { texts: ['new', 'old'], isPartial: true });
     assert.deepEqual(await members(), ['ann', 'root']);
     await team.call(team.root, 'RemoveChannelMember', { channelId: 'a' });
-    assert.equal(await addRoot(), 'FAILED_PRECONDITION NOT_FINALIZED');
     assert.deepEqual(await members(), ['ann']);
 
     await restartAs(release);

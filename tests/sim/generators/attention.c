@@ -140,7 +140,8 @@ static void check_mentions(const struct team_entry *entry)
     }
     for (struct bytes id; account_list_next(&mentions.ids, &id);) {
         const int person = team_find_person(id);
-        if (person == entry->author || !entry->after->people[person].exists ||
+        if (person == TEAM_NONE || person == entry->author ||
+            !entry->after->people[person].exists ||
             team_has_flag(entry->after, person, ACCOUNT_IS_ERASED | ACCOUNT_IS_GUEST)) {
             continue;
         }

@@ -70,6 +70,7 @@ struct generator {
     unsigned weight;
     size_t model_bytes; /* the model starts zeroed */
     bool knows_trash;   /* otherwise `follow` does not see what the trash has refused */
+    bool knows_policy;  /* the same for what a policy has refused */
     /* Completes the draft. False: no command fits now. */
     bool (*generate)(void *model, struct team_draft *draft);
     /* The rest may be NULL. This one sees the commands of all generators. */

@@ -218,6 +218,8 @@ bool sim_team_apply(struct sim *sim, raft_index index, struct bytes data, uint64
     }
     for (size_t i = 0; team_generators[i] != NULL; i++) {
         if (team_generators[i]->follow != NULL &&
+            (team_generators[i]->knows_policy ||
+             entry.result.outcome != COMMAND_CHANNEL_RESTRICTED) &&
             (team_generators[i]->knows_trash || !is_refused_by_trash(&entry))) {
             team_generators[i]->follow(team->models[i], &entry);
         }

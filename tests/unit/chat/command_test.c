@@ -114,6 +114,12 @@ static struct command example(enum command_kind kind)
     case COMMAND_ATTEND:
     case COMMAND_UPKEEP:
     case COMMAND_CHANGE_JOINS:
+    case COMMAND_SET_POLICY:
+    case COMMAND_TRASH:
+    case COMMAND_MAKE_PRIVATE:
+    case COMMAND_GUEST:
+    case COMMAND_GROUP:
+    case COMMAND_ORGANIZATION:
     case COMMAND_ACCOUNT_EXTENDED:
     case COMMAND_FINALIZE_UPGRADE:
         break; /* see private_format_test.c, guard_test.c, files_test.c and hooks_test.c */

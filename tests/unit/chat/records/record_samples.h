@@ -10,6 +10,7 @@
 #include "chat/attention/upkeep.h"
 #include "chat/channels/managers.h"
 #include "chat/files/file_queries.h"
+#include "chat/groups/group.h"
 #include "chat/guests/guest.h"
 #include "chat/messages/stale_records.h"
 #include "chat/organization/organization.h"
@@ -110,6 +111,18 @@ static inline void samples_make_guest(struct chat *chat)
     }
 }
 
+static inline void samples_set_group(struct chat *chat)
+{
+    struct buf value = {0};
+    struct buf entry = {0};
+    group_change_encode(
+        &(struct group_change){GROUP_SET, {"oncall", 6}, {"On call", 7}, {"ann\0bob", 8}}, &value);
+    command_encode(&(struct command){.kind = COMMAND_GROUP, .value = buf_bytes(&value)}, &entry);
+    assert_int_equal(recorded_apply(chat, buf_bytes(&entry)).outcome, COMMAND_OK);
+    buf_finish(&entry);
+    buf_finish(&value);
+}
+
 static inline void samples_apply(struct samples *samples, struct store *store,
                                  const char *tests_dir, enum samples_extent extent)
 {
@@ -130,6 +143,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     samples_backfill(samples->chat);
     samples_make_guest(samples->chat);
     samples_set_organization(samples->chat);
+    samples_set_group(samples->chat);
     samples_trash_channel(samples->chat, samples->now_ms);
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
 }
