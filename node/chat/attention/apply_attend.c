@@ -3,7 +3,7 @@
 #include "chat/attention/apply_shared.h"
 #include "chat/channels/apply_channels.h"
 #include "chat/guests/apply_guests.h"
-#include "chat/policy/apply_policy.h"
+#include "chat/policy/apply_rules.h"
 
 #include <string.h>
 

@@ -8,7 +8,7 @@
 #include "chat/channels/apply_member_list.h"
 #include "chat/hooks/apply_hooks.h"
 #include "chat/messages/apply_message.h"
-#include "chat/policy/apply_policy.h"
+#include "chat/policy/apply_rules.h"
 #include "chat/trash/apply_trashed.h"
 
 #include <stdlib.h>

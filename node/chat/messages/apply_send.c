@@ -8,7 +8,7 @@
 #include "chat/files/apply_files.h"
 #include "chat/messages/apply_kinds.h"
 #include "chat/messages/apply_message.h"
-#include "chat/policy/apply_policy.h"
+#include "chat/policy/apply_rules.h"
 
 #include <stdlib.h>
 
