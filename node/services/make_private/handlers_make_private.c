@@ -132,15 +132,19 @@ static int count_unnamed(void *context, struct bytes key, struct bytes value)
     return rc;
 }
 
-/* Finds whether the list lacks somebody. A join from before the index of joined readers has no id
- * unless it is an account's, and a read mark of an older release may not have become a join yet. */
-static int find_missing(struct work *work, bool *is_missing)
+/* Finds whether the list lacks somebody other than the caller. A join from before the index of
+ * joined readers has no id unless it is an account's, and a read mark of an older release may not
+ * have become a join yet. */
+static int find_missing(struct work *work, bool has_caller, bool *is_missing)
 {
     struct chat *chat = work->dispatch->chat;
     const struct moving *moving = work->kept;
     const uint64_t life = moving->joined.life;
     const struct record_key marks = RECORD_PREFIX(read_mark_record, life);
+    const struct reader_key caller =
+        reader_key_of(bytes_of_text(work->call->caller.principal->subject));
     struct record_key key = {0};
+    struct channel_settings own;
     struct join_migration migration;
     struct conversation conversation;
     *is_missing = false;
@@ -151,7 +155,10 @@ static int find_missing(struct work *work, bool *is_missing)
         rc = rc == ERR_NOT_FOUND ? 0 : rc;
     }
     rc = rc == 0 ? CHAT_READ(chat, NULL, &conversation, conversation_record, life) : rc;
-    if (rc != 0 || *is_missing || conversation.member_count <= moving->joined.count) {
+    rc = rc == 0 ? CHAT_READ(chat, NULL, &own, channel_settings_record, life, &caller) : rc;
+    if (rc != 0 || *is_missing ||
+        conversation.member_count <=
+            moving->joined.count + (!has_caller && own.state == JOIN_CURRENT)) {
         return rc;
     }
     /* The count may also have grown because somebody has just joined. */
@@ -174,14 +181,14 @@ static void take_joined(struct work *work)
                "and add the rest afterwards");
         return;
     }
-    int rc = find_missing(work, &is_missing);
+    int rc = find_missing(work, has_caller, &is_missing);
     rc = rc == 0 && !is_missing ? add_readers(work) : rc;
     if (rc != 0) {
         work_finish_with_error(work, rc);
     } else if (is_missing) {
         refuse(work, "JOINS_INCOMPLETE",
-               "not everybody who joined this channel under an earlier release can be listed: name "
-               "the members in member_ids");
+               "not everybody who joined this channel before the cluster was finalized can be "
+               "listed: name the members in member_ids");
     } else {
         submit(work);
     }

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
-import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
 import { BUILD, ROOT, until } from '../lib/cluster.mjs';
 import { base64, openStream, textOf } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
@@ -127,6 +127,24 @@ test('more than 1000 others who have joined are an error, and 1000 all become me
   assert.equal(await outcomeOf(hide('crowd', [])), 'FAILED_PRECONDITION TOO_MANY_CHANNEL_MEMBERS');
   await team.call(bob, 'LeaveChannel', { channelId: 'crowd' });
   assert.equal((await hide('crowd', [])).memberCount, 1001);
+});
+
+test('a join from before format 11 is found among the accounts, and without one is an error', async (t) => {
+  const fresh = await (await Team.create({ size: 1, auth: ROLES })).start();
+  t.after(() => fresh.destroy());
+  const [keeper, program] = [['kim', 'keeper'], ['program', 'member']].map(([id, role]) => bearer(fresh.issuer.token(id, [role])));
+  for (const [channelId, who] of [['of-account', fresh.root], ['of-program', program]]) {
+    await fresh.call(keeper, 'CreateChannel', { channelId });
+    await fresh.call(who, 'JoinChannel', { channelId });
+  }
+  const attempt = (channelId) => fresh.call(keeper, 'MakeChannelPrivate', { channelId });
+  assert.equal((await attempt('of-account')).channel.memberCount, 2);
+  assert.equal(await outcomeOf(attempt('of-program')), 'FAILED_PRECONDITION JOINS_INCOMPLETE');
+  await until('the index of joins', async () => {
+    await fresh.call(program, 'JoinChannel', { channelId: 'of-program' });
+    return (await fresh.call(keeper, 'ListChannelMembers', { channelId: 'of-program' })).members.length > 0;
+  });
+  assert.equal((await attempt('of-program')).channel.memberCount, 2);
 });
 
 test('raftogramctl prints the new id, and on a terminal says that there is no way back and asks', async () => {
