@@ -162,6 +162,12 @@ int channel_row_load(struct chat *chat, const struct channel_info *info, struct 
     if (rc == 0) {
         rc = fill_row(info, buf_bytes(&record), out);
     }
+    /* It was made private after `info` was read, so the record may be newer than the caller's
+     * access. */
+    if (rc == 0 && out->channel.is_private && !channel_is_private(info)) {
+        channel_row_finish(out);
+        rc = ERR_NOT_FOUND;
+    }
     if (rc == 0 && last_unix_ms != 0) {
         out->channel.activity_case = RAFTOGRAM__V1__CHANNEL__ACTIVITY_LAST_UNIX_MS;
         out->channel.last_unix_ms = last_unix_ms;

@@ -12,6 +12,8 @@
 #include "chat/files/file_queries.h"
 #include "chat/groups/group.h"
 #include "chat/guests/guest.h"
+#include "chat/make_private/move.h"
+#include "chat/make_private/move_queries.h"
 #include "chat/messages/stale_records.h"
 #include "chat/organization/organization.h"
 #include "chat/people/erasure_walk.h"
@@ -123,6 +125,35 @@ static inline void samples_set_group(struct chat *chat)
     buf_finish(&value);
 }
 
+/* Its creator has written there, and is left out. */
+static inline void samples_move_channel(struct chat *chat, int64_t now_ms)
+{
+    const struct move_change change = {
+        .operation = MOVE_CHANNEL,
+        .claims = CLAIM_MANAGE,
+        .channel_id = {"moved", 5},
+        .private_id = bytes_of_text("pv0000000000000000000000000000face"),
+        .member_ids = {"mover", 6},
+    };
+    const struct bytes creator = {"outsider", 8};
+    struct buf value = {0};
+    move_change_encode(&change, &value);
+    struct command commands[] = {
+        {.kind = COMMAND_CREATE_CHANNEL, .channel_id = change.channel_id, .sender_id = creator},
+        {.kind = COMMAND_SEND_MESSAGE, .channel_id = change.channel_id, .author_id = creator},
+        {.kind = COMMAND_MAKE_PRIVATE, .value = buf_bytes(&value)},
+    };
+    account_subject_key(bytes_of_text(change.member_ids.data), commands[2].guard.subject);
+    for (size_t i = 0; i < RECORD_COUNT(commands); i++) {
+        struct buf entry = {0};
+        commands[i].timestamp_ms = now_ms;
+        command_encode(&commands[i], &entry);
+        assert_int_equal(recorded_apply(chat, buf_bytes(&entry)).outcome, COMMAND_OK);
+        buf_finish(&entry);
+    }
+    buf_finish(&value);
+}
+
 static inline void samples_apply(struct samples *samples, struct store *store,
                                  const char *tests_dir, enum samples_extent extent)
 {
@@ -145,6 +176,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     samples_set_organization(samples->chat);
     samples_set_group(samples->chat);
     samples_trash_channel(samples->chat, samples->now_ms);
+    samples_move_channel(samples->chat, samples->now_ms);
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
 }
 
@@ -226,6 +258,14 @@ static inline bool samples_sweep_inbox(struct samples *samples)
     return samples_submit(samples, &entry);
 }
 
+static inline bool samples_clean_up_moves(struct samples *samples)
+{
+    struct buf entry = {0};
+    const int rc = chat_find_move_cleanup(samples->chat, &(struct record_key){0}, &entry);
+    assert_true(rc == 0 || rc == ERR_NOT_FOUND);
+    return samples_submit(samples, &entry);
+}
+
 static inline bool samples_mark_guests(struct samples *samples)
 {
     struct buf entry = {0};
@@ -246,7 +286,8 @@ static inline void samples_run_jobs(struct samples *samples)
     }
     assert_int_equal(rc, ERR_NOT_FOUND);
     while (samples_drop_stale_records(samples) || samples_sweep_files(samples) ||
-           samples_sweep_inbox(samples) || samples_mark_guests(samples)) {
+           samples_sweep_inbox(samples) || samples_mark_guests(samples) ||
+           samples_clean_up_moves(samples)) {
     }
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
 }
