@@ -5,6 +5,7 @@ import { icon, make, setText } from '../lib/dom.js';
 import { plural } from '../lib/format.js';
 import { CALL_OPTIONS, button, describe } from '../lib/forms.js';
 import { skeletons } from '../lib/lookalike.js';
+import { plainText } from '../markup/markdown.js';
 import { signOf, titleOf } from '../people/channel_names.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
@@ -120,7 +121,7 @@ class ChannelBrowser {
     const name = titleOf(channel, '') || channelId;
     const facts = make('small', { dir: 'auto' });
     /** @param {number} count */
-    const showFacts = (count) => setText(facts, [plural(count, 'member'), withoutControls(topic)].filter(Boolean).join(' · '));
+    const showFacts = (count) => setText(facts, [plural(count, 'member'), withoutControls(plainText(topic))].filter(Boolean).join(' · '));
     showFacts(joinedCount);
     const open = button('', () => {
       this.#dialog.close();

@@ -110,7 +110,7 @@ const CHOICES = [
   {
     offer: ({ parts: { conversations } }, { channelId, isPrivate, isDefault }) =>
       !isPrivate && !isDefault && conversations.mayCreatePrivate && conversations.allows('govern', channelId) &&
-      ['Make it private', 'Only the people you choose keep it. This cannot be undone'],
+      ['Make it private', 'Only the people you choose keep it'],
     run: ({ parts: { client, channels, onMoved } }, channel) => openMakePrivate({
       client,
       channel,

@@ -39,8 +39,8 @@ export class Departures {
   #parts;
   /** @type {Set<string>} the channels whose preferences are being rewritten */
   #moving = new Set();
-  /** @type {Set<string>} the public channels whose text was offered, until they are back */
-  #offered = new Set();
+  /** @type {Map<string, HTMLElement | undefined>} the public channels whose text was offered, with the alert, until they are back */
+  #offered = new Map();
   /** @type {{sorted?: unknown, privateIds?: string}} as at the last search */
   #searched = {};
 
@@ -93,9 +93,13 @@ export class Departures {
   async search() {
     const { channels, attention, outbox } = this.#parts;
     const { sorted } = channels;
+    for (const [channelId, alert] of this.#offered) {
+      if (!channels.get(channelId)) continue;
+      this.#offered.delete(channelId);
+      if (![...this.#offered.values()].includes(alert)) alert?.remove();
+    }
     const isReady = attention.isOn ? channels.hasListedJoined && attention.preferences.has('web.visit') : channels.isWatched && !channels.isPartial;
     if (!isReady || sorted === this.#searched.sorted) return;
-    for (const channelId of this.#offered) if (channels.isListed(channelId)) this.#offered.delete(channelId);
     const privateIds = sorted.filter(({ isPrivate, isDirect }) => isPrivate && !isDirect).map(({ channelId }) => channelId).join();
     const isSame = privateIds === this.#searched.privateIds;
     this.#searched = { sorted, privateIds };
@@ -120,16 +124,17 @@ export class Departures {
       const error = await client.call('ReadHistory', { channelId, limit: 1 }, { retry: true }).then(() => undefined, (problem) => problem);
       if (movedTo(error)) this.moved(channelId, movedTo(error));
       if (error?.reason !== 'CHANNEL_NOT_FOUND' || this.#offered.has(channelId)) continue;
-      this.#offered.add(channelId);
+      this.#offered.set(channelId, undefined);
       gone.push(channelId);
     }
     /** @type {Choice} */
-    const isGone = (channelId) => gone.includes(channelId);
-    this.#offer([...gone.flatMap(draftsIn), ...outbox.textsIn(isGone)], () => {
+    const isGone = (channelId) => gone.includes(channelId) && this.#offered.has(channelId);
+    const alert = this.#offer([...gone.flatMap(draftsIn), ...outbox.textsIn(isGone)], () => {
       memory.forgetChannels(isGone);
       outbox.discardIn(isGone);
       if (isGone(timeline.channelId ?? '')) composer.show(timeline.channelId);
     });
+    for (const channelId of gone.filter(isGone)) this.#offered.set(channelId, alert);
   }
 
   /**
@@ -148,12 +153,13 @@ export class Departures {
    */
   #offer(all, erase) {
     const texts = all.filter((text) => text.trim() !== '');
-    if (texts.length === 0 || part('app').hidden) return;
+    if (texts.length === 0 || part('app').hidden) return undefined;
     const discard = () => {
       erase?.();
       alert.remove();
     };
     const alert = alertWith('A conversation is no longer available, and you had unsent text in it.', 'Show',
       () => withDialog(({ openUnsent }) => openUnsent({ texts, isStored: erase !== undefined, discard })));
+    return alert;
   }
 }

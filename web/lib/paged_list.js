@@ -82,7 +82,8 @@ export class PagedList {
   /** @param {HTMLElement | undefined} row */
   #focusOn(row) {
     if (row && !row.querySelector('button')) row.tabIndex = -1;
-    (row?.querySelector('button') ?? row ?? (this.#options.search ? this.#box : this.element)).focus();
+    const shown = row?.offsetParent ? row : undefined;
+    (shown?.querySelector('button') ?? shown ?? (this.#options.search ? this.#box : this.element)).focus();
   }
 
   /**

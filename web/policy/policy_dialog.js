@@ -36,7 +36,7 @@ export function openPolicy({ client, channel, onDone }) {
   const picker = new PeoplePicker({ hasAccounts: client.hello?.hasAccounts === true, max: POSTERS_MAX, chosen: policy?.posterIds });
   const managers = isPrivate ? 'its owner and admins' : 'admins, and its creator unless it is a default channel';
   const posters = make('div', {}, make('p', { class: 'part-note' }, `The channel’s managers (${managers}) and its webhooks are never restricted.`),
-    make('details', { class: 'disclosure', open: policy?.posterIds.length ? '' : null }, make('summary', {}, 'Let other people do everything too'), picker.element));
+    make('details', { class: 'disclosure', open: policy?.posterIds.length ? '' : null }, make('summary', {}, 'Exempt other people'), picker.element));
 
   function show() {
     const { restricted } = PRESETS[radios.findIndex(({ checked }) => checked)];

@@ -18,10 +18,14 @@ test('a creator gets a deleted channel back by Undo, from the trash, and when cr
   await scene.channel('plans', scene.ann);
   await scene.ann.send({ channelId: 'plans', text: 'first plan' });
   const page = await scene.open(scene.ann, '#plans');
+  await page.fill('#composer-text', 'second plan');
   await remove(page);
   await see(page, '#sidebar-note', '#plans is in the trash');
+  await see(page, '#send-alerts', 'unsent text');
   await press(page, 'Undo');
   await see(page, '#messages', 'first plan');
+  assert.equal(await page.inputValue('#composer-text'), 'second plan');
+  assert.equal(await page.textContent('#send-alerts'), '');
 
   await remove(page);
   await see(page, '#channel-title', 'general');
