@@ -30,7 +30,7 @@ test('docs/errors.md allows exactly the marked writes, and those that carry an i
 
 test('the server proposes a command again only for these writes', () => {
   // A node repeats its own command, with the random id or token that it has drawn. A client's repeat would draw another.
-  const ONLY_BY_A_NODE = ['CreateIncomingHook', 'CreateOutgoingHook', 'CreatePrivateChannel', 'EraseUser', 'Register'];
+  const ONLY_BY_A_NODE = ['CreateIncomingHook', 'CreateOutgoingHook', 'CreatePrivateChannel', 'EraseUser', 'MakeChannelPrivate', 'Register'];
   const ONLY_BY_A_CLIENT = ['FinalizeUpgrade']; // it is not forwarded, so a node that stops leading cannot repeat it
   const METHODS = {
     'handlers_erasure.c erase_prepare': ['EraseUser'],
@@ -43,6 +43,7 @@ test('the server proposes a command again only for these writes', () => {
     'handlers_joins.c join_prepare': ['JoinChannel'],
     'handlers_joins.c leave_prepare': ['LeaveChannel'],
     'handlers_joins.c settings_prepare': ['SetChannelSettings'],
+    'handlers_make_private.c submit': ['MakeChannelPrivate'],
     'handlers_threads.c follow_prepare': ['FollowThread'],
     'handlers_messenger.c send_message_prepare': ['SendMessage'],
     'handlers_messenger.c send_messages_prepare': ['SendMessages'],
@@ -53,7 +54,7 @@ test('the server proposes a command again only for these writes', () => {
     'handlers_unread.c mark_read_prepare': ['MarkRead'],
   };
   const repeated = filesBelow('node/').filter((path) => /\/handlers_\w+\.c$/.test(path)).flatMap((path) => read(path).split('\n}\n')
-    .filter((body) => /may_repeat &?=/.test(body))
+    .filter((body) => /request\.may_repeat &?=/.test(body))
     .flatMap((body) => {
       const place = `${path.split('/').at(-1)} ${captures(body, /^\w[\w ]* \**(\w+)\([^;{]*\)\n\{/gm)}`;
       return METHODS[place] ?? [place];

@@ -6,9 +6,7 @@
 #include "chat/command.h"
 #include "chat/records/record.h"
 
-#ifndef ADMIN_EVENTS_MAX
 #define ADMIN_EVENTS_MAX 10000 /* of each list */
-#endif
 #define ADMIN_EVENT_METHOD_BYTES_MAX 64
 
 /* What members can cause has its own list, so that they cannot push out the events of admins. */

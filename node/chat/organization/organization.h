@@ -27,6 +27,9 @@ struct organization_change {
     struct bytes name;
     struct bytes logo;
 };
+void organization_change_encode(const struct organization_change *change, struct buf *out);
+/* Errors: ERR_CORRUPT. */
+int organization_change_decode(struct bytes value, struct organization_change *out);
 
 /* Appends the whole command. */
 void organization_encode_command(const struct organization_change *change, struct buf *out);

@@ -72,9 +72,11 @@ struct walk {
 static int match(void *context, const struct admin_event *event)
 {
     struct walk *walk = context;
-    return walk->left > 0 && walk->model->events[--walk->left] == hash_of(event, event->unix_ms)
-               ? 0
-               : ERR_INVALID;
+    if (walk->left == 0 || walk->model->events[walk->left - 1] != hash_of(event, event->unix_ms)) {
+        return ERR_INVALID;
+    }
+    walk->left--;
+    return 0;
 }
 
 static void compare(const void *context, const struct team_replica *replica)
