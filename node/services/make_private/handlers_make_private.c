@@ -288,7 +288,7 @@ static void on_caught_up(struct catch_up *catch_up, const struct dispatch_status
     struct work *work = CONTAINER_OF(catch_up, struct work, catch_up);
     const Raftogram__V1__MakeChannelPrivateRequest *request = (const void *)work->call->request;
     struct moving *moving = work->kept;
-    struct command unused = {0};
+    struct command unused = {.kind = COMMAND_MAKE_PRIVATE};
     if (status->code != DISPATCH_OK) {
         work->call->status = *status;
         dispatch_finish_work(work, NULL);
