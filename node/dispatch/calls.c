@@ -77,7 +77,7 @@ static bool may_be_of_changed_account(const struct work *work)
     }
     /* Once this node has applied the refusal, it knows of the policy, and of the caller's roles. */
     if (request->result.outcome == COMMAND_CHANNEL_RESTRICTED) {
-        return work->tries == 0 && (work->may_lack_claims || access_may_lag(&work->call->caller));
+        return work->tries == 0 || work->may_lack_claims;
     }
     return request->result.outcome == COMMAND_ACCOUNT_CHANGED ||
            (request->result.outcome == COMMAND_NOT_AUTHOR && work->tries == 0 &&

@@ -46,7 +46,7 @@ uint64_t claims_prepare(struct work *work, struct bytes channel_id, struct comma
 void claims_state(struct work *work, struct command *command)
 {
     if (!chat_may_have_policy(work->dispatch->chat, command->channel_id)) {
-        work->may_lack_claims = true;
+        work->may_lack_claims |= !conversation_may_be_private(command->channel_id);
         return;
     }
     const uint64_t claims = claims_of_caller(work, command->channel_id);

@@ -460,7 +460,8 @@ static void split_group(struct dispatch_publish *publish, struct frame *first, b
 /* The later frames have failed with it, or would fail again. */
 static void wait_again(struct dispatch_publish *publish, struct frame *frame)
 {
-    for (; frame != NULL && frame->request != NULL; frame = next_frame(publish, &frame->link)) {
+    for (; frame != NULL && frame->request != NULL && frame->state != FRAME_STORED;
+         frame = next_frame(publish, &frame->link)) {
         frame->state = FRAME_WAITING;
         frame->group_count = 1;
     }
