@@ -1,10 +1,12 @@
 // Guests, through a follower of one cluster.
+// Long: a dozen scenarios, with a password hash for each guest.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Team, basic, bearer, callOn, outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64, openStream, summaryOf } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
+import { download, post, upload } from '../lib/files.mjs';
 import { exchange } from '../lib/http.mjs';
 import { IrcClient } from '../lib/irc.mjs';
 import { PASSWORD, saveSecret } from '../lib/logins.mjs';
@@ -20,7 +22,7 @@ let team;
 let follower;
 
 before(async () => {
-  team = await (await Team.create({ irc: true, extra: 'mcp: {enabled: true}\nsearch: {enabled: true}', auth: `    staff: {channels: {"*": [read, send, create]}, conversations: [create], kv: {"*": [read]}}
+  team = await (await Team.create({ irc: true, extra: 'mcp: {enabled: true}\nsearch: {enabled: true}\nfiles: {quota: 1MiB}', auth: `    staff: {channels: {"*": [read, send, create]}, conversations: [create], kv: {"*": [read]}}
     boss: {channels: {"*": [read, send, create, manage]}, conversations: [create], cluster: [users]}
     narrow: {channels: {"open-*": [read, send]}}` })).start();
   users.root = team.root;
@@ -77,6 +79,14 @@ test('a guest reads and sends in their channels, and every other one is absent',
   const search = async (who) => (await call(who, 'SearchMessages', { query: 'zeppelin' })).hits.map(({ channelId }) => channelId);
   await until('the index', async () => (await search('ann')).length === 2);
   assert.deepEqual(await search('gia'), [shared]);
+
+  const statuses = [];
+  for (const channelId of [shared, other]) {
+    const { fileId } = await upload(follower, channelId, 'plans', { headers: users.ann });
+    await say('ann', channelId, '', { fileIds: [fileId] });
+    statuses.push((await download(follower, fileId, users.gia)).status, (await post(follower, channelId, 'mine', { headers: users.gia })).status < 300);
+  }
+  assert.deepEqual(statuses, [200, true, 404, false]);
 });
 
 test('a guest adds nobody and creates nothing, not even as an owner', async () => {
@@ -126,6 +136,21 @@ test('only a holder of manage adds a guest, and leaving or removal ends access a
   await shown();
 });
 
+test('a node that lags knows a change of a guest at once', async () => {
+  const channelId = await create('lagging');
+  await inviteGuest('glen', [], { roles: ['staff'] });
+  const outcomes = [];
+  for (const [method, request] of [['AddChannelMembers', { channelId, userIds: ['glen'] }], ['RemoveChannelMember', { channelId, userId: 'glen' }], ['SetGuest', { userId: 'glen' }]]) {
+    await call('glen', 'WhoAmI');
+    await follower.process.pause();
+    await team.call(users.boss, method, request);
+    const calls = ['SendMessage', 'ReadHistory'].map((name) => outcome('glen', name, { channelId }));
+    follower.process.resume();
+    outcomes.push(...await Promise.all(calls));
+  }
+  assert.deepEqual(outcomes, ['OK', 'OK', ABSENT, ABSENT, 'OK', 'OK']);
+});
+
 test('a channel that is created again gives no access, and one from the trash does', async (t) => {
   const [channelId, trashed] = await Promise.all(['again', 'trashed'].map(create));
   const code = await team.invite({ isGuest: true, channelIds: [channelId, trashed], maxUses: 2 }, users.boss);
@@ -160,18 +185,18 @@ test('SetGuest keeps the joined channels that the person may read, and can be un
   for (const channelId of [kept, unreadable]) await call('sam', 'JoinChannel', { channelId });
   const secret = await createPrivate('sam', { memberIds: ['ann'] });
   const { path } = await call('sam', 'CreateIncomingHook', { channelId: secret, name: 'ci' });
-  const post = async () => (await exchange(team.cluster.knownLeader, path, { method: 'POST', body: 'hello' })).status;
+  const hook = async () => (await exchange(team.cluster.knownLeader, path, { method: 'POST', body: 'hello' })).status;
   await call('root', 'SetRoles', { userId: 'sam', roles: ['narrow'] });
-  assert.equal(await post(), 200);
+  assert.equal(await hook(), 200);
 
   assert.equal((await call('root', 'SetGuest', { userId: 'sam', isGuest: true })).user.isGuest, true);
   assert.deepEqual([await idsOf('sam'), await hasGuests('ann', secret), await hasGuests('ann', unreadable)], [[kept, secret], true, false]);
-  assert.notEqual(await post(), 200);
+  assert.notEqual(await hook(), 200);
   assert.equal((await call('root', 'ListAdminEvents', { limit: 1 })).events[0].method, 'SetGuest');
 
   await team.call(users.root, 'SetGuest', { userId: 'sam' });
   await say('sam', unjoined, 'a member again');
-  assert.deepEqual([await hasGuests('ann', secret), await hasGuests('ann', kept), await post()], [false, false, 200]);
+  assert.deepEqual([await hasGuests('ann', secret), await hasGuests('ann', kept), await hook()], [false, false, 200]);
 });
 
 test('a guest is no admin, and their invites end', async () => {
