@@ -264,6 +264,37 @@ static int import_leniently(struct importer *importer, const struct source_perso
     return code;
 }
 
+static bool gets_roles(const struct source_person *person)
+{
+    return !person->is_guest && !person->is_of_other_team;
+}
+
+static bool becomes_guest(const struct source_person *person)
+{
+    return person->is_guest && !person->is_bot;
+}
+
+/* ImportUser has no field for it. */
+static int set_end_date(struct importer *importer, const struct source_person *person)
+{
+    Raftogram__V1__SetGuestRequest request = RAFTOGRAM__V1__SET_GUEST_REQUEST__INIT;
+    request.user_id = importer->accounts[person->index].id;
+    request.is_guest = true;
+    request.until_unix_ms = (int64_t)person->guest_until_ms;
+    const struct cluster_call call = {
+        .kind = CALL_REPEATABLE,
+        .path = ACCOUNTS_PATH("SetGuest"),
+        .what = "person",
+        .name = person->name,
+        .request = &request.base,
+        .response = &raftogram__v1__user_response__descriptor,
+    };
+    ProtobufCMessage *response = NULL;
+    int code = cluster_call(importer->cluster, &call, &response);
+    protobuf_c_message_free_unpacked(response, NULL);
+    return code;
+}
+
 static void advise_roles(const struct importer *importer, const char *prefix, const char *id,
                          struct buf *out)
 {
@@ -288,16 +319,23 @@ static int compare_account(struct importer *importer, const struct source_person
     const Raftogram__V1__User *user = response->n_users == 1 ? response->users[0] : NULL;
     bool is_enabled = user != NULL && !user->is_disabled;
     bool lacks_role = user != NULL && user->n_roles == 0 && !user->is_external &&
-                      !person->is_guest && importer->roles.count > 0;
+                      gets_roles(person) && importer->roles.count > 0;
     struct report *report = &importer->report;
     if (is_enabled && person->has_left) {
         buf_printf(outcome, "enabled, but has left; to follow: raftogramctl user disable %s", id);
         report_tally(report, &report->skipped, "departures of people whose account is enabled", 1,
                      id);
-    } else if (is_enabled && user->n_roles > 0 && person->is_guest && !person->is_of_other_team) {
-        buf_printf(outcome, "has a role, but is a guest; to follow: raftogramctl user roles %s ''",
-                   id);
-        report_tally(report, &report->skipped, "restrictions of guests whose account has a role", 1,
+    } else if (is_enabled && !user->is_guest && becomes_guest(person) &&
+               (user->n_roles == 0 || !person->is_of_other_team)) {
+        buf_printf(outcome, "is a guest only there; to follow: raftogramctl user guest %s", id);
+        report_tally(report, &report->skipped, "restrictions of guests whose account is no guest",
+                     1, id);
+    } else if (is_enabled && user->is_guest && gets_roles(person)) {
+        buf_printf(outcome, "is a guest only here; to follow: raftogramctl user unguest %s", id);
+        if (lacks_role) {
+            advise_roles(importer, " &&", id, outcome);
+        }
+        report_tally(report, &report->skipped, "promotions of people whose account is a guest", 1,
                      id);
     } else if (user != NULL && !is_enabled && !person->has_left) {
         buf_printf(outcome, "disabled, but is active there; to follow: raftogramctl user enable %s",
@@ -354,7 +392,10 @@ static int report_account(struct importer *importer, const struct source_person 
     if (importer->is_dry_run || is_numbered) {
         char outcome[160];
         (void)snprintf(outcome, sizeof(outcome), "new%s%s%s%s%s",
-                       person->has_left ? ", disabled" : "", person->is_guest ? ", no role" : "",
+                       person->has_left ? ", disabled" : "",
+                       becomes_guest(person) ? ", guest"
+                       : gets_roles(person)  ? ""
+                                             : ", no role",
                        is_numbered ? "; " : "", is_numbered ? preferred : "",
                        !is_numbered           ? ""
                        : importer->is_dry_run ? " is taken (if by this person, use -user)"
@@ -381,7 +422,8 @@ static int import_person(struct step *step, const struct source_person *person)
     request.display_name = importer_display_name(person, name);
     request.email = field_of_text(person->email);
     request.roles = importer->roles.names;
-    request.n_roles = person->is_guest ? 0 : importer->roles.count;
+    request.n_roles = gets_roles(person) ? importer->roles.count : 0;
+    request.is_guest = becomes_guest(person) && existing_id == NULL;
     request.is_bot = person->is_bot;
     request.is_disabled = person->has_left;
     request.dry_run = importer->is_dry_run || account->has_own_key;
@@ -395,6 +437,10 @@ static int import_person(struct step *step, const struct source_person *person)
     account->is_new = response->created;
     if (importer->is_dry_run && response->created) {
         code = plan_id(step, preferred, request, account);
+    }
+    if (!importer->is_dry_run && response->created && request.is_guest && !person->has_left &&
+        person->guest_until_ms != 0) {
+        code = set_end_date(importer, person);
     }
     code = code != 0 ? code : identity_store(importer, person);
     code = code != 0 ? code : report_account(importer, person, preferred, response->created);
@@ -415,7 +461,7 @@ static int prepare_person(struct importer *importer, const struct source_person 
 
 static enum rank rank_of(const struct source_person *person, const char *preferred)
 {
-    bool is_other = person->is_bot || person->has_left || person->is_guest;
+    bool is_other = person->is_bot || person->has_left || !gets_roles(person);
     if (preferred[0] != '\0' && isdigit((uint8_t)preferred[strlen(preferred) - 1])) {
         return is_other ? RANK_OTHER_WITH_DIGIT : RANK_MEMBER_WITH_DIGIT;
     }

@@ -151,7 +151,8 @@ static int take_refusal(struct importer *importer, const struct batch *batch)
 {
     const struct answer *refusal = &batch->refusal;
     if (strcmp(refusal->reason, "NEWER_MESSAGES") != 0 &&
-        strcmp(refusal->reason, "CHANNEL_NOT_FOUND") != 0) {
+        strcmp(refusal->reason, "CHANNEL_NOT_FOUND") != 0 &&
+        strcmp(refusal->reason, "CHANNEL_MOVED") != 0) {
         char label[IMPORT_LABEL_BYTES];
         complain("channel \"%s\": %s (%s)", import_channel_label(batch->conversation, label),
                  refusal->message, refusal->reason);

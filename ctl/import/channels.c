@@ -19,6 +19,9 @@
 #define SUGGESTIONS_MAX 20
 #define KIND(name) RAFTOGRAM__V1__IMPORT_CHANNEL_REQUEST__KIND__##name
 
+static const char *const kind_names[] = {
+    [SOURCE_PUBLIC] = "public", [SOURCE_PRIVATE] = "private", [SOURCE_DIRECT] = "direct"};
+
 /* A request, and the memory of its fields. */
 struct draft {
     Raftogram__V1__ImportChannelRequest request;
@@ -418,8 +421,6 @@ static void report_channel(struct importer *importer,
                            const struct draft *draft,
                            const Raftogram__V1__ImportChannelResponse *response)
 {
-    static const char *const kinds[] = {
-        [SOURCE_PUBLIC] = "public", [SOURCE_PRIVATE] = "private", [SOURCE_DIRECT] = "direct"};
     struct report *report = &importer->report;
     const struct import_channel *channel = &importer->channels[conversation->index];
     char label[IMPORT_LABEL_BYTES];
@@ -455,7 +456,7 @@ static void report_channel(struct importer *importer,
         (void)snprintf(outcome, sizeof(outcome), "%s%s%s",
                        response->created ? "new" : "existing channel",
                        response->created && conversation->is_archived ? ", archived" : "", note);
-        report_plan(report, kinds[conversation->kind], label,
+        report_plan(report, kind_names[conversation->kind], label,
                     channel->is_public ? channel->id : draft->name, outcome);
     }
 }
@@ -472,8 +473,19 @@ static int take_channel(struct importer *importer, const struct source_conversat
                         const struct draft *draft,
                         const Raftogram__V1__ImportChannelResponse *response)
 {
-    if (response->is_deleted) {
-        skip_channel(importer, conversation, "private channels that were deleted here");
+    const char *reason = response->is_trashed        ? "channels that are in the trash here"
+                         : response->is_made_private ? "channels that were made private here"
+                         : response->is_deleted      ? "private channels that were deleted here"
+                                                     : NULL;
+    if (response->is_trashed || response->is_made_private) {
+        char label[IMPORT_LABEL_BYTES];
+        report_plan(&importer->report, kind_names[conversation->kind],
+                    import_channel_label(conversation, label), NULL,
+                    response->is_trashed ? "skipped; it is in the trash"
+                                         : "skipped; it was made private");
+    }
+    if (reason != NULL) {
+        skip_channel(importer, conversation, reason);
         return 0;
     }
     struct import_channel *channel = &importer->channels[conversation->index];

@@ -51,6 +51,12 @@ char *earlier_key(const struct importer *importer, const struct source_conversat
 
 /* ---- calls ---- */
 
+/* The cluster tells nothing of such a channel's messages and members. */
+static bool is_out_of_reach(const Channel *channel)
+{
+    return channel->is_deleted || channel->is_trashed || channel->is_made_private;
+}
+
 /* Finds the channel of a key, or else the direct channel of any `people`. NULL: there is none. */
 static int find_channel(struct importer *importer, const char *key, char **people, size_t count,
                         Channel **out)
@@ -92,7 +98,8 @@ static int call_find(const struct comparison *with, Raftogram__V1__FindImportedR
     };
     *out = NULL;
     int code = cluster_call(with->importer->cluster, &call, (ProtobufCMessage **)out);
-    if (code == 0 && *out == NULL && strcmp(refusal.reason, "CHANNEL_NOT_FOUND") != 0) {
+    if (code == 0 && *out == NULL && strcmp(refusal.reason, "CHANNEL_NOT_FOUND") != 0 &&
+        strcmp(refusal.reason, "CHANNEL_MOVED") != 0) {
         complain("channel \"%s\": %s (%s)", request->channel_id, refusal.message, refusal.reason);
         return EXIT_REFUSED;
     }
@@ -161,7 +168,7 @@ static bool may_share(const struct comparison *with, unsigned variant)
         newcomers += is_new;
     }
     /* An export of a range of dates has none of the earlier messages. */
-    if (conversation->has_id || with->channel->is_deleted) {
+    if (conversation->has_id || is_out_of_reach(with->channel)) {
         return newcomers == 0 || newcomers < conversation->member_count;
     }
     const bool is_renamed = with->importer->channels[conversation->index].new_name != NULL;
@@ -207,7 +214,7 @@ static int find_message(const struct comparison *with, bool *out)
     source_seek(with->importer->source, with->conversation, &names);
     *out = false;
     int code = 0;
-    for (bool has_more = !with->channel->is_deleted; code == 0 && has_more && !*out;) {
+    for (bool has_more = !is_out_of_reach(with->channel); code == 0 && has_more && !*out;) {
         const struct source_message *message;
         struct export_error error;
         if (source_next(with->importer->source, &message, &error) != 0) {
@@ -387,8 +394,10 @@ static bool may_share_public(const struct comparison *with)
 static int match_variant(struct comparison *with, unsigned variant, enum match *out)
 {
     const Channel *channel = with->channel;
-    if (channel->is_deleted) {
-        *out = may_share(with, variant) ? MATCH_POSSIBLE : MATCH_NONE;
+    if (is_out_of_reach(channel)) {
+        /* Under another variant, a history that was hidden here would be public again. */
+        const bool is_hidden = !channel->is_deleted && with->conversation->kind == SOURCE_PUBLIC;
+        *out = is_hidden || may_share(with, variant) ? MATCH_POSSIBLE : MATCH_NONE;
         return 0;
     }
     if (channel->kind == KIND(DIRECT)) {

@@ -35,9 +35,10 @@ struct source_person {
     const char *qualifier;
     bool has_id; /* the key is one that the source has generated, not a name */
     bool is_bot;
-    bool has_left;         /* deactivated, erased, removed or never admitted */
-    bool is_guest;         /* or of another organization */
-    bool is_of_other_team; /* a guest only in this one */
+    bool has_left;           /* deactivated, erased, removed or never admitted */
+    bool is_guest;           /* or of another organization */
+    bool is_of_other_team;   /* or of none; an account of theirs may well have a role */
+    uint64_t guest_until_ms; /* when a guest's access ends; 0: never */
     /* The export has no record of them, but they wrote, reacted or are a member. Unless they are a
      * bot or a guest, `has_left` is set too. */
     bool is_unlisted;

@@ -131,7 +131,10 @@ static inline void exports_describe(const struct source_options *options, struct
         CHECK(person->name[0] != '\0');
         buf_printf(out, "person %s (%s) <%s>%s%s%s%s\n", person->name, person->display_name,
                    person->email, person->is_bot ? " bot" : "", person->has_left ? " left" : "",
-                   person->is_guest ? " guest" : "", person->is_unlisted ? " unlisted" : "");
+                   person->is_guest           ? " guest"
+                   : person->is_of_other_team ? " teamless"
+                                              : "",
+                   person->is_unlisted ? " unlisted" : "");
     }
     for (size_t i = 0; i < contents->conversation_count; i++) {
         exports_describe_conversation(source, contents->conversations[i], out);

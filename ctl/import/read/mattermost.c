@@ -171,7 +171,6 @@ static struct source_person *person_of(struct mattermost *state, const char *use
     }
     struct source_person *person = add_person(state, outsider);
     if (person != NULL) {
-        person->is_guest = true;
         person->is_of_other_team = true;
     }
     return person;
@@ -185,10 +184,10 @@ static void keep_outsider(struct mattermost *state, const json_t *user)
     }
     const char *username = reader_string(user, "username");
     json_t *copy = json_pack(
-        "{ss ss ss ss ss sI}", "username", username, "email", reader_string(user, "email"),
-        "first_name", reader_string(user, "first_name"), "last_name",
-        reader_string(user, "last_name"), "nickname", reader_string(user, "nickname"), "delete_at",
-        (json_int_t)has_time(user, "delete_at"));
+        "{ss ss ss ss ss ss sI}", "username", username, "roles", reader_string(user, "roles"),
+        "email", reader_string(user, "email"), "first_name", reader_string(user, "first_name"),
+        "last_name", reader_string(user, "last_name"), "nickname", reader_string(user, "nickname"),
+        "delete_at", (json_int_t)has_time(user, "delete_at"));
     reader_hold(state->source, strlen(username) + json_dumpb(copy, NULL, 0, JSON_COMPACT));
     reader_check_memory(state->source, json_object_set_new(state->outsiders, username, copy) == 0);
 }
@@ -215,7 +214,8 @@ static void read_user(struct mattermost *state, const json_t *record)
     const bool is_out =
         !person->is_bot && (membership == NULL || has_time(membership, "delete_at"));
     person->has_left |= is_out;
-    person->is_guest |= is_out || has_guest_role(membership);
+    person->is_of_other_team |= is_out;
+    person->is_guest |= has_guest_role(membership);
     const json_t *channels = reader_list(state->source, membership, "channels");
     for (size_t i = 0; i < json_array_size(channels); i++) {
         const json_t *entry = json_array_get(channels, i);
@@ -235,8 +235,8 @@ static void read_bot(struct mattermost *state, const json_t *record)
     struct source_person *bot = add_person(state, record);
     if (bot != NULL) {
         /* A bot needs no team, whatever its record as a user has suggested. */
-        bot->has_left = has_time(record, "delete_at") || (bot->has_left && !bot->is_guest);
-        bot->is_guest = false;
+        bot->has_left = has_time(record, "delete_at") || (bot->has_left && !bot->is_of_other_team);
+        bot->is_guest = bot->is_of_other_team = false;
         bot->is_bot = true;
         if (bot->email[0] == '\0') {
             bot->qualifier = reader_keep(state->source, reader_string(record, "owner"));

@@ -99,15 +99,20 @@ static bool is_restricted(const json_t *user)
            reader_is_set(user, "is_stranger") || reader_is_set(user, "is_external");
 }
 
+static uint64_t guest_until_ms(const json_t *user)
+{
+    const json_t *profile = member(user, "profile");
+    return is_restricted(user) ? reader_time(profile, "guest_expiration_ts", SECOND_US) / 1000 : 0;
+}
+
 /* Invited people have not joined yet, and those with only a profile cannot log in. */
 static bool has_no_access(const json_t *user)
 {
-    const uint64_t expiry_us =
-        reader_time(member(user, "profile"), "guest_expiration_ts", SECOND_US);
+    const uint64_t until_ms = guest_until_ms(user);
     return reader_is_set(user, "deleted") || reader_is_set(user, "is_forgotten") ||
            reader_is_set(user, "suspended") || reader_is_set(user, "is_invited_user") ||
            reader_is_set(user, "is_profile_only_user") ||
-           (is_restricted(user) && expiry_us != 0 && expiry_us / SECOND_US <= (uint64_t)time(NULL));
+           (until_ms != 0 && until_ms / 1000 <= (uint64_t)time(NULL));
 }
 
 /* In an Enterprise organization, colleagues may be at home in another workspace. */
@@ -177,6 +182,7 @@ static void read_user(void *context, const json_t *user)
     person->is_bot = reader_is_set(user, "is_bot") || reader_is_set(user, "is_workflow_bot") ||
                      strcmp(person->key, "USLACKBOT") == 0;
     person->is_guest = is_restricted(user);
+    person->guest_until_ms = guest_until_ms(user);
     reader_hold(slack->source, strlen(reader_string(user, "team_id")));
     count_team(slack, user);
     if (!person->is_bot) {

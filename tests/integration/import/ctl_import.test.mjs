@@ -122,10 +122,11 @@ test('a later run names those who have left since, or are guests no more', async
   const path = target.slack({ users: [person('quits', { deleted: true }), 'hired', 'stays'] });
   const { stdout } = await target.run(['import', 'slack', path]);
   assert.match(stdout, /^person +quits .*has left.*user disable quits$/m);
-  assert.match(stdout, /^person +hired .*no role.*user roles hired member$/m);
+  assert.match(stdout, /^person +hired .*guest only here.*user roles hired member$/m);
   assert.match(stdout, /\(umask 077; raftogramctl invite -unclaimed/);
   assert.deepEqual((await target.import(path)).skipped.map(({ count, example }) => [count, example]), [[1, 'hired'], [1, 'quits']]);
   await target.call('SetDisabled', { userId: 'quits', isDisabled: true });
+  await target.call('SetGuest', { userId: 'hired', isGuest: false });
   await target.call('SetRoles', { userId: 'hired', roles: ['reader'] });
   assert.deepEqual((await target.import(path)).skipped, []);
 });

@@ -4,10 +4,10 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { BUILD, ROOT, until } from '../lib/cluster.mjs';
-import { EPOCH, Target, idOf, said, ts, writeMattermost } from '../lib/imports.mjs';
+import { EPOCH, Target, idOf, said, skipped, ts, writeMattermost } from '../lib/imports.mjs';
 
 const WEB = 'https://chat.example/';
-const ROLES = '    talker: {channels: {"*": [read, send, manage]}}\n';
+const ROLES = '    talker: {channels: {"*": [read, send, manage]}, conversations: [create]}\n';
 const DAY = 86400;
 
 let target;
@@ -20,10 +20,10 @@ const seconds = async (channelId) => (await target.history(channelId)).map(({ ti
 const sorted = (rows = []) => rows.toSorted((a, b) => a.reason.localeCompare(b.reason));
 
 // Resolves to the report, which the dry run has foreseen.
-async function rehearse(path) {
+async function rehearse(path, format = 'slack') {
   const outline = ({ messageBytes: _messageBytes, fileBytes: _fileBytes, ...report }) =>
     ({ ...report, skipped: sorted(report.skipped), altered: sorted(report.altered) });
-  const [planned, report] = [await target.import(path, ['-dry-run']), await target.import(path)];
+  const [planned, report] = [await target.import(path, ['-dry-run'], { format }), await target.import(path, [], { format })];
   assert.deepEqual(outline(planned), outline(report));
   return report;
 }
@@ -78,6 +78,44 @@ test('a dry run reports what the real run does', async () => {
   assert.deepEqual(sorted(report.skipped).map(({ reason, count }) => `${count} ${reason.split(' ')[0]}`),
     ['2 members', '1 messages', '1 people', '2 pins', '1 reactions']);
   assert.equal((await seconds('told')).at(-1), 201);
+});
+
+test('channels that are in the trash or were made private are skipped and reported, under any id', async () => {
+  const owner = await target.team.join('owner', ['talker']);
+  const exportOf = (format, count) => {
+    const posts = Array.from({ length: count }, (_, i) => ['hal', i, `Number ${i}`]);
+    const of = (name) => ({ [`${format}-${name}`]: { members: ['hal'], messages: posts.map((post) => said(...post)) } });
+    return format === 'slack' ? target.slack({ users: ['hal'], channels: { ...of('binned'), ...of('closed'), ...of('open') }, groups: of('secret') })
+      : writeMattermost(target.dir, 'hidden', { hal: 'hal@x' }, ['binned', 'closed', 'open', 'secret'].map((name) =>
+        ({ name: `${format}-${name}`, type: name === 'secret' ? 'P' : 'O', members: ['hal'], posts })));
+  };
+  for (const [format, member] of [['slack', 'hal'], ['mattermost', 'hal2']]) {
+    await target.import(exportOf(format, 1), ['-rename', `${format}-closed=${format}-renamed`], { format });
+    const hal = await target.claim(member);
+    const [secret] = await target.privateChannels(hal);
+    const trashed = [[`${format}-binned`, owner], [secret.channelId, hal]];
+    for (const [channelId, caller] of trashed) await target.call('TrashChannel', { channelId }, caller);
+    const { channel } = await target.call('MakeChannelPrivate', { channelId: `${format}-renamed` }, owner);
+
+    const later = exportOf(format, 2);
+    assert.match((await target.run(['import', format, later, '-dry-run'])).stdout, /-binned .*in the trash\n.*-closed .*made private\n[^]*-secret .*in the trash/);
+    const report = await rehearse(later, format);
+    assert.deepEqual([report.channels, ...[/in the trash/, /made private/, /^messages/].map((reason) => skipped(report, reason))], [1, 2, 1, 6]);
+    assert.deepEqual((await target.call('ListChannels', { prefix: `${format}-` })).channels.map(({ channelId }) => channelId), [`${format}-open`]);
+    assert.deepEqual(await target.texts(channel.channelId, owner), ['Number 0']);
+
+    for (const [channelId, caller] of trashed) await target.call('RestoreChannel', { channelId }, caller);
+    await target.import(later, [], { format });
+    for (const [channelId, caller] of trashed) assert.deepEqual(await target.texts(channelId, caller), ['Number 0', 'Number 1']);
+  }
+  // Nothing was imported into these.
+  for (const [channelId, method] of [['own-binned', 'TrashChannel'], ['own-closed', 'MakeChannelPrivate']]) {
+    await target.call('CreateChannel', { channelId });
+    await target.call(method, { channelId }, owner);
+  }
+  const messages = [said('hal', 0, 'New')];
+  const report = await rehearse(target.slack({ users: ['hal'], channels: { 'own-binned': { messages }, 'own-closed': { messages } } }));
+  assert.deepEqual([report.channels, skipped(report, /in the trash/), skipped(report, /made private/)], [0, 1, 1]);
 });
 
 test('a run that adds nothing writes nothing to the log', async () => {

@@ -15,13 +15,47 @@ const bring = (team, users, conversations, ...flags) =>
 /** @param {string} userId */
 const secretsOf = async (userId) => target.secrets(await target.claim(userId));
 
-test('a Mattermost user without a team gets no link, and a guest of any kind no role', async () => {
+test('a Mattermost user without a team gets no link, and a guest of any kind is one here', async () => {
   const guest = { teams: [{ name: 'in', roles: 'team_guest' }] };
   await bring('in', { 'in-a': {}, 'in-b': { teams: null }, 'in-c': { teams: [] }, 'in-d': { teams: undefined }, 'in-e': guest, 'in-f:remote': {} });
-  assert.deepEqual((await target.call('ListUsers', { prefix: 'in-' })).users.map(({ roles, isDisabled }) => [roles.join(), isDisabled]),
-    [['member', false], ['', true], ['', true], ['', true], ['', false], ['', false]]);
+  assert.deepEqual((await target.call('ListUsers', { prefix: 'in-' })).users.map(({ roles, isDisabled, isGuest }) => [roles.join(), isDisabled, isGuest]),
+    [['member', false, false], ...Array(3).fill(['', true, false]), ...Array(2).fill(['', false, true])]);
   assert.deepEqual((await target.run(['invite', '-unclaimed', '-prefix', 'in-'])).stdout.match(/^in-./gm), ['in-a', 'in-e', 'in-f']);
-  assert.match((await bring('in', { 'in-a': guest })).stdout, /is a guest.*user roles in-a ''/);
+  const [, advice] = (await bring('in', { 'in-a': guest })).stdout.match(/is a guest only there.*raftogramctl (.*)/);
+  await target.run(advice.split(' '));
+  assert.equal((await target.user('in-a')).isGuest, true);
+  const [, remedies] = (await bring('in', { 'in-e': {} })).stdout.match(/is a guest only here.*?raftogramctl (.*)/);
+  for (const remedy of remedies.split(' && raftogramctl ')) await target.run(remedy.split(' '));
+  const { isGuest, roles } = await target.user('in-e');
+  assert.deepEqual([isGuest, roles], [false, ['member']]);
+});
+
+test('guests get the channels that list them, and a later run does not undo a removal', async () => {
+  const UNTIL = 4000000000;
+  const conversation = (name, members) => ({ name, members, posts: [['host', 0, `in ${name}`]] });
+  const slackOf = (name, members) => ({ [name]: { members, messages: [said('host', 0, `in ${name}`)] } });
+  const exports = {
+    slack: target.slack({ users: ['host', person('slack-guest', { is_ultra_restricted: true, profile: { guest_expiration_ts: UNTIL } })],
+      channels: { ...slackOf('slack-open', ['host', 'slack-guest']), ...slackOf('slack-staff', ['host']) }, groups: slackOf('slack-secret', ['host', 'slack-guest']) }),
+    mattermost: writeMattermost(target.dir, 'visits', { host: 'host@x', 'mattermost-guest': { roles: 'system_guest' } }, [
+      { ...conversation('mattermost-open', ['host', 'mattermost-guest']), type: 'O' }, { ...conversation('mattermost-staff', ['host']), type: 'O' },
+      conversation('mattermost-secret', ['host', 'mattermost-guest'])]),
+  };
+  for (const [format, path] of Object.entries(exports)) {
+    const [userId, channelId] = [`${format}-guest`, `${format}-open`];
+    assert.match((await target.run(['import', format, path, '-dry-run'])).stdout, new RegExp(`^person +${userId} .*new, guest$`, 'm'));
+    for (let run = 0; run < 2; run++) assert.deepEqual((await target.import(path, [], { format })).skipped, []);
+    const { isGuest, guestUntilUnixMs } = await target.user(userId);
+    assert.deepEqual([isGuest, Number(guestUntilUnixMs)], [true, format === 'slack' ? UNTIL * 1000 : 0]);
+    const guest = await target.claim(userId);
+    const publicIds = async () => (await target.call('ListChannels', {}, guest)).channels.filter(({ isPrivate }) => !isPrivate).map((each) => each.channelId);
+    await target.call('SendMessage', { channelId, payload: Buffer.from('Hello') }, guest);
+    assert.deepEqual([await publicIds(), await target.texts(channelId, guest), await target.secrets(guest)],
+      [[channelId], [`in ${channelId}`, 'Hello'], [`in ${format}-secret`]]);
+    await target.call('RemoveChannelMember', { channelId, userId }, guest);
+    await target.import(path, [], { format });
+    assert.deepEqual(await publicIds(), []);
+  }
 });
 
 test('namesakes of three servers keep their own accounts and conversations, in any order of runs', async () => {

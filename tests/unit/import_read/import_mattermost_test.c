@@ -128,7 +128,7 @@ static void test_one_of_several_teams_must_be_chosen(void **state)
     read_lines(lines, "v");
     assert_has("error: the export has no team v");
     read_lines(lines, "t");
-    assert_has("person cy () <> guest\npublic ops: ann\ndirect : ann cy\nskipped");
+    assert_has("person cy () <> teamless\npublic ops: ann\ndirect : ann cy\nskipped");
     assert_has("skipped 1 posts of other teams");
     assert_has("skipped 1 people of other teams: di");
 }
