@@ -83,6 +83,9 @@ int apply_reach(struct chat *chat, const uint8_t sender[ACCOUNT_KEY_BYTES],
     if (out->is_private) {
         rc = find_member(chat, sender, need, out);
         *outcome = decide(command->reach, need, out);
+        if (*outcome == COMMAND_FORBIDDEN && out->channel->state.is_trashed) {
+            *outcome = COMMAND_CHANNEL_NOT_FOUND; /* for all but its managers */
+        }
     } else if (rc == ERR_NOT_FOUND && (command->reach & REACH_NOT_PUBLIC) == 0) {
         rc = find(chat, command->channel_id, need, &out->channel);
     }

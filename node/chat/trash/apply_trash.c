@@ -95,7 +95,7 @@ static enum command_outcome restore(struct record_access *records, const struct 
     return COMMAND_OK;
 }
 
-/* As apply_find_managed(), also in the trash. */
+/* As apply_find_managed(), also in the trash, where only its managers find a channel. */
 static enum command_outcome find_kept(struct record_access *records, const struct command *command,
                                       const struct trash_change *change, struct managed *out)
 {
@@ -109,7 +109,9 @@ static enum command_outcome find_kept(struct record_access *records, const struc
     if (reached.channel == NULL) {
         return outcome != COMMAND_OK ? outcome : COMMAND_CHANNEL_NOT_FOUND;
     }
-    return apply_check_managed(records, command, reached.channel, change->claims, out);
+    const bool is_trashed = reached.channel->state.is_trashed;
+    outcome = apply_check_managed(records, command, reached.channel, change->claims, out);
+    return is_trashed && outcome == COMMAND_FORBIDDEN ? COMMAND_CHANNEL_NOT_FOUND : outcome;
 }
 
 static enum command_outcome manage(struct record_access *records, const struct command *command,

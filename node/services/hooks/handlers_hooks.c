@@ -267,6 +267,18 @@ static int find_named(struct work *work, const char *hook_id, uint8_t id[HOOK_ID
                : ERR_NOT_FOUND;
 }
 
+/* As hook_reach_channel(), which judges a public channel by its id before it looks for it. */
+static int reach_named(struct work *work, const struct hook *hook, uint32_t further_right,
+                       struct channel_info *out)
+{
+    const int rc = hook_reach_channel(work->dispatch, work->call->caller.principal,
+                                      hook->channel_id, further_right, out);
+    return rc == ERR_ACCESS &&
+                   chat_find_channel(work->dispatch->chat, hook->channel_id, out) == ERR_NOT_FOUND
+               ? ERR_NOT_FOUND
+               : rc;
+}
+
 static void refuse_named(struct work *work, int error, const char *hook_id)
 {
     if (hook_call_look_again(work, error)) {
@@ -298,8 +310,7 @@ static void delete_start(struct work *work)
     struct channel_info channel;
     int rc = find_named(work, request->hook_id, id, &memory, &hook);
     if (rc == 0) {
-        rc = hook_reach_channel(work->dispatch, work->call->caller.principal, hook.channel_id, 0,
-                                &channel);
+        rc = reach_named(work, &hook, 0, &channel);
         /* Not as a member, so the command reaches a private channel as `access` does. */
         if ((rc == ERR_ACCESS || rc == ERR_NOT_FOUND) && is_admin(work)) {
             rc = chat_find_kept_channel(work->dispatch->chat, hook.channel_id, &channel);
@@ -361,8 +372,7 @@ static void adopt_submit(struct work *work)
     struct principal *creator = NULL;
     int rc = find_named(work, request->hook_id, id, &memory, &hook);
     if (rc == 0) {
-        rc = hook_reach_channel(work->dispatch, work->call->caller.principal, hook.channel_id,
-                                hook_further_right(hook.kind), &channel);
+        rc = reach_named(work, &hook, hook_further_right(hook.kind), &channel);
     }
     int state = rc == 0 ? hook_check(work->dispatch, &hook, &as_creator, &creator) : rc;
     principal_drop(creator);

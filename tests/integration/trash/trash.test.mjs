@@ -152,7 +152,7 @@ test('a creator trashes only what nobody else has written in, and cannot undo a 
   await say('ann', channelId, 'mine');
   assert.deepEqual([await outcome('bob', 'TrashChannel', channelId), await outcome('otto', 'TrashChannel', channelId)], [FORBIDDEN, ABSENT]);
   await trash('ann', channelId);
-  assert.deepEqual([await outcome('bob', 'RestoreChannel', channelId), await outcome('otto', 'RestoreChannel', channelId)], [FORBIDDEN, ABSENT]);
+  assert.deepEqual([await outcome('bob', 'RestoreChannel', channelId), await outcome('otto', 'RestoreChannel', channelId)], [ABSENT, ABSENT]);
   assert.deepEqual([await outcome('bob', 'CreateChannel', channelId), await outcome('otto', 'CreateChannel', channelId)],
     ['ALREADY_EXISTS CHANNEL_IN_TRASH', await outcome('otto', 'CreateChannel', 'never')]);
   await restore('ann', channelId);

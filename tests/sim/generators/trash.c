@@ -63,7 +63,7 @@ static enum command_outcome judge_sender(const struct team_entry *entry,
     const bool is_owner =
         bytes_equal(conversation.owner, (struct bytes){sender, ACCOUNT_KEY_BYTES});
     buf_finish(&memory);
-    return is_owner ? COMMAND_OK : COMMAND_FORBIDDEN;
+    return is_owner ? COMMAND_OK : info->is_trashed ? COMMAND_CHANNEL_NOT_FOUND : COMMAND_FORBIDDEN;
 }
 
 static void follow_trash(struct model *model, const struct team_entry *entry)

@@ -179,10 +179,11 @@ static void test_only_an_erasure_removes_a_member(void **state)
     assert_int_equal(put("ann", ROOM, REACH_PRIVATE, NOW_MS), COMMAND_OK);
     struct command command = with(REACH_MANAGE, removal("max", "ann"));
     assert_int_equal(apply(f, command).outcome, COMMAND_CHANNEL_NOT_FOUND);
-    assert_int_equal(restore("bob", ROOM, REACH_PRIVATE), COMMAND_FORBIDDEN);
+    assert_int_equal(restore("bob", ROOM, REACH_PRIVATE), COMMAND_CHANNEL_NOT_FOUND);
     command.guard = (struct command_guard){0};
     DONE(f, command);
     assert_int_equal(restore("ann", ROOM, REACH_PRIVATE), COMMAND_CHANNEL_NOT_FOUND);
+    assert_int_equal(restore("bob", ROOM, REACH_PRIVATE), COMMAND_OK);
 }
 
 static void test_a_malformed_change_is_refused(void **state)
