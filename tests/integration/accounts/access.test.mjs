@@ -15,10 +15,12 @@ import { WsClient } from '../lib/websocket.mjs';
 
 const bytes = (text) => Buffer.from(text).toString('base64');
 const RIGHTS = [...COMMON_RIGHTS, 'users', 'converse'];
+const CALLERS = [...RIGHTS, 'nobody', 'guest'];
 const onChannel = ['read', 'send', 'create', 'send_as', 'moderate', 'manage'];
 
 // The right that a method needs; null: whoever is known may call it and sees what it may see. A good
-// request, on channel `a` or a key, in the JSON mapping. `on`: where it is served besides gRPC.
+// request, on channel `a` or a key, in the JSON mapping. `on`: where it is served besides gRPC. A guest who has every
+// role and no channel is treated as one without any right, unless the row `isForGuests`.
 const unary = ['http', 'ws'];
 const TABLE = {
   'raftogram.v1.Messenger': {
@@ -62,13 +64,19 @@ const TABLE = {
     DeleteChannel: { right: 'manage', request: { channelId: 'a' }, on: unary, isOnlyRefused: true },
     // On a public channel. private_access.test.mjs has private ones.
     CreatePrivateChannel: { right: 'converse', request: {}, on: unary },
-    OpenDirect: { right: 'converse', request: {}, on: unary },
+    OpenDirect: { right: 'converse', request: {}, on: unary, isForGuests: true },
     AddChannelMembers: { right: 'read', andRight: 'send', request: { channelId: 'a', userIds: ['robot'] }, on: unary },
     RemoveChannelMember: { right: 'read', request: { channelId: 'a' }, on: unary },
     ListChannelMembers: { right: 'read', request: { channelId: 'a' }, on: unary },
     SetChannelOwner: { right: 'read', request: { channelId: 'a', userId: 'robot' }, on: unary },
     SetTopic: { right: 'send', request: { channelId: 'a' }, on: unary },
     WatchChannels: { right: null, request: {}, on: ['ws'] },
+    // `create` would do for its creator.
+    SetChannelPolicy: { right: 'manage', request: { channelId: 'a' }, on: unary },
+    MakeChannelPrivate: { right: 'manage', andRight: 'read', request: { channelId: 'a' }, on: unary },
+    TrashChannel: { right: 'manage', request: { channelId: 'a' }, on: unary, isOnlyRefused: true },
+    RestoreChannel: { right: 'manage', request: { channelId: 'a' }, on: unary },
+    ListTrash: { right: null, request: {}, on: unary },
   },
   'raftogram.v1.Cluster': {
     Status: { right: 'status', request: {}, on: unary },
@@ -102,7 +110,7 @@ const TABLE = {
     SetProfile: { right: null, request: {}, on: unary },
     ChangePassword: { right: null, request: { newPassword: 'long enough' }, on: unary },
     GetUsers: { right: null, request: { userIds: ['robot'] }, on: unary },
-    ListUsers: { right: 'users', orRight: 'converse', request: {}, on: unary },
+    ListUsers: { right: 'users', orRight: 'converse', request: {}, on: unary, isForGuests: true },
     CreateInvite: { right: 'users', request: {}, on: unary },
     CreateBot: { right: 'users', request: { userId: 'robot' }, on: unary },
     SetRoles: { right: 'users', request: { userId: 'robot' }, on: unary },
@@ -121,6 +129,14 @@ const TABLE = {
     CreateToken: { right: 'users', request: { userId: 'robot' }, on: unary },
     ListTokens: { right: 'users', request: { userId: 'robot' }, on: unary },
     RevokeToken: { right: null, request: { tokenId: '0'.repeat(24) }, on: unary },
+    SetGuest: { right: 'users', request: { userId: 'nobody' }, on: unary },
+    SetGroup: { right: 'users', request: { groupId: 'team' }, on: unary },
+    DeleteGroup: { right: 'users', request: { groupId: 'team' }, on: unary },
+    ListGroups: { right: null, request: {}, on: unary, isForGuests: false },
+    SetOrganization: { right: 'users', request: {}, on: unary },
+    GetOrganization: { right: null, request: {}, on: unary },
+    GetLogo: { right: null, request: {}, on: unary },
+    ListAdminEvents: { right: 'users', request: {}, on: unary },
   },
   // Creating a hook takes a second right, which nobody here has. hooks_incoming.test.mjs has the pairs.
   'raftogram.v1.Hooks': {
@@ -234,8 +250,14 @@ describe('access', () => {
     await cluster.client(leader).propose({ op: 'SET', key: 'k1', value: 'v' });
     await cluster.client(leader).propose({ op: 'SET', key: 'other', value: 'v' });
     await until('the follower to know the channel', () => cluster.client(follower).history({ channelId: 'b' }));
+    const accounts = async (method, request, headers) => (await fetch(`http://${leader.http}/raftogram.v1.Accounts/${method}`,
+      { method: 'POST', body: JSON.stringify(request), headers: { 'content-type': 'application/json', ...headers } })).json();
+    const keeper = bearer(issuer.token('keeper', ['admin', 'users', 'converse']));
+    const { code } = await accounts('CreateInvite', { isGuest: true }, keeper);
+    tokens.guest = (await accounts('Register', { code, userId: 'gus', password: 'long enough' })).token;
+    assert.equal((await accounts('SetRoles', { userId: 'gus', roles: ['admin', 'users', 'converse'] }, keeper)).user.isGuest, true);
     for (const node of [leader, follower]) {
-      for (const right of [...RIGHTS, 'nobody']) {
+      for (const right of CALLERS) {
         clients.set(`${node.id} ${right}`, new Client(node.grpc, undefined, { metadata: bearer(tokens[right]) }));
         clients.set(`${node.id} ${right} ws`, await WsClient.open(node.http, { headers: bearer(tokens[right]) }));
       }
@@ -262,7 +284,8 @@ describe('access', () => {
     }
   });
 
-  function expected({ right, orRight, andRight }, held) {
+  function expected({ right, orRight, andRight, isForGuests }, held) {
+    if (held === 'guest' && isForGuests !== undefined) return isForGuests ? 'allowed' : 'forbidden';
     if (right === null || (right === held && !andRight) || orRight === held) return 'allowed';
     return onChannel.includes(right) && right !== 'create' && !onChannel.includes(held) ? 'hidden' : 'forbidden';
   }
@@ -275,8 +298,8 @@ describe('access', () => {
           if (protocol !== 'grpc' && !row.on.includes(protocol)) continue;
           const request = typeof row.request === 'function' ? row.request() : row.request;
           for (const node of [leader, follower]) {
-            await Promise.all([...RIGHTS, 'nobody'].map(async (held) => {
-              if (row.isOnlyRefused && held === row.right) return;
+            await Promise.all(CALLERS.map(async (held) => {
+              if ((row.isOnlyRefused && held === row.right) || (held === 'guest' && method === 'Logout')) return;
               const actual = await PROTOCOLS[protocol](node, held, service, method, request);
               if (actual !== expected(row, held)) {
                 wrong.push(`${method} on the ${node === leader ? 'leader' : 'follower'} with ${held}: ${actual}`);

@@ -1,16 +1,19 @@
-// Who can tell what about a private channel: every method and HTTP route, on every protocol, from one table.
+// Who can tell what about a private channel, one that is not a guest's, and one in the trash: every method, tool, IRC
+// command and HTTP route, on every protocol, from one table.
+// Long: each caller makes every call twice.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { createFileRegistry, fromBinary } from '@bufbuild/protobuf';
 import { FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
-import { Refusal, callOn, outcomeOf } from '../lib/accounts.mjs';
+import { Refusal, Team, callOn, outcomeOf } from '../lib/accounts.mjs';
 import { BUILD, ROOT, until } from '../lib/cluster.mjs';
 import { Conversations, base64, openStream, summaryOf } from '../lib/conversations.mjs';
 import { EventReader } from '../lib/events.mjs';
-import { grpcUpload, upload } from '../lib/files.mjs';
+import { download, grpcDownload, grpcUpload, upload } from '../lib/files.mjs';
 import { exchange } from '../lib/http.mjs';
+import { ALL_CAPS, IrcClient } from '../lib/irc.mjs';
 import { WsClient } from '../lib/websocket.mjs';
 import { callTool, request as requestMcp } from '../lib/mcp.mjs';
 
@@ -22,6 +25,7 @@ const FORBIDDEN = 'PERMISSION_DENIED FORBIDDEN';
 const MISMATCH = 'PERMISSION_DENIED AUTHOR_MISMATCH';
 const NO_TARGET = 'NOT_FOUND TARGET_NOT_FOUND';
 const NOT_PUBLIC = 'FAILED_PRECONDITION NOT_PUBLIC';
+const NO_ACCOUNTS = 'FAILED_PRECONDITION ACCOUNTS_DISABLED';
 const TRIMMED = 'OUT_OF_RANGE CURSOR_TRIMMED';
 
 const on = (more) => (channelId) => ({ channelId, ...more });
@@ -90,6 +94,11 @@ const ON_CHANNEL = {
   CreateIncomingHook: [[on({ name: 'x' }), FORBIDDEN, FORBIDDEN, OK]],
   CreateOutgoingHook: [[on({ name: 'x', url: 'http://127.0.0.1/' }), FORBIDDEN, FORBIDDEN, 'PERMISSION_DENIED HOST_NOT_ALLOWED']],
   ListHooks: [[on(), FORBIDDEN, FORBIDDEN, OK]],
+  SetChannelPolicy: [[on({ policy: { posting: 'RESTRICTED' } }), FORBIDDEN, OK, OK]],
+  MakeChannelPrivate: [[on(), FORBIDDEN, FORBIDDEN, FORBIDDEN]],
+  TrashChannel: [[on(), FORBIDDEN, OK, OK]],
+  RestoreChannel: [[on(), FORBIDDEN, OK, OK]],
+  CreateInvite: [[(channelId) => ({ isGuest: true, channelIds: [channelId] }), NO_ACCOUNTS, NO_ACCOUNTS, NO_ACCOUNTS]],
 };
 
 // The same for the tools of MCP.
@@ -112,13 +121,47 @@ const TOOL_LISTS = {
   search_messages: [{ query: 'said' }, { hasFile: true }],
   list_unread: [{}, { readerId: 'bob' }],
   list_threads: [{}, { readerId: 'bob' }],
-  read_file: [{ fileId: '0'.repeat(32) }], // a private channel's files are in mcp/seeing.test.mjs
+  read_file: [{ fileId: '0'.repeat(32) }],
   wait_for_messages: [{ timeoutMs: 0 }, { timeoutMs: 0, readerId: 'bob' }],
   find_people: [{ query: 'bob' }],
 };
 
+// The same for IRC. `$` is the channel, and MSGID is one of its messages.
+const EVER = 'timestamp=2000-01-01T00:00:00.000Z timestamp=2999-01-01T00:00:00.000Z 50';
+const IRC_ON_CHANNEL = {
+  PRIVMSG: ['PRIVMSG $ :x', '@+draft/reply=MSGID PRIVMSG $ :x'],
+  NOTICE: ['NOTICE $ :x'],
+  TAGMSG: ['@+typing=active TAGMSG $', '@+draft/reply=MSGID;+draft/react=x TAGMSG $'],
+  BATCH: ['BATCH +b draft/multiline $\r\n@batch=b PRIVMSG $ :x\r\nBATCH -b'],
+  JOIN: ['JOIN $'],
+  PART: ['PART $'],
+  CHATHISTORY: ['CHATHISTORY LATEST $ * 5', 'CHATHISTORY AROUND $ msgid=MSGID 5', `CHATHISTORY BETWEEN $ ${EVER}`],
+  INVITE: ['INVITE bob $'],
+  KICK: ['KICK $ ann'],
+  LIST: ['LIST $'],
+  MARKREAD: ['MARKREAD $', 'MARKREAD $ timestamp=2999-01-01T00:00:00.000Z'],
+  MODE: ['MODE $', 'MODE $ b', 'MODE $ +i'],
+  NAMES: ['NAMES $'],
+  REDACT: ['REDACT $ MSGID'],
+  TOPIC: ['TOPIC $', 'TOPIC $ :x'],
+  WHO: ['WHO $'],
+};
+const IRC_LISTS = { LIST: ['LIST'], NAMES: ['NAMES'], WHO: ['WHO *', 'WHO ann'], WHOIS: ['WHOIS ann'], CHATHISTORY: [`CHATHISTORY TARGETS ${EVER}`] };
+const IRC_UNRELATED = 'PING PONG CAP AUTHENTICATE PASS NICK USER QUIT MOTD AWAY ISON LUSERS TIME USERHOST VERSION INFO WHOWAS'.split(' ');
+
+// These name a file or a hook. For a hidden channel's, the response must equal that for one that never existed.
+const ON_PART = {
+  DownloadFile: [({ fileId }) => ({ fileId })],
+  read_file: [({ fileId }) => ({ fileId })],
+  DeleteHook: [({ hookId }) => ({ hookId })],
+  AdoptHook: [({ hookId }) => ({ hookId })],
+};
+
+// The table's callers get no further than to a permission of the cluster, so the audit log names no channel.
+const REFUSED_AT_ONCE = ['MakeChannelPrivate', 'CreateInvite'];
+
 // After one of these, the channel is of no use for another call.
-const FINAL = ['DeleteChannel', 'RemoveChannelMember'];
+const FINAL = ['DeleteChannel', 'RemoveChannelMember', 'TrashChannel'];
 
 // For an outsider, these must respond as they did before there was a private channel. The only public one is `a`.
 const LISTS = {
@@ -127,28 +170,30 @@ const LISTS = {
   ListInbox: [{}, { readerId: 'bob' }, { readerId: 'bob', unreadOnly: true }],
   ListThreads: [{}, { readerId: 'bob' }, { readerId: 'bob', unreadOnly: true }],
   SearchMessages: [{ query: 'said' }, { query: 'all', limit: 1 }],
+  ListTrash: [{}, { limit: 1 }],
   WatchChannels: [{}, { prefix: 'pv' }, { readerId: 'ann' }, { joinedOnly: true, readerId: 'ann' }],
 };
 
-// These have tests of their own: CreateChannel below, DownloadFile in files.test.mjs, DeleteHook and PostToHook
-// in hooks_incoming.test.mjs, AdoptHook, ListHandovers and SetDisabled in leavers.test.mjs, those of Import in
-// import/methods.test.mjs, the others in private_channels.test.mjs.
-const ELSEWHERE = ['CreateChannel', 'DownloadFile', 'DeleteHook', 'PostToHook', 'AdoptHook', 'ListHandovers', 'SetDisabled',
+// These have tests of their own: CreateChannel, PostToHook and ListAdminEvents below, ListHandovers and SetDisabled in
+// leavers.test.mjs, those of Import in import/, the others in private_channels.test.mjs.
+const ELSEWHERE = ['CreateChannel', 'PostToHook', 'ListAdminEvents', 'ListHandovers', 'SetDisabled',
   'CreatePrivateChannel', 'OpenDirect', 'ImportChannel', 'ImportMessages', 'FindImported'];
 
-// Neither their requests nor their responses name a channel. Backup holds everything, as the manual says.
+// Neither their requests nor their responses name a channel. Backup holds everything, as the manual says. What a
+// guest may call is in accounts/access.test.mjs.
 const UNRELATED = `Status TransferLeadership Compact ListKeys Backup Verify AddMember RemoveMember ReplaceMember UpdateMember
   AddReplica PromoteMember DemoteMember FinalizeUpgrade
-  Register Login Logout WhoAmI SetProfile ChangePassword GetUsers ListUsers CreateInvite CreateBot SetRoles
+  Register Login Logout WhoAmI SetProfile ChangePassword GetUsers ListUsers CreateBot SetRoles
   SuggestUserId GetLoginOptions CreateUser LinkIdentity ConnectIdentity SetStatus SetAvatar GetAvatar GetOnline EraseUser
   CreateToken ListTokens RevokeToken Propose Read Discover ListFileUsage DeleteUserFiles MoveFiles OwnFiles VerifyFiles
-  SetPreference ListPreferences GetPushKey RegisterPush UnregisterPush TestPush ImportUser`.split(/\s+/);
+  SetPreference ListPreferences GetPushKey RegisterPush UnregisterPush TestPush ImportUser
+  SetGuest SetGroup DeleteGroup ListGroups SetOrganization GetOrganization GetLogo`.split(/\s+/);
 
 // `page`: must not mention the channel. `protocol`: serves the methods above.
 const ROUTES = {
   '/debug/status': 'page', '/health': 'page', '/hooks/': 'protocol', '/livez': 'page', '/login/callback': 'page',
   '/login/connect': 'page', '/login/oidc': 'page', '/mcp': 'protocol', '/metrics': 'page', '/openapi.json': 'page', '/readyz': 'page', '/status': 'page',
-  '/v1/avatars/': 'protocol', '/v1/events': 'protocol', '/v1/files': 'protocol', '/ws': 'protocol',
+  '/v1/avatars/': 'protocol', '/v1/events': 'protocol', '/v1/files': 'protocol', '/v1/logo/': 'protocol', '/ws': 'protocol',
 };
 
 const registry = createFileRegistry(fromBinary(FileDescriptorSetSchema, readFileSync(join(BUILD, 'proto/gen/descriptors.bin'))));
@@ -160,7 +205,7 @@ function protocolsOf(method) {
   if (!METHODS.has(method)) return ['mcp'];
   const { methodKind, idempotency } = METHODS.get(method);
   if (methodKind === 'bidi_streaming') return ['grpc'];
-  if (method === 'UploadFile') return ['grpc', 'http'];
+  if (method === 'UploadFile' || method === 'DownloadFile') return ['grpc', 'http'];
   return ['grpc', 'connect', 'ws', ...(idempotency === 1 ? ['get'] : []), ...(method === 'Subscribe' ? ['events'] : [])];
 }
 
@@ -205,10 +250,18 @@ async function overWs(node, headers, method, request) {
   return callOn(await sockets.get(key), method, request);
 }
 
+async function overDownload(protocol, node, headers, request) {
+  if (protocol === 'grpc') return String((await grpcDownload(team.client(node), request, headers)).bytes);
+  const response = await download(node, request.fileId, headers);
+  if (response.status !== 200) throw Refusal.ofConnect(response.json);
+  return response.text;
+}
+
 // Resolves to the response, or the first one of a stream.
 async function call(protocol, node, headers, method, request) {
   if (protocol === 'mcp') return callTool(node, headers, method, request);
   if (protocol === 'events') return overEvents(node, headers, request);
+  if (method === 'DownloadFile') return overDownload(protocol, node, headers, request);
   if (protocol === 'http') return upload(node, request.channelId, 'x', { name: request.name, headers });
   if (method === 'UploadFile') return grpcUpload(team.client(node), request, Buffer.from('x'), { 'raftogram-forward': '1', ...headers });
   if (protocol === 'get') return overGet(node, headers, method, request);
@@ -236,14 +289,22 @@ async function observe(...args) {
 const casesOf = (table) => Object.entries(table).flatMap(([method, rows]) =>
   rows.flatMap((row) => protocolsOf(method).map((protocol) => ({ method, row, protocol }))));
 
-async function assertAbsent(node, headers, channelId) {
-  await Promise.all(casesOf({ ...ON_CHANNEL, ...TOOLS_ON_CHANNEL }).map(async ({ method, row: [request], protocol }) => {
-    const real = await observe(protocol, node, headers, method, request(channelId));
-    const never = await observe(protocol, node, headers, method, request(NEVER));
-    const where = `${method} ${JSON.stringify(request('ID'))} over ${protocol}`;
-    assert.notEqual(never.outcome, OK, where);
-    assert.deepEqual({ where, ...real, text: real.text.replaceAll(channelId, NEVER) }, { where, ...never });
-  }));
+// `real` and `never` have the ids of something hidden, and of nothing. Resolves to the calls that tell them apart.
+async function differences(node, headers, table, real, never) {
+  const idsOf = (ids) => (typeof ids === 'string' ? [ids] : Object.values(ids));
+  const blank = (text, ids) => idsOf(ids).reduce((rest, id) => rest.replaceAll(id, 'ID'), text);
+  return (await Promise.all(casesOf(table).map(async ({ method, row, protocol }) => {
+    const [request] = [row].flat();
+    const seen = [];
+    for (const ids of [real, never]) seen.push(blank(JSON.stringify(await observe(protocol, node, headers, method, request(ids))), ids));
+    const isSame = seen[0] === seen[1] && JSON.parse(seen[1]).outcome !== OK;
+    return isSame ? [] : [`${method} ${JSON.stringify(request(never))} over ${protocol}: ${seen.join(', not ')}`];
+  }))).flat();
+}
+
+async function assertAbsent(node, headers, channelId, exceptions = []) {
+  const table = Object.fromEntries(Object.entries({ ...ON_CHANNEL, ...TOOLS_ON_CHANNEL }).filter(([method]) => !exceptions.includes(method)));
+  assert.deepEqual(await differences(node, headers, table, channelId, channelId.startsWith('pv') ? NEVER : 'never-made'), []);
 }
 
 const listsOf = (headers) => Promise.all(casesOf({ ...LISTS, ...TOOL_LISTS }).map(async ({ method, row, protocol }) =>
@@ -282,14 +343,18 @@ describe('a private channel', () => {
     await team?.destroy();
   });
 
-  test('every method, tool and route has a row', async () => {
+  test('every method, tool, IRC command and route has a row', async () => {
     const { tools } = (await requestMcp(follower, team.operator, 'tools/list')).json.result;
     assert.deepEqual(tools.filter(({ name }) => !TOOLS_ON_CHANNEL[name] && !TOOL_LISTS[name]), []);
     assert.deepEqual(tools.filter(({ inputSchema }) => inputSchema.properties.channelId).map(({ name }) => name), Object.keys(TOOLS_ON_CHANNEL));
-    assert.deepEqual([...Object.keys({ ...ON_CHANNEL, ...LISTS }), ...ELSEWHERE, ...UNRELATED].sort(), [...METHODS.keys()].sort());
+    const rows = [...Object.keys({ ...ON_CHANNEL, ...LISTS, ...ON_PART }).filter((name) => !TOOL_LISTS[name]), ...ELSEWHERE, ...UNRELATED];
+    assert.deepEqual(rows.sort(), [...METHODS.keys()].sort());
+    const commands = [...readFileSync(join(ROOT, 'frontends/irc/commands.c'), 'utf8').matchAll(/^ +\{"([A-Z]+)",/gm)].map(([, name]) => name);
+    assert.deepEqual([...Object.keys({ ...IRC_ON_CHANNEL, ...IRC_LISTS }), ...IRC_UNRELATED].sort(), commands.sort());
     const namesChannel = ({ fields }) => fields.some(({ name, message }) => /channel_id/.test(name) || (message && namesChannel(message)));
     assert.deepEqual(UNRELATED.filter((name) => namesChannel(METHODS.get(name).input) || namesChannel(METHODS.get(name).output)), []);
-    const source = ['routes.c', 'events/events.h', 'files.h', 'hooks/hooks.h', '../../node/services/accounts/accounts.h']
+    const source = ['routes.c', 'events/events.h', 'files.h', 'hooks/hooks.h', '../../node/services/accounts/accounts.h',
+      '../../node/services/organization/organization.h']
       .map((file) => readFileSync(join(ROOT, 'frontends/http', file), 'utf8')).join('');
     assert.deepEqual([...source.matchAll(/"(\/[^"]*)"/g)].map(([, path]) => path).sort(), Object.keys(ROUTES));
   });
@@ -370,7 +435,7 @@ describe('a private channel', () => {
         const { outcome, text } = await observe(protocol, node, insiders[column], method, request(channelId));
         const where = `${method} ${JSON.stringify(request('ID'))} over ${protocol}`;
         if (outcome !== outcomes[column] || (!hasAccess && text.includes(SECRET))) wrong.push(`${where}: ${text}`);
-        calls.push({ channelId, where });
+        if (!REFUSED_AT_ONCE.includes(method)) calls.push({ channelId, where });
       }));
       assert.deepEqual(wrong, []);
       if (subject === 'late') return;
@@ -424,4 +489,169 @@ describe('a private channel', () => {
       assert.equal(await outcomeOf(team.call({}, method)), 'FAILED_PRECONDITION AUTH_REQUIRED');
     }
   });
+});
+
+// Each test gives a person all that can tie them to a channel, sees that it shows, and then hides the channel.
+describe('a channel that somebody has used', () => {
+  // Those of the first two have no `create`, so that JOIN makes no channel.
+  const ROLES = `    plain: {channels: {"*": [read, send]}, conversations: [create]}
+    mighty: {channels: {"*": [read, send, send_as, moderate, manage]}, cluster: [users], conversations: [create]}
+    founder: {channels: {"*": [read, send, create, manage]}, cluster: [users], conversations: [create]}
+    starter: {channels: {"*": [read, send, create]}, conversations: [create]}
+    keeper: {cluster: [users], conversations: [manage]}
+`;
+  const NO_PARTS = { fileId: '0'.repeat(32), hookId: '0'.repeat(32) };
+  const SHOWING = ['ListChannels', 'ListUnread', 'ListInbox', 'ListThreads', 'SearchMessages', 'WatchChannels',
+    'list_channels', 'list_inbox', 'search_messages', 'list_unread', 'list_threads'];
+  let ann;
+  let annOnIrc;
+  const deleted = {}; // a public and a private id
+  const msgids = new Map(); // each is valid in only one channel
+
+  const byAnn = (method, request) => team.call(ann, method, request);
+  const openIrc = (name, { authorization }) => IrcClient.open(follower.irc, name, { caps: ALL_CAPS, sasl: authorization.replace('Bearer ', '') });
+  const answerOf = async (irc, line) => (await irc.ask(line)).map(({ command, params }) => [command, ...params].join(' ')).join('\n');
+  const findMsgid = async (id) => msgids.set(id, (await annOnIrc.ask(`CHATHISTORY LATEST #${id} * 50`)).find(({ text }) => text === SECRET).tags.msgid);
+  const remove = (channelId) => byAnn('DeleteChannel', { channelId });
+  // The index of search follows the log with a delay.
+  const untilLists = (headers, check) => until('the lists', async () => check(await listsOf(headers)) ?? true);
+
+  before(async () => {
+    const extra = 'limits: {per_client: {connections: 1000}}\nsearch: {enabled: true}\nfiles: {quota: 1MiB}\nmcp: {enabled: true}';
+    team = await (await Team.create({ irc: true, auth: ROLES, extra })).start();
+    leader = team.cluster.knownLeader;
+    [follower] = team.cluster.followersOf(leader);
+    ann = await team.join('ann', ['founder']);
+    await team.join('bob', ['plain']);
+    annOnIrc = await openIrc('ann', ann);
+    for (const kind of ['public', 'private']) {
+      deleted[kind] = await create(kind === 'public' && 'long-gone');
+      await byAnn('SendMessage', { channelId: deleted[kind], payload: base64(SECRET) });
+      await findMsgid(deleted[kind]);
+      await remove(deleted[kind]);
+    }
+  });
+  after(async () => {
+    annOnIrc?.close();
+    await closeSockets();
+    await team?.destroy();
+  });
+
+  async function create(publicId) {
+    if (publicId) await byAnn('CreateChannel', { channelId: publicId, name: NAME });
+    return publicId || (await byAnn('CreatePrivateChannel', { name: NAME })).channel.channelId;
+  }
+
+  async function fill(channelId, userId, headers) {
+    await byAnn('SetTopic', { channelId, topic: NAME });
+    await byAnn('AddChannelMembers', { channelId, userIds: ['bob', userId].filter((id) => id !== 'ann') });
+    const { sequence } = await team.call(headers, 'SendMessage', { channelId, payload: base64(SECRET) });
+    const { fileId } = await upload(leader, channelId, SECRET, { name: 'said.txt', headers: ann });
+    await byAnn('SendMessage', { channelId, payload: base64(`@${userId} ${SECRET}`), fileIds: [fileId], targetSequence: sequence, inThread: true, alsoInChannel: true });
+    await byAnn('SetPinned', { channelId, sequence, isPinned: true });
+    const { hookId, path } = await byAnn('CreateIncomingHook', { channelId, name: NAME });
+    return { parts: { fileId, hookId }, secret: path.replace('/hooks/', '') };
+  }
+
+  // `hide` resolves to the channel's new id, if it gets one. The person's lists must then be as they were
+  // between `prepare` and `expose`.
+  async function check(t, { userId, roles, channelId: publicId, prepare, expose, hide }) {
+    const headers = await team.join(userId, roles);
+    await prepare?.();
+    const lists = await listsOf(headers);
+    await expose?.();
+    const channelId = await create(publicId);
+    const { parts, secret } = await fill(channelId, userId, headers);
+    await untilLists(headers, (shown) =>
+      assert.deepEqual(SHOWING.filter((name) => !shown.some(({ method, text }) => method === name && text.includes(channelId))), []));
+    assert.equal(await call('http', follower, headers, 'DownloadFile', parts), SECRET);
+
+    const open = (method, request) => Promise.all(['grpc', 'connect', 'ws'].map((protocol) => openStream(team, protocol, follower, headers, method, request)));
+    const [readers, watchers, irc] = await Promise.all([open('Subscribe', { channelId }), open('WatchChannels', {}), openIrc(userId, headers)]);
+    t.after(() => [...readers, ...watchers, irc].forEach((each) => each.close()));
+    for (const reader of readers) await reader.until('messages', () => reader.messages.length > 0);
+    for (const watcher of watchers) await watcher.until('the channel', () => watcher.list.has(channelId));
+    for (const client of [irc, annOnIrc]) await client.ask(`JOIN #${channelId}`);
+    await findMsgid(channelId);
+
+    const newId = await hide(channelId, headers);
+    if (newId) await findMsgid(newId);
+    const ids = [channelId, newId].filter(Boolean);
+    const traces = new RegExp([...ids, NAME, SECRET].join('|'));
+    const sayMore = () => outcomeOf(byAnn('SendMessage', { channelId: ids.at(-1), payload: base64(`@${userId} @channel afterwards`) }));
+    // A guest's streams have a second to end, as after a lost role.
+    const { isGuest } = (await byAnn('GetUsers', { userIds: [userId] })).users[0];
+    if (!isGuest) await sayMore();
+    for (const reader of readers) assert.match(await reader.ended(), /CHANNEL_NOT_FOUND|CHANNEL_DELETED|FORBIDDEN/);
+    for (const watcher of watchers) await watcher.until('the channel to go', () => !watcher.list.has(channelId));
+    await irc.seen(({ command, params }) => ['KICK', 'PART'].includes(command) && params[0] === `#${channelId}`);
+    await sayMore();
+
+    for (const id of ids) {
+      await assertAbsent(follower, headers, id);
+      for (const line of Object.values(IRC_ON_CHANNEL).flat()) {
+        const answer = async (name) => (await answerOf(irc, line.replaceAll('$', `#${name}`).replace('MSGID', msgids.get(name))))
+          .replaceAll(name, '$').replaceAll(msgids.get(name), 'MSGID');
+        assert.equal(await answer(id), await answer(deleted[id.startsWith('pv') ? 'private' : 'public']), line);
+      }
+    }
+    // An admin may delete any hook.
+    const table = { ...ON_PART, ...roles.includes('mighty') && !isGuest && { DeleteHook: [] } };
+    assert.deepEqual(await differences(follower, headers, table, parts, NO_PARTS), []);
+    await untilLists(headers, (shown) => assert.deepEqual(shown, lists));
+    const later = await openIrc(userId, headers);
+    t.after(() => later.close());
+    for (const line of Object.values(IRC_LISTS).flat()) assert.doesNotMatch(await answerOf(irc, line), traces, line);
+    await later.sync();
+    assert.doesNotMatch(JSON.stringify(later.lines), traces);
+    const streamed = JSON.stringify([irc.lines, readers.map(({ messages }) => messages.map(summaryOf)), watchers.map(({ responses }) => responses)]);
+    assert.doesNotMatch(streamed, /afterwards/);
+    assert.ok(!newId || !JSON.stringify(watchers.map(({ responses }) => responses)).includes(newId));
+    return { channelId, newId, headers, secret };
+  }
+
+  const setGuest = (userId, isGuest) => () => byAnn('SetGuest', { userId, isGuest });
+  const trash = async (channelId) => { await byAnn('TrashChannel', { channelId }); };
+
+  test('is absent for a guest who was removed, whatever their roles', async (t) => {
+    const { channelId } = await check(t, { userId: 'gus', roles: ['mighty'], channelId: 'not-for-gus', prepare: setGuest('gus', true),
+      hide: async (id) => { await byAnn('RemoveChannelMember', { channelId: id, userId: 'gus' }); } });
+    await remove(channelId);
+  });
+
+  test('is absent for somebody who has left it, and then become a guest', async (t) => {
+    const { channelId } = await check(t, { userId: 'gil', roles: ['mighty'], channelId: 'not-for-gil', prepare: setGuest('gil', true), expose: setGuest('gil', false),
+      async hide(id, headers) {
+        await team.call(headers, 'LeaveChannel', { channelId: id });
+        await setGuest('gil', true)();
+      } });
+    await remove(channelId);
+  });
+
+  test('is absent for somebody who was left out when it became private, under both ids', async (t) => {
+    const { channelId, newId, headers } = await check(t, { userId: 'leo', roles: ['mighty'], channelId: 'not-for-leo',
+      hide: async (id) => (await byAnn('MakeChannelPrivate', { channelId: id, memberIds: ['bob'] })).channel.channelId });
+    const founder = await team.join('fay', ['founder']);
+    const { outcome, text } = await observe('connect', follower, founder, 'CreateChannel', { channelId });
+    assert.notEqual(outcome, OK);
+    assert.doesNotMatch(text, new RegExp(`${newId}|${NAME}|MOVED`));
+    assert.equal(await outcomeOf(byAnn('ReadHistory', { channelId })), 'NOT_FOUND CHANNEL_MOVED');
+    await byAnn('SetChannelPolicy', { channelId: newId });
+    const targets = async (caller) => (await team.call(caller, 'ListAdminEvents', {})).events.map(({ target }) => target);
+    assert.deepEqual([(await targets(headers)).includes(newId), (await targets(await team.join('kim', ['keeper']))).includes(newId)], [false, true]);
+    await remove(newId);
+  });
+
+  for (const [kind, publicId] of [['public', 'not-for-tia'], ['private']]) {
+    test(`is absent for a member while it is in the trash, if it is ${kind}`, async (t) => {
+      const { channelId, headers, secret } = await check(t, { userId: `tia-${kind}`, roles: ['plain'], channelId: publicId, hide: trash });
+      assert.notEqual(await outcomeOf(team.call({}, 'PostToHook', { secret, content: 'x' })), OK);
+      await assertAbsent(leader, ann, channelId, ['RestoreChannel', 'DeleteChannel']);
+      await assertAbsent(leader, await team.join(`sam-${kind}`, ['starter']), channelId);
+      if (publicId) assert.equal(await outcomeOf(byAnn('CreateChannel', { channelId })), 'ALREADY_EXISTS CHANNEL_IN_TRASH');
+      await byAnn('RestoreChannel', { channelId });
+      assert.ok((await team.call(headers, 'ReadHistory', { channelId })).messages.map(summaryOf).join().includes(SECRET));
+      await remove(channelId);
+    });
+  }
 });

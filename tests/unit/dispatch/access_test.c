@@ -153,6 +153,20 @@ static const struct method_case {
     {DISPATCH_IMPORT_MESSAGES, "", AUTH_USERS},
     {DISPATCH_FIND_IMPORTED, "", AUTH_USERS},
     {DISPATCH_FINALIZE_UPGRADE, "{}", AUTH_OPERATE},
+    {DISPATCH_SET_CHANNEL_POLICY, "{\"channelId\":\"a\"}", AUTH_MANAGE | AUTH_CREATE},
+    /* It needs three rights: tests/integration/accounts/access.test.mjs. */
+    {DISPATCH_MAKE_CHANNEL_PRIVATE, "", AUTH_MANAGE | AUTH_CREATE},
+    {DISPATCH_TRASH_CHANNEL, "{\"channelId\":\"a\"}", AUTH_MANAGE | AUTH_CREATE},
+    {DISPATCH_RESTORE_CHANNEL, "{\"channelId\":\"a\"}", AUTH_MANAGE | AUTH_CREATE},
+    {DISPATCH_LIST_TRASH, "{}", 0},
+    {DISPATCH_SET_GUEST, "{\"userId\":\"bob\"}", AUTH_USERS},
+    {DISPATCH_SET_GROUP, "{\"groupId\":\"ops\"}", AUTH_USERS},
+    {DISPATCH_DELETE_GROUP, "{\"groupId\":\"ops\"}", AUTH_USERS},
+    {DISPATCH_LIST_GROUPS, "{}", 0},
+    {DISPATCH_SET_ORGANIZATION, "{}", AUTH_USERS},
+    {DISPATCH_GET_ORGANIZATION, "{}", 0},
+    {DISPATCH_GET_LOGO, "", 0}, /* it needs a picture: tests/integration/organization/ */
+    {DISPATCH_LIST_ADMIN_EVENTS, "{}", AUTH_USERS},
 };
 
 /* ---- the fixture: roles by name, and callers who have one ---- */
@@ -227,8 +241,10 @@ static void assert_allowed(struct testing *testing, struct answered *answered)
     AWAIT(answered->dones > 0 || !list_is_empty(&testing->node.requests));
     if (answered->dones == 0) {
         end_request(take_request(testing), NODE_OVERLOADED);
-        assert_refused(answered, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED");
-        return;
+        if (answered->call.method != dispatch_method(DISPATCH_GET_ORGANIZATION)) {
+            assert_refused(answered, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED");
+            return;
+        }
     }
     free_message(assert_ok(answered));
 }
@@ -278,8 +294,11 @@ static void test_nobody_may_call_without_a_credential(void **state)
         if (i == DISPATCH_REGISTER || i == DISPATCH_LOGIN || i == DISPATCH_SUGGEST_USER_ID ||
             i == DISPATCH_GET_LOGIN_OPTIONS) {
             assert_refused(&answered, DISPATCH_FAILED_PRECONDITION, "ACCOUNTS_DISABLED");
-        } else if (i == DISPATCH_POST_TO_HOOK) {
-            assert_allowed(&testing, &answered); /* its secret is the credential */
+        } else if (i == DISPATCH_POST_TO_HOOK || i == DISPATCH_GET_ORGANIZATION) {
+            assert_allowed(&testing, &answered); /* a hook's secret is its credential */
+        } else if (i == DISPATCH_GET_LOGO) {
+            end_request(take_request(&testing), NODE_OK);
+            assert_refused(&answered, DISPATCH_NOT_FOUND, "AVATAR_NOT_FOUND");
         } else {
             assert_refused(&answered, DISPATCH_UNAUTHENTICATED, "TOKEN_MISSING");
         }
