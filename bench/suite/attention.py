@@ -82,7 +82,8 @@ class Node(Service):
             "  per_client: {connections: 0}\n"
             f"auth:\n  mode: required\n  accounts: {{enabled: true, setup_code_file: {folder}/setup_code}}\n"
             '  roles:\n    member: {channels: {"*": [read, send]}, conversations: [create]}\n'
-            '    admin: {channels: {"*": [read, send, create]}, cluster: [users]}\n')))
+            '    admin: {channels: {"*": [read, send, create, manage]}, cluster: [users, status],'
+            " conversations: [create]}\n")))
         self.text = "x" * arguments.size
         self.tokens: dict[int, str] = {}
         self.sockets: list[Socket] = []

@@ -1,0 +1,143 @@
+"""The section `channels`: whether running a channel costs more with its history, and a guest more with the team's
+channels."""
+
+import argparse
+import asyncio
+import secrets
+import time
+from collections.abc import Callable
+
+import goals
+import people
+from attention import BATCH, SIDEBAR, Node, medians
+from clusters import Failure
+from connection_clients import Result
+from goals import SETTLE_SECONDS, Amount, Comparison, alternating
+from private_channels import user_id
+from private_clients import Socket, for_each
+
+ROWS = ("changes", "guest")
+MESSAGES = 1_000_000
+QUICK_MESSAGES = 50_000
+FEW_MESSAGES = 1000
+MEMBERS = 20  # of each changed channel
+TRASHINGS = 40  # of each channel
+CHANNELS = (200, 2000)
+GUEST_CHANNELS = 5
+CONNECTS = 200  # to each node in a round
+GUEST = -2
+
+
+def add_arguments(parser: argparse.ArgumentParser) -> None:
+    group = goals.add_group(parser, "channels", ROWS)
+    group.add_argument("--channel-messages", type=int, metavar="N", help=f"to compare with {FEW_MESSAGES} ({MESSAGES})")
+
+
+async def timed(socket: Socket, method: str, channel_id: str) -> tuple[float, Result]:
+    """Returns the time in ms, and the response."""
+    begin = time.perf_counter()
+    response = await socket.call(method, {"channelId": channel_id})
+    return (socket.replied_at - begin) * 1000, response
+
+
+async def fill(admin: Socket, channel_id: str, count: int, text: str) -> None:
+    await admin.call("CreateChannel", {"channelId": channel_id})
+    await admin.call("AddChannelMembers", {"channelId": channel_id, "userIds": [*map(user_id, range(MEMBERS))]})
+    for sent in range(0, count, BATCH):
+        messages = [{"channelId": channel_id, "text": text}] * min(BATCH, count - sent)
+        await admin.call("SendMessages", {"messages": messages})
+
+
+async def make_private(admin: Socket, channel_id: str, count: int) -> float:
+    time_ms, response = await timed(admin, "MakeChannelPrivate", channel_id)
+    page = await admin.call("ReadHistory", {"channelId": response["channel"]["channelId"], "limit": 1})
+    if int(response["channel"]["lastSequence"]) < count or page["messages"][0]["sequence"] != "1":
+        raise Failure(f"{channel_id} has lost messages")
+    return time_ms
+
+
+async def change(admin: Socket, number: int, counts: tuple[int, int], text: str) -> Result:
+    """One round. A channel can be made private only once, so each round fills its own."""
+    ids = [f"round{number}-{case}" for case in ("few", "many", "first")]
+    for channel_id, count in zip(ids, (*counts, 1), strict=True):
+        await fill(admin, channel_id, count, text)
+    await asyncio.sleep(SETTLE_SECONDS)
+
+    async def trash(case: int) -> float:
+        time_ms, _ = await timed(admin, "TrashChannel", ids[case])
+        await admin.call("RestoreChannel", {"channelId": ids[case]})
+        return time_ms
+
+    async def restore(case: int) -> float:
+        await admin.call("TrashChannel", {"channelId": ids[case]})
+        return (await timed(admin, "RestoreChannel", ids[case]))[0]
+
+    result = {"TrashChannel": await medians(trash, TRASHINGS), "RestoreChannel": await medians(restore, TRASHINGS)}
+    await make_private(admin, ids[2], 1)  # so that neither case pays for cold caches
+    times = {case: await make_private(admin, ids[case], counts[case]) for case in alternating((0, 1), number)}
+    return {**result, "MakeChannelPrivate": [times[0], times[1]]}
+
+
+async def invite_guest(node: Node, count: int) -> None:
+    ids = [f"channel{number:05}" for number in range(count)]
+    await node.populate(0, ids)
+    admin = await node.connect(-1)
+    await for_each(ids, lambda each: admin.call("SendMessage", {"channelId": each, "text": node.text}))
+    invite = await admin.call("CreateInvite", {"isGuest": True, "channelIds": ids[::count // GUEST_CHANNELS]})
+    request = {"code": invite["code"], "userId": "guest", "password": secrets.token_urlsafe()}
+    node.tokens[GUEST] = (await admin.call("Register", request))["token"]
+    await node.start_anew()
+
+
+async def connect_ms(node: Node) -> float:
+    begin = time.perf_counter()
+    socket = await node.connect(GUEST)
+    await socket.watch(GUEST_CHANNELS, SIDEBAR)
+    listed = len((await socket.call("ListChannels", {}))["channels"])
+    node.disconnect()
+    if listed != GUEST_CHANNELS:
+        raise Failure(f"the guest sees {listed} channels, not {GUEST_CHANNELS}")
+    return (socket.replied_at - begin) * 1000
+
+
+class Section(people.Section):
+    async def changes(self, count: int) -> list[Result]:
+        with self.running("changes", 3) as team:
+            await team.populate(MEMBERS, [])
+            admin = await team.connect(-1)
+            term = int((await admin.call("Status", {}))["term"])
+            rounds = [await change(admin, number, (FEW_MESSAGES, count), team.text)
+                      for number in range(self.arguments.rounds)]
+            await asyncio.sleep(SETTLE_SECONDS)
+            elections = int((await admin.call("Status", {}))["term"]) - term
+            return [{**each, "elections": elections} for each in rounds]
+
+    async def guest(self) -> list[Result]:
+        with self.running("few") as few, self.running("many") as many:
+            nodes = (few, many)
+            for node, count in zip(nodes, CHANNELS, strict=True):
+                await invite_guest(node, count)
+            return [{"connect and list": await medians(lambda case: connect_ms(nodes[case]), CONNECTS)}
+                    for _ in range(self.arguments.rounds)]
+
+    def run(self, say: Callable[[str], None]) -> Result:
+        count = self.arguments.channel_messages or (QUICK_MESSAGES if self.arguments.quick else MESSAGES)
+        rows = {"changes": lambda: asyncio.run(self.changes(count)), "guest": lambda: asyncio.run(self.guest())}
+        chosen = {row: rows[row] for row in ROWS if row in self.arguments.channels_rows}
+        return {"messages": count, **goals.run_rows("channels", chosen, say)}
+
+
+def compare(row: str, name: str, goal: float) -> Comparison:
+    return Comparison(row, f"{name}, ms", lambda run: (run[name][0], run[name][1]), goal)
+
+
+def title(document: Result) -> str:
+    return (f"`changes` compares a channel of {document['messages']:,} messages to one of {FEW_MESSAGES:,}, and "
+            f"`guest` a guest among {CHANNELS[1]:,} channels to one among {CHANNELS[0]}")
+
+
+REPORT = goals.Report("channels", title, [
+    *(compare("changes", method, 2) for method in ("MakeChannelPrivate", "TrashChannel", "RestoreChannel")),
+    Amount("changes", "elections", "elections", 0, 0, is_once=True, relation="at most"),
+    compare("guest", "connect and list", 1.3),
+])
