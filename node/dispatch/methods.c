@@ -65,49 +65,6 @@ static void add_method(const struct method_row *row)
     };
 }
 
-static bool refuse(struct work *work)
-{
-    dispatch_status_set(&work->call->status, DISPATCH_UNIMPLEMENTED, NULL, "not implemented");
-    dispatch_finish_work(work, NULL);
-    return false;
-}
-
-/* Methods that proto/ defines, and that no service may have yet. */
-static const struct method_row unserved[] = {
-    {.id = DISPATCH_SET_CHANNEL_POLICY,
-     .name = "SetChannelPolicy",
-     .right = ANY_CALLER,
-     .prepare = refuse},
-    {.id = DISPATCH_MAKE_CHANNEL_PRIVATE,
-     .name = "MakeChannelPrivate",
-     .right = ANY_CALLER,
-     .prepare = refuse},
-    {.id = DISPATCH_TRASH_CHANNEL, .name = "TrashChannel", .right = ANY_CALLER, .prepare = refuse},
-    {.id = DISPATCH_RESTORE_CHANNEL,
-     .name = "RestoreChannel",
-     .right = ANY_CALLER,
-     .prepare = refuse},
-    {.id = DISPATCH_LIST_TRASH, .name = "ListTrash", .right = ANY_CALLER, .prepare = refuse},
-    {.id = DISPATCH_SET_GUEST, .name = "SetGuest", .right = ANY_CALLER, .prepare = refuse},
-    {.id = DISPATCH_SET_GROUP, .name = "SetGroup", .right = ANY_CALLER, .prepare = refuse},
-    {.id = DISPATCH_DELETE_GROUP, .name = "DeleteGroup", .right = ANY_CALLER, .prepare = refuse},
-    {.id = DISPATCH_LIST_GROUPS, .name = "ListGroups", .right = ANY_CALLER, .prepare = refuse},
-    {.id = DISPATCH_SET_ORGANIZATION,
-     .name = "SetOrganization",
-     .right = ANY_CALLER,
-     .prepare = refuse},
-    {.id = DISPATCH_GET_ORGANIZATION,
-     .name = "GetOrganization",
-     .right = ANY_CALLER,
-     .prepare = refuse},
-    {.id = DISPATCH_GET_LOGO, .name = "GetLogo", .right = ANY_CALLER, .prepare = refuse},
-    {.id = DISPATCH_LIST_ADMIN_EVENTS,
-     .name = "ListAdminEvents",
-     .right = ANY_CALLER,
-     .prepare = refuse},
-    {0},
-};
-
 static void make_methods(void)
 {
     size_t count = 0;
@@ -117,12 +74,6 @@ static void make_methods(void)
                 add_method(row);
                 count++;
             }
-        }
-    }
-    for (const struct method_row *row = unserved; row->name != NULL; row++) {
-        if (methods[row->id].row == NULL) {
-            add_method(row);
-            count++;
         }
     }
     CHECK(count == DISPATCH_METHOD_COUNT);
