@@ -183,6 +183,7 @@ test('a channel is found by its state, goes to the trash, comes back, and is del
 
 test('a channel is restricted, made a default, and made private from the list', async () => {
   await open('Channels');
+  await page.getByLabel('Search channels').fill('pay');
   await choose('payroll');
   await click('Choose who can post…');
   await page.getByRole('radio', { name: /^Announcements/ }).check();
