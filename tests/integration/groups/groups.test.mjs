@@ -53,7 +53,12 @@ test('groups and accounts share their ids', async () => {
   await set('sales');
   assert.equal(await outcomeOf(team.call({}, 'Register', { code: await team.invite({ roles: ['member'] }), userId: 'sales', password: PASSWORD })), TAKEN);
   for (const method of ['CreateUser', 'CreateBot']) assert.equal(await outcomeOf(call('root', method, { userId: 'sales' })), TAKEN, method);
+  for (const dryRun of [true, false]) {
+    assert.equal((await call('root', 'ImportUser', { sourceKey: 'slack:T1:U1', userId: 'sales', dryRun })).userId, 'sales2');
+  }
   await call('root', 'DeleteGroup', { groupId: 'sales' });
+  const { events } = await call('root', 'ListAdminEvents', { limit: 100 });
+  assert.deepEqual(events.filter(({ target }) => target === 'sales').map(({ method }) => method), ['DeleteGroup', 'SetGroup']);
   await call('root', 'CreateBot', { userId: 'sales' });
 });
 
