@@ -33,8 +33,7 @@ const struct record_type conversation_record = {
               .later_count = 2, .is_valid = is_conversation},
     .on_export = EXPORTED,
     .if_lost = "left out with the topic, the policy and the archiving; the oldest member now owns "
-               "a private "
-               "channel, and new members see no history: set these again",
+               "a private channel, and new members see no history: set these again",
     .on_erasure = POLICY_KEPT(
         "a public channel names its creator, a direct one its members, and a policy its posters"),
     .on_channel_deletion = POLICY_REMOVED,

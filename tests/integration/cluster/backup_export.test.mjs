@@ -41,7 +41,9 @@ before(async () => {
   await team.call(bob, 'SetPreference', { key: 'draft', value: TEXT });
   await team.call(team.root, 'SetOrganization', { name: 'Fernwick', logo: Buffer.from(PNG, 'base64') });
   await team.call(ann, 'CreateChannel', { channelId: 'old' });
+  await team.call(ann, 'SetChannelPolicy', { channelId: 'old', policy: { posting: 'RESTRICTED', posterIds: ['bob'] } });
   await team.call(ann, 'TrashChannel', { channelId: 'old' });
+  await team.call(team.root, 'SetGroup', { groupId: 'oncall', memberIds: ['bob'] });
 
   // The records of a channel's first life must not pass for those of its second.
   await team.call(ann, 'CreateChannel', { channelId: 'c' });

@@ -53,6 +53,14 @@ export const people = shared(async (admin) => {
   return userIds;
 });
 
+/** More members of groups than one response lists. */
+export const largeGroups = shared(async (admin) => {
+  const memberIds = await people(admin);
+  const groupIds = times(16, (i) => `group${i}`);
+  await admin.callAll('SetGroup', groupIds.map((groupId) => ({ groupId, memberIds })));
+  return groupIds;
+});
+
 /** @type {(member: Person, from?: number) => Promise<object>} A message that mentions as many as it may. */
 export const mention = async (member, from = 0) => ({ mentioned: { userIds: (await people(member)).slice(from, from + 64), isEveryone: true } });
 

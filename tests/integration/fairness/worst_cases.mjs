@@ -2,7 +2,7 @@
 import { PASSWORD } from '../lib/logins.mjs';
 import {
   PAYLOAD_BYTES, avatar, base64, channelOfNotices, controls, device, devices, followedThread, incomingHooks, largeChannels,
-  largeMessages, listeners, longId, longThread, longUrl, mention, ownMentions, people, privateChannels, publicChannel, quotes,
+  largeGroups, largeMessages, listeners, longId, longThread, longUrl, mention, ownMentions, people, privateChannels, publicChannel, quotes,
   send, times, tokens, upload, words,
 } from './states.mjs';
 import { MIB } from './workspace.mjs';
@@ -69,6 +69,10 @@ const accounts = {
     return { request: { oldPassword: PASSWORD, newPassword: PASSWORD }, calls: HASHING_CALLS, mayFail: ['UNAUTHENTICATED', 'ABORTED'] };
   },
   CreateToken: async () => ({ request: { name: quotes(128) }, calls: 100 }),
+  async ListGroups(member) {
+    await largeGroups(member);
+    return { request: { limit: 1000 }, check: ({ hasMore }) => hasMore };
+  },
   async ListTokens(member) {
     await tokens(member);
     return { request: {}, check: (response) => response.tokens.length > 100 };
@@ -239,6 +243,13 @@ const writes = {
   'UpdateChannel with a name': watchedChange((i) => ({ name: controls(1024, i) })),
   SetTopic: watchedChange((i) => ({ topic: controls(1024, i) })),
   ArchiveChannel: watchedChange((i) => ({ isArchived: i % 2 === 0 })),
+  async SetChannelPolicy(member) { // every other one reads the channel for other authors
+    const { request } = await watchedChange((i) => ({
+      policy: { posting: i % 2 === 0 ? 'RESTRICTED' : 'ANYONE', posterIds: times(100, (j) => quotes(250) + j) },
+    }))(member);
+    await send(member, request(0).channelId, Array(4096).fill({}));
+    return { request };
+  },
   async TrashChannel(member) { // each reads the channel for other authors, and counts the member's trash
     const ids = await Promise.all(times(CALLS, () => publicChannel(member, longId())));
     await send(member, ids[0], Array(4096).fill({}));
@@ -323,6 +334,10 @@ const writes = {
   },
   async 'SendMessages of thread replies'(member) {
     return { request: { messages: Array(300).fill(await followedThread(member, await publicChannel(member))) }, calls: SLOW_CALLS };
+  },
+  async 'SendMessages that mention a group'(member) {
+    const [groupId] = await largeGroups(member);
+    return { request: { messages: Array(16).fill({ channelId: await publicChannel(member), payload: base64(`@${groupId}`) }) }, calls: 9 };
   },
   async 'SendMessages of reactions'(member) { // each writes the list of all before it again
     const channelId = await publicChannel(member);

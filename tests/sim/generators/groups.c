@@ -80,7 +80,7 @@ static void note_reached(void *context, const struct message *message)
     *(unsigned *)context = set_of(message_mentions(message).member_ids);
 }
 
-/* A private channel has only some of them. */
+/* Not all of them may read a private channel, and a guest may not read every public one. */
 static void check_mention(const struct model *model, const struct team_entry *entry)
 {
     const struct channel_info *channel = &entry->after->channels[entry->channel];
@@ -89,7 +89,9 @@ static void check_mention(const struct model *model, const struct team_entry *en
     unsigned reached = 0;
     team_walk_messages(entry->reference, channel, entry->result.sequence - 1, note_reached,
                        &reached);
-    if (channel_is_private(channel) ? (reached & ~members) != 0 : reached != members) {
+    const unsigned readers =
+        channel_is_private(channel) ? 0 : members & ~people_with(entry->before, ACCOUNT_IS_GUEST);
+    if ((reached & ~members) != 0 || (readers & ~reached) != 0) {
         sim_violation(entry->sim, "entry %llu has reached the wrong members of a group",
                       (unsigned long long)entry->index);
     }
