@@ -44,6 +44,8 @@ before(async () => {
   await team.call(ann, 'SetChannelPolicy', { channelId: 'old', policy: { posting: 'RESTRICTED', posterIds: ['bob'] } });
   await team.call(ann, 'TrashChannel', { channelId: 'old' });
   await team.call(team.root, 'SetGroup', { groupId: 'oncall', memberIds: ['bob'] });
+  await team.call(await team.join('gil'), 'JoinChannel', { channelId: 'a' });
+  await team.call(team.root, 'SetGuest', { userId: 'gil', isGuest: true, untilUnixMs: Date.now() + 3600_000 });
 
   // The records of a channel's first life must not pass for those of its second.
   await team.call(ann, 'CreateChannel', { channelId: 'c' });
@@ -96,7 +98,7 @@ test('-all only appends lines, of types of their own', async () => {
 });
 
 test('accounts and preferences have their texts as text', () => {
-  assert.deepEqual(usersOf({ type: 'account' }), ['ann', 'bob', 'root']);
+  assert.deepEqual(usersOf({ type: 'account' }), ['ann', 'bob', 'gil', 'root']);
   assert.deepEqual(find({ type: 'account', userId: 'ann' }), [{
     type: 'account', userId: 'ann', name: 'Zoë "Ann" Lee', roles: ['person'], flags: '8', email: '', status: 'away 🌴', statusUntilMs: '0',
   }]);
@@ -139,7 +141,7 @@ test('there is no secret, and no hash but the checksum of a file', () => {
   const values = [];
   for (const line of all.trimEnd().split('\n')) JSON.parse(line, (_, value) => (values.push(value), value));
   const opaque = values.filter((value) => typeof value === 'string' && /^[\w+/=-]{16,}$/.test(value));
-  assert.deepEqual(new Set(opaque), new Set([fileId, sha256('contents'), privateId, ...hookIds, PNG, 'application/octet-stream']));
+  assert.deepEqual(new Set(opaque), new Set([fileId, sha256('contents'), privateId, ...hookIds, PNG, 'application/octet-stream', 'SetChannelPolicy']));
 });
 
 test('the manual lists exactly these types and members', () => {
