@@ -1,4 +1,5 @@
 // Making a channel private, and what follows it to its new id.
+// Long: it opens five browsers.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';

@@ -1,4 +1,5 @@
 // Deleting a channel in the chat, and the ways back.
+// Long: it opens a browser for each test.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findings } from '../lib/axe.mjs';
