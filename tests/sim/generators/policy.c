@@ -106,9 +106,11 @@ static void follow(void *context, const struct team_entry *entry)
 {
     struct model *model = context;
     const enum command_outcome outcome = entry->result.outcome;
-    for (int i = 0; i < TEAM_CHANNELS; i++) {
+    const int from = team_moved_from(entry);
+    for (int i = TEAM_CHANNELS; i-- > 0;) {
         if (team_is_new_life(entry, i)) {
-            model->channels[i] = (struct channel){0};
+            const bool is_moved = i == TEAM_MOVED_CHANNEL && from != TEAM_NONE;
+            model->channels[i] = is_moved ? model->channels[from] : (struct channel){0};
         }
     }
     if (entry->command.kind == COMMAND_SET_POLICY && outcome == COMMAND_OK) {
