@@ -1,6 +1,7 @@
 // Who is notified of what, and what a notification says.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, test } from 'node:test';
+import { until } from '../lib/cluster.mjs';
 import { CONTACT } from '../lib/push_service.mjs';
 import { Pushing } from './pushing.mjs';
 
@@ -227,4 +228,42 @@ test('without include_text, title and body name nothing', async () => {
   assert.doesNotMatch(`${title} ${body}`, new RegExp(`ann|bob|secret|${channelId}`, 'i'));
   assert.equal(url, `#${channelId}/1`);
   await pushing.reload();
+});
+
+test('nothing is pushed or counted from a channel in the trash, and a restored one notifies again', async () => {
+  const hidden = (await byAnn('CreatePrivateChannel', { name: 'hidden', memberIds: ['bob'] })).channel.channelId;
+  const channelIds = [await pushing.channel(bob), hidden];
+  const unread = async () => {
+    await pushing.send('a', '@bob how many?');
+    return (await next(bob)).json.inboxUnread;
+  };
+  const count = await unread();
+  await duringDelay(async () => {
+    for (const channelId of channelIds) {
+      await pushing.send(channelId, '@bob pending');
+      await byAnn('TrashChannel', { channelId });
+    }
+  });
+  assert.equal(await unread(), count + 1);
+  assert.deepEqual(await pushing.settle(bob), []);
+  for (const channelId of channelIds) {
+    await byAnn('RestoreChannel', { channelId });
+    await pushing.send(channelId, '@bob back');
+    assert.equal((await next(bob)).json.body, 'Ann Lee: @bob back');
+  }
+});
+
+test('a push is not tried again once its channel is in the trash', async () => {
+  const dan = await pushing.person('dan');
+  const channelId = await pushing.channel(dan);
+  const { respond } = dan.device;
+  const held = new Promise((resolve) => { dan.device.respond = resolve; });
+  await pushing.send(channelId, '@dan failing');
+  const response = await held;
+  dan.device.respond = respond;
+  await byAnn('TrashChannel', { channelId });
+  response.writeHead(503).end();
+  assert.deepEqual(await pushing.settle(dan), ['Ann Lee: @dan failing']);
+  await until('the end of all retries', async () => await pushing.metric('push_waiting') === 0);
+  assert.deepEqual(dan.device.pushes, []);
 });
