@@ -231,25 +231,26 @@ test('without include_text, title and body name nothing', async () => {
 });
 
 test('nothing is pushed or counted from a channel in the trash, and a restored one notifies again', async () => {
-  const hidden = (await byAnn('CreatePrivateChannel', { name: 'hidden', memberIds: ['bob'] })).channel.channelId;
-  const channelIds = [await pushing.channel(bob), hidden];
+  const eve = await pushing.person('eve');
+  const hidden = (await byAnn('CreatePrivateChannel', { name: 'hidden', memberIds: ['eve'] })).channel.channelId;
+  const channelIds = [await pushing.channel(eve), hidden];
   const unread = async () => {
-    await pushing.send('a', '@bob how many?');
-    return (await next(bob)).json.inboxUnread;
+    await pushing.send('a', '@eve how many?');
+    return (await next(eve)).json.inboxUnread;
   };
   const count = await unread();
   await duringDelay(async () => {
     for (const channelId of channelIds) {
-      await pushing.send(channelId, '@bob pending');
+      await pushing.send(channelId, '@eve pending');
       await byAnn('TrashChannel', { channelId });
     }
   });
   assert.equal(await unread(), count + 1);
-  assert.deepEqual(await pushing.settle(bob), []);
+  assert.deepEqual(await pushing.settle(eve), []);
   for (const channelId of channelIds) {
     await byAnn('RestoreChannel', { channelId });
-    await pushing.send(channelId, '@bob back');
-    assert.equal((await next(bob)).json.body, 'Ann Lee: @bob back');
+    await pushing.send(channelId, '@eve back');
+    assert.equal((await next(eve)).json.body, 'Ann Lee: @eve back');
   }
 });
 
