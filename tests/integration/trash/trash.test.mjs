@@ -52,6 +52,8 @@ const create = async (channelId, who = 'ann') => (await call(who, 'CreateChannel
 const open = async (who, ...memberIds) => (await call(who, 'CreatePrivateChannel', { name: 'secret', memberIds })).channel.channelId;
 const idsOf = ({ channels }) => channels.map((item) => (item.channel ?? item).channelId);
 const listed = async (who, request = {}) => idsOf(await call(who, 'ListTrash', request));
+const postText = async (path, text) =>
+  (await exchange(follower, path, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ text }) })).status;
 const tokenOf = (who) => users[who].authorization.slice('Bearer '.length);
 
 async function stream(t, who, method, request, protocol = 'grpc') {
@@ -145,6 +147,52 @@ for (const [kind, make] of Object.entries(KINDS)) {
     await Promise.all([...early, ...late].map((watcher, i) => watcher.until(`the return at ${i}`,
       () => watcher.list.has(channelId) === (i % 3 !== 2) && countOf(watcher) === counts[i % 3])));
   });
+
+  test(`nobody stays present in a ${kind} channel, or hears of who is there after its restore`, async (t) => {
+    const channelId = await make('present');
+    const enter = (who) => stream(t, who, 'Subscribe', { channelId, presence: true, userId: who }, 'ws');
+    const arePresent = (...userIds) => until(`[${userIds}] to be present`, async () => (await Promise.all(team.cluster.nodes.map(
+      (node) => team.grpc(node, users.ann, 'GetPresence', { channelId })))).every((list) => `${list.userIds}` === `${userIds}`));
+    const early = await enter('bob');
+    await arePresent('bob');
+    await trash('ann', channelId);
+    assert.deepEqual([await early.ended(), await (await enter('ann')).ended()], ['NOT_FOUND CHANNEL_DELETED', ABSENT]);
+    await restore('ann', channelId);
+    const late = await enter('ann');
+    await arePresent('ann');
+    await call('bob', 'SendSignal', { channelId, kind: 'typing' });
+    await until('the signal', () => late.ws.notifications.some(({ method }) => method === 'signal'));
+    await early.ws.call('WhoAmI', {});
+    assert.equal(early.ws.notifications.at(-1).method, 'ended');
+  });
+
+  test(`only an admin deletes the hooks of a ${kind} channel in the trash, and the others resume`, async () => {
+    const who = kind === 'public' ? 'max' : 'ann';
+    const channelId = await make('unhooked');
+    const made = [];
+    for (const name of ['gone', 'kept']) {
+      made.push(await call(who, 'CreateIncomingHook', { channelId, name }),
+        await call(who, 'CreateOutgoingHook', { channelId, name, url: `${receiver.origin}/${kind}-${name}` }));
+    }
+    const ids = made.map((one) => (one.hook ?? one).hookId);
+    await say(who, channelId, 'before');
+    await Promise.all(['gone', 'kept'].map((name) => receiver.received(`/${kind}-${name}`, 1)));
+    await trash(who, channelId);
+    for (const hookId of ids.slice(0, 2)) {
+      assert.equal(await outcomeOf(call(who, 'DeleteHook', { hookId })), 'NOT_FOUND HOOK_NOT_FOUND');
+      await call('root', 'DeleteHook', { hookId });
+    }
+    await restore(who, channelId);
+    assert.deepEqual((await call(who, 'ListHooks', { channelId })).hooks.map(({ hookId }) => hookId), ids.slice(2).sort());
+    assert.deepEqual([await postText(made[0].path, 'refused'), await postText(made[2].path, 'posted')], [404, 200]);
+    await say(who, channelId, 'after');
+    await receiver.received(`/${kind}-kept`, 2);
+    assert.equal(receiver.at(`/${kind}-gone`).length, 1);
+
+    await trash(who, channelId);
+    await call(who, 'DeleteChannel', { channelId });
+    assert.deepEqual([await postText(made[2].path, 'refused'), (await call('root', 'ListHooks', { creatorId: who })).hooks], [404, []]);
+  });
 }
 
 test('a creator trashes only what nobody else has written in, and cannot undo a holder of manage', async () => {
@@ -218,7 +266,6 @@ test('hooks pause, and lose or repeat nothing after a restore', async () => {
   const channelId = await create('hooked', 'max');
   const { path } = await call('max', 'CreateIncomingHook', { channelId, name: 'in' });
   await call('max', 'CreateOutgoingHook', { channelId, name: 'out', url: `${receiver.origin}/out` });
-  const postText = async (text) => (await exchange(follower, path, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ text }) })).status;
   const held = new Promise((resolve) => receiver.handlers.set('/out', resolve));
   await say('max', channelId, 'one');
   await say('max', channelId, 'two');
@@ -226,14 +273,14 @@ test('hooks pause, and lose or repeat nothing after a restore', async () => {
   receiver.handlers.delete('/out');
   await trash('max', channelId);
   response.writeHead(204).end();
-  assert.equal(await postText('refused'), 403);
+  assert.equal(await postText(path, 'refused'), 403);
   const hooks = await until('the position to be stored', async () => {
     const page = await call('root', 'ListHooks', { creatorId: 'max' });
     return page.hooks.some(({ deliveredSequence }) => Number(deliveredSequence) > 0) && page.hooks;
   });
   assert.deepEqual([hooks.map(({ isPaused }) => isPaused), receiver.at('/out').length], [[true, true], 1]);
   await restore('max', channelId);
-  assert.equal(await postText('three'), 200);
+  assert.equal(await postText(path, 'three'), 200);
   assert.deepEqual((await receiver.received('/out', 3)).map(({ json }) => /"sequence":"(\d+)"/.exec(JSON.stringify(json))[1]), ['1', '2', '3']);
 });
 
