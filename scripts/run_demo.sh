@@ -88,13 +88,22 @@ star_conversations() {
     demo_call "$DEMO_LOGIN" Messenger/SetPreference "{\"key\":\"web.sidebar/starred\",\"value\":\"[${ids%,}]\"}" >/dev/null
 }
 
+set_up_organization() {
+    demo_call "$DEMO_LOGIN" Accounts/SetOrganization '{"name":"Fernwick"}'
+    demo_call "$DEMO_LOGIN" Accounts/SetGroup \
+        '{"groupId":"oncall","name":"On call","memberIds":["ines-moreau","kofi-mensah","yusuf-demir"]}'
+    demo_call "$DEMO_LOGIN" Messenger/SetChannelDefault '{"channelId":"general","isDefault":true}'
+    demo_call "$DEMO_LOGIN" Messenger/SetChannelPolicy '{"channelId":"announcements","policy":{"posting":"RESTRICTED",
+        "mentioningEveryone":"RESTRICTED","curating":"RESTRICTED","posterIds":["olivia-hart"]}}'
+}
+
 # fill_demo HTTP_ADDRESS GRPC_ADDRESSES: brings the sample company into the empty cluster.
 fill_demo() {
     local http=$1 sent=0
     local -A tokens=()
     demo_register "$DEMO_LOGIN" "$(<"$RUN_DEMO/setup-code")" 'Maya Okafor'
     import_demo "$2"
-    demo_call "$DEMO_LOGIN" Messenger/SetChannelDefault '{"channelId":"general","isDefault":true}' >/dev/null
+    set_up_organization >/dev/null
     send_unread
     star_conversations
     demo_call carla-duarte Accounts/SetStatus '{"text":"🎨 Testing the checkout with owners"}' >/dev/null

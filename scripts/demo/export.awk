@@ -46,7 +46,7 @@ function read_company(    i) {
     }
 }
 
-function add_conversation(its_name, its_theme, its_size, members, its_idle_days,    c, p, id) {
+function add_conversation(its_name, its_theme, its_size, members, its_idle_days,    c, p, id, is_staff) {
     c = ++conversations
     kind[c] = $1
     name[c] = its_name
@@ -56,9 +56,10 @@ function add_conversation(its_name, its_theme, its_size, members, its_idle_days,
     members = " " members " "
     for (p = 1; p <= people; p++) {
         id = person[p]
-        if (index(members, " " id " ") || index(members, " " team[id] " ") || (members == " all " && team[id] != "bot")) {
+        is_staff = team[id] != "bot" && team[id] != "guest"
+        if (index(members, " " id " ") || index(members, " " team[id] " ") || (members == " all " && is_staff)) {
             is_member[c, id] = 1
-            if (team[id] != "bot" && (team[id] != "left" || $1 == "direct")) speaker[c, ++speakers[c]] = id
+            if (is_staff && (team[id] != "left" || $1 == "direct")) speaker[c, ++speakers[c]] = id
         }
     }
 }
@@ -123,6 +124,7 @@ function write_person(id,    c, channels) {
     if (team[id] == "bot") record("bot", pair("username", id) "," pair("display_name", full_name[id]))
     record("user", pair("username", id) "," pair("nickname", full_name[id]) "," pair("email", id "@fernwick.example") \
         (team[id] == "left" ? ",\"delete_at\":" milliseconds(now) : "") \
+        (team[id] == "guest" ? "," pair("roles", "system_guest") : "") \
         ",\"teams\":[{" pair("name", "fernwick") ",\"channels\":[" channels "]}]")
 }
 
