@@ -320,6 +320,8 @@ static int compare_account(struct importer *importer, const struct source_person
     bool is_enabled = user != NULL && !user->is_disabled;
     bool lacks_role = user != NULL && user->n_roles == 0 && !user->is_external &&
                       gets_roles(person) && importer->roles.count > 0;
+    importer->accounts[person->index].is_guest_only_here =
+        user != NULL && user->is_guest && !becomes_guest(person);
     struct report *report = &importer->report;
     if (is_enabled && person->has_left) {
         buf_printf(outcome, "enabled, but has left; to follow: raftogramctl user disable %s", id);

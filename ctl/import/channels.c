@@ -336,7 +336,11 @@ static size_t list_members(struct importer *importer,
 {
     size_t count = 0;
     for (size_t i = 0; i < conversation->member_count; i++) {
-        char *id = importer->accounts[conversation->members[i]->index].id;
+        struct import_account *account = &importer->accounts[conversation->members[i]->index];
+        if (account->is_guest_only_here && conversation->kind == SOURCE_PUBLIC) {
+            continue;
+        }
+        char *id = account->id;
         bool is_listed = false;
         for (size_t j = 0; j < count && j <= CONVERSATION_DIRECT_MAX; j++) {
             is_listed = is_listed || strcmp(out[j], id) == 0;
@@ -345,8 +349,9 @@ static size_t list_members(struct importer *importer,
             continue;
         }
         size_t place = conversation->members[i] == conversation->creator ? 0 : count;
-        out[count++] = place == 0 && i > 0 ? out[0] : id;
+        out[count] = count > 0 ? out[0] : id;
         out[place] = id;
+        count++;
     }
     return count;
 }

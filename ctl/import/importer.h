@@ -27,7 +27,8 @@ struct import_account {
     bool is_assumed;                              /* to be the holder, for this run only */
     bool is_new;                                  /* this run creates it */
     bool is_erased;
-    bool has_own_key; /* identity_key() has its account already */
+    bool is_guest_only_here; /* it gets no public channel */
+    bool has_own_key;        /* identity_key() has its account already */
 };
 
 struct import_channel {

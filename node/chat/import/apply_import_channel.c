@@ -70,7 +70,8 @@ static void join_public(struct step *step)
         const struct reader_key reader = reader_key_of(id);
         struct channel_settings settings = joins_get(&at, &reader, false);
         const uint64_t flags = flags_of(step, id);
-        const bool needs_access = settings.state == JOIN_NEVER && (flags & ACCOUNT_IS_GUEST) != 0;
+        /* One who had no role when they became a guest has joined already, and has no access. */
+        const bool needs_access = settings.state != JOIN_ENDED && (flags & ACCOUNT_IS_GUEST) != 0;
         if ((flags & ACCOUNT_IS_ERASED) != 0 ||
             (needs_access && guests_grant(&at, id) != COMMAND_OK)) {
             step->refused_count++;

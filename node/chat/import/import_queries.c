@@ -8,6 +8,7 @@
 #include "chat/channels/conversation_queries.h"
 #include "chat/chat_internal.h"
 #include "chat/groups/group_queries.h"
+#include "chat/guests/guest.h"
 #include "chat/import/import_plan.h"
 #include "chat/make_private/move_queries.h"
 #include "chat/messages/records.h"
@@ -141,18 +142,22 @@ static bool find_channel(struct import_view *view, struct bytes stored_id,
 
 /* Finds whether the command would leave an account as it is in the channel. */
 static int find_settled(struct chat *chat, const struct import_plan *plan, struct bytes id,
-                        bool *out)
+                        bool is_guest, bool *out)
 {
     int rc;
+    uint8_t subject[ACCOUNT_KEY_BYTES];
+    account_subject_key(id, subject);
     if (plan->kind == IMPORT_PUBLIC) {
         const struct reader_key reader = reader_key_of(id);
         struct channel_settings settings = {0};
         rc = CHAT_READ(chat, NULL, &settings, channel_settings_record, plan->target.life, &reader);
-        *out = settings.state != JOIN_NEVER;
-        return rc;
+        if (rc == 0 && is_guest && settings.state == JOIN_CURRENT) {
+            rc = chat_get_record(chat, RECORD_KEY(guest_member_record, plan->target.life, subject),
+                                 NULL);
+        }
+        *out = rc == 0 && settings.state != JOIN_NEVER;
+        return rc == ERR_NOT_FOUND ? 0 : rc;
     }
-    uint8_t subject[ACCOUNT_KEY_BYTES];
-    account_subject_key(id, subject);
     rc =
         chat_get_record(chat, RECORD_KEY(imported_member_record, plan->target.life, subject), NULL);
     *out = rc == 0 || plan->kind == IMPORT_DIRECT;
@@ -181,7 +186,9 @@ static int preview_members(struct chat *chat, const struct command *command,
         const bool is_erased = rc == 0 && (account.flags & ACCOUNT_IS_ERASED) != 0;
         out->is_complete &= rc == 0;
         rc = rc == ERR_NOT_FOUND ? 0 : rc;
-        rc = rc == 0 && plan->exists ? find_settled(chat, plan, id, &is_settled) : rc;
+        rc = rc == 0 && plan->exists
+                 ? find_settled(chat, plan, id, account_is_guest(&account), &is_settled)
+                 : rc;
         const bool is_barred = is_closed || (is_private && plan->target.last_sequence > 0 &&
                                              bytes_equal(id, command->author_id));
         out->refused_count +=

@@ -58,6 +58,17 @@ test('guests get the channels that list them, and a later run does not undo a re
   }
 });
 
+test('a later run gives their channels to a guest whom an older release has imported, and none to one who is a guest only here', async () => {
+  const run = (fields, ...flags) => bring('former', { former: fields, narrowed: {} }, [{ name: 'former', type: 'O', members: ['former', 'narrowed'] }], ...flags);
+  await run({}, '-roles', '');
+  for (const userId of ['former', 'narrowed']) await target.call('SetGuest', { userId, isGuest: true });
+  const callers = [await target.claim('former'), await target.claim('narrowed')];
+  const counts = () => Promise.all(callers.map(async (caller) => (await target.call('ListChannels', {}, caller)).channels.length));
+  assert.deepEqual(await counts(), [0, 0]);
+  await run({ roles: 'system_guest' });
+  assert.deepEqual(await counts(), [1, 0]);
+});
+
 test('namesakes of three servers keep their own accounts and conversations, in any order of runs', async () => {
   const server = (host, ...flags) => bring('main', { alex: `alex@${host}`, boss: host === 'a' ? 'boss@all' : 'Boss@All' }, [
     { name: 'hr', members: ['alex', 'boss'], posts: [['alex', 0, `hr ${host}`]] },

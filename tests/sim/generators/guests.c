@@ -5,6 +5,7 @@
 #include "chat/attention/join_change.h"
 #include "chat/channels/conversation_queries.h"
 #include "chat/guests/guest.h"
+#include "chat/import/import.h"
 #include "generators/generator.h"
 
 #include <string.h>
@@ -102,6 +103,15 @@ static void follow_join_change(struct model *model, const struct team_entry *ent
     }
 }
 
+static bool is_imported_into(const struct team_entry *entry, int person, int channel)
+{
+    struct import_channel change;
+    return entry->command.kind == COMMAND_IMPORT_CHANNEL && entry->result.outcome == COMMAND_OK &&
+           entry->channel == channel && !entry->after->channels[channel].is_trashed &&
+           import_channel_decode(entry->command.value, &change) == 0 &&
+           account_list_has(change.members, team_person_id(person));
+}
+
 static void follow_person(struct person *person, int index, const struct team_entry *entry)
 {
     const struct command *command = &entry->command;
@@ -118,8 +128,7 @@ static void follow_person(struct person *person, int index, const struct team_en
              entry->channel == i && entry->author == index)) {
             lose(person, i, entry->index);
         }
-        person->has_access[i] |=
-            command->kind == COMMAND_IMPORT_CHANNEL && state.is_joined && !person->is_joined[i];
+        person->has_access[i] |= is_imported_into(entry, index, i) && state.is_joined;
         person->has_access[i] &= team_has_flag(entry->after, index, ACCOUNT_IS_GUEST);
         person->is_joined[i] = state.is_joined;
     }
