@@ -1,4 +1,4 @@
-// What is visible on the sample company of `./do run --demo`: 44 accounts, 100 conversations and a year of messages.
+// What is visible on the sample company of `./do run --demo`: 46 accounts, 100 conversations and a year of messages.
 // The tests share one page.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, test } from 'node:test';
