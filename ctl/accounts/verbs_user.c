@@ -484,8 +484,7 @@ static int run_user(struct cluster *cluster, const struct arguments *arguments)
 
 const struct verb verb_user = {
     .name = "user",
-    .synopsis = "list|show|roles|guest|unguest|disable|block|enable|erase|bot|create|link|reset|"
-                "name|password [ARGUMENT]...",
+    .synopsis = "list|show|roles|guest|disable|enable|erase|bot|create|reset|... [ARGUMENT]...",
     .summary = "Shows and changes accounts",
     .help =
         "For everyone:\n"
