@@ -298,7 +298,7 @@ static void open_direct_applied(struct work *work)
 /* ---- changes. None is repeated: a second one could undo what came in between ---- */
 
 /* Dispatch has not checked the roles for an id of the private form. Such a channel counts as
- * private if the caller may not read it, or this node does not know it yet. */
+ * private if the caller lacks the method's permission on it, or this node does not know it yet. */
 static bool is_public(const struct work *work, const char *channel_id)
 {
     const struct bytes id = bytes_of_text(channel_id);
@@ -307,8 +307,8 @@ static bool is_public(const struct work *work, const char *channel_id)
         return false;
     }
     return !conversation_may_be_private(id) ||
-           ((!access_is_on(work->dispatch) ||
-             access_is_granted(work->dispatch, &work->call->caller, AUTH_READ, id)) &&
+           ((!access_is_on(work->dispatch) || access_is_granted(work->dispatch, &work->call->caller,
+                                                                work->call->method->right, id)) &&
             chat_find_channel(work->dispatch->chat, id, &channel) == 0);
 }
 
@@ -477,13 +477,13 @@ const struct method_row private_methods[] = {
            respond_channel, .request_size = DISPATCH_REQUEST_LARGE),
     METHOD(OPEN_DIRECT, "OpenDirect", AUTH_PRIVATE_CREATE, METHOD_WRITES, open_direct_prepare,
            open_direct_applied),
-    METHOD(ADD_CHANNEL_MEMBERS, "AddChannelMembers", AUTH_READ,
+    METHOD(ADD_CHANNEL_MEMBERS, "AddChannelMembers", AUTH_READ | AUTH_SEND,
            METHOD_NO_GUESTS | METHOD_WRITES | METHOD_AUDITED, add_members_prepare, respond_channel,
            .forbidden =
                "the permission conversations: [manage] does not allow joining a private channel: "
                "ask a member to add you",
            .request_size = DISPATCH_REQUEST_LARGE),
-    METHOD(REMOVE_CHANNEL_MEMBER, "RemoveChannelMember", AUTH_READ,
+    METHOD(REMOVE_CHANNEL_MEMBER, "RemoveChannelMember", AUTH_READ | AUTH_MANAGE | AUTH_CREATE,
            METHOD_WRITES | METHOD_NAMES_OTHERS | METHOD_AUDITED | METHOD_NO_ALLOWANCE,
            remove_member_prepare, remove_member_applied,
            .forbidden =

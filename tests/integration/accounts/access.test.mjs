@@ -65,8 +65,8 @@ const TABLE = {
     // On a public channel. private_access.test.mjs has private ones.
     CreatePrivateChannel: { right: 'converse', request: {}, on: unary },
     OpenDirect: { right: 'converse', request: {}, on: unary, isForGuests: true },
-    AddChannelMembers: { right: 'read', andRight: 'send', request: { channelId: 'a', userIds: ['robot'] }, on: unary },
-    RemoveChannelMember: { right: 'read', request: { channelId: 'a' }, on: unary },
+    AddChannelMembers: { right: 'send', request: { channelId: 'a', userIds: ['robot'] }, on: unary },
+    RemoveChannelMember: { right: 'manage', request: { channelId: 'a', userId: 'robot' }, on: unary },
     ListChannelMembers: { right: 'read', request: { channelId: 'a' }, on: unary },
     SetChannelOwner: { right: 'read', request: { channelId: 'a', userId: 'robot' }, on: unary },
     SetTopic: { right: 'send', request: { channelId: 'a' }, on: unary },

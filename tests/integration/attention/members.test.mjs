@@ -58,19 +58,29 @@ test('being added leaves mentions unread', async () => {
   assert.deepEqual(await Promise.all(['bob', 'cy', 'max'].map(markOf)), [1, 2, 44]);
 });
 
-test('a public channel whose id looks private is hidden from those who may not read it', async () => {
+test('a public channel whose id looks private is hidden from those without a permission on it', async () => {
   const [channelId, absent] = ['a', 'b'].map((digit) => `pv${digit.repeat(32)}`);
   await create(channelId);
   await add('ann', channelId, 'bob');
   for (const node of team.cluster.nodes) {
     await team.grpc(node, users.ann, 'ListChannelMembers', { channelId }); // the node knows it now
-    for (const [who, method] of ['otto', 'sam'].flatMap((name) => [[name, 'AddChannelMembers'], [name, 'RemoveChannelMember']])) {
+    for (const method of ['AddChannelMembers', 'RemoveChannelMember']) {
       const outcomes = await Promise.all([channelId, absent].map((id) =>
-        outcomeOf(team.grpc(node, users[who], method, { channelId: id, userIds: ['cy'], userId: 'bob' }, { isSteady: true }))));
-      assert.deepEqual(outcomes, Array(2).fill(who === 'sam' ? FORBIDDEN : 'NOT_FOUND CHANNEL_NOT_FOUND'), `${method} of ${who}`);
+        outcomeOf(team.grpc(node, users.otto, method, { channelId: id, userIds: ['cy'], userId: 'bob' }, { isSteady: true }))));
+      assert.deepEqual(outcomes, Array(2).fill('NOT_FOUND CHANNEL_NOT_FOUND'), method);
     }
   }
   assert.deepEqual(await members(channelId), ['ann', 'bob']);
+});
+
+test('adding needs only send, and removing only manage', async () => {
+  for (const channelId of ['unread', `pv${'c'.repeat(32)}`]) {
+    await create(channelId);
+    await members(channelId); // the node knows it now
+    await add('sam', channelId, 'bob', 'cy');
+    assert.equal(await remove('sam', channelId, 'bob'), 'OK');
+    assert.deepEqual(await members(channelId), ['ann', 'cy']);
+  }
 });
 
 test('the tool list_members pages through them', async () => {
