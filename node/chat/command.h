@@ -43,6 +43,7 @@
  * mentions of a message may have is_here (attention/mention_list.h). It also adds the option
  * `event`, which is the size of an admin event. That follows the options and the file ids. Sends,
  * topics and pins may have the option `claims`, and obey their channel's policy (policy/policy.h).
+ * A join may have `is_indexed`.
  */
 #ifndef RAFTOGRAM_CHAT_COMMAND_H
 #define RAFTOGRAM_CHAT_COMMAND_H
@@ -196,6 +197,7 @@ struct command {
     uint8_t thread; /* enum command_thread; of a decoded SEND_MESSAGES: not 0 if any has one */
     uint8_t operation; /* ATTEND */
     uint8_t setting;
+    bool is_indexed; /* ATTEND: a join keeps its reader's id, as all do once version 11 is in use */
     bool is_creator_only; /* UPDATE_CHANNEL, ATTEND: of a public channel, only its creator may */
     /* REMOVE_MEMBER, SET_OWNER: a channel does not pass to a disabled member. ACCOUNT: a bot's
      * token names its creator. HOOK: it may be an adoption. */

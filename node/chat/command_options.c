@@ -69,6 +69,7 @@ const struct command_option command_options[] = {
     OPTION(45, "claims", claims, (SENDER_HAS_CREATE << 1) - 1, 11,
            .kinds = KIND(SEND_MESSAGE) | KIND(SET_TOPIC) | KIND(ATTEND), .is_valid = is_stated,
            .raises_batch = true),
+    OPTION(46, "is_indexed", is_indexed, 1, 11, .kinds = KIND(ATTEND)),
 };
 
 static inline uint64_t get(const struct command *command, const struct command_option *option)

@@ -147,7 +147,9 @@ static enum command_outcome decide(const struct step *step, struct command_resul
     switch (operation) {
     case ATTENTION_JOIN:
         joins_join(&step->at, &step->reader,
-                   joins_indexed_id(step->at.records, step->command->author_id),
+                   step->command->is_indexed
+                       ? step->command->author_id
+                       : joins_indexed_id(step->at.records, step->command->author_id),
                    step->is_migrating);
         return COMMAND_OK;
     case ATTENTION_LEAVE:

@@ -4,6 +4,7 @@
 #include "base/errors.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/attention/upkeep.h"
+#include "chat/channels/conversation.h"
 
 #include <string.h>
 
@@ -41,16 +42,11 @@ static int take_id(void *context, struct bytes key, struct bytes id)
     return 0;
 }
 
-/* Merges the index into what the search has found. */
-static int add_indexed(struct chat *chat, struct joined_readers *list)
+/* Merges a sorted list into what has been found. */
+static int merge(struct joined_readers *list, struct bytes ids)
 {
-    const struct reader_key reader = reader_key_of(list->after);
-    const struct record_key after =
-        RECORD_KEY(joined_reader_record, list->life, list->after, &reader);
-    struct buf found[2] = {list->ids, {0}};
-    int rc = chat_walk_records(chat, &after, RECORD_PREFIX(joined_reader_record, list->life),
-                               list->limit, take_id, &found[1]);
-    struct bytes rest[2] = {buf_bytes(&found[0]), buf_bytes(&found[1])};
+    struct buf found = list->ids;
+    struct bytes rest[2] = {buf_bytes(&found), ids};
     list->ids = (struct buf){0};
     for (list->count = 0; list->count < list->limit && rest[0].size + rest[1].size > 0;
          list->count++) {
@@ -66,9 +62,42 @@ static int add_indexed(struct chat *chat, struct joined_readers *list)
         }
         account_list_add(&list->ids, id);
     }
-    rc = rc == 0 && (buf_failed(&found[1]) || buf_failed(&list->ids)) ? ERR_NOMEM : rc;
-    buf_finish(&found[0]);
-    buf_finish(&found[1]);
+    buf_finish(&found);
+    return buf_failed(&list->ids) ? ERR_NOMEM : 0;
+}
+
+static int add_indexed(struct chat *chat, struct joined_readers *list)
+{
+    const struct reader_key reader = reader_key_of(list->after);
+    const struct record_key after =
+        RECORD_KEY(joined_reader_record, list->life, list->after, &reader);
+    struct buf ids = {0};
+    int rc = chat_walk_records(chat, &after, RECORD_PREFIX(joined_reader_record, list->life),
+                               list->limit, take_id, &ids);
+    if (rc == 0) {
+        rc = buf_failed(&ids) ? ERR_NOMEM : merge(list, buf_bytes(&ids));
+    }
+    buf_finish(&ids);
+    return rc;
+}
+
+/* The channel names its creator, who may have joined before the index and without an account. */
+static int add_creator(struct chat *chat, struct joined_readers *list)
+{
+    struct buf memory = {0};
+    struct conversation conversation;
+    struct bytes id;
+    int rc = CHAT_READ(chat, &memory, &conversation, conversation_record, list->life);
+    struct bytes people = conversation.people;
+    if (rc == 0 && account_list_next(&people, &id) && bytes_compare(id, list->after) > 0) {
+        const struct reader_key reader = reader_key_of(id);
+        struct channel_settings settings;
+        rc = CHAT_READ(chat, NULL, &settings, channel_settings_record, list->life, &reader);
+        if (rc == 0 && settings.state == JOIN_CURRENT && settings.reader_id.size == 0) {
+            rc = merge(list, conversation.people);
+        }
+    }
+    buf_finish(&memory);
     return rc;
 }
 
@@ -81,5 +110,9 @@ int joined_readers_load(struct chat *chat, struct joined_readers *list)
     } else {
         list->is_paused = false;
     }
-    return rc == 0 && !list->is_paused ? add_indexed(chat, list) : rc;
+    if (rc != 0 || list->is_paused) {
+        return rc;
+    }
+    rc = add_indexed(chat, list);
+    return rc == 0 ? add_creator(chat, list) : rc;
 }

@@ -2,7 +2,8 @@
  * ATTENTION_INDEXED_ID_BYTES are equal have a fixed order of their own. Any thread.
  *
  * Until the backfill (upkeep.h) has ended, the index lacks some joins. The accounts are then
- * searched too, in slices. A join without an account that the index lacks cannot be listed. */
+ * searched too, in slices. A join without an account that the index lacks cannot be listed, unless
+ * it is the creator's. */
 #ifndef RAFTOGRAM_CHAT_JOINED_READERS_H
 #define RAFTOGRAM_CHAT_JOINED_READERS_H
 

@@ -129,22 +129,19 @@ test('more than 1000 others who have joined are an error, and 1000 all become me
   assert.equal((await hide('crowd', [])).memberCount, 1001);
 });
 
-test('a join from before format 11 is found among the accounts, and without one is an error', async (t) => {
+test('a new cluster keeps everybody who has joined, with or without an account', async (t) => {
   const fresh = await (await Team.create({ size: 1, auth: ROLES })).start();
   t.after(() => fresh.destroy());
-  const [keeper, program] = [['kim', 'keeper'], ['program', 'member']].map(([id, role]) => bearer(fresh.issuer.token(id, [role])));
-  for (const [channelId, who] of [['of-account', fresh.root], ['of-program', program]]) {
-    await fresh.call(keeper, 'CreateChannel', { channelId });
-    await fresh.call(who, 'JoinChannel', { channelId });
-  }
-  const attempt = (channelId) => fresh.call(keeper, 'MakeChannelPrivate', { channelId });
-  assert.equal((await attempt('of-account')).channel.memberCount, 2);
-  assert.equal(await outcomeOf(attempt('of-program')), 'FAILED_PRECONDITION JOINS_INCOMPLETE');
-  await until('the index of joins', async () => {
-    await fresh.call(program, 'JoinChannel', { channelId: 'of-program' });
-    return (await fresh.call(keeper, 'ListChannelMembers', { channelId: 'of-program' })).members.length > 0;
-  });
-  assert.equal((await attempt('of-program')).channel.memberCount, 2);
+  const [creator, keeper, program] = [['cora', 'keeper'], ['kim', 'keeper'], ['program', 'member']]
+    .map(([id, role]) => bearer(fresh.issuer.token(id, [role])));
+  const members = async (channelId) => (await fresh.call(keeper, 'ListChannelMembers', { channelId })).members.map(({ userId }) => userId);
+  await fresh.call(creator, 'CreateChannel', { channelId: 'early' });
+  await fresh.call(fresh.root, 'JoinChannel', { channelId: 'early' });
+  assert.deepEqual(await members('early'), ['cora', 'root']);
+  await fresh.call(program, 'JoinChannel', { channelId: 'early' });
+  assert.deepEqual(await members('early'), ['cora', 'program', 'root']);
+  const { channel } = await fresh.call(keeper, 'MakeChannelPrivate', { channelId: 'early' });
+  assert.deepEqual(await members(channel.channelId), ['cora', 'kim', 'program', 'root']);
 });
 
 test('raftogramctl prints the new id, and on a terminal says that there is no way back and asks', async () => {
