@@ -62,25 +62,34 @@ static void end_earlier_follow(struct step *step, uint64_t root, const struct re
  * of those whom the root mentions. */
 static void withdraw_items(struct step *step, uint64_t sequence)
 {
+    struct record_access *records = step->at.records;
     const bool is_earlier = sequence <= step->cleanup.last_sequence;
     struct recipients recipients;
-    RECORDS_GET(step->at.records, &recipients, recipients_record, step->at.life, sequence);
+    struct buf kept = {0};
+    RECORDS_GET(records, &recipients, recipients_record, step->at.life, sequence);
     const struct recipient *readers = recipients.readers.data;
     for (size_t i = 0; i < recipients.readers.size / sizeof(*readers); i++) {
         const struct reader_key *reader = &readers[i].key;
-        if (!was_left_out(step, reader)) {
-            continue;
-        }
-        if (is_earlier && get_follower(step, sequence, reader).followed_cause == FOLLOW_MENTIONED) {
+        const bool is_out = was_left_out(step, reader);
+        if (is_out && is_earlier &&
+            get_follower(step, sequence, reader).followed_cause == FOLLOW_MENTIONED) {
             end_follow(step, sequence, reader);
         }
-        if (is_earlier ||
-            (readers[i].causes == RECIPIENT_FOLLOWING &&
-             get_follower(step, recipients.root, reader).state == FOLLOWER_UNDECIDED)) {
-            items_withdraw(&step->at, sequence, reader);
+        if (is_out && (is_earlier ||
+                       (readers[i].causes == RECIPIENT_FOLLOWING &&
+                        get_follower(step, recipients.root, reader).state == FOLLOWER_UNDECIDED))) {
+            items_put(&step->at, &recipients, sequence, reader, false);
+        } else {
+            buf_append(&kept, &readers[i], sizeof(*readers));
         }
-        step->spent++;
+        step->spent += is_out;
     }
+    records_fail(records, buf_failed(&kept) ? ERR_NOMEM : 0);
+    if (kept.size != recipients.readers.size) {
+        recipients.readers = buf_bytes(&kept);
+        RECORDS_PUT(records, &recipients, recipients_record, step->at.life, sequence);
+    }
+    buf_finish(&kept);
 }
 
 /* Returns false for a message that is too new to concern anybody who was left out. */

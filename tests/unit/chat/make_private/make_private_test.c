@@ -1,6 +1,8 @@
 /* Making a channel private: its messages through flushes, sweeps and restarts, the former id, and
  * the cleanup. */
+#include "chat/attention/mention_list.h"
 #include "chat/channels/managers.h"
+#include "chat/groups/group_queries.h"
 #include "chat/make_private/move.h"
 #include "chat/make_private/move_queries.h"
 #include "chat/messages/records.h"
@@ -333,6 +335,44 @@ static void test_a_member_keeps_follows_and_items(void **state)
     fixture_close(&f);
 }
 
+/* A step cannot end within a message, so its cost must be linear in the message's readers. */
+static void test_a_mention_of_a_large_group_is_withdrawn_in_one_pass(void **state)
+{
+    struct fixture f;
+    struct buf ids = {0};
+    struct buf value = {0};
+    struct command command = in_public(saying("root", "text"));
+    open_team(&f);
+    DONE(&f, create_command("open", ""));
+    for (int i = 1; i < GROUP_MEMBERS_MAX; i++) {
+        char id[16];
+        snprintf(id, sizeof(id), "a%04d", i);
+        ACCEPT(&f, new_bot(id, ""));
+        account_list_add(&ids, bytes_of_text(id));
+    }
+    account_list_add(&ids, bytes_of_text("ann"));
+    const struct bytes group = bytes_of_text("many");
+    group_change_encode(&(struct group_change){GROUP_SET, group, group, buf_bytes(&ids)}, &value);
+    DONE(&f, ((struct command){.kind = COMMAND_GROUP, .value = buf_bytes(&value)}));
+    buf_reset(&value);
+    mention_list_add(&value,
+                     &(struct mention_entry){.is_decided = true, .count = 1, .ids = LIST("many")});
+    command.mentions = buf_bytes(&value);
+    const uint64_t sent_weight = apply(&f, command).cost.weight;
+    assert_int_equal(count_of_ann(&f, &inbox_item_record), 1);
+    DONE(&f, MOVE(0));
+
+    buf_reset(&value);
+    assert_int_equal(chat_find_move_cleanup(f.chat, &(struct record_key){0}, &value), 0);
+    assert_int_equal(command_decode(buf_bytes(&value), &command), 0);
+    assert_in_range(apply(&f, command).cost.weight, GROUP_MEMBERS_MAX, sent_weight);
+    assert_int_equal(count_of_ann(&f, &inbox_item_record), 0);
+    assert_sound(&f);
+    buf_finish(&ids);
+    buf_finish(&value);
+    fixture_close(&f);
+}
+
 /* As after a salvage that has lost the row. */
 static void test_a_repair_replaces_a_former_id_that_leads_nowhere(void **state)
 {
@@ -373,6 +413,7 @@ int main(void)
         cmocka_unit_test(test_who_was_left_out_loses_joins_follows_and_items_in_steps),
         cmocka_unit_test(test_who_is_added_during_the_cleanup_keeps_a_new_mention),
         cmocka_unit_test(test_a_member_keeps_follows_and_items),
+        cmocka_unit_test(test_a_mention_of_a_large_group_is_withdrawn_in_one_pass),
         cmocka_unit_test(test_a_repair_replaces_a_former_id_that_leads_nowhere),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
