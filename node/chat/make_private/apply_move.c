@@ -11,6 +11,7 @@
 #include "chat/hooks/apply_hooks.h"
 #include "chat/import/import.h"
 #include "chat/make_private/apply_former_ids.h"
+#include "chat/policy/policy.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -114,6 +115,12 @@ static enum command_outcome decide(struct step *step)
     }
     if ((managed->conversation.flags & CONVERSATION_IS_DEFAULT) != 0) {
         return COMMAND_DEFAULT_CHANNEL;
+    }
+    /* As its owner, a creator could undo these. */
+    if (managed->role == MANAGER_CREATOR &&
+        ((managed->conversation.flags & CONVERSATION_IS_ARCHIVED_BY_MANAGE) != 0 ||
+         (managed->conversation.rules & RULES_BY_MANAGE) != 0)) {
+        return COMMAND_FORBIDDEN;
     }
     outcome = apply_check_sole_writer(records, managed);
     return outcome == COMMAND_OK ? list_members(step) : outcome;

@@ -251,6 +251,23 @@ test('it needs a manager who may read, a public channel that is no default, and 
   assert.deepEqual([await attempt(sam, 'alone'), await attempt(sam, 'shared')], ['OK', 'PERMISSION_DENIED FORBIDDEN']);
 });
 
+test('a creator cannot become the owner of a channel that a holder of manage has archived or given a policy', async () => {
+  const sue = await team.join('sue', ['starter']);
+  const changes = {
+    ArchiveChannel: [{ isArchived: true }, { isArchived: false }],
+    SetChannelPolicy: [{ policy: { posting: 'RESTRICTED' } }, {}],
+  };
+  for (const [method, [set, unset]] of Object.entries(changes)) {
+    const channelId = `held-${method}`;
+    await team.call(sue, 'CreateChannel', { channelId });
+    await team.call(ann, method, { channelId, ...set });
+    assert.equal(await outcomeOf(hide(channelId, [], sue)), 'PERMISSION_DENIED FORBIDDEN', method);
+    await team.call(ann, method, { channelId, ...unset });
+    await team.call(sue, method, { channelId, ...set });
+    await hide(channelId, [], sue);
+  }
+});
+
 test('all of it survives a crash of every node, and a backup has no inconsistency', async () => {
   await create('durable');
   const file = await upload(follower, 'durable', 'contents', { headers: bob });
