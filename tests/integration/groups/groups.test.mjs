@@ -1,4 +1,5 @@
 // Groups and their mentions, through a follower.
+// Long: it creates 1000 accounts.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Team, outcomeOf } from '../lib/accounts.mjs';
