@@ -40,7 +40,7 @@ test('a member is denied every method that has no worst case', async () => {
   // Fields are checked before the permission, so each required one needs a valid value here.
   const peer = { node_id: 'node1', raft_addr: workspace.node.raft, grpc_addr: workspace.node.grpc };
   const values = { ...peer, new: peer, old_node_id: 'node2', user_id: member.userId, subject: 'x', key: 'x', source_key: 'x',
-    source_keys: ['x'], messages: [{}], to: 's3', data: base64('{"op":"SET","key":"x","value":"x"}') };
+    source_keys: ['x'], group_id: 'x', messages: [{}], to: 's3', data: base64('{"op":"SET","key":"x","value":"x"}') };
   const undenied = [];
   const [privateId] = await privateChannels(member, 1); // its owner may do more than the role says
   const onlyPublic = { ImportChannel: 'INVALID_ARGUMENT', SetChannelDefault: 'FAILED_PRECONDITION' };
