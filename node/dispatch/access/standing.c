@@ -296,7 +296,10 @@ enum auth_result standing_recheck(struct dispatch *dispatch, struct auth_rules *
     enum auth_result result =
         auth_recheck(rules, is_stale_guest ? principal->guest->credential : principal,
                      clock_wall_ms(clock_system()), &fresh);
-    if (result == AUTH_OK && is_enabled && !standing_is_current(dispatch, fresh)) {
+    /* A guest that is left was current above. A second look could differ, and only a credential
+     * can be checked. */
+    if (result == AUTH_OK && is_enabled && fresh->guest == NULL &&
+        !standing_is_current(dispatch, fresh)) {
         result = check_subject(dispatch, rules, &fresh);
     }
     if (result == AUTH_OK && fresh != principal && fresh->kind == PRINCIPAL_TOKEN &&
