@@ -201,10 +201,12 @@ enum command_outcome guests_begin(struct record_access *records, struct bytes us
 {
     const struct reader_key reader = reader_key_of(user_id);
     enum command_outcome outcome = COMMAND_OK;
+    struct join_migration migration;
+    RECORDS_GET(records, &migration, join_migration_record);
     for (struct bytes id; outcome == COMMAND_OK && account_list_next(&channels, &id);) {
         struct attended at;
         if (!conversation_is_marked(id) && find_kept(records, id, &at) &&
-            joins_get(&at, &reader, false).state == JOIN_CURRENT) {
+            joins_get(&at, &reader, migration.is_done == 0).state == JOIN_CURRENT) {
             outcome = guests_grant(&at, user_id);
         }
     }

@@ -117,7 +117,7 @@ static void follow_person(struct person *person, int index, const struct team_en
     const struct command *command = &entry->command;
     const bool is_done = entry->result.outcome == COMMAND_OK;
     struct chat_reader reader;
-    CHECK(chat_find_reader(entry->reference, team_person_id(index), false, &reader) == 0);
+    CHECK(chat_find_reader(entry->reference, team_person_id(index), true, &reader) == 0);
     for (int i = 0; i < TEAM_PUBLIC_CHANNELS; i++) {
         const struct channel_info *channel = &entry->after->channels[i];
         struct reader_state state = {0};

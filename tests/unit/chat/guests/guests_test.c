@@ -112,6 +112,19 @@ static void test_only_a_joined_and_named_channel_is_kept(void **state)
     assert_channels(LIST("a"));
 }
 
+static void test_a_mark_of_an_older_release_is_a_join_until_it_is_migrated(void **state)
+{
+    struct command send = {.kind = COMMAND_SEND_MESSAGE, .channel_id = bytes_of_text("a")};
+    DONE(f, create_command("a", ""));
+    DONE(f, send);
+    DONE(f, ((struct command){.kind = COMMAND_MARK_READ,
+                              .channel_id = send.channel_id,
+                              .author_id = bytes_of_text("ann"),
+                              .sequence = 1}));
+    assert_int_equal(set_guest(true, 0, LIST("a")), COMMAND_OK);
+    assert_channels(LIST("a"));
+}
+
 static void test_a_loss_fails_a_send_in_flight_and_a_gain_does_not(void **state)
 {
     assert_int_equal(set_guest(true, 0, NO_ROLES), COMMAND_OK);
@@ -251,6 +264,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         GUEST_TEST(test_only_a_joined_and_named_channel_is_kept),
+        GUEST_TEST(test_a_mark_of_an_older_release_is_a_join_until_it_is_migrated),
         GUEST_TEST(test_a_loss_fails_a_send_in_flight_and_a_gain_does_not),
         GUEST_TEST(test_a_guest_has_a_limited_number_of_channels),
         GUEST_TEST(test_private_channels_are_marked_in_steps),
