@@ -304,6 +304,16 @@ static void advise_roles(const struct importer *importer, const char *prefix, co
     }
 }
 
+static void advise_guest(const struct source_person *person, const char *prefix, const char *id,
+                         struct buf *out)
+{
+    char time[ACCOUNTS_TIME_BYTES];
+    buf_printf(out, "%s; to follow: raftogramctl user guest %s", prefix, id);
+    if (person->guest_until_ms != 0) {
+        buf_printf(out, " -until %s", accounts_format_time((int64_t)person->guest_until_ms, time));
+    }
+}
+
 /* An import never changes an account. So it names each one that is no longer as in the export, with
  * the command that helps: a leaver would get an invite, and a former guest would see no channel.
  * Leaves `outcome` empty for the others. */
@@ -329,9 +339,13 @@ static int compare_account(struct importer *importer, const struct source_person
                      id);
     } else if (is_enabled && !user->is_guest && becomes_guest(person) &&
                (user->n_roles == 0 || !person->is_of_other_team)) {
-        buf_printf(outcome, "is a guest only there; to follow: raftogramctl user guest %s", id);
+        advise_guest(person, "is a guest only there", id, outcome);
         report_tally(report, &report->skipped, "restrictions of guests whose account is no guest",
                      1, id);
+    } else if (is_enabled && user->is_guest && user->guest_until_unix_ms == 0 &&
+               person->guest_until_ms != 0) {
+        advise_guest(person, "has an end date only there", id, outcome);
+        report_tally(report, &report->skipped, "end dates of guests whose account has none", 1, id);
     } else if (is_enabled && user->is_guest && gets_roles(person)) {
         buf_printf(outcome, "is a guest only here; to follow: raftogramctl user unguest %s", id);
         if (lacks_role) {

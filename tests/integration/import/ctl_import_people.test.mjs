@@ -69,6 +69,18 @@ test('a later run gives their channels to a guest whom an older release has impo
   assert.deepEqual(await counts(), [1, 0]);
 });
 
+test('a guest who lacks the end date of the export is reported, with a command that sets it', async () => {
+  const UNTIL = 4000000000;
+  const write = (more) => target.slack({ users: [person('dated', { is_restricted: true, ...more }), person('demoted', { is_restricted: 'profile' in more, ...more })] });
+  // As after a run that was interrupted between the account and its date.
+  await target.import(write({}));
+  const path = write({ profile: { guest_expiration_ts: UNTIL } });
+  const { stdout } = await target.run(['import', 'slack', path]);
+  for (const [, advice] of stdout.matchAll(/to follow: raftogramctl (.*)/g)) await target.run(advice.split(' '));
+  for (const userId of ['dated', 'demoted']) assert.equal(Number((await target.user(userId)).guestUntilUnixMs), UNTIL * 1000, userId);
+  assert.deepEqual((await target.import(path)).skipped, []);
+});
+
 test('namesakes of three servers keep their own accounts and conversations, in any order of runs', async () => {
   const server = (host, ...flags) => bring('main', { alex: `alex@${host}`, boss: host === 'a' ? 'boss@all' : 'Boss@All' }, [
     { name: 'hr', members: ['alex', 'boss'], posts: [['alex', 0, `hr ${host}`]] },
