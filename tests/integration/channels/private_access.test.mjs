@@ -513,7 +513,7 @@ describe('a channel that somebody has used', () => {
   const answerOf = async (irc, line) => (await irc.ask(line)).map(({ command, params }) => [command, ...params].join(' ')).join('\n');
   const findMsgid = async (id) => msgids.set(id, (await annOnIrc.ask(`CHATHISTORY LATEST #${id} * 50`)).find(({ text }) => text === SECRET).tags.msgid);
   const remove = (channelId) => byAnn('DeleteChannel', { channelId });
-  // The index of search follows the log with a delay.
+  // The indexes of search and of threads follow the log with a delay.
   const untilLists = (headers, check) => until('the lists', async () => check(await listsOf(headers)) ?? true);
 
   before(async () => {
@@ -558,7 +558,7 @@ describe('a channel that somebody has used', () => {
   async function check(t, { userId, roles, channelId: publicId, prepare, expose, hide }) {
     const headers = await team.join(userId, roles);
     await prepare?.();
-    const lists = await listsOf(headers);
+    const lists = await untilLists(headers, (shown) => shown.every(({ text }) => !text.includes('"isPartial":true')) && shown);
     await expose?.();
     const channelId = await create(publicId);
     const { parts, secret } = await fill(channelId, userId, headers);

@@ -294,13 +294,11 @@ static void test_nobody_may_call_without_a_credential(void **state)
         struct answered answered;
         submit(&testing, &answered, (enum dispatch_method_id)i, "{}");
         if (i == DISPATCH_REGISTER || i == DISPATCH_LOGIN || i == DISPATCH_SUGGEST_USER_ID ||
-            i == DISPATCH_GET_LOGIN_OPTIONS) {
+            i == DISPATCH_GET_LOGIN_OPTIONS || i == DISPATCH_GET_ORGANIZATION ||
+            i == DISPATCH_GET_LOGO) {
             assert_refused(&answered, DISPATCH_FAILED_PRECONDITION, "ACCOUNTS_DISABLED");
-        } else if (i == DISPATCH_POST_TO_HOOK || i == DISPATCH_GET_ORGANIZATION) {
-            assert_allowed(&testing, &answered); /* a hook's secret is its credential */
-        } else if (i == DISPATCH_GET_LOGO) {
-            end_request(take_request(&testing), NODE_OK);
-            assert_refused(&answered, DISPATCH_NOT_FOUND, "AVATAR_NOT_FOUND");
+        } else if (i == DISPATCH_POST_TO_HOOK) {
+            assert_allowed(&testing, &answered); /* its secret is the credential */
         } else {
             assert_refused(&answered, DISPATCH_UNAUTHENTICATED, "TOKEN_MISSING");
         }
