@@ -17,7 +17,7 @@ import { Conversations } from './channels/conversations.js';
 import { Departures } from './channels/departures.js';
 import { Details } from './channels/details.js';
 import { directory } from './people/directory.js';
-import { byId, closeOnBackdrop, make, setText } from './lib/dom.js';
+import { byId, closeOnBackdrop, make, perFrame, setText } from './lib/dom.js';
 import { explain, plural } from './lib/format.js';
 import { groups } from './groups/known_groups.js';
 import { isGuest } from './guests/guests.js';
@@ -167,7 +167,7 @@ const attention = new Attention({
 threads.areApart = () => attention.isOn;
 references.channelIdOf = (word) => channels.idOf(word);
 references.isInGroup = (groupId, userId) => groups.includes(groupId, userId);
-groups.onChange(() => timeline.redraw());
+groups.onChange(perFrame(() => timeline.redraw()));
 const sidebar = new Sidebar({ client, channels, attention, onChange: () => channelsChanged() });
 const trash = new TrashControls({ client, channels, conversations, goTo, tell: (text, undo) => sidebar.tell(text, undo) });
 const welcome = new Welcome({ client, login, channels });

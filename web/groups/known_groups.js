@@ -4,7 +4,9 @@ import { directory } from '../people/directory.js';
 
 /** @typedef {import('../raftogram.js').Methods['ListGroups'][1]['groups'][number]} Group */
 
-const KNOWN_MAX = 500; // those that were asked for first are dropped
+// Those that were asked for first are dropped. It must exceed the 1000 groups of a cluster: each redraw would otherwise load
+// the dropped ones, and so cause another.
+const KNOWN_MAX = 2000;
 const PAGE = 100; // what completion offers without a further call
 const MATCHES_MAX = 8;
 const FRESH_MS = 60000;
