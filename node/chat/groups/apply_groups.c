@@ -195,8 +195,9 @@ void groups_add_mentions(const struct attended *at, const struct command *messag
             break;
         }
     }
-    /* Those who get no item were work all the same. */
-    records->chat->applier.item_count += expansion.membership_count - expansion.people_count;
+    /* Those who get no item were work all the same. An edit may give nobody one. */
+    const size_t with_item = message->message_kind == MESSAGE_PLAIN ? expansion.people_count : 0;
+    records->chat->applier.item_count += expansion.membership_count - with_item;
     if (expansion.group_ids.size > 0) {
         message_add_groups(out, buf_bytes(&expansion.group_ids), buf_bytes(&expansion.people));
     }

@@ -109,6 +109,14 @@ test('a guest cannot list groups, and their mention of one counts for nothing', 
   assert.equal(await outcomeOf(call('gil', 'ListGroups', {})), 'PERMISSION_DENIED FORBIDDEN');
 });
 
+test('a guest is not reached in a channel that is not theirs', async () => {
+  const channelId = await create('inside');
+  await say('ann', channelId, '@staff');
+  await call('root', 'SetGuest', { userId: 'gil', isGuest: false });
+  await say('ann', channelId, '@staff');
+  assert.deepEqual([await inboxOf('gil', channelId), await countOf('gil', channelId)], [['2 MENTION'], 1]);
+});
+
 test('erasure takes a person out of their groups', async () => {
   await call('root', 'CreateUser', { userId: 'leaver' });
   await set('kept', ['bob', 'leaver']);

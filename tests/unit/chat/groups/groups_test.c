@@ -1,4 +1,5 @@
 /* What is too large for the tests of processes: the limits of groups, and what a mention costs. */
+#include "chat/attention/attention.h"
 #include "chat/attention/mention_list.h"
 #include "chat/groups/group_queries.h"
 #include "unit/chat/private_fixture.h"
@@ -34,6 +35,33 @@ static struct command_cost mention(struct fixture *f, struct bytes ids, size_t c
     page_unref(page);
     buf_finish(&list);
     return result.cost;
+}
+
+/* Edits a message `count` times in one batch. Each edit mentions the group `a`. */
+static enum command_outcome edit_often(struct fixture *f, uint64_t sequence, size_t count)
+{
+    struct buf list = {0};
+    struct buf encoded = {0};
+    struct command_batch batch;
+    struct command edit = send_command("room", "", "text");
+    edit.message_kind = MESSAGE_EDIT;
+    edit.target_sequence = sequence;
+    for (size_t i = 0; i < count; i++) {
+        mention_list_add(&list,
+                         &(struct mention_entry){.is_decided = true, .count = 1, .ids = LIST("a")});
+    }
+    command_batch_begin_from(&batch, &(struct command){.mentions = buf_bytes(&list)}, &encoded);
+    for (size_t i = 0; i < count; i++) {
+        command_batch_add(&batch, &edit);
+    }
+    command_batch_end(&batch, &(struct command_guard){0});
+    struct command command;
+    assert_int_equal(command_decode(buf_bytes(&encoded), &command), 0);
+    command.timestamp_ms = edit.timestamp_ms;
+    const enum command_outcome outcome = apply(f, command).outcome;
+    buf_finish(&encoded);
+    buf_finish(&list);
+    return outcome;
 }
 
 static void test_the_number_of_groups_is_limited(void **state)
@@ -72,6 +100,10 @@ static void test_the_sender_pays_for_each_member_and_overlaps_are_limited(void *
     const struct command_cost small = mention(&f, LIST("one"), 1, LIST("one"));
     const struct command_cost large = mention(&f, LIST("a"), 1, LIST("a"));
     assert_true(large.weight > small.weight + 2 * GROUP_MEMBERS_MAX);
+    /* These change no inbox, but each reads and stores all members. */
+    assert_int_equal(edit_often(&f, 2, 2), COMMAND_OK);
+    assert_int_equal(edit_often(&f, 2, ATTENTION_ITEMS_MAX / GROUP_MEMBERS_MAX + 1),
+                     COMMAND_TOO_MANY_ITEMS);
     (void)mention(&f, LIST("one\0a\0b"), 3, LIST("one"));
     (void)mention(&f, LIST("a\0b\0c\0d"), 4, LIST("a\0b\0c"));
     buf_finish(&members);
