@@ -50,7 +50,7 @@ int policy_check_message(struct chat *chat, const struct overlay_channel *channe
     struct bytes list = message->mentions;
     struct mention_entry entry = {0};
     (void)mention_list_next(&list, &entry);
-    const unsigned place = message->message_kind != MESSAGE_PLAIN    ? 0
+    const unsigned place = !policy_is_post(message)                  ? 0
                            : command_is_thread_only(message, target) ? RULE_REPLYING
                                                                      : RULE_POSTING;
     const unsigned rules = channel->rules & (place | (entry.is_everyone ? RULE_EVERYONE : 0));

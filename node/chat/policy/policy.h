@@ -33,6 +33,14 @@ static inline uint64_t policy_claims_of(const struct command *command)
            ((command->claims & SENDER_HAS_CREATE) != 0 ? CLAIM_CREATE : 0u);
 }
 
+/* Returns whether RULE_POSTING or RULE_REPLYING covers a message. A deletion needs no payload, and
+ * one that has it would bring a text to every subscriber. */
+static inline bool policy_is_post(const struct command *message)
+{
+    return message->message_kind == MESSAGE_PLAIN ||
+           (message->message_kind == MESSAGE_DELETE && message->payload.size > 0);
+}
+
 /* The value of a COMMAND_SET_POLICY. */
 struct policy_change {
     uint64_t claims; /* enum manager_claim */

@@ -4,6 +4,7 @@
 #include "base/hex.h"
 #include "chat/files/file.h"
 #include "chat/messages/history.h"
+#include "chat/policy/policy.h"
 #include "dispatch/access/claims.h"
 #include "dispatch/handler.h"
 #include "services/attention/attention.h"
@@ -79,7 +80,7 @@ static bool complete_message(struct work *work, const Raftogram__V1__SendMessage
     if (!work_refuse_command(work, command)) {
         return false;
     }
-    if (command->message_kind == MESSAGE_PLAIN || command->message_kind == MESSAGE_EDIT) {
+    if (policy_is_post(command) || command->message_kind == MESSAGE_EDIT) {
         claims_state(work, command);
     }
     if (request->n_file_ids == 0) {

@@ -118,6 +118,16 @@ test('each rule covers its own, and reactions, edits and deletions stay open', a
   await client.seen(/ 482 bob #rules /);
 });
 
+test('a deletion cannot carry a text past a policy', async () => {
+  const channelId = await restricted('smuggled');
+  await say('bob', channelId, 'x', { kind: 'REACTION', targetSequence: 1 });
+  await say('bob', channelId, 'reply', { targetSequence: 1, inThread: true });
+  const remove = (who, targetSequence, text) => say(who, channelId, text, { kind: 'DELETE', targetSequence });
+  assert.equal(await remove('bob', 2, 'an announcement'), REFUSED);
+  assert.equal((await history(channelId))[1].isDeleted, false);
+  assert.deepEqual([await remove('bob', 2, ''), await remove('bob', 3, 'in the thread'), await remove('ann', 1, 'by a manager')], ['OK', 'OK', 'OK']);
+});
+
 test('a restricted mention of everyone is stored without it, also in an edit', async () => {
   const channelId = await restricted('quiet', { mentioningEveryone: RESTRICTED });
   await call('cy', 'JoinChannel', { channelId });
