@@ -130,6 +130,9 @@ func (k *consumer) fetch(ctx context.Context, positions map[string]*position,
 	channel, end := change.Channel.GetChannelId(), change.Channel.GetLastSequence()
 	if change.IsGone {
 		gone := &Error{Code: codes.NotFound, Reason: "CHANNEL_NOT_FOUND", Message: "deleted, or no longer readable"}
+		if id := change.GetMovedTo(); id != "" {
+			gone.Reason, gone.Message, gone.MovedTo = "CHANNEL_MOVED", "made private", id
+		}
 		return nil, false, &AccessLostError{channel, gone}
 	}
 	at := positions[channel]

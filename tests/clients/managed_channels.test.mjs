@@ -62,15 +62,27 @@ describe('managed channels', () => {
     assertError(await subscription.error(), { type: 'accessLost', reason: 'CHANNEL_MOVED', channel, movedTo });
   });
 
-  scene.test('a consumer of all channels continues under the new id', async (driver) => {
+  scene.test('a move ends the consumer of that channel, with the new id', async (driver) => {
+    const client = await bot(driver);
+    const channel = await scene.channel(['first']);
+    const consumer = client.start('consume', { channel });
+    await consumer.received('first');
+    const movedTo = await makePrivate(channel, client);
+    assertError(await consumer.error(), { type: 'accessLost', reason: 'CHANNEL_MOVED', channel, movedTo });
+  });
+
+  scene.test('a consumer of all channels is told the new id, and continues under it', async (driver) => {
     const client = await bot(driver);
     const [before, after] = [scene.name('before'), scene.name('after')];
     const channel = await scene.channel([before]);
-    const consumer = client.start('consume', {});
+    const consumer = client.start('consume', { onGap: true });
     await consumer.received(before);
     const channelId = await makePrivate(channel, client);
     await scene.stock.send({ channelId, payload: Buffer.from(after) });
     await consumer.received(after);
+    const gap = () => consumer.gaps.find((each) => each.channel === channel);
+    await consumer.until('the gap', gap);
+    assertError(gap(), { type: 'accessLost', reason: 'CHANNEL_MOVED', movedTo: channelId });
     await consumer.cancel();
   });
 });

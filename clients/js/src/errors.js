@@ -21,7 +21,7 @@ export class ClusterChangedError extends RaftogramError {
 export class AccessLostError extends RaftogramError {
   /** @param {string} channelId @param {{code: number, reason: string, data?: Record<string, unknown>}} cause */
   constructor(channelId, { code, reason, data }) {
-    super(`${channelId || 'the list of channels'} can no longer be read: ${reason}`, { code, data: { reason } });
+    super(`${channelId || 'the list of channels'} can no longer be read: ${reason}`, { code, data: { ...data, reason } });
     this.channelId = channelId;
     this.movedTo = reason === 'CHANNEL_MOVED' ? String(data?.channelId ?? '') : '';
   }

@@ -81,6 +81,7 @@ export async function* oneChannel(reader, channelId) {
  * @property {string | undefined} cursor undefined until the mark is known
  * @property {string} endAtStart
  * @property {string} end
+ * @property {string} [movedTo] the new id, once the channel was made private
  */
 
 /**
@@ -110,7 +111,10 @@ export async function* allChannels(reader) {
           const known = positions.get(channelId) ?? { cursor: change.unread?.readSequence, endAtStart: end };
           positions.set(channelId, Object.assign(known, { end }));
         }
-        if (positions.has(channelId)) due.add(channelId);
+        const position = positions.get(channelId);
+        if (!position) continue;
+        if (change.isGone) position.movedTo = change.movedTo;
+        due.add(channelId);
       }
       wake();
     },
@@ -128,7 +132,10 @@ export async function* allChannels(reader) {
       due.delete(channelId);
       const position = /** @type {Position} */ (positions.get(channelId));
       try {
-        if (!watch.channels.has(channelId)) throw new AccessLostError(channelId, { code: Status.NOT_FOUND, reason: 'CHANNEL_NOT_FOUND' });
+        if (!watch.channels.has(channelId)) {
+          const reason = position.movedTo ? 'CHANNEL_MOVED' : 'CHANNEL_NOT_FOUND';
+          throw new AccessLostError(channelId, { code: Status.NOT_FOUND, reason, data: { channelId: position.movedTo } });
+        }
         const { messages, hasMore } = await readPage(reader, channelId, position);
         if (hasMore) due.add(channelId);
         for (const message of messages) {

@@ -139,7 +139,7 @@ class AllChannels:
     def _apply(self, change: pb.ChannelChange) -> None:
         channel_id, last = change.channel.channel_id, change.channel.last_sequence
         if change.is_gone:
-            self._drop_gone(channel_id)
+            self._drop_gone(channel_id, change.moved_to)
             return
         if channel_id not in self._cursors:
             self._cursors[channel_id] = Cursor(channel_id, change.unread.read_sequence, last)
@@ -154,10 +154,16 @@ class AllChannels:
         if cursor is not None and cursor.sequence < cursor.last_sequence:
             self._behind[channel_id] = None
 
-    def _drop_gone(self, channel_id: str) -> None:
-        if channel_id in self._cursors:
+    def _drop_gone(self, channel_id: str, moved_to: str = "") -> None:
+        if channel_id not in self._cursors:
+            return
+        if moved_to:
+            text = f"the channel {channel_id!r} was made private"
+            cause = Error(text, StatusCode.NOT_FOUND, "CHANNEL_MOVED", metadata={"channel_id": moved_to})
+        else:
             text = f"the channel {channel_id!r} was deleted, or may no longer be read"
-            self._drop(AccessLostError(channel_id, Error(text, StatusCode.NOT_FOUND, "CHANNEL_NOT_FOUND")))
+            cause = Error(text, StatusCode.NOT_FOUND, "CHANNEL_NOT_FOUND")
+        self._drop(AccessLostError(channel_id, cause))
 
     def _drop(self, error: AccessLostError) -> None:
         del self._cursors[error.channel_id]
