@@ -42,18 +42,6 @@ static bool restore_prepare(struct work *work)
     return prepare(work, TRASH_RESTORE, request->channel_id);
 }
 
-static void restore_applied(struct work *work)
-{
-    struct channel_info info;
-    struct channel_row row;
-    if (channel_row_of_result(work, &info, &row)) {
-        Raftogram__V1__ChannelResponse response = RAFTOGRAM__V1__CHANNEL_RESPONSE__INIT;
-        response.channel = &row.channel;
-        dispatch_finish_work(work, &response.base);
-        channel_row_finish(&row);
-    }
-}
-
 static bool describe_event(const struct command *command, enum trash_operation operation,
                            struct admin_event *out)
 {
@@ -80,7 +68,8 @@ const struct method_row trash_methods[] = {
                         "private channel; a public one needs manage, but its creator may unless it "
                         "is a default"),
     METHOD(RESTORE_CHANNEL, "RestoreChannel", AUTH_MANAGE | AUTH_CREATE,
-           METHOD_WRITES | METHOD_AUDITED, restore_prepare, restore_applied, .event = restore_event,
+           METHOD_WRITES | METHOD_AUDITED, restore_prepare, channel_row_respond,
+           .event = restore_event,
            .forbidden = "only the owner, or a holder of conversations: [manage], may restore a "
                         "private channel; a public one needs manage, but its creator may if they "
                         "have trashed it"),
