@@ -75,7 +75,7 @@ export class Conversations {
     if (right === 'add') return this.allows('send', channelId) && !isGuest();
     if (right === 'govern') {
       if (!this.#channels.isPrivate(channelId)) return this.allows(channel?.isDefault ? 'manage' : 'rename', channelId);
-      return !channel?.isDirect && (Boolean(channelId === this.#channelId && this.#membership?.isOwner) || this.#login.allowsOnConversations('manage'));
+      return !channel?.isDirect && (Boolean(channelId === this.#channelId && this.#membership?.isOwner) || this.#managesPrivate);
     }
     if (right === 'rename' || right === 'archive') {
       const isCreator = !channel?.isPrivate && channel?.creatorId && channel.creatorId === this.#login.subject;
@@ -121,7 +121,9 @@ export class Conversations {
   get mayCreatePrivate() { return this.mayCreate && !isGuest(); }
 
   // Whether the user may be a manager of any channel.
-  get mayGovernSome() { return this.mayCreatePrivate || this.#login.mayAllow('create') || this.#login.mayAllow('manage') || this.#login.allowsOnConversations('manage'); }
+  get mayGovernSome() { return this.mayCreatePrivate || this.#login.mayAllow('create') || this.#login.mayAllow('manage') || this.#managesPrivate; }
+
+  get #managesPrivate() { return ['manage', 'access'].some((permission) => this.#login.allowsOnConversations(permission)); }
 
   offer() { part('new-direct-button').hidden = !this.mayCreate; }
 

@@ -136,6 +136,10 @@ export function guestSections(admin, user, chooseRoles, redraw) {
   const end = endDateField('guest-last-day', guestUntilUnixMs);
   const hasEnded = Number(guestUntilUnixMs) > 0 && Number(guestUntilUnixMs) <= Date.now();
   const action = async () => {
+    // SetGuest would also turn them back into a guest.
+    const { users: [now] } = await admin.client.call('GetUsers', { userIds: [userId] }, CALL_OPTIONS);
+    directory.learn([now]);
+    if (!now.isGuest) throw new Error('Somebody has made them a member meanwhile, so they have no last day.');
     directory.learn([(await admin.client.call('SetGuest', { userId, isGuest: true, untilUnixMs: end.read() }, CALL_OPTIONS)).user]);
     return isDisabled ? 'Saved. The account is still disabled: enable it under “Leaving”.' : 'Saved.';
   };

@@ -14,7 +14,7 @@ import { PeoplePicker } from '../people/people_picker.js';
 const MEMBERS_MAX = 1000; // beside the caller
 
 const CONSEQUENCES = [
-  'You become its owner. Its members, guests too, can read the whole history. Everybody else loses it.',
+  'You become its owner. The people below can read the whole history, even those who cannot read it now. Everybody else loses it.',
   'Incoming webhooks that members made become yours. All other webhooks end.',
   'Links keep working for members. Programs need its new id.',
 ];

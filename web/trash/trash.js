@@ -21,11 +21,12 @@ const remove = (client, method, channelId) => client.call(method, { channelId },
  * Asks, and deletes at once, also from the trash. Resolves to false if the user declines.
  * @param {Client} client
  * @param {Labelled} channel
- * @param {string} [why] the trash cannot be used
+ * @param {{why?: string, isStillMeant?: () => Promise<boolean>}} [options] `why` the trash cannot be used. `isStillMeant` is
+ *   asked after the user, who may have taken long; false declines too.
  */
-export async function deleteForGood(client, { channelId, label }, why = '') {
+export async function deleteForGood(client, { channelId, label }, { why = '', isStillMeant = async () => true } = {}) {
   const text = `${why} It goes with all its messages and files, for everybody. Nothing of it comes back.`.trim();
-  if (!await confirmed({ title: `Delete ${label} permanently?`, text, action: 'Delete permanently' })) return false;
+  if (!await confirmed({ title: `Delete ${label} permanently?`, text, action: 'Delete permanently' }) || !await isStillMeant()) return false;
   await remove(client, 'DeleteChannel', channelId);
   return true;
 }
@@ -44,7 +45,7 @@ export async function trashChannel(client, channel) {
     return 'trashed';
   } catch (/** @type {any} */ error) {
     if (!isTooOld(error)) throwForManager(error);
-    return await deleteForGood(client, channel, 'There is no trash until all servers are upgraded.') ? 'deleted' : '';
+    return await deleteForGood(client, channel, { why: 'There is no trash until all servers are upgraded.' }) ? 'deleted' : '';
   }
 }
 

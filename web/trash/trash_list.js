@@ -77,11 +77,13 @@ export function trashList({ client, onRestored, mayDelete }) {
       done('restored');
       onRestored?.(restored);
     };
-    const erase = async () => {
-      // DeleteChannel would also delete a channel that was restored since this list was loaded.
-      if (!await isTrashed(client, channelId)) done('restored or deleted meanwhile');
-      else if (await deleteForGood(client, { channelId, label })) done('deleted permanently');
+    // DeleteChannel would also delete a channel that was restored since this list was loaded.
+    const isStillMeant = async () => {
+      const isThere = await isTrashed(client, channelId);
+      if (!isThere) done('restored or deleted meanwhile');
+      return isThere;
     };
+    const erase = async () => { if (await deleteForGood(client, { channelId, label }, { isStillMeant })) done('deleted permanently'); };
     const row = make('li', {}, signOf(channel, ''),
       make('span', { class: 'row-text' }, make('b', { dir: 'auto' }, name), ' ',
         trashedBy ? make('small', {}, 'Deleted by ', nameElement(trashedBy)) : null, ' ',

@@ -132,6 +132,10 @@ test('an invite makes a guest with its channels and its last day, and the admin 
   await click('Remove');
   await see('.outcome', 'Removed from #website');
   assert.deepEqual(await channelsOf(guest), ['general']);
+  await root.call('SetGuest', { userId: 'gus', isGuest: false });
+  await click('Save last day');
+  await see('#guest-end-form .form-error', 'a member meanwhile');
+  await root.call('SetGuest', { userId: 'gus', isGuest: true });
   await click('Make a member…');
   await click('Make a member');
   await page.locator('#roles-form').waitFor();
@@ -171,8 +175,10 @@ test('a channel is found by its state, goes to the trash, comes back, and is del
   await open('Trash');
   await see('#trash-list li', /website.*Ruth Root/);
   await assertAccessible();
-  await root.call('RestoreChannel', { channelId: 'payroll' });
   await click('Delete now: #payroll');
+  await see('#confirm-dialog', 'permanently');
+  await root.call('RestoreChannel', { channelId: 'payroll' });
+  await click('Delete permanently');
   await see('#admin-dialog [role=status]', 'restored or deleted meanwhile');
   await click('Delete now: #website');
   await click('Delete permanently');
