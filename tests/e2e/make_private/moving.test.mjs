@@ -33,6 +33,7 @@ test('a member’s open page follows with its draft and queued message, and whoe
   assert.match(admin.url(), /#pv[0-9a-f]{32}$/);
   assert.equal(member.url(), admin.url());
   assert.equal(await member.inputValue('#composer-text'), 'half a thought');
+  await see(member, '#messages .text', 'on its way');
   await member.locator('#outbox li').waitFor({ state: 'detached' });
   assert.equal(await member.locator('#messages .text', { hasText: 'on its way' }).count(), 1);
   await see(other, '#timeline', 'deleted');
