@@ -339,12 +339,21 @@ int overlay_change_channel(struct overlay *overlay, struct overlay_channel *chan
 }
 
 /* The two channels trade their entries, so the tables do not change again when that is published.
- */
+ * A channel without a name was known by its id, so that becomes its name. */
 int overlay_move_channel(struct overlay *overlay, struct overlay_channel *channel,
                          const struct store_channel *row, struct overlay_channel **out)
 {
     CHECK(channel->generation == overlay->active->number);
+    struct overlay_name *name =
+        channel->name->size > 0 ? name_ref(channel->name) : name_create(channel_id(channel));
+    if (name == NULL) {
+        return ERR_NOMEM;
+    }
     int rc = overlay_create_channel(overlay, row, out);
+    if (rc == 0) {
+        name_replace(&channel->name, name);
+    }
+    name_unref(name);
     if (rc != 0) {
         return rc;
     }

@@ -48,8 +48,6 @@ export async function openMakePrivate({ client, channel, onDone }) {
   async function action() {
     // An empty list would mean everybody who has joined.
     const memberIds = picker.userIds.length > 0 ? picker.userIds : [me];
-    // The old id was its only name. A channel that refuses it as one can still be renamed by its owner.
-    if (!channel.name) await client.call('UpdateChannel', { channelId, name: channelId }, CALL_OPTIONS).catch(() => {});
     const response = await client.call('MakeChannelPrivate', { channelId, memberIds }, CALL_OPTIONS).catch(throwForManager);
     dialog.close();
     onDone?.(response.channel);

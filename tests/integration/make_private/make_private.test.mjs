@@ -55,6 +55,14 @@ async function create(channelId, joiners = [bob, eve]) {
   for (const who of joiners) await team.call(who, 'JoinChannel', { channelId });
 }
 
+test('a channel without a name takes its old id as its name', async () => {
+  await team.call(ann, 'CreateChannel', { channelId: 'nameless' });
+  const { channel } = await team.call(ann, 'MakeChannelPrivate', { channelId: 'nameless', memberIds: ['bob'] });
+  assert.equal(channel.name, 'nameless');
+  const { channels } = await team.call(bob, 'ListChannels', { query: 'nameless' });
+  assert.deepEqual(channels.map(({ channelId, name }) => [channelId, name]), [[channel.channelId, 'nameless']]);
+});
+
 test('members keep the history, threads, pins, marks, files and client ids, and the others lose all of it', async () => {
   await create('plans');
   const file = await upload(follower, 'plans', 'contents', { headers: eve });
