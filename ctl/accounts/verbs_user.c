@@ -86,9 +86,10 @@ static int create_invite(struct cluster *cluster, const struct arguments *argume
     if (code != 0) {
         return code;
     }
-    if (arguments->is_json) {
+    code = guests_check_invite(cluster, &request, response->token_id);
+    if (code == 0 && arguments->is_json) {
         output_json(&response->base, NULL);
-    } else {
+    } else if (code == 0) {
         char time[ACCOUNTS_TIME_BYTES];
         accounts_say(stdout, "%s", response->url[0] != '\0' ? response->url : response->code);
         accounts_say(stderr, "It expires at %s. To withdraw it: raftogramctl token revoke %s",
@@ -99,7 +100,7 @@ static int create_invite(struct cluster *cluster, const struct arguments *argume
         }
     }
     protobuf_c_message_free_unpacked(&response->base, NULL);
-    return EXIT_DONE;
+    return code;
 }
 
 static int run_invite(struct cluster *cluster, const struct arguments *arguments)
@@ -208,6 +209,11 @@ static int list(struct cluster *cluster, const struct arguments *arguments)
         Raftogram__V1__ListUsersResponse *page;
         code = cluster_call(cluster, &call, (ProtobufCMessage **)&page);
         if (code != 0) {
+            break;
+        }
+        code = arguments->filter != NULL ? guests_check_filter(cluster) : 0;
+        if (code != 0) {
+            protobuf_c_message_free_unpacked(&page->base, NULL);
             break;
         }
         if (arguments->is_json) {

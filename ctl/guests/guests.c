@@ -1,6 +1,7 @@
 /* Reads the flags about guests. */
 #include "guests/guests.h"
 
+#include "accounts/accounts.h"
 #include "base/clock.h"
 #include "base/duration.h"
 #include "cli/complain.h"
@@ -81,4 +82,69 @@ int guests_read_filter(const struct arguments *arguments,
     }
     complain("-filter takes guests, unclaimed or disabled");
     return EXIT_USAGE;
+}
+
+/* GetOrganization is as new as guests are, and anybody may call it. */
+static int check_node(struct cluster *cluster, const char *given)
+{
+    const Raftogram__V1__GetOrganizationRequest request =
+        RAFTOGRAM__V1__GET_ORGANIZATION_REQUEST__INIT;
+    const size_t node = cluster_current(cluster);
+    struct answer refusal = {0};
+    const struct cluster_call call = {
+        .kind = CALL_ONCE, /* a read would try other nodes if this one lacks the method */
+        .path = ACCOUNTS_PATH("GetOrganization"),
+        .refusal = &refusal,
+        .request = &request.base,
+        .response = &raftogram__v1__organization_response__descriptor,
+    };
+    ProtobufCMessage *response = NULL;
+    int code = cluster_call(cluster, &call, &response);
+    if (code != 0) {
+        return code;
+    }
+    if (response != NULL) {
+        protobuf_c_message_free_unpacked(response, NULL);
+        return 0;
+    }
+    cluster_note_error(cluster, &refusal);
+    if (refusal.code == GRPC_STATUS_UNIMPLEMENTED) {
+        complain("%s: the node is too old for %s: upgrade it", cluster_address(cluster, node),
+                 given);
+    } else {
+        complain("%s: %s", cluster_address(cluster, node), refusal.message);
+    }
+    return EXIT_REFUSED;
+}
+
+int guests_check_filter(struct cluster *cluster)
+{
+    return check_node(cluster, "-filter");
+}
+
+int guests_check_invite(struct cluster *cluster, const Raftogram__V1__CreateInviteRequest *request,
+                        char *token_id)
+{
+    if (!request->is_guest && request->n_channel_ids == 0) {
+        return 0;
+    }
+    int code = check_node(cluster, "-guest and -channels");
+    if (code != EXIT_REFUSED) {
+        return code;
+    }
+    Raftogram__V1__RevokeTokenRequest revoke = RAFTOGRAM__V1__REVOKE_TOKEN_REQUEST__INIT;
+    revoke.token_id = token_id;
+    const struct cluster_call call = {
+        .kind = CALL_ONCE,
+        .path = ACCOUNTS_PATH("RevokeToken"),
+        .what = "unused invite",
+        .name = token_id,
+        .request = &revoke.base,
+        .response = &raftogram__v1__revoke_token_response__descriptor,
+    };
+    ProtobufCMessage *response;
+    if (cluster_call(cluster, &call, &response) == 0) {
+        protobuf_c_message_free_unpacked(response, NULL);
+    }
+    return code;
 }

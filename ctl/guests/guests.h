@@ -4,6 +4,7 @@
 #define RAFTOGRAM_CTL_GUESTS_H
 
 #include "cli/arguments.h"
+#include "client/cluster.h"
 #include "raftogram/v1/accounts.pb-c.h"
 
 #define GUESTS_CHANNELS_MAX 50
@@ -22,5 +23,12 @@ int guests_read_end(const struct arguments *arguments, int64_t *out_unix_ms);
 /* Takes -filter. */
 int guests_read_filter(const struct arguments *arguments,
                        Raftogram__V1__ListUsersRequest__Filter *out);
+
+/* An older node ignores the fields of these flags, and its response does not show that. So these
+ * two are called after a response, and ask the node that gave it. */
+int guests_check_filter(struct cluster *cluster);
+/* Withdraws an invite that is not what `request` asked for. */
+int guests_check_invite(struct cluster *cluster, const Raftogram__V1__CreateInviteRequest *request,
+                        char *token_id);
 
 #endif

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Team, outcomeOf } from '../integration/lib/accounts.mjs';
 import { until } from '../integration/lib/cluster.mjs';
-import { RELEASES, TODAY, assertNothingQuarantined } from './lib/builds.mjs';
+import { saveSecret } from '../integration/lib/logins.mjs';
+import { RELEASES, TODAY, assertNothingQuarantined, execute } from './lib/builds.mjs';
 
 const CALLS = {
   AddChannelMembers: { channelId: 'restricted', userIds: ['root'] },
@@ -30,17 +31,32 @@ for (const release of RELEASES.filter(({ format }) => format === 10)) {
     const boss = await team.join('boss', ['boss']);
     for (const channelId of ['restricted', 'trashed', 'moved']) await team.call(boss, 'CreateChannel', { channelId });
 
+    const lead = (node) => until(`${node.id} to lead`, async () => {
+      const current = await cluster.leader();
+      if (current !== node) await cluster.client(current).transfer(node.id);
+      return current === node;
+    });
     for (const leader of [old, upgraded]) {
-      await until(`${leader.id} to lead`, async () => {
-        const current = await cluster.leader();
-        if (current !== leader) await cluster.client(current).transfer(leader.id);
-        return current === leader;
-      });
+      await lead(leader);
       for (const [method, request] of Object.entries(CALLS)) {
         assert.equal(await outcomeOf(team.connect(upgraded, boss, method, request)), 'UNAVAILABLE MEMBER_TOO_OLD', `${method}: ${leader.id} leads`);
       }
       await team.connect(old, boss, 'SendMessage', { channelId: 'trashed' });
     }
+
+    // The old node would ignore these flags: the invite would make a member, and the list would have everybody.
+    const tokenFile = saveSecret(cluster.dir, 'boss.token', boss.authorization.replace('Bearer ', ''));
+    const ctl = (words, flags) => execute(TODAY.ctl, [...words.split(' '), ...flags, '-token-file', tokenFile, '-timeout', '30s']);
+    const refused = async (words, ...flags) => {
+      const { code, stdout, stderr } = await ctl(words, flags);
+      assert.deepEqual([code, stdout], [1, ''], words);
+      assert.match(stderr, /the node is too old for -/);
+    };
+    await refused('user list -filter guests', '-addr', old.grpc, '-forward');
+    await lead(old);
+    await refused('invite -guest', '-addr', `${old.grpc},${upgraded.grpc}`);
+    await refused('invite -channels trashed', '-addr', old.grpc);
+    assert.doesNotMatch((await ctl('token list', ['-addr', old.grpc])).stdout, /invite/);
 
     assert.equal((await cluster.stopNode(old.index)).code, 0);
     old.program = TODAY.daemon;
