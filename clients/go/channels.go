@@ -10,7 +10,7 @@ import (
 // Channel describes a public, private or direct channel.
 type Channel = pb.Channel
 
-// Member is a member of a private or direct channel.
+// Member is a member of a channel.
 type Member = pb.ChannelMember
 
 // CreateChannel creates a public channel, unless it exists. For a name or retention limits, use the generated stub.
@@ -83,19 +83,19 @@ func (c *Client) SetArchived(ctx context.Context, channel string, isArchived boo
 	return err
 }
 
-// AddMembers adds users to a private channel.
+// AddMembers adds users to a channel.
 func (c *Client) AddMembers(ctx context.Context, channel string, users ...string) error {
 	_, err := c.messenger.AddChannelMembers(ctx, &pb.AddChannelMembersRequest{ChannelId: channel, UserIds: users})
 	return err
 }
 
-// RemoveMember removes a user from a private channel. If user is empty, the caller leaves.
+// RemoveMember removes a user from a channel. If user is empty, the caller leaves.
 func (c *Client) RemoveMember(ctx context.Context, channel, user string) error {
 	_, err := c.messenger.RemoveChannelMember(ctx, &pb.RemoveChannelMemberRequest{ChannelId: channel, UserId: user})
 	return err
 }
 
-// Members yields the members of a private or direct channel, ordered by id.
+// Members yields the members of a channel, ordered by id. Those of a public one are who has joined it.
 func (c *Client) Members(ctx context.Context, channel string) iter.Seq2[*Member, error] {
 	return pages(func(last *Member) ([]*Member, bool, error) {
 		page, err := c.messenger.ListChannelMembers(ctx,

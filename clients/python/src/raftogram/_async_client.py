@@ -327,17 +327,17 @@ class AsyncClient:
     async def add_members(
         self, channel_id: str, user_ids: str | Iterable[str], *, timeout: float | None = None
     ) -> pb.Channel:
-        """Adds people to a private channel."""
+        """Adds people to a channel."""
         request = pb.AddChannelMembersRequest(channel_id=channel_id, user_ids=_ids(user_ids))
         return (await self._call("AddChannelMembers", request, pb.ChannelResponse, timeout)).channel
 
     async def remove_member(self, channel_id: str, user_id: str = "", *, timeout: float | None = None) -> None:
-        """Removes a member from a private channel, by default the caller."""
+        """Removes a member from a channel, by default the caller."""
         request = pb.RemoveChannelMemberRequest(channel_id=channel_id, user_id=user_id)
         await self._call("RemoveChannelMember", request, pb.RemoveChannelMemberResponse, timeout)
 
     def members(self, channel_id: str, *, timeout: float | None = None) -> AsyncFeed[pb.ChannelMember]:
-        """Yields the members of a private channel, by id."""
+        """Yields the members of a channel, by id. Those of a public one are who has joined it."""
         request = pb.ListChannelMembersRequest(channel_id=channel_id, limit=_PAGE_ITEMS)
         return self._list("ListChannelMembers", request, pb.ListChannelMembersResponse, "members", "user_id", timeout)
 
