@@ -117,7 +117,8 @@ export class Outbox {
     });
   }
 
-  get channelIds() { return [...new Set(this.#own.map(({ channelId }) => channelId))]; }
+  // Of the entries for this cluster. Those for another one are reported by themselves.
+  get channelIds() { return [...new Set(this.#own.filter(({ reason }) => reason !== 'CLUSTER_CHANGED').map(({ channelId }) => channelId))]; }
 
   // The unsent texts for the channels for whose id `isMeant` is true.
   textsIn(isMeant) {
