@@ -2,8 +2,13 @@
 #ifndef RAFTOGRAM_CHAT_GROUP_QUERIES_H
 #define RAFTOGRAM_CHAT_GROUP_QUERIES_H
 
+#include "chat/attention/attention.h"
 #include "chat/chat.h"
 #include "chat/groups/group.h"
+
+/* So many messages of one command never make too many inbox items, whatever they mention. */
+#define GROUP_NAMING_MESSAGES_MAX \
+    (ATTENTION_ITEMS_MAX / (GROUP_MEMBERSHIPS_MAX + GROUP_MEMBERS_MAX + MESSAGE_MENTIONS_MAX))
 
 /* Returns 0 if there is such a group. Errors: also ERR_NOT_FOUND. */
 int chat_find_group(struct chat *chat, struct bytes group_id);

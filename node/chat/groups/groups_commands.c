@@ -33,6 +33,7 @@ const struct command_type groups_commands[] = {
         .apply = apply_group,
         .footprint = footprint,
         .describe = describe,
+        .widens_mentions = true,
         .result_items_bytes_max = GROUP_CHANGE_BYTES_MAX,
     },
     {0},

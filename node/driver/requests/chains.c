@@ -1,7 +1,9 @@
 /* Chains of commands: their gates, and the deletions that make a gate necessary. */
 #include "base/checksum.h"
+#include "chat/attention/mention_list.h"
 #include "chat/channels/conversation_queries.h"
 #include "chat/command_type.h"
+#include "chat/groups/group_queries.h"
 #include "chat/policy/policy_hints.h"
 #include "driver/node_internal.h"
 
@@ -20,8 +22,10 @@ static void note_deletions(struct node *node, const struct node_request *request
 {
     raft_term term = wal_hard_state(node->wal)->term;
     if (node->deletions.term != term) {
-        node->deletions = (struct node_deletions){
-            .term = term, .foreign_index = index - 1, .last_index = index - 1};
+        node->deletions = (struct node_deletions){.term = term,
+                                                  .foreign_index = index - 1,
+                                                  .group_index = index - 1,
+                                                  .last_index = index - 1};
     }
     struct command command;
     const struct command_type *type =
@@ -33,6 +37,8 @@ static void note_deletions(struct node *node, const struct node_request *request
     if (closed.size > 0) {
         *bucket_of(node, closed) = index;
         node->deletions.last_index = index;
+    } else if (type != NULL && type->widens_mentions) {
+        node->deletions.group_index = node->deletions.last_index = index;
     }
 }
 
@@ -70,7 +76,16 @@ static bool may_be_deleted(struct node *node, const struct command *message,
     return rc != 0 || may_be_closed(node, &channel, message);
 }
 
-static bool may_miss_channel(struct node *node, const struct node_request *request)
+static bool may_name_too_many(struct bytes mentions)
+{
+    size_t naming = 0;
+    for (struct mention_entry entry; mention_list_next(&mentions, &entry);) {
+        naming += entry.count > 0;
+    }
+    return naming > GROUP_NAMING_MESSAGES_MAX;
+}
+
+static bool may_be_refused(struct node *node, const struct node_request *request)
 {
     raft_index since_index = request->chain->since_index;
     if (node->deletions.last_index <= since_index) {
@@ -82,6 +97,9 @@ static bool may_miss_channel(struct node *node, const struct node_request *reque
     }
     if (command.kind != COMMAND_SEND_MESSAGES) {
         return may_be_deleted(node, &command, &command.guard, since_index);
+    }
+    if (node->deletions.group_index > since_index && may_name_too_many(command.mentions)) {
+        return true;
     }
     struct command_messages messages = command_messages_of(&command);
     struct command message;
@@ -153,7 +171,7 @@ void node_chain_note_proposed(struct node *node, struct node_request *request, r
 {
     note_deletions(node, request, index);
     struct node_chain *chain = request->chain;
-    if (chain != NULL && may_miss_channel(node, request)) {
+    if (chain != NULL && may_be_refused(node, request)) {
         chain->gate = request;
     } else if (chain != NULL && chain->gate == request) {
         pass_gate_on(node, chain);

@@ -1,9 +1,10 @@
 /* Keeps the promise of a node_chain while many of its commands are on their way.
  *
  * A command that may fail after it has left is its chain's gate: later ones are held until it has
- * ended. That is one that is forwarded, or one for a channel that may have been deleted. Other
- * chains and requests do not wait. The first held command then moves to requests.released and is
- * the gate, until it has ended or is proposed without doubt. */
+ * ended. That is one that is forwarded, one for a channel that may have been deleted, or one whose
+ * mentions may reach too many people through a new group. Other chains and requests do not wait.
+ * The first held command then moves to requests.released and is the gate, until it has ended or is
+ * proposed without doubt. */
 #ifndef RAFTOGRAM_DRIVER_CHAINS_H
 #define RAFTOGRAM_DRIVER_CHAINS_H
 
@@ -15,6 +16,7 @@
 struct node_deletions {
     raft_term term;           /* of the last proposal */
     raft_index foreign_index; /* up to here the entries are not of this leader: any channel */
+    raft_index group_index;   /* of the last entry that may have created a group */
     raft_index last_index;    /* the highest of all these */
     raft_index indexes[NODE_DELETION_BUCKETS]; /* of the last deletion, by the hash of the id */
 };

@@ -66,6 +66,7 @@ struct frame {
     struct list waiting_link; /* in publish->waiting */
     struct list ready_link;   /* in publish->ready */
     enum frame_state state;
+    bool is_refused;          /* split_group() has ended the stream here, so it is not retried */
     struct catch_up catch_up; /* `done` is set once the frame has waited for the node's roles */
     Raftogram__V1__PublishRequest *request;    /* NULL in place of a frame that does not decode */
     bool is_plain;                             /* the request is of plain_frame_create() */
@@ -238,6 +239,20 @@ static void learn(struct dispatch_publish *publish, const char *id)
     }
 }
 
+/* The first frame's channels were learned before the chain began to notice what closes them. */
+static void forget_closed_channels(struct dispatch_publish *publish)
+{
+    struct known_channel *channel;
+    struct known_channel *next;
+    HASH_ITER (by_id, publish->known_channels, channel, next) {
+        if (is_channel_closed(publish->dispatch->chat,
+                              (struct bytes){channel->id, channel->size})) {
+            HASH_DELETE(by_id, publish->known_channels, channel);
+            free(channel);
+        }
+    }
+}
+
 /* True if the channel takes the stream's messages although no frame has proved it. A caller who
  * lacks the permission may have to wait for its roles (await_roles()). */
 static bool is_open_to_stream(struct dispatch_publish *publish, const char *text)
@@ -282,9 +297,6 @@ static bool may_lack_access(struct dispatch_publish *publish,
 /* So many messages never make too many inbox items. */
 #define NAMING_MESSAGES_MAX (ATTENTION_ITEMS_MAX / MESSAGE_MENTIONS_MAX)
 static_assert(DISPATCH_PUBLISH_GROUP_MESSAGES_MAX <= NAMING_MESSAGES_MAX, "nor does a group");
-/* The same once groups of people can be mentioned. */
-#define GROUP_NAMING_MESSAGES_MAX \
-    (ATTENTION_ITEMS_MAX / (GROUP_MEMBERSHIPS_MAX + GROUP_MEMBERS_MAX + MESSAGE_MENTIONS_MAX))
 
 /* The second sign is the first byte of a fullwidth at sign. */
 static bool may_name_anybody(const Raftogram__V1__SendMessageRequest *message)
@@ -449,7 +461,7 @@ static void split_group(struct dispatch_publish *publish, struct frame *first, b
         if (status.has_item && status.item < frame->request->n_messages) {
             frame->state = FRAME_FAILED;
             frame->call.status = status;
-            publish->has_failed = true;
+            frame->is_refused = publish->has_failed = true;
             return;
         }
         status.item -= status.has_item ? (uint32_t)frame->request->n_messages : 0;
@@ -460,7 +472,8 @@ static void split_group(struct dispatch_publish *publish, struct frame *first, b
 /* The later frames have failed with it, or would fail again. */
 static void wait_again(struct dispatch_publish *publish, struct frame *frame)
 {
-    for (; frame != NULL && frame->request != NULL && frame->state != FRAME_STORED;
+    for (; frame != NULL && frame->request != NULL && !frame->is_refused &&
+           frame->state != FRAME_STORED;
          frame = next_frame(publish, &frame->link)) {
         frame->state = FRAME_WAITING;
         frame->group_count = 1;
@@ -560,6 +573,9 @@ static void note_done(struct dispatch_publish *publish, struct frame *frame, boo
 {
     publish->submitted_count--;
     if (frame->state == FRAME_STORED) {
+        if (!publish->has_stored) {
+            forget_closed_channels(publish);
+        }
         publish->has_stored = true;
         absorb_group(publish, frame);
     } else if (frame->state == FRAME_FAILED) {

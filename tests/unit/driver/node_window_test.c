@@ -2,6 +2,7 @@
 #include "node_testing.h"
 
 #include "base/log.h"
+#include "chat/groups/group.h"
 #include "driver/requests/windows.h"
 
 enum { FLOOD = 12, IN_WINDOW = 2 };
@@ -124,6 +125,60 @@ static void test_a_deadline_ends_the_later_commands_of_its_chain(void **state)
     net_destroy(net);
 }
 
+/* Returns whether a batch of so many messages with a mention holds back the rest of its chain. */
+static bool is_gate(struct net *net, int leader, struct node_chain *chain, size_t count)
+{
+    struct net_call call = {0};
+    struct buf mentions = {0};
+    struct command_batch batch;
+    for (size_t i = 0; i < count; i++) {
+        buf_append(&mentions, "\3ops", 5);
+    }
+    command_batch_begin_from(&batch, &(struct command){.mentions = buf_bytes(&mentions)},
+                             &call.command);
+    for (size_t i = 0; i < count; i++) {
+        command_batch_add(&batch, &(struct command){.kind = COMMAND_SEND_MESSAGE,
+                                                    .channel_id = bytes_of_text("c")});
+    }
+    command_batch_end(&batch, &(struct command_guard){0});
+    call.request = (struct node_request){.kind = NODE_REQUEST_COMMAND,
+                                         .deadline_ns = UINT64_MAX,
+                                         .command = call.command.data,
+                                         .command_size = (uint32_t)call.command.size,
+                                         .chain = chain,
+                                         .done = net_done};
+    assert_int_equal(node_submit(net->nodes[leader].node, &call.request), 0);
+    net_turn(net, leader);
+    const bool is = chain->gate != NULL;
+    net_run(net, 100 * NS_PER_MS);
+    assert_int_equal(call.request.result.outcome, COMMAND_OK);
+    net_finish_call(&call);
+    buf_finish(&mentions);
+    return is;
+}
+
+static void test_after_a_new_group_many_mentions_hold_their_chain(void **state)
+{
+    struct net *net = net_create();
+    struct node_chain chain = {0};
+    struct net_call call;
+    struct buf value = {0};
+    int leader = net_await_leader(net);
+    net_create_channel(net, leader);
+    assert_false(is_gate(net, leader, &chain, 20));
+    group_change_encode(
+        &(struct group_change){GROUP_SET, bytes_of_text("ops"), bytes_of_text("Ops"), {0}}, &value);
+    net_call_command(net, leader, &call,
+                     &(struct command){.kind = COMMAND_GROUP, .value = buf_bytes(&value)});
+    net_run(net, NS_PER_S);
+    assert_int_equal(call.request.outcome, NODE_OK);
+    assert_true(is_gate(net, leader, &chain, 20));
+    assert_false(is_gate(net, leader, &chain, 1));
+    net_finish_call(&call);
+    buf_finish(&value);
+    net_destroy(net);
+}
+
 int main(void)
 {
     log_init(false, LOG_LEVEL_ERROR);
@@ -133,6 +188,7 @@ int main(void)
         cmocka_unit_test(test_held_commands_end_with_the_node),
         cmocka_unit_test(test_a_draining_node_still_forwards_held_commands),
         cmocka_unit_test(test_a_deadline_ends_the_later_commands_of_its_chain),
+        cmocka_unit_test(test_after_a_new_group_many_mentions_hold_their_chain),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

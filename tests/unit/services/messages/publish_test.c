@@ -479,6 +479,60 @@ static void test_an_edit_without_a_target_is_alone_on_its_way(void **state)
     assert_ended_at(publishing, "TARGET_NOT_FOUND", 0);
 }
 
+/* The chain begins after the policy, and a repeat succeeds in spite of it. */
+static void test_a_channel_that_is_closed_before_the_first_frame_stays_doubtful(void **state)
+{
+    struct publishing *publishing = *state;
+    struct answered answered;
+    publish_to(publishing, 1, "a");
+    struct node_request *first = take_request(&publishing->testing);
+    submit(&publishing->testing, &answered, DISPATCH_SET_CHANNEL_POLICY,
+           "{\"channelId\":\"a\",\"policy\":{\"posting\":\"RESTRICTED\"}}");
+    struct node_request *policy = take_request(&publishing->testing);
+    apply_request(&publishing->testing, first); /* stands for the repeat */
+    apply_request(&publishing->testing, policy);
+    free_message(assert_ok(&answered));
+    assert_acked(publishing, 1, 1, 1);
+    publish_to(publishing, 2, "a");
+    publish_to(publishing, 3, "a");
+    const size_t count = count_submitted(publishing);
+    while (count_submitted(publishing) > 0) {
+        apply_next(publishing);
+    }
+    assert_int_equal(count, 1);
+}
+
+static void test_a_retry_does_not_revive_the_refused_frame_of_a_split_group(void **state)
+{
+    struct publishing *publishing = *state;
+    call_for_channel(publishing, DISPATCH_CREATE_CHANNEL);
+    begin(publishing);
+    publish_to(publishing, 2, "b");
+    apply_next(publishing);
+    assert_acked(publishing, 2, 1, 1);
+    call_for_channel(publishing, DISPATCH_DELETE_CHANNEL);
+    receive_to(publishing, 3, "a");
+    publish_to(publishing, 4, "b");
+    apply_next(publishing);
+    assert_nothing(publishing);
+    struct node_request *third = take_request(&publishing->testing);
+    call_for_channel(publishing, DISPATCH_CREATE_CHANNEL);
+    publish_to(publishing, 5, "a"); /* not taken, so the stream has to end */
+    third->result = (struct command_result){.kind = COMMAND_SEND_MESSAGES,
+                                            .outcome = COMMAND_CHANNEL_RESTRICTED};
+    const unsigned changes = publishing->changes;
+    end_request(third, NODE_OK);
+    end_request(take_request(&publishing->testing), NODE_OK); /* the node catches up */
+    AWAIT(publishing->changes > changes);
+    assert_nothing(publishing);
+    apply_next(publishing);
+    assert_acked(publishing, 3, 2, 1);
+    while (count_submitted(publishing) > 0) {
+        apply_next(publishing);
+    }
+    assert_ended_at(publishing, "CHANNEL_NOT_FOUND", 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -502,6 +556,8 @@ int main(void)
         TEST(test_a_public_channel_that_exists_needs_no_frame_of_its_own),
         TEST(test_a_split_group_is_not_submitted_again_after_an_earlier_failure),
         TEST(test_an_edit_without_a_target_is_alone_on_its_way),
+        TEST(test_a_channel_that_is_closed_before_the_first_frame_stays_doubtful),
+        TEST(test_a_retry_does_not_revive_the_refused_frame_of_a_split_group),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
