@@ -7,6 +7,7 @@
 #include <stdbool.h>
 
 struct channel_info;
+struct chat;
 struct dispatch_call;
 struct work;
 struct Raftogram__V1__SendMessageRequest;
@@ -17,7 +18,8 @@ extern const struct service attention_service;
 struct attention_mentions {
     struct buf list;        /* chat/attention/mention_list.h */
     bool is_needed;         /* false: the command goes without the list */
-    uint32_t expected_rows; /* beside the messages themselves: see struct work */
+    uint32_t expected_rows; /* unless an id is a group's */
+    uint32_t naming_count;  /* of the messages that have an id */
 };
 
 /* Adds the entry of the next message. `has_accounts`: its sender is logged in to a cluster with
@@ -29,6 +31,8 @@ const char *attention_add_mentions(const struct Raftogram__V1__SendMessageReques
 /* Adds the entry of a hook's post, in a cluster with accounts. */
 void attention_add_post_mentions(struct bytes text, bool may_name_everyone,
                                  struct attention_mentions *out);
+/* Returns the rows beside the messages themselves, for work.expected_rows. */
+uint32_t attention_expect_rows(struct chat *chat, const struct attention_mentions *mentions);
 
 /* ---- the members of a public channel, for the methods that private channels have too ---- */
 

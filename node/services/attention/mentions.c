@@ -1,5 +1,6 @@
 /* Decides whom a message that is being sent mentions. */
 #include "chat/attention/mention_list.h"
+#include "chat/groups/group_queries.h"
 #include "dispatch/handler.h"
 #include "services/attention/attention.h"
 #include "services/attention/mention_text.h"
@@ -8,6 +9,10 @@
 
 #define MENTION_ROWS 2
 #define TARGET_ROWS 16 /* only apply knows whom a reply, an edit or a deletion concerns */
+/* Only apply knows whether an id is a group's. So many mentions of the largest group make as many
+ * items as one command may, and their estimates fill the sender's window. */
+#define GROUP_MENTIONS_MAX (ATTENTION_ITEMS_MAX / GROUP_MEMBERS_MAX)
+#define GROUP_MENTION_ROWS 256
 
 /* An id that no account can have is left out, as apply leaves out those that none has. Groups
  * share the ids of accounts, and apply tells them apart. */
@@ -38,6 +43,15 @@ static void add_entry(const struct mention_text *found, bool is_decided,
     }
     out->is_needed |= is_decided;
     out->expected_rows += (uint32_t)(found->count + found->is_everyone) * MENTION_ROWS;
+    out->naming_count += found->count > 0;
+}
+
+uint32_t attention_expect_rows(struct chat *chat, const struct attention_mentions *mentions)
+{
+    const uint32_t count =
+        mentions->naming_count < GROUP_MENTIONS_MAX ? mentions->naming_count : GROUP_MENTIONS_MAX;
+    return mentions->expected_rows +
+           (count > 0 && chat_may_have_groups(chat) ? count * GROUP_MENTION_ROWS : 0);
 }
 
 void attention_add_post_mentions(struct bytes text, bool may_name_everyone,

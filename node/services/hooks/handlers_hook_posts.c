@@ -88,7 +88,7 @@ static void submit_post(struct work *work, const struct hook_change *change,
             is_anybody || request->may_mention == RAFTOGRAM__V1__HOOK_MENTIONS__ONLY_PEOPLE;
         attention_add_post_mentions(is_read ? text : bytes_of_text(""), is_anybody, &mentions);
     }
-    work->expected_rows = 1 + mentions.expected_rows;
+    work->expected_rows = 1 + attention_expect_rows(work->dispatch->chat, &mentions);
     if (buf_failed(&mentions.list)) {
         work_finish_with_error(work, ERR_NOMEM);
     } else {

@@ -131,8 +131,8 @@ static bool send_message_prepare(struct work *work)
                     add_mentions(work, request, &mentions));
     command.mentions = mentions.is_needed ? buf_bytes(&mentions.list) : (struct bytes){0};
     if (is_fine) {
-        work->expected_rows =
-            1 + mentions.expected_rows + (uint32_t)deletions_count_edits(work, request);
+        work->expected_rows = 1 + attention_expect_rows(work->dispatch->chat, &mentions) +
+                              (uint32_t)deletions_count_edits(work, request);
         is_fine = work_prepare_command(work, &command);
     }
     buf_finish(&mentions.list);
@@ -186,7 +186,8 @@ static bool begin_batch(struct work *work, struct command_batch *batch)
     if (is_fine) {
         head.mentions = mentions.is_needed ? buf_bytes(&mentions.list) : (struct bytes){0};
         command_batch_begin_from(batch, &head, &work->command);
-        work->expected_rows = (uint32_t)request->n_messages + mentions.expected_rows;
+        work->expected_rows =
+            (uint32_t)request->n_messages + attention_expect_rows(work->dispatch->chat, &mentions);
     }
     buf_finish(&mentions.list);
     return is_fine;

@@ -1,4 +1,7 @@
 /* SendMessages: limits, the fault of one message, results, and what may be repeated. */
+#include "chat/groups/group_queries.h"
+#include "driver/requests/windows.h"
+#include "services/attention/attention.h"
 #include "unit/dispatch/dispatch_testing.h"
 
 static int setup(void **state)
@@ -267,6 +270,29 @@ static void test_the_estimate_of_a_deletion_includes_its_edits(void **state)
                                   "{\"messages\":[" REQUEST("DELETE", 2) "]}") > EDITS);
 }
 
+static uint32_t estimate_mentions(struct testing *testing, const char *text)
+{
+    struct attention_mentions mentions = {0};
+    attention_add_post_mentions(bytes_of_text(text), false, &mentions);
+    buf_finish(&mentions.list);
+    return attention_expect_rows(testing->chat.chat, &mentions);
+}
+
+static void test_a_window_holds_no_more_mentions_of_groups_than_one_command(void **state)
+{
+    struct testing *testing = *state;
+    struct buf value = {0};
+    assert_true(estimate_mentions(testing, "@ops") < 10);
+    group_change_encode(
+        &(struct group_change){GROUP_SET, bytes_of_text("ops"), bytes_of_text("Ops"), {0}}, &value);
+    const struct command command = {.kind = COMMAND_GROUP, .value = buf_bytes(&value)};
+    assert_int_equal(apply(&testing->chat, command).outcome, COMMAND_OK);
+    buf_finish(&value);
+    assert_true(NODE_WINDOW_WEIGHT / estimate_mentions(testing, "@ops") * GROUP_MEMBERS_MAX <=
+                ATTENTION_ITEMS_MAX);
+    assert_int_equal(estimate_mentions(testing, "ops"), 0);
+}
+
 static void test_a_batch_that_would_erase_too_many_bytes_is_refused(void **state)
 {
     enum { TARGETS = 5 }; /* so far over the limit that the sample cannot miss it */
@@ -303,6 +329,7 @@ int main(void)
         TEST(test_a_faulty_message_is_refused_with_its_position),
         TEST(test_a_batch_has_its_limits),
         TEST(test_the_estimate_of_a_deletion_includes_its_edits),
+        TEST(test_a_window_holds_no_more_mentions_of_groups_than_one_command),
         TEST(test_a_batch_that_would_erase_too_many_bytes_is_refused),
         TEST(test_results_come_in_the_order_of_the_messages),
         TEST(test_an_unknown_channel_is_told_with_its_position_after_leadership),
