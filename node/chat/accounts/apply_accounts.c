@@ -834,7 +834,7 @@ int apply_account(struct chat *chat, uint64_t index, const struct command *comma
     if (rc == 0 && out->outcome == COMMAND_OK) {
         atomic_store(&chat->account_changes.has_accounts, true);
         out->sequence = step.expires_ms;
-        out->created = step.is_imported;
+        out->created = step.is_imported || step.notices.is_incomplete;
         out->items = buf_bytes(result);
     }
     return rc;

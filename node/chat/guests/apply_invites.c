@@ -95,6 +95,7 @@ void invites_admit(struct record_access *records, const struct account_token *in
         if (!account_list_next(&rest, &id) ||
             find_open(records, invite->owner, id, &reached, &life) != COMMAND_OK ||
             life != invited_life) {
+            out->is_incomplete = true;
             continue;
         }
         reached.channel->pins++;
@@ -106,6 +107,8 @@ void invites_admit(struct record_access *records, const struct account_token *in
         if (!reached.is_private &&
             (invite->is_guest == 0 || guests_grant(&at, user_id) == COMMAND_OK)) {
             joins_add(&at, user_id, false);
+        } else {
+            out->is_incomplete = true;
         }
         reached.channel->pins--;
     }

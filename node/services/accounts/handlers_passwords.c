@@ -1,6 +1,7 @@
 /* Register, Login, ChangePassword and ConnectIdentity. Each catches up with the leader, hashes on
  * the password thread, and only then proposes its command: a refusal writes no log entry. */
 #include "base/errors.h"
+#include "base/log.h"
 #include "base/table_hash.h"
 #include "base/text_file.h"
 #include "base/unconst.h"
@@ -283,6 +284,16 @@ static bool register_prepare(struct work *work)
     return take_session(task);
 }
 
+static void register_applied(struct work *work)
+{
+    const Raftogram__V1__RegisterRequest *request = (const void *)work->call->request;
+    if (work->request.outcome == NODE_OK && work->request.result.created) {
+        log_warn("accounts", "a new account did not get all the channels of its invite",
+                 LOG_STR("event", "invite_channels_skipped"), LOG_STR("user", request->user_id));
+    }
+    session_applied(work);
+}
+
 /* ---- Login ---- */
 
 static void login_verify(struct password_job *job)
@@ -433,7 +444,7 @@ static void connect_identity_applied(struct work *work)
 const struct method_row password_methods[] = {
     METHOD(REGISTER, "Register", ANY_CALLER,
            METHOD_WRITES | METHOD_OPEN | METHOD_AUDITED | METHOD_NO_ALLOWANCE, register_prepare,
-           session_applied),
+           register_applied),
     METHOD(LOGIN, "Login", ANY_CALLER,
            METHOD_WRITES | METHOD_OPEN | METHOD_AUDITED | METHOD_NO_ALLOWANCE, login_prepare,
            session_applied),

@@ -227,6 +227,19 @@ test('an invite puts anybody into channels, and into a private one only while it
   assert.deepEqual((await call('new', 'ReadHistory', { channelId: secret })).messages.map(summaryOf), ['2 JOINED new']);
 });
 
+test('an invite skips a channel that was archived or made private since, and the node logs it', async () => {
+  const skipped = () => team.cluster.nodes.flatMap((node) => node.process.events('invite_channels_skipped')).map(({ user }) => user);
+  const [kept, archived, moved] = [await create('inv-kept'), await create('inv-archived'), await create('inv-moved')];
+  const code = await team.invite({ isGuest: true, channelIds: [kept, archived, moved] }, users.boss);
+  await inviteGuest('early', [kept]);
+  await call('boss', 'ArchiveChannel', { channelId: archived, isArchived: true });
+  await call('boss', 'MakeChannelPrivate', { channelId: moved });
+  await register('tardy', code);
+  assert.deepEqual(await idsOf('tardy'), [kept]);
+  await until('the event', () => skipped().includes('tardy'));
+  assert.equal(skipped().includes('early'), false);
+});
+
 test('a guest finds only the members of their channels', async (t) => {
   const channelId = await create('finding');
   users.cy = await team.join('cy', ['staff']);
