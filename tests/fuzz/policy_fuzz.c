@@ -64,8 +64,8 @@ static void encode_entry(struct input *input, struct buf *out)
         command = (struct command){.kind = COMMAND_GROUP, .value = buf_bytes(&value)};
         break;
     default:
-        mention_list_add(&value,
-                         &(struct mention_entry){true, (whom & 16) != 0, false, count, buf_bytes(&list)});
+        mention_list_add(&value, &(struct mention_entry){true, (whom & 16) != 0, false, count,
+                                                         buf_bytes(&list)});
         command.kind = COMMAND_SEND_MESSAGE;
         command.mentions = buf_bytes(&value);
         command.message_kind = what % 8 < 6 ? MESSAGE_PLAIN : (uint8_t)(what % 8 - 5);

@@ -37,8 +37,9 @@ static bool generate(void *context, struct team_draft *draft)
         .posters = buf_bytes(&draft->payload),
     };
     policy_change_encode(&change, &draft->value);
-    draft->command = (struct command){
-        .kind = COMMAND_SET_POLICY, .value = buf_bytes(&draft->value), .guard = draft->command.guard};
+    draft->command = (struct command){.kind = COMMAND_SET_POLICY,
+                                      .value = buf_bytes(&draft->value),
+                                      .guard = draft->command.guard};
     return true;
 }
 

@@ -4,12 +4,13 @@
 #include "chat/groups/group_queries.h"
 #include "unit/chat/private_fixture.h"
 
-static enum command_outcome change(struct fixture *f, enum group_operation operation, const char *id,
-                                   struct bytes members)
+static enum command_outcome change(struct fixture *f, enum group_operation operation,
+                                   const char *id, struct bytes members)
 {
     const struct bytes name = bytes_of_text(operation == GROUP_SET ? id : "");
     struct buf value = {0};
-    group_change_encode(&(struct group_change){operation, bytes_of_text(id), name, members}, &value);
+    group_change_encode(&(struct group_change){operation, bytes_of_text(id), name, members},
+                        &value);
     const enum command_outcome outcome =
         apply(f, (struct command){.kind = COMMAND_GROUP, .value = buf_bytes(&value)}).outcome;
     buf_finish(&value);
@@ -24,7 +25,8 @@ static struct command_cost mention(struct fixture *f, struct bytes ids, size_t c
     struct channel_info channel;
     struct message_page *page = NULL;
     struct command command = send_command("room", "", "text");
-    mention_list_add(&list, &(struct mention_entry){.is_decided = true, .count = count, .ids = ids});
+    mention_list_add(&list,
+                     &(struct mention_entry){.is_decided = true, .count = count, .ids = ids});
     command.mentions = buf_bytes(&list);
     const struct command_result result = apply(f, command);
     assert_int_equal(result.outcome, COMMAND_OK);

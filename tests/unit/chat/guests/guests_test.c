@@ -186,7 +186,8 @@ static void mention_in(const char *id)
 {
     struct buf mentions = {0};
     struct command send = saying("root", "@ann");
-    mention_list_add(&mentions, &(struct mention_entry){.is_decided = true, .count = 1, .ids = LIST("ann")});
+    mention_list_add(&mentions,
+                     &(struct mention_entry){.is_decided = true, .count = 1, .ids = LIST("ann")});
     send.channel_id = bytes_of_text(id);
     send.mentions = buf_bytes(&mentions);
     DONE(f, send);

@@ -1,6 +1,7 @@
-/* What the tests of processes cannot see: the option `claims`, the hints, and the creator's scan. */
-#include "chat/policy/policy.h"
+/* What the tests of processes cannot see: the option `claims`, the hints, and the creator's scan.
+ */
 #include "chat/channels/apply_managers.h"
+#include "chat/policy/policy.h"
 #include "chat/policy/policy_hints.h"
 #include "unit/chat/private_fixture.h"
 
@@ -23,7 +24,8 @@ static enum command_outcome set(struct fixture *f, const char *sender, uint64_t 
                                 uint64_t rules)
 {
     struct buf value = {0};
-    policy_change_encode(&(struct policy_change){claims, rules, bytes_of_text("room"), {0}}, &value);
+    policy_change_encode(&(struct policy_change){claims, rules, bytes_of_text("room"), {0}},
+                         &value);
     const struct command command = {.kind = COMMAND_SET_POLICY, .value = buf_bytes(&value)};
     const enum command_outcome outcome = apply(f, from(sender, 0, command)).outcome;
     buf_finish(&value);
@@ -111,7 +113,8 @@ static void test_an_invalid_change_is_refused(void **state)
     struct fixture f;
     open_room(&f);
     assert_int_equal(set(&f, "ann", CLAIM_CREATE, RULE_POSTING), COMMAND_REFUSED);
-    assert_int_equal(set(&f, "ann", CLAIM_CREATE, RULES_ARE_SET | RULES_BY_MANAGE), COMMAND_REFUSED);
+    assert_int_equal(set(&f, "ann", CLAIM_CREATE, RULES_ARE_SET | RULES_BY_MANAGE),
+                     COMMAND_REFUSED);
     assert_int_equal(set(&f, "ann", CLAIMS_MAX + 1, RULES_ARE_SET), COMMAND_REFUSED);
     fixture_close(&f);
 }
