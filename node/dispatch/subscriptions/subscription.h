@@ -25,10 +25,10 @@ struct dispatch_subscription {
     bool is_posted : 1; /* `job` is queued */
     bool is_close_wanted : 1;
 
-    /* Of WatchChannels: `channel_id` is the reader's id, then the prefix. These never change, and
-     * keep the bits of the lock apart from those of the thread. */
+    /* These never change, and keep the bits of the lock apart from those of the thread. */
     struct {
-        bool is_watcher : 1;
+        bool is_live_only : 1;
+        bool is_watcher : 1; /* `channel_id` is then the reader's id, and after it the prefix */
         bool is_joined_only : 1;
         bool is_badges_only : 1;
     };
@@ -37,7 +37,6 @@ struct dispatch_subscription {
     bool is_begun : 1;  /* `job` has run */
     bool is_opened : 1; /* `opened` was called */
     bool is_closing : 1;
-    bool is_live_only : 1;
     bool is_at_oldest : 1; /* the first page begins at the channel's oldest message */
     bool is_paced : 1;     /* its next page waits for the reader's paced_until_ns */
     bool is_of_guest : 1;  /* at its last check */
