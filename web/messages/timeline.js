@@ -4,6 +4,7 @@
 // the channel; otherwise they are only counted. Failed reads are reported at the edge where the messages
 // are missing, and repeated on request.
 import { Status } from '../raftogram.js';
+import { isGuest } from '../guests/guests.js';
 import { isPrivateId } from '../people/channel_names.js';
 import { byId, make, perFrame, setText } from '../lib/dom.js';
 import { dayNumber, explain, plural } from '../lib/format.js';
@@ -176,12 +177,14 @@ export class Timeline extends EventTarget {
           this.#onMoved(channelId, movedTo(error));
           return;
         }
-        const isMissing = Object.hasOwn(ABSENCES, error.reason);
-        const isDenied = error.code === Status.PERMISSION_DENIED;
+        // A guest's permission is their membership.
+        const reason = error.reason === 'FORBIDDEN' && isGuest() ? 'REMOVED_FROM_CHANNEL' : error.reason;
+        const isMissing = Object.hasOwn(ABSENCES, reason);
+        const isDenied = !isMissing && error.code === Status.PERMISSION_DENIED;
         const linked = this.#linked;
         if (isMissing || isDenied) this.#empty(channelId);
         this.#isMissing = isDenied ? isPrivateId(channelId) : isMissing; // a holder of `manage` may be no member
-        this.#fail('newer', error, () => this.open(channelId, linked), isMissing ? ABSENCES[error.reason] : isDenied ? NO_PERMISSION : '');
+        this.#fail('newer', error, () => this.open(channelId, linked), isMissing ? ABSENCES[reason] : isDenied ? NO_PERMISSION : '');
         this.#onEnded(isMissing || isDenied);
       },
     });

@@ -5,6 +5,7 @@ import { findings } from '../lib/axe.mjs';
 import { say } from '../lib/browser.mjs';
 import { openDetails } from '../lib/details.mjs';
 import { RETRY, office, press, see } from '../lib/office.mjs';
+import { fromAccountMenu } from '../lib/sidebar.mjs';
 
 const scene = office();
 
@@ -36,4 +37,21 @@ test('a guest is added after a warning, is labelled, is offered only what works,
   await press(guest, 'Leave', '#confirm-dialog');
   await see(guest, '#welcome', 'You are a guest');
   await admin.locator('#composer-audience').waitFor({ state: 'hidden' });
+});
+
+test('a guest who is removed loses the message box, and one whose time has ended is not enabled in vain', async () => {
+  const { code } = await scene.root.call('CreateInvite', { isGuest: true, channelIds: ['general'] }, RETRY);
+  const guest = await scene.open(await scene.team.register(code, 'gia', 'Gia'), '#general');
+  await say(guest, 'still here');
+  await see(guest, '#messages', 'still here');
+  await scene.root.call('RemoveChannelMember', { channelId: 'general', userId: 'gia' }, RETRY);
+  await see(guest, '#timeline-error-text', 'no longer a member');
+  assert.equal(await guest.getByRole('button', { name: 'Attach files' }).isVisible(), false);
+
+  await scene.root.call('SetGuest', { userId: 'gia', isGuest: true, untilUnixMs: String(Date.now() + 1000) }, RETRY);
+  await guest.getByText('Your account was disabled').waitFor();
+  const admin = await scene.open(scene.root, '#general');
+  await fromAccountMenu(admin, '#admin-button');
+  for (const name of [/^Gia/, /hand over/i, 'Enable account']) await admin.locator('dialog[open]').getByRole('button', { name }).click();
+  await see(admin, '#access-form .form-error', 'last day as a guest has passed');
 });
