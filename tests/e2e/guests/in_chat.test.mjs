@@ -1,3 +1,4 @@
+// Long: four pages, and a wait for the leader to disable a guest.
 // A guest in the chat: how members see one, and what one is offered.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
