@@ -7,10 +7,10 @@ import { saveSecret } from '../integration/lib/logins.mjs';
 import { RELEASES, TODAY, assertNothingQuarantined, execute } from './lib/builds.mjs';
 
 const CALLS = {
+  TrashChannel: { channelId: 'trashed' },
   AddChannelMembers: { channelId: 'restricted', userIds: ['root'] },
   RemoveChannelMember: { channelId: 'restricted', userId: 'root' },
   SetChannelPolicy: { channelId: 'restricted', policy: { posting: 'RESTRICTED' } },
-  TrashChannel: { channelId: 'trashed' },
   MakeChannelPrivate: { channelId: 'moved' },
   SetGuest: { userId: 'ann', isGuest: true },
   CreateInvite: { isGuest: true, channelIds: ['a'] },
@@ -30,6 +30,7 @@ for (const release of RELEASES.filter(({ format }) => format === 10)) {
     await team.join('ann');
     const boss = await team.join('boss', ['boss']);
     for (const channelId of ['restricted', 'trashed', 'moved']) await team.call(boss, 'CreateChannel', { channelId });
+    await team.call(team.operator, 'JoinChannel', { channelId: 'restricted' });
 
     const lead = (node) => until(`${node.id} to lead`, async () => {
       const current = await cluster.leader();
@@ -74,6 +75,9 @@ for (const release of RELEASES.filter(({ format }) => format === 10)) {
     assert.equal((await call('GetUsers', { userIds: ['ann'] })).users[0].isGuest, true);
     assert.deepEqual((await call('ListGroups')).groups[0].memberIds, ['root']);
     assert.equal((await call('GetOrganization')).name, 'Acme');
+    assert.equal((await call('ListAdminEvents')).events.at(-1).method, 'TrashChannel', 'the first call of the format is an event too');
+    // Nothing has kept the id of the operator, who has no account.
+    assert.equal(await outcomeOf(call('MakeChannelPrivate', { channelId: 'restricted' })), 'FAILED_PRECONDITION JOINS_INCOMPLETE');
     cluster.nodes.forEach(assertNothingQuarantined);
   });
 }

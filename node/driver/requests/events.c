@@ -20,8 +20,14 @@ bool node_add_event(struct node *node, struct node_request *request)
 {
     struct node_status status;
     node_report_formats(node, &status);
-    const bool is_recorded = status.used_format >= COMMAND_TEAM_FORMAT || status.may_fence;
-    return set_event(node, request, is_recorded ? request->event : (struct bytes){0});
+    if (status.used_format >= COMMAND_TEAM_FORMAT || status.may_fence) {
+        return set_event(node, request, request->event);
+    }
+    /* A command that needs the format anyway loses nothing by its event. */
+    return node_remove_event(node, request) &&
+           (command_format((struct bytes){request->command, request->command_size}) <
+                COMMAND_TEAM_FORMAT ||
+            set_event(node, request, request->event));
 }
 
 bool node_remove_event(struct node *node, struct node_request *request)
