@@ -57,7 +57,10 @@ class Directory {
     this.#client = client;
     const poll = () => { if (!document.hidden) this.#pollRecent(); };
     client.on('hello', () => this.#pollRecent());
-    client.on('identity', ({ subject }) => { this.ownUserId = subject; });
+    client.on('identity', ({ subject }) => {
+      if (subject === this.ownUserId) this.refresh(subject, 0); // the user may have become a guest, or a member
+      this.ownUserId = subject;
+    });
     document.addEventListener('visibilitychange', poll);
     setInterval(poll, POLL_MS);
   }

@@ -38,6 +38,13 @@ test('a guest is added after a warning, is labelled, is offered only what works,
   await press(guest, 'Leave', '#confirm-dialog');
   await see(guest, '#welcome', 'You are a guest');
   await admin.locator('#composer-audience').waitFor({ state: 'hidden' });
+
+  // The open page follows both changes long before its next poll of accounts.
+  await scene.root.call('SetRoles', { userId: 'gus', roles: ['member'] }, RETRY);
+  for (const isGuest of [false, true]) {
+    await scene.root.call('SetGuest', { userId: 'gus', isGuest }, RETRY);
+    await guest.locator('#browse-button').waitFor({ state: isGuest ? 'hidden' : 'visible', timeout: 10000 });
+  }
 });
 
 test('a guest who is removed loses the message box, and one whose time has ended is not enabled in vain', async () => {
