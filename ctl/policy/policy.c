@@ -1,6 +1,7 @@
 /* Shows and changes a channel's policy. */
 #include "policy/policy.h"
 
+#include "accounts/accounts.h"
 #include "channels/channel.h"
 #include "channels/conversations.h"
 #include "cli/complain.h"
@@ -107,6 +108,36 @@ static int set(struct cluster *cluster, const struct arguments *arguments,
     return code;
 }
 
+/* The subject of a JWT or a certificate needs no account, so this is only a warning. Without
+ * accounts the call fails. */
+static void warn_of_strangers(struct cluster *cluster, const struct arguments *arguments,
+                              struct users *posters)
+{
+    Raftogram__V1__GetUsersRequest request = RAFTOGRAM__V1__GET_USERS_REQUEST__INIT;
+    request.user_ids = posters->ids;
+    request.n_user_ids = posters->count;
+    const struct cluster_call call = {
+        .path = ACCOUNTS_PATH("GetUsers"),
+        .request = &request.base,
+        .response = &raftogram__v1__get_users_response__descriptor,
+    };
+    struct answer answer;
+    Raftogram__V1__GetUsersResponse *found = (void *)cluster_call_at(
+        cluster, cluster_current(cluster), &call, arguments->timeout_ms, &answer);
+    (void)fflush(stdout);
+    for (size_t i = 0; found != NULL && i < posters->count; i++) {
+        bool has_account = false;
+        for (size_t j = 0; j < found->n_users; j++) {
+            has_account |= strcmp(found->users[j]->user_id, posters->ids[i]) == 0;
+        }
+        if (!has_account) {
+            accounts_say(stderr, "No account has the id \"%.256s\". Check its spelling and case.",
+                         posters->ids[i]);
+        }
+    }
+    raftogram__v1__get_users_response__free_unpacked(found, NULL);
+}
+
 /* Rules that are not named stay: the service takes a policy as a whole. */
 int policy_run(struct cluster *cluster, const struct arguments *arguments)
 {
@@ -127,6 +158,9 @@ int policy_run(struct cluster *cluster, const struct arguments *arguments)
         policy = policy_of(page->channels[0]);
         code = read_changes(arguments, &policy, &posters);
         code = code == 0 ? set(cluster, arguments, &policy) : code;
+    }
+    if (code == 0 && posters.count > 0) {
+        warn_of_strangers(cluster, arguments, &posters);
     }
     raftogram__v1__list_channels_response__free_unpacked(page, NULL);
     buf_finish(&posters.text);

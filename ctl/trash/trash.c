@@ -9,16 +9,47 @@
 #include "json/json.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #define SERVICE "/raftogram.v1.Messenger/"
 #define PAGE_CHANNELS_MAX 1000 /* of one ListTrash */
+
+/* Unlike channel_find(), it accepts a manager who may list no channels. */
+static int find_default(struct cluster *cluster, char *channel_id, bool *is_default)
+{
+    Raftogram__V1__ListChannelsRequest request = RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__INIT;
+    Raftogram__V1__ListChannelsResponse *page = NULL;
+    struct answer refusal;
+    request.prefix = channel_id;
+    request.limit = 1;
+    const struct cluster_call call = {
+        .kind = CALL_READ,
+        .path = SERVICE "ListChannels",
+        .what = "channel",
+        .name = channel_id,
+        .may_be_forbidden = true,
+        .refusal = &refusal,
+        .request = &request.base,
+        .response = &raftogram__v1__list_channels_response__descriptor,
+    };
+    const int code = cluster_call(cluster, &call, (ProtobufCMessage **)&page);
+    *is_default = page != NULL && page->n_channels > 0 && page->channels[0]->is_default &&
+                  strcmp(page->channels[0]->channel_id, channel_id) == 0;
+    raftogram__v1__list_channels_response__free_unpacked(page, NULL);
+    return code;
+}
 
 int trash_put(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__TrashChannelRequest request = RAFTOGRAM__V1__TRASH_CHANNEL_REQUEST__INIT;
     Raftogram__V1__TrashChannelResponse *response;
     request.channel_id = field_of_text(arguments->operands[1]);
-    const int code =
+    bool was_default = false;
+    int code = arguments->is_json ? 0 : find_default(cluster, request.channel_id, &was_default);
+    if (code != 0) {
+        return code;
+    }
+    code =
         channel_call(cluster, CALL_ONCE, SERVICE "TrashChannel", request.channel_id, &request.base,
                      &raftogram__v1__trash_channel_response__descriptor, &response);
     if (code != 0) {
@@ -29,6 +60,9 @@ int trash_put(struct cluster *cluster, const struct arguments *arguments)
     } else {
         accounts_say(stdout, "%s is in the trash; channel restore brings it back",
                      request.channel_id);
+    }
+    if (was_default) {
+        accounts_say(stdout, "It is no longer a default channel, also after a restore.");
     }
     raftogram__v1__trash_channel_response__free_unpacked(response, NULL);
     return EXIT_DONE;

@@ -229,7 +229,8 @@ test('raftogramctl shows and changes it', async () => {
   const channelId = await create('ctl');
   const flags = ['-addr', follower.grpc, '-timeout', '30s', '-token-file', saveSecret(team.cluster.dir, 'max.token', tokenOf('max'))];
   const run = (...args) => ctl([...flags, 'channel', 'policy', channelId, ...args]);
-  await run('posting=restricted', 'posters=bob,cy');
+  assert.match((await run('posters=bob,typo,cy')).stderr, /^No account has the id "typo"[^\n]*\n$/);
+  assert.equal((await run('posting=restricted', 'posters=bob,cy')).stderr, '');
   await run('everyone=restricted');
   assert.match((await run()).stdout, /^RULE.*\nposting +restricted\nreplying +anyone\neveryone +restricted\ncurating +anyone\nposters +bob,cy\n$/);
   assert.deepEqual(JSON.parse((await run('posters=', 'everyone=anyone', '-o', 'json')).stdout), { ...OPEN, posting: RESTRICTED });

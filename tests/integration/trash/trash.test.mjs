@@ -324,7 +324,10 @@ test('raftogramctl trashes, lists and restores, and on a terminal asks before it
     JSON.stringify([['(yes/no)', `${reply}\n`]]), join(BUILD, 'raftogramctl'), ...flags, 'channel', ...args])).stdout);
   const channelId = await create('by-ctl');
   await say('ann', channelId, 'text');
-  assert.match(await run('trash', channelId), /by-ctl is in the trash/);
+  await call('max', 'SetChannelDefault', { channelId, isDefault: true });
+  assert.match(await run('trash', channelId), /by-ctl is in the trash.*\nIt is no longer a default channel, also after a restore/);
+  await run('restore', channelId);
+  assert.match(await run('trash', channelId), /^by-ctl is in the trash.*\n$/);
   assert.match(await run('trashed'), /^by-ctl +1 +max +20\d\d-/m);
   assert.deepEqual(idsOf(JSON.parse(await run('trashed', '-o', 'json'))), [channelId]);
   assert.match(await run('restore', channelId), /by-ctl is restored/);
