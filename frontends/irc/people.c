@@ -19,6 +19,7 @@ struct person {
     char real_name[IRC_REAL_NAME_BYTES_MAX + 1];
     bool has_account;
     bool is_disabled;
+    bool is_guest;
     bool is_present;
 };
 
@@ -148,6 +149,7 @@ static void on_accounts(struct irc_request *request)
                            IRC_SHORT(accounts->users[i]->display_name, IRC_REAL_NAME_BYTES_MAX));
             person->has_account = true;
             person->is_disabled = accounts->users[i]->is_disabled;
+            person->is_guest = accounts->users[i]->is_guest;
         }
     }
     if (client_is_transient(&request->call.status)) {
@@ -282,6 +284,9 @@ static void reply_whois(struct irc_request *request)
     }
     if (person->has_account) {
         irc_numeric(request, 330, "%s %s :is the account", nick, person->user_id);
+    }
+    if (person->is_guest) {
+        irc_numeric(request, 320, "%s :is a guest", nick);
     }
     irc_numeric(request, 318, "%s :End of /WHOIS list", asked);
 }

@@ -27,6 +27,7 @@ static void on_users(struct mcp_call *call)
             if (strcmp(author_of(item), user->user_id) == 0) {
                 mcp_put(call, item, "authorName", json_string(user->display_name));
                 mcp_show_flag(call, item, "isFromBot", user->is_bot);
+                mcp_show_flag(call, item, "isFromGuest", user->is_guest);
             }
         }
     }
