@@ -2,7 +2,6 @@
 #include "accounts/accounts.h"
 #include "accounts/roles.h"
 #include "accounts/unclaimed.h"
-#include "base/clock.h"
 #include "cli/action.h"
 #include "cli/complain.h"
 #include "cli/field.h"
@@ -319,15 +318,7 @@ static int set_disabled(struct cluster *cluster, const struct arguments *argumen
         return code;
     }
     bool has_account = found->n_users > 0;
-    const int64_t end_ms = has_account ? found->users[0]->guest_until_unix_ms : 0;
     protobuf_c_message_free_unpacked(&found->base, NULL);
-    /* The leader would disable the account again at once. */
-    if (!request.is_disabled && end_ms != 0 && end_ms <= clock_wall_ms(clock_system())) {
-        complain(
-            "user \"%.256s\": the guest's end date has passed; first change it with user guest",
-            request.user_id);
-        return EXIT_REFUSED;
-    }
     if (!has_account && strcmp(action, "disable") == 0) {
         complain("user \"%.256s\": no such account (USER_NOT_FOUND); see raftogramctl user list. "
                  "For the subject of a JWT, a certificate or the users file, use user block",

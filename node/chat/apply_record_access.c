@@ -210,7 +210,9 @@ void records_put_account(struct record_access *records, const struct account *be
 {
     const struct account none = {0};
     before = before != NULL ? before : &none;
-    if (before == &none || !bytes_equal(before->name, after->name)) {
+    /* The directory (services/accounts/directory.h) also follows the flags that change rarely. */
+    if (before == &none || !bytes_equal(before->name, after->name) ||
+        ((before->flags ^ after->flags) & ~(uint64_t)ACCOUNT_IS_QUIET) != 0) {
         note_rename(records, after->id);
     }
     if (!bytes_equal(before->email, after->email) || holds_email(before) != holds_email(after)) {

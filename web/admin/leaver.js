@@ -28,9 +28,6 @@ const ERASED = 'This account is erased. Its data leaves the servers’ disks at 
 function accessSection({ client, ownUserId }, user, redraw, news) {
   const { userId, isDisabled } = user;
   const action = async () => {
-    const endMs = Number((directory.account(userId) ?? user).guestUntilUnixMs ?? 0);
-    // The leader would disable the account again at once.
-    if (isDisabled && endMs > 0 && endMs <= Date.now()) throw new Error('Their last day as a guest has passed. Go back and change it first.');
     const text = userId === ownUserId ? 'You are logged out at once, and only another admin can enable you again.'
       : 'The account is locked out at once, and its webhooks pause until somebody adopts them. Its messages stay, and you can enable it again.';
     if (!isDisabled && !await confirmed({ title: `Disable ${nameText(userId)}?`, text, action: 'Disable' })) return;

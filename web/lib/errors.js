@@ -26,6 +26,7 @@ const BY_REASON = {
   TRASH_FULL: 'you have too many channels in the trash. Ask an admin to delete some of them permanently',
   GROUP_NOT_FOUND: 'there is no such group',
   TOO_MANY_GROUPS: 'there are too many groups. Delete one first',
+  GUEST_ENDED: 'their last day as a guest has passed. Change it first',
   TOO_MANY_GUEST_CHANNELS: 'that guest is in too many channels. Remove them from some first',
   REMOVED_FROM_CHANNEL: 'you are no longer a member',
   TARGET_NOT_FOUND: 'that message is not there any more',

@@ -632,6 +632,9 @@ static enum command_outcome set_disabled(struct step *step, bool is_disabled)
         if (is_disabled && is_last_admin(step)) {
             return COMMAND_LAST_ADMIN;
         }
+        if (!is_disabled && records_is_expired(&step->records, step->account.guest_until_ms)) {
+            return COMMAND_USER_DISABLED; /* the leader would disable the guest again at once */
+        }
         struct account after = step->account;
         after.flags ^= ACCOUNT_IS_DISABLED;
         update_account(step, &after);

@@ -139,11 +139,22 @@ static int list_words(struct batch *batch, struct person *person)
     return rc;
 }
 
+/* Each flag is indexed as a word that no text folds to. */
+static void add_flag_words(uint64_t flags, struct buf *words)
+{
+    for (char letter = '0'; flags != 0; flags >>= 1, letter++) {
+        if ((flags & 1) != 0) {
+            buf_append(words, (const char[]){' ', '!', letter, ' '}, 4);
+        }
+    }
+}
+
 static int add_account(struct batch *added, const struct account *account)
 {
     struct buf words = {0};
     (void)words_fold(account->id, &words);
     (void)words_fold(account->name, &words);
+    add_flag_words(account->flags, &words);
     struct person *person = buf_failed(&words) ? NULL : calloc(1, sizeof(*person) + words.size + 1);
     if (person != NULL) {
         memcpy(person->id, account->id.data, account->id.size);
@@ -317,11 +328,16 @@ static void run_query(const struct directory *directory, struct query *query)
     }
 }
 
-int directory_find(struct directory *directory, struct bytes query_text, const char *after,
-                   size_t limit, struct buf *out)
+int directory_find(struct directory *directory, struct bytes query_text, uint64_t flags,
+                   const char *after, size_t limit, struct buf *out)
 {
     struct buf folded = {0};
     (void)words_fold(query_text, &folded);
+    struct bytes rest = buf_bytes(&folded);
+    struct bytes word;
+    if (query_text.size == 0 || words_next(&rest, &word)) { /* a query of signs finds nobody */
+        add_flag_words(flags, &folded);
+    }
     struct query query = {.words = buf_bytes(&folded), .after = after, .limit = limit};
     query.found = (const char **)calloc(limit + 1, sizeof(*query.found));
     pthread_mutex_lock(&directory->lock);

@@ -243,12 +243,13 @@ static int list_indexed(struct user_rows *rows, size_t count, struct buf *ids, b
         rows->prefix = prefix;
         prefix.size = ACCOUNT_FOLDED_BYTES_MAX;
     }
-    count = rows->flag != 0 || rows->prefix.size > 0 ? PAGE_LIMIT_MAX : count;
-    int rc = request->query[0] != '\0'
-                 ? directory_find(&accounts_indexes_of(rows->work)->directory,
-                                  bytes_of_text(request->query), rows->after, count, ids)
-                 : chat_list_accounts(rows->work->dispatch->chat, prefix,
-                                      bytes_of_text(rows->after), count, ids);
+    count = (rows->flag != 0 && prefix.size > 0) || rows->prefix.size > 0 ? PAGE_LIMIT_MAX : count;
+    int rc =
+        request->query[0] != '\0' || (rows->flag != 0 && prefix.size == 0)
+            ? directory_find(&accounts_indexes_of(rows->work)->directory,
+                             bytes_of_text(request->query), rows->flag, rows->after, count, ids)
+            : chat_list_accounts(rows->work->dispatch->chat, prefix, bytes_of_text(rows->after),
+                                 count, ids);
     struct bytes id;
     for (struct bytes rest = buf_bytes(ids); account_list_next(&rest, &id);) {
         count--;
@@ -445,6 +446,12 @@ static void list_known_hooks(struct reader_job *job, struct reader *reader)
 static void set_disabled_applied(struct work *work)
 {
     const Raftogram__V1__SetDisabledRequest *request = (const void *)work->call->request;
+    if (work->request.outcome == NODE_OK && work->request.result.outcome == COMMAND_USER_DISABLED) {
+        dispatch_status_set(&work->call->status, DISPATCH_FAILED_PRECONDITION, "GUEST_ENDED",
+                            "the guest's end date has passed: first set a later one, or none");
+        dispatch_finish_work(work, NULL);
+        return;
+    }
     if (work_refuse_result(work)) {
         return;
     }

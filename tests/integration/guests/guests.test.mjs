@@ -272,6 +272,22 @@ test('a guest finds only the members of their channels', async (t) => {
   assert.deepEqual((await callTool(follower, users.gale, 'find_people', { query: 'bo' })).people.map(({ userId }) => userId), ['boss']);
 });
 
+test('IRC and MCP say who is a guest', async (t) => {
+  const channelId = await create('labels');
+  await inviteGuest('gwyn', [channelId]);
+  for (const who of ['gwyn', 'boss']) await say(who, channelId, 'hello');
+  const irc = new IrcClient(follower.irc);
+  t.after(() => irc.close());
+  await irc.register('ann', { pass: tokenOf('ann') });
+  const whois = async (nick) => (await irc.ask(`WHOIS ${nick}`)).map(({ raw }) => raw).join('\n');
+  assert.match(await whois('gwyn'), / 320 ann gwyn :is a guest/);
+  assert.doesNotMatch(await whois('boss'), / 320 /);
+  const tool = (name, input) => callTool(follower, users.ann, name, input);
+  assert.equal((await tool('find_people', { query: 'gwyn' })).people[0].isGuest, true);
+  assert.deepEqual((await tool('list_members', { channelId })).people.map(({ isGuest }) => isGuest), [undefined, true]);
+  assert.deepEqual((await tool('read_messages', { channelId })).messages.map(({ isFromGuest }) => isFromGuest), [true, undefined]);
+});
+
 test('a mention in another channel does not reach a guest', async () => {
   const [mine, elsewhere] = await Promise.all(['inbox', 'elsewhere'].map(create));
   const mention = (channelId) => ({ channelId, mentioned: { userIds: ['ivy'] } });
@@ -291,11 +307,19 @@ test('the leader disables a guest at the end date', async () => {
   assert.equal(Number((await inviteGuest('gary', [], { guestUntilUnixMs: later })).guestUntilUnixMs), later);
   assert.equal(Number((await call('ann', 'GetUsers', { userIds: ['gary'] })).users[0].guestUntilUnixMs), 0);
   await inviteGuest('greta', [], { guestUntilUnixMs: later });
+  assert.deepEqual(await found('root', { filter: 'DISABLED' }), []);
   await call('root', 'SetGuest', { userId: 'gary', isGuest: true, untilUnixMs: Date.now() + 200 });
   await until('the end', async () => (await userOf('gary')).isDisabled);
   assert.deepEqual([await outcome('gary', 'WhoAmI'), await outcome('greta', 'WhoAmI')], ['UNAUTHENTICATED USER_DISABLED', 'OK']);
   assert.deepEqual(await found('root', { filter: 'DISABLED' }), ['gary']);
   assert.deepEqual(await found('root', { filter: 'GUESTS', prefix: 'gr' }), ['greta']);
+  const searches = [{ query: 'ga' }, { query: 'gr' }, { query: '!' }, { afterUserId: 'gary' }];
+  assert.deepEqual(await Promise.all(searches.map((request) => found('root', { filter: 'DISABLED', ...request }))), [['gary'], [], [], []]);
+
+  assert.equal(await outcome('root', 'SetDisabled', { userId: 'gary' }), 'FAILED_PRECONDITION GUEST_ENDED');
+  await call('root', 'SetGuest', { userId: 'gary', isGuest: true, untilUnixMs: later });
+  await call('root', 'SetDisabled', { userId: 'gary' });
+  assert.deepEqual(await found('root', { filter: 'DISABLED' }), []);
 });
 
 test('an imported guest gets the channels that list them, and is told how to claim the account', async () => {
