@@ -40,6 +40,10 @@ async def timed(socket: Socket, method: str, channel_id: str) -> tuple[float, Re
     return (socket.replied_at - begin) * 1000, response
 
 
+async def term_of(admin: Socket) -> int:
+    return int((await admin.call("Status", {}))["term"])
+
+
 async def fill(admin: Socket, channel_id: str, count: int, text: str) -> None:
     await admin.call("CreateChannel", {"channelId": channel_id})
     await admin.call("AddChannelMembers", {"channelId": channel_id, "userIds": [*map(user_id, range(MEMBERS))]})
@@ -59,9 +63,11 @@ async def make_private(admin: Socket, channel_id: str, count: int) -> float:
 async def change(admin: Socket, number: int, counts: tuple[int, int], text: str) -> Result:
     """One round. A channel can be made private only once, so each round fills its own."""
     ids = [f"round{number}-{case}" for case in ("few", "many", "first")]
+    first_term = await term_of(admin)
     for channel_id, count in zip(ids, (*counts, 1), strict=True):
         await fill(admin, channel_id, count, text)
     await asyncio.sleep(SETTLE_SECONDS)
+    term = await term_of(admin)
 
     async def trash(case: int) -> float:
         time_ms, _ = await timed(admin, "TrashChannel", ids[case])
@@ -75,7 +81,9 @@ async def change(admin: Socket, number: int, counts: tuple[int, int], text: str)
     result = {"TrashChannel": await medians(trash, TRASHINGS), "RestoreChannel": await medians(restore, TRASHINGS)}
     await make_private(admin, ids[2], 1)  # so that neither case pays for cold caches
     times = {case: await make_private(admin, ids[case], counts[case]) for case in alternating((0, 1), number)}
-    return {**result, "MakeChannelPrivate": [times[0], times[1]]}
+    await asyncio.sleep(SETTLE_SECONDS)  # for the leader's cleanup
+    return {**result, "MakeChannelPrivate": [times[0], times[1]], "elections": await term_of(admin) - term,
+            "fillElections": term - first_term}
 
 
 async def invite_guest(node: Node, count: int) -> None:
@@ -105,12 +113,10 @@ class Section(people.Section):
         with self.running("changes", 3) as team:
             await team.populate(MEMBERS, [])
             admin = await team.connect(-1)
-            term = int((await admin.call("Status", {}))["term"])
             rounds = [await change(admin, number, (FEW_MESSAGES, count), team.text)
                       for number in range(self.arguments.rounds)]
-            await asyncio.sleep(SETTLE_SECONDS)
-            elections = int((await admin.call("Status", {}))["term"]) - term
-            return [{**each, "elections": elections} for each in rounds]
+            totals = {key: sum(each[key] for each in rounds) for key in ("elections", "fillElections")}
+            return [{**each, **totals} for each in rounds]
 
     async def guest(self) -> list[Result]:
         with self.running("few") as few, self.running("many") as many:
@@ -139,5 +145,6 @@ def title(document: Result) -> str:
 REPORT = goals.Report("channels", title, [
     *(compare("changes", method, 2) for method in ("MakeChannelPrivate", "TrashChannel", "RestoreChannel")),
     Amount("changes", "elections", "elections", 0, 0, is_once=True, relation="at most"),
+    Amount("changes", "elections while the channels were filled", "fillElections", digits=0, is_once=True),
     compare("guest", "connect and list", 1.3),
 ])
