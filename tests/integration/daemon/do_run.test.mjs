@@ -186,7 +186,7 @@ describe('./do run', () => {
     await start();
 
     const rows = await logIn();
-    assert.match(readFileSync(join(folder, 'data/demo/import.log'), 'utf8'), /^Imported 44 accounts, 100 channels, 17\d{3} messages/m);
+    assert.match(readFileSync(join(folder, 'data/demo/import.log'), 'utf8'), /^Imported 46 accounts, 100 channels, 17\d{3} messages/m);
     assert.doesNotMatch(readFileSync(join(folder, 'data/demo/import.log'), 'utf8'), /skipped/i);
     assert.ok(rows.filter(({ unread }) => unread > 0).length >= 5);
     assert.deepEqual(new Set((await call('Messenger/ListInbox')).items.map(({ reason }) => reason)), new Set(['MENTION', 'REPLY']));

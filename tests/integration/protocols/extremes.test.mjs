@@ -84,6 +84,7 @@ describe('extreme requests', () => {
           const code = await call(method, request, socket);
           assert.ok(!FAULTS.includes(code), `${code}: ${method.path} ${JSON.stringify(request).slice(0, 500)}`);
           if (request.isArchived) await cluster.client(node).call(cluster.client(node).messenger, 'ArchiveChannel', { channelId: 'c' });
+          if (method.path.endsWith('/TrashChannel')) await cluster.client(node).call(cluster.client(node).messenger, 'RestoreChannel', { channelId: 'c' });
         }
         await socket.close();
       }
