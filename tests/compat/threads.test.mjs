@@ -40,9 +40,9 @@ for (const release of RELEASES.filter((build) => build.has('FollowThread') && !b
     await until('a round of the job that finalizes a new cluster', async () =>
       /^raftogram_job_last_success\w*\{name="fence"\} [1-9]/m.test(await (await fetch(`http://${node.http}/metrics`, { headers: team.operator })).text()));
     assert.deepEqual(await listed(), { texts: ['new', 'old'], isPartial: true });
-    assert.deepEqual(await members(), ['ann', 'root']);
+    assert.deepEqual(await members(), ['ann', 'operator', 'root']);
     await team.call(team.root, 'RemoveChannelMember', { channelId: 'a' });
-    assert.deepEqual(await members(), ['ann']);
+    assert.deepEqual(await members(), ['ann', 'operator']);
 
     await restartAs(release);
     await discuss('back', ann, team.root);
@@ -51,6 +51,6 @@ for (const release of RELEASES.filter((build) => build.has('FollowThread') && !b
     await until('the index of follows', async () => !(await listed()).isPartial);
     assert.deepEqual((await listed()).texts, ['back', 'new', 'old', 'quiet']);
     assert.equal(await addRoot(), 'OK');
-    assert.deepEqual(await members(), ['ann', 'root']);
+    assert.deepEqual(await members(), ['ann', 'operator', 'root']);
   });
 }

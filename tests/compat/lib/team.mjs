@@ -145,7 +145,6 @@ auth:
     const { code } = await this.call('root', 'CreateInvite', { roles: ['member'], maxUses: 3 });
     for (const userId of ['amy', 'ben', 'cat']) await register(userId, code);
     await this.attempt('nobody', 'Register', { code, userId: 'late', password: PASSWORD });
-    await this.call('admin', 'CreateInvite', { userId: 'cat' });
     await this.call('amy', 'SetProfile', { displayName: 'Эми' });
     await this.call('ben', 'ChangePassword', { oldPassword: PASSWORD, newPassword: NEW_PASSWORD });
     await this.acquire('loggedOut', 'nobody', 'Login', { userId: 'ben', password: NEW_PASSWORD });
@@ -155,6 +154,8 @@ auth:
       await this.call('root', 'CreateBot', { userId, displayName: 'A bot', roles: ['member'] });
       await this.acquire(userId, 'root', 'CreateToken', { userId, name: 'kept' });
     }
+    // An admin event, which finalizes a new cluster. Bots' tokens would name their creator after it.
+    await this.call('admin', 'CreateInvite', { userId: 'cat' });
     const { tokenId } = await this.acquire('revoked', 'amy', 'CreateToken', { name: 'revoked', ttlMs: 3600000 });
     await this.call('root', 'RevokeToken', { tokenId });
     await this.call('root', 'SetRoles', { userId: 'bot', roles: ['reader'] });
