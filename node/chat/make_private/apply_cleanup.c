@@ -49,10 +49,12 @@ static void end_follow(struct step *step, uint64_t root, const struct reader_key
     step->cleanup.followed_sequence = step->at.last_sequence;
 }
 
+/* Somebody who is added after the move follows behind their JOINED message. Times could not tell
+ * that, because a new leader's clock may be behind. */
 static void end_earlier_follow(struct step *step, uint64_t root, const struct reader_key *reader)
 {
     const struct follower follower = get_follower(step, root, reader);
-    if (follower.state == FOLLOWER_FOLLOWING && follower.followed_ms <= step->cleanup.moved_ms &&
+    if (follower.state == FOLLOWER_FOLLOWING && follower.floor <= step->cleanup.last_sequence &&
         was_left_out(step, reader)) {
         end_follow(step, root, reader);
     }

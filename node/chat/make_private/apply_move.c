@@ -173,7 +173,6 @@ static void put_readers(struct step *step, const struct attended *at)
     const struct move_cleanup cleanup = {
         .stored_id = at->stored_id,
         .last_sequence = at->last_sequence,
-        .moved_ms = (uint64_t)step->command->timestamp_ms,
         .members = {readers, step->entry_count * sizeof(*readers)},
     };
     RECORDS_PUT(at->records, &cleanup, move_cleanup_record, at->life);

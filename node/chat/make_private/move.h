@@ -57,8 +57,7 @@ enum move_stage { MOVE_AT_READERS, MOVE_AT_MESSAGES };
 
 struct move_cleanup {
     struct bytes stored_id;
-    uint64_t last_sequence; /* of the channel at the move */
-    uint64_t moved_ms;
+    uint64_t last_sequence;     /* of the channel at the move */
     struct bytes members;       /* the struct reader_key of each first member, ascending */
     uint64_t followed_sequence; /* up to it, a follow that has ended may have got replies */
     uint64_t stage;

@@ -43,7 +43,6 @@ static void reconcile_former_ids(struct checker *checker)
 static const struct record_field cleanup_fields[] = {
     RECORD_FIELD(move_cleanup, stored_id, STORE_ID_BYTES_MAX, MEANS_CHANNEL_ID),
     RECORD_NUMBER(move_cleanup, last_sequence),
-    RECORD_NUMBER(move_cleanup, moved_ms),
     RECORD_BYTES(move_cleanup, members, (MOVE_MEMBERS_MAX + 1) * sizeof(struct reader_key)),
     RECORD_NUMBER(move_cleanup, followed_sequence),
     RECORD_NUMBER(move_cleanup, stage),
