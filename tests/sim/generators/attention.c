@@ -142,7 +142,8 @@ static void check_mentions(const struct team_entry *entry)
         const int person = team_find_person(id);
         if (person == TEAM_NONE || person == entry->author ||
             !entry->after->people[person].exists ||
-            team_has_flag(entry->after, person, ACCOUNT_IS_ERASED | ACCOUNT_IS_GUEST)) {
+            team_has_flag(entry->after, person, ACCOUNT_IS_ERASED) ||
+            team_has_flag(entry->after, person, ACCOUNT_IS_GUEST)) {
             continue;
         }
         struct inbox inbox = {.replica = &replica,

@@ -106,7 +106,7 @@ static void follow(void *context, const struct team_entry *entry)
     for (int i = TEAM_CHANNELS; i-- > 0;) {
         if (team_is_new_life(entry, i)) {
             model->topics[i] =
-                i == TEAM_MOVED_CHANNEL && from != TEAM_NONE ? model->topics[from] : 0;
+                (char)(i == TEAM_MOVED_CHANNEL && from != TEAM_NONE ? model->topics[from] : 0);
         }
     }
     if (entry->command.kind == COMMAND_SET_TOPIC && entry->result.outcome == COMMAND_OK) {

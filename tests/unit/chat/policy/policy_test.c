@@ -52,7 +52,7 @@ static void test_a_send_with_claims_decodes_with_any_head(void **state)
         command_encode(&message, &entries[0]);
         message.mentions.size *= 2;
         command_batch_begin_from(&batch, &message, &entries[1]);
-        for (uint8_t claims = 0; claims <= SENDER_IS_STATED; claims++) {
+        for (uint8_t claims = 0; claims <= (uint8_t)SENDER_IS_STATED; claims++) {
             message.claims = claims;
             command_batch_add(&batch, &message);
         }
