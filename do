@@ -35,7 +35,7 @@ usage: ./do COMMAND [ARGUMENT...]
                    simulation, and real clusters for each feature, frontend and library, and the web UI.
                    Installs only what these need
   test --rest      all other tests: long files, compat, chaos, mutants, sanitizers, packages, lint
-  test --all       both, one after the other, as CI does; takes about 50 minutes on 2 cores
+  test --all       both, one after the other, as CI does
   test FEATURE...  the unit, integration and browser tests of a feature, long ones included: messages
                    channels attention accounts people files hooks push search import presence cluster kv, or another folder
   test STAGE...    whole stages: unit layers format integration clients e2e compat kubernetes chaos
