@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
+#include <unistd.h>
 
 #define LOOK_MS 100
 
@@ -282,6 +284,7 @@ int destination_open_bucket(const struct config_s3 *config, struct errand *erran
         .bucket = bucket->config.bucket,
         .region = bucket->config.region,
         .prefix = bucket->config.prefix,
+        .niceness = getpriority(PRIO_PROCESS, (id_t)gettid()),
         .is_quiet = true,
         .is_virtual_hosted = config->addressing == CONFIG_S3_VIRTUAL,
     };

@@ -4,9 +4,13 @@
 #include "base/clock.h"
 #include "base/errors.h"
 
+#include <sched.h>
 #include <signal.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <unistd.h>
+
+#define BACKGROUND_SLICE_NS (20 * NS_PER_MS)
 
 static const int fault_signals[] = {SIGBUS, SIGSEGV, SIGFPE, SIGILL, SIGTRAP, SIGSYS};
 
@@ -95,6 +99,24 @@ int thread_start_masked(pthread_t *thread, const char *name, void *(*run)(void *
     return rc;
 }
 
+/* Since Linux 6.12, a thread that wakes up preempts one with a longer time slice at once, and not
+ * at the next tick. Older kernels ignore the slice. The C library has no wrapper before 2.41. */
+static void lengthen_slice(void)
+{
+    struct {
+        uint32_t size, policy;
+        uint64_t flags;
+        int32_t niceness;
+        uint32_t priority;
+        uint64_t runtime_ns, deadline_ns, period_ns;
+    } attributes = {0};
+    if (syscall(SYS_sched_getattr, 0, &attributes, sizeof(attributes), 0) == 0 &&
+        attributes.policy == SCHED_OTHER) {
+        attributes.runtime_ns = BACKGROUND_SLICE_NS;
+        (void)syscall(SYS_sched_setattr, 0, &attributes, 0);
+    }
+}
+
 void thread_lower_priority(int niceness)
 {
     pthread_mutex_lock(&starter.lock);
@@ -105,6 +127,7 @@ void thread_lower_priority(int niceness)
     needs_starter = starter.process == getpid();
     pthread_mutex_unlock(&starter.lock);
     (void)setpriority(PRIO_PROCESS, (id_t)gettid(), niceness);
+    lengthen_slice();
 }
 
 uint64_t thread_cpu_ns(void)

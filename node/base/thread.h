@@ -18,9 +18,10 @@ int thread_start(pthread_t *thread, const char *name, void *(*run)(void *context
  * - It does not inherit what thread_lower_priority() did to the caller. */
 int thread_start_masked(pthread_t *thread, const char *name, void *(*run)(void *context),
                         void *context);
-/* Sets the nice value of the calling thread, as far as that is permitted. An unprivileged thread
- * cannot undo this, nor can those that it starts. So the first call leaves a `starter` thread at
- * the former priority, which starts threads in their place until the process ends. */
+/* Sets the nice value of the calling thread, as far as that is permitted, and lets other threads
+ * preempt it at once. An unprivileged thread cannot undo this, nor can those that it starts. So the
+ * first call leaves a `starter` thread at the former priority, which starts threads in their place
+ * until the process ends. */
 void thread_lower_priority(int niceness);
 /* The CPU time of the calling thread. */
 uint64_t thread_cpu_ns(void);

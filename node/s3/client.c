@@ -253,6 +253,9 @@ static void conclude_finished(struct s3 *s3)
 static void *run(void *context)
 {
     struct s3 *s3 = context;
+    if (s3->options.niceness != 0) {
+        thread_lower_priority(s3->options.niceness);
+    }
     for (bool is_stopping = false; !is_stopping;) {
         int running;
         (void)curl_multi_perform(s3->multi, &running);

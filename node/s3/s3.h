@@ -55,6 +55,7 @@ struct s3_options {
     const char *region;
     const char *prefix;     /* is put before every key */
     uint32_t patience_ms;   /* 0: S3_PATIENCE_MS */
+    int niceness;           /* of its thread, unless 0 */
     bool is_quiet;          /* failures are not logged */
     bool is_virtual_hosted; /* the bucket is in the host name, and not in the path */
 };

@@ -20,7 +20,7 @@
  * and if leaving out unused pages takes too long, it begins again and takes all of them. */
 #define COPY_RESTS_NS (30 * NS_PER_S)
 #define COPY_COMPACT_NS (300 * NS_PER_S)
-#define SYNC_BYTES (4u << 20)        /* one sync of the whole file would delay the log */
+#define SYNC_BYTES (1u << 20)        /* one sync of the whole file would delay the log */
 #define ROOM_KEPT_BYTES (256u << 20) /* on the disk, for the log and the store, */
 #define ROOM_KEPT_SHARE 32           /* or this fraction of a small one */
 

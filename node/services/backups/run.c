@@ -3,7 +3,6 @@
 
 #include "base/errors.h"
 #include "base/log.h"
-#include "base/thread.h"
 #include "driver/snapshots/backup_source.h"
 
 #include <inttypes.h>
@@ -11,15 +10,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SLICE_NS NS_PER_MS /* of CPU time, between two rests */
-#define REST_NS_MAX (20 * NS_PER_MS)
+#define SLICE_NS (2 * NS_PER_MS) /* of work, between two rests */
+#define REST_FACTOR 2
+#define REST_NS_MAX (100 * NS_PER_MS)
 #define COPY_BYTES_PER_MS 10000 /* on a slow disk */
 #define SPACE_CHECK_NS (10 * NS_PER_MS)
 
 struct run {
     struct keeper *keeper;
     struct backups *backups;
-    uint64_t cpu_ns; /* at the last rest */
+    uint64_t rested_ns;
+    uint64_t applied; /* the index, before the last rest */
     uint64_t checked_ns;
     bool has_lease;
     bool is_interrupted;
@@ -57,16 +58,28 @@ static int poll_if_due(struct run *run)
     return 0;
 }
 
+/* The time counts and not the CPU time, because a transfer takes the network from Raft. */
+static void pace(struct run *run)
+{
+    const uint64_t worked_ns = board_now_ns() - run->rested_ns;
+    if (worked_ns < SLICE_NS) {
+        return;
+    }
+    const uint64_t applied = chat_applied(run->keeper->board->dispatch->chat);
+    if (applied != run->applied) {
+        const uint64_t rest_ns = REST_FACTOR * worked_ns;
+        keeper_rest(run->keeper, rest_ns < REST_NS_MAX ? rest_ns : REST_NS_MAX);
+    }
+    run->applied = applied;
+    run->rested_ns = board_now_ns();
+}
+
 static int look(void *context, uint64_t done, uint64_t total)
 {
     struct run *run = context;
     (void)done;
     (void)total;
-    const uint64_t worked_ns = thread_cpu_ns() - run->cpu_ns;
-    if (worked_ns >= SLICE_NS) {
-        keeper_rest(run->keeper, worked_ns < REST_NS_MAX ? worked_ns : REST_NS_MAX);
-        run->cpu_ns = thread_cpu_ns();
-    }
+    pace(run);
     const int rc = poll_if_due(run);
     /* A folder that hangs shows by the end of these calls, and a bucket by the poll. */
     keeper_set_waiting(run->keeper, !run->keeper->board->is_shared);
@@ -84,7 +97,7 @@ static int reserve(void *context, uint64_t bytes)
 static int begin(struct run *run, struct keeper *keeper)
 {
     *run = (struct run){
-        .keeper = keeper, .cpu_ns = thread_cpu_ns(), .has_lease = keeper->lease.is_held};
+        .keeper = keeper, .rested_ns = board_now_ns(), .has_lease = keeper->lease.is_held};
     const struct backups_watch watch = {.look = look, .reserve = reserve, .context = run};
     char error[BACKUPS_ERROR_BYTES];
     keeper_set_waiting(keeper, true);
@@ -181,7 +194,7 @@ static int store_backup(struct run *run, uint64_t index, struct backups_taken *o
     }
     int rc = copy_store(run, index, &source.store);
     if (rc == 0) {
-        run->cpu_ns = thread_cpu_ns();
+        run->rested_ns = board_now_ns();
         rc = look(run, 0, 0);
         source.is_foreign = keeper->ownership.state == OWNERSHIP_DENIED;
         rc = rc == 0 ? backups_take(run->backups, &source, out) : rc;
