@@ -143,6 +143,7 @@ class Section(goals.Section):
         with store.bucket(name) as s3:
             settings = f"files: {{quota: 64GiB}}\nbackups: {{every: 365d, s3: {s3}}}\n"
             cluster = clusters.Raftogram(self.folder, self.daemon, name, settings=settings)
+            cluster.has_own_sessions = False
             with running(cluster, self.arguments.keep) as service:
                 self.take(service, service.leader, name)  # or the schedule would take one during the filling
                 fill(service, text, *size)
@@ -171,7 +172,7 @@ class Section(goals.Section):
             say("backups: needs SeaweedFS (./do setup); left out")
             return document
         with (tempfile.TemporaryDirectory(dir="/dev/shm") as memory,  # a real bucket does not share the nodes' disk
-              seaweedfs.running(program, pathlib.Path(memory) / "seaweedfs") as store):
+              seaweedfs.running(program, pathlib.Path(memory) / "seaweedfs", is_remote=True) as store):
             self.bucket_folder = pathlib.Path(memory) / "seaweedfs"
             text = ZipfText()
 

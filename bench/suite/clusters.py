@@ -64,6 +64,9 @@ class Cluster:
 
     name = ""
     ports_per_node = 0
+    # With the kernel's autogroups, each session gets an equal share of the CPU, and a thread's priority counts only
+    # within its session. Then one node's background work delays the other nodes, as it cannot on separate machines.
+    has_own_sessions = True
 
     def __init__(self, folder, nodes=NODES) -> None:
         self.folder = pathlib.Path(folder) / self.name
@@ -94,7 +97,8 @@ class Cluster:
         log = open(self.folder / f"node{index + 1}.log", "ab")
         self.processes[index] = subprocess.Popen(
             self.command(index), stdout=log, stderr=log, stdin=subprocess.DEVNULL,
-            cwd=self.folder, start_new_session=True)
+            cwd=self.folder, start_new_session=self.has_own_sessions,
+            process_group=None if self.has_own_sessions else 0)
         log.close()
 
     def start(self) -> None:

@@ -96,7 +96,8 @@ class Store:
 
 
 @contextlib.contextmanager
-def running(program: str, folder: pathlib.Path) -> Iterator[Store]:
+def running(program: str, folder: pathlib.Path, is_remote: bool = False) -> Iterator[Store]:
+    """A store that stands for a remote one gets only the CPU time that nobody else wants."""
     folder.mkdir()
     ports = clusters.free_ports(2 * len(PARTS))
     identity = {"name": "bench", "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET_KEY}], "actions": ["Admin"]}
@@ -108,6 +109,8 @@ def running(program: str, folder: pathlib.Path) -> Iterator[Store]:
         "s3.config": folder / "identities.json", "s3.localSocket": folder / "s3.sock",
     }
     command = [program, "-logtostderr", "server", *(f"-{name}={value}" for name, value in flags.items())]
+    if is_remote:
+        command = ["chrt", "--idle", "0", *command]
     with (open(folder / "weed.log", "wb") as log,
           subprocess.Popen(command, cwd=folder, env={"HOME": str(folder), "PATH": os.defpath}, stdout=log,
                            stderr=log) as process):
