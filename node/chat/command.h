@@ -133,10 +133,13 @@ enum command_kind {
     COMMAND_GUEST = 48,            /* value (guests/) */
     COMMAND_GROUP = 49,            /* value (groups/) */
     COMMAND_ORGANIZATION = 50,     /* value (organization/) */
+    COMMAND_APPS = 51,             /* value (apps/) */
     COMMAND_MAIL = 52,             /* value (mail/) */
     COMMAND_NOTIFICATIONS = 53,    /* value (notifications/) */
     COMMAND_SECOND_FACTOR = 54,    /* value (second_factor/) */
     COMMAND_RENEWAL = 55,          /* value (renewal/) */
+    COMMAND_SLACK = 56,            /* value (slack/) */
+    COMMAND_INTERACTION = 57,      /* value (apps/) */
 };
 
 /* Who a command is from, and when its node last knew that their credential and roles were valid.
@@ -395,8 +398,21 @@ enum command_outcome {
     COMMAND_NO_SECOND_FACTOR,
     /* RENEWAL only. */
     COMMAND_NOT_RENEWABLE,
+    /* About apps. */
+    COMMAND_NOT_A_BOT,
+    COMMAND_NOT_AN_APP,
+    COMMAND_TOO_MANY_APPS,
+    COMMAND_COMMAND_TAKEN,
+    COMMAND_COMMAND_NOT_FOUND,
+    COMMAND_BUTTON_NOT_FOUND,
+    COMMAND_BOT_UNAVAILABLE,
+    COMMAND_NO_INTERACTION,
+    COMMAND_NOT_EDITABLE,
+    /* SLACK only. */
+    COMMAND_SLACK_LEASE_HELD,
+    COMMAND_SLACK_TICKET_USED,
 };
-#define COMMAND_OUTCOME_LAST COMMAND_NOT_RENEWABLE
+#define COMMAND_OUTCOME_LAST COMMAND_SLACK_TICKET_USED
 
 /* A channel after an UPDATE_CHANNEL or a PURGE_CHANNEL. */
 struct command_channel {

@@ -229,6 +229,14 @@ static const struct config_key mcp_keys[] = {
 };
 static const struct config_section mcp_section = SECTION_OF(mcp_keys);
 
+static const struct config_key slack_keys[] = {
+    {.name = "enabled",
+     .kind = CONFIG_BOOL,
+     .offset = offsetof(struct config, slack_enabled),
+     .reload = CONFIG_RESTART},
+};
+static const struct config_section slack_section = SECTION_OF(slack_keys);
+
 static const struct config_key host_item = {
     .kind = CONFIG_STRING,
     .text_size = CONFIG_HOST_BYTES_MAX + 1,
@@ -370,6 +378,7 @@ static const struct config_key root_keys[] = {
     SECTION_AT("websocket", offsetof(struct config, websocket), websocket_section, false),
     SECTION_AT("irc", offsetof(struct config, irc), irc_section, false),
     SECTION_AT("mcp", 0, mcp_section, false),
+    SECTION_AT("slack", 0, slack_section, false),
     SECTION_AT("tls", offsetof(struct config, tls), config_tls_section, false),
     SECTION_AT("peer_tls", offsetof(struct config, peer_tls), config_peer_tls_section, false),
     SECTION_AT("auth", offsetof(struct config, auth), config_auth_section, false),

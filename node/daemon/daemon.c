@@ -351,6 +351,7 @@ static int start_frontends(struct daemon *daemon, char *error, size_t error_size
         .public_url = config->http_public_url,
         .has_reflection = config->grpc_reflection,
         .has_mcp = config->mcp_enabled,
+        .has_slack = config->slack_enabled,
         .has_search = config->search.is_enabled,
         .http_threads = (uint32_t)config->http_threads,
         .max_payload_bytes = (uint32_t)config->limits.max_payload_bytes,

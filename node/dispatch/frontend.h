@@ -37,6 +37,7 @@ struct frontend_options {
     const char *public_url;         /* "", or an http(s) URL that ends with "/" */
     bool has_reflection;
     bool has_mcp;
+    bool has_slack;
     bool has_search;
     uint32_t http_threads; /* event loops of the HTTP port, at most 64; 0: chosen from the CPUs */
     uint32_t max_payload_bytes;

@@ -2,6 +2,7 @@
 #include "dispatch/handler.h"
 #include "services/accounts/accounts.h"
 #include "services/admin_events/admin_events.h"
+#include "services/apps/apps.h"
 #include "services/attention/attention.h"
 #include "services/backups/backups.h"
 #include "services/channels/channels.h"
@@ -23,6 +24,7 @@
 #include "services/renewal/renewal.h"
 #include "services/search/search.h"
 #include "services/second_factor/second_factor.h"
+#include "services/slack/slack.h"
 #include "services/trash/trash.h"
 
 const struct service *const services[] = {
@@ -50,5 +52,7 @@ const struct service *const services[] = {
     &notifications_service,
     &second_factor_service,
     &renewal_service,
+    &apps_service,
+    &slack_service,
     NULL,
 };

@@ -1,0 +1,7 @@
+/* The service `slack`: the state behind Slack's API: tickets, leases and positions. */
+#ifndef RAFTOGRAM_SERVICES_SLACK_H
+#define RAFTOGRAM_SERVICES_SLACK_H
+
+extern const struct service slack_service;
+
+#endif
