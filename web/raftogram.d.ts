@@ -53,6 +53,12 @@ export interface StoredMessage {
   isThreadOnly?: boolean;
   /** Present if an import has brought it, with its original time. It is never unread. */
   isImported?: boolean;
+  /** Of a bot's message or edit. Absent if there are none. */
+  buttons?: Button[];
+  /** Set if RunCommand or PressButton has sent it. */
+  interaction?: Interaction;
+  /** Of a bot's private answer: the channel in which to show it. */
+  aboutChannelId?: string;
 }
 
 export interface StoredFile {
@@ -613,13 +619,17 @@ export interface Methods {
   SendMessage: [{ channelId?: string; authorId?: string; payload?: string; clientMessageId?: string;
     kind?: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT'; targetSequence?: string | number;
     fileIds?: ReadonlyArray<string>; mentioned?: { userIds?: ReadonlyArray<string>; isEveryone?: boolean;
-    isHere?: boolean; groupIds?: ReadonlyArray<string> }; inThread?: boolean; alsoInChannel?: boolean; text?: string },
-    { sequence: string; deduplicated: boolean }];
+    isHere?: boolean; groupIds?: ReadonlyArray<string> }; inThread?: boolean; alsoInChannel?: boolean;
+    buttons?: ReadonlyArray<{ actionId?: string; label?: string; value?: string;
+    style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; text?: string }, { sequence: string;
+    deduplicated: boolean }];
   SendMessages: [{ messages?: ReadonlyArray<{ channelId?: string; authorId?: string; payload?: string;
     clientMessageId?: string; kind?: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
     targetSequence?: string | number; fileIds?: ReadonlyArray<string>; mentioned?: { userIds?: ReadonlyArray<string>;
     isEveryone?: boolean; isHere?: boolean; groupIds?: ReadonlyArray<string> }; inThread?: boolean;
-    alsoInChannel?: boolean; text?: string }> }, { results: Array<{ sequence: string; deduplicated: boolean }> }];
+    alsoInChannel?: boolean; buttons?: ReadonlyArray<{ actionId?: string; label?: string; value?: string;
+    style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; text?: string }> },
+    { results: Array<{ sequence: string; deduplicated: boolean }> }];
   ReadHistory: [{ channelId?: string; afterSequence?: string | number; limit?: number; beforeSequence?: string | number;
     fromTimeUnixMs?: string | number; skipThreads?: boolean; encoding?: string }, { messages: Array<StoredMessage>;
     hasMore: boolean; scannedSequence?: string }];
@@ -692,6 +702,13 @@ export interface Methods {
     afterUnixMs?: string | number; limit?: number; pageToken?: string; matchForms?: boolean; excluded?: string;
     hasFile?: boolean; encoding?: string }, { hits: Array<SearchHit>; nextPageToken: string; isPartial: boolean;
     matchedForms?: string }];
+  SetCommands: [{ botId?: string; commands?: ReadonlyArray<{ name?: string; hint?: string; description?: string;
+    botId?: string }> }, Empty];
+  ListCommands: [Empty, { commands: Array<{ name: string; hint: string; description: string; botId: string }> }];
+  RunCommand: [{ channelId?: string; name?: string; text?: string; clientMessageId?: string }, { channelId: string;
+    sequence: string }];
+  PressButton: [{ channelId?: string; sequence?: string | number; actionId?: string; clientMessageId?: string },
+    { channelId: string; sequence: string }];
   ImportUser: [{ sourceKey?: string; userId?: string; displayName?: string; email?: string;
     roles?: ReadonlyArray<string>; isBot?: boolean; isDisabled?: boolean; useExisting?: boolean; dryRun?: boolean;
     isGuest?: boolean }, { userId: string; created: boolean; isErased: boolean }];

@@ -120,9 +120,9 @@ const deadlineTimer = (expire, ms) => setTimeout(expire, Math.min(Math.max(0, ms
 const READS = new Set([
   'Discover', 'FindImported', 'GetAvatar', 'GetLoginOptions', 'GetLogo', 'GetMailStatus', 'GetNotifications',
   'GetOnline', 'GetOrganization', 'GetPresence', 'GetThreads', 'GetUsers', 'ListAdminEvents', 'ListChannelMembers',
-  'ListChannels', 'ListFileUsage', 'ListGroups', 'ListHandovers', 'ListHooks', 'ListInbox', 'ListKeys', 'ListPins',
-  'ListPreferences', 'ListThreads', 'ListTokens', 'ListTrash', 'ListUnread', 'ListUsers', 'Read', 'ReadHistory',
-  'ReadRelated', 'ReadReplies', 'ReadThread', 'SearchMessages', 'Status', 'SuggestUserId', 'WhoAmI',
+  'ListChannels', 'ListCommands', 'ListFileUsage', 'ListGroups', 'ListHandovers', 'ListHooks', 'ListInbox', 'ListKeys',
+  'ListPins', 'ListPreferences', 'ListThreads', 'ListTokens', 'ListTrash', 'ListUnread', 'ListUsers', 'Read',
+  'ReadHistory', 'ReadRelated', 'ReadReplies', 'ReadThread', 'SearchMessages', 'Status', 'SuggestUserId', 'WhoAmI',
 ]);
 const IDEMPOTENT = new Set([
   'DiscardUpload', 'FinalizeUpgrade', 'FollowThread', 'GetPushKey', 'ImportChannel', 'ImportMessages', 'ImportUser',

@@ -130,6 +130,55 @@ func (History) EnumDescriptor() ([]byte, []int) {
 	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{1}
 }
 
+type Button_Style int32
+
+const (
+	Button_PLAIN   Button_Style = 0
+	Button_PRIMARY Button_Style = 1
+	Button_DANGER  Button_Style = 2
+)
+
+// Enum value maps for Button_Style.
+var (
+	Button_Style_name = map[int32]string{
+		0: "PLAIN",
+		1: "PRIMARY",
+		2: "DANGER",
+	}
+	Button_Style_value = map[string]int32{
+		"PLAIN":   0,
+		"PRIMARY": 1,
+		"DANGER":  2,
+	}
+)
+
+func (x Button_Style) Enum() *Button_Style {
+	p := new(Button_Style)
+	*p = x
+	return p
+}
+
+func (x Button_Style) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Button_Style) Descriptor() protoreflect.EnumDescriptor {
+	return file_raftogram_v1_messaging_proto_enumTypes[2].Descriptor()
+}
+
+func (Button_Style) Type() protoreflect.EnumType {
+	return &file_raftogram_v1_messaging_proto_enumTypes[2]
+}
+
+func (x Button_Style) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Button_Style.Descriptor instead.
+func (Button_Style) EnumDescriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{14, 0}
+}
+
 type ChannelPolicy_Rule int32
 
 const (
@@ -160,11 +209,11 @@ func (x ChannelPolicy_Rule) String() string {
 }
 
 func (ChannelPolicy_Rule) Descriptor() protoreflect.EnumDescriptor {
-	return file_raftogram_v1_messaging_proto_enumTypes[2].Descriptor()
+	return file_raftogram_v1_messaging_proto_enumTypes[3].Descriptor()
 }
 
 func (ChannelPolicy_Rule) Type() protoreflect.EnumType {
-	return &file_raftogram_v1_messaging_proto_enumTypes[2]
+	return &file_raftogram_v1_messaging_proto_enumTypes[3]
 }
 
 func (x ChannelPolicy_Rule) Number() protoreflect.EnumNumber {
@@ -173,7 +222,7 @@ func (x ChannelPolicy_Rule) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ChannelPolicy_Rule.Descriptor instead.
 func (ChannelPolicy_Rule) EnumDescriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{31, 0}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{41, 0}
 }
 
 type SetChannelSettingsRequest_Notify int32
@@ -209,11 +258,11 @@ func (x SetChannelSettingsRequest_Notify) String() string {
 }
 
 func (SetChannelSettingsRequest_Notify) Descriptor() protoreflect.EnumDescriptor {
-	return file_raftogram_v1_messaging_proto_enumTypes[3].Descriptor()
+	return file_raftogram_v1_messaging_proto_enumTypes[4].Descriptor()
 }
 
 func (SetChannelSettingsRequest_Notify) Type() protoreflect.EnumType {
-	return &file_raftogram_v1_messaging_proto_enumTypes[3]
+	return &file_raftogram_v1_messaging_proto_enumTypes[4]
 }
 
 func (x SetChannelSettingsRequest_Notify) Number() protoreflect.EnumNumber {
@@ -222,7 +271,7 @@ func (x SetChannelSettingsRequest_Notify) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SetChannelSettingsRequest_Notify.Descriptor instead.
 func (SetChannelSettingsRequest_Notify) EnumDescriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{77, 0}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{87, 0}
 }
 
 // The first that applies.
@@ -262,11 +311,11 @@ func (x InboxItem_Reason) String() string {
 }
 
 func (InboxItem_Reason) Descriptor() protoreflect.EnumDescriptor {
-	return file_raftogram_v1_messaging_proto_enumTypes[4].Descriptor()
+	return file_raftogram_v1_messaging_proto_enumTypes[5].Descriptor()
 }
 
 func (InboxItem_Reason) Type() protoreflect.EnumType {
-	return &file_raftogram_v1_messaging_proto_enumTypes[4]
+	return &file_raftogram_v1_messaging_proto_enumTypes[5]
 }
 
 func (x InboxItem_Reason) Number() protoreflect.EnumNumber {
@@ -275,7 +324,7 @@ func (x InboxItem_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use InboxItem_Reason.Descriptor instead.
 func (InboxItem_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{92, 0}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{102, 0}
 }
 
 type CreateChannelRequest struct {
@@ -410,8 +459,11 @@ type SendMessageRequest struct {
 	Mentioned       *Mentioned             `protobuf:"bytes,8,opt,name=mentioned,proto3" json:"mentioned,omitempty"`                                  // of a MESSAGE or EDIT; absent: the receiving node reads them from the text
 	InThread        bool                   `protobuf:"varint,9,opt,name=in_thread,json=inThread,proto3" json:"in_thread,omitempty"`                   // of a MESSAGE with a target: a reply in the target's thread
 	AlsoInChannel   bool                   `protobuf:"varint,10,opt,name=also_in_channel,json=alsoInChannel,proto3" json:"also_in_channel,omitempty"` // with in_thread
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	Buttons         []*Button              `protobuf:"bytes,11,rep,name=buttons,proto3" json:"buttons,omitempty"`                                     // of a bot's MESSAGE or EDIT; at most 25
+	// Of a bot's MESSAGE in a direct channel: a private answer, which clients show in that channel.
+	AboutChannelId string `protobuf:"bytes,12,opt,name=about_channel_id,json=aboutChannelId,proto3" json:"about_channel_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *SendMessageRequest) Reset() {
@@ -512,6 +564,20 @@ func (x *SendMessageRequest) GetAlsoInChannel() bool {
 		return x.AlsoInChannel
 	}
 	return false
+}
+
+func (x *SendMessageRequest) GetButtons() []*Button {
+	if x != nil {
+		return x.Buttons
+	}
+	return nil
+}
+
+func (x *SendMessageRequest) GetAboutChannelId() string {
+	if x != nil {
+		return x.AboutChannelId
+	}
+	return ""
 }
 
 // Whom a message mentions.
@@ -1159,7 +1225,21 @@ type StoredMessage struct {
 	// Types that are valid to be assigned to Origin:
 	//
 	//	*StoredMessage_IsImported
-	Origin        isStoredMessage_Origin `protobuf_oneof:"origin"`
+	Origin isStoredMessage_Origin `protobuf_oneof:"origin"`
+	// Of a bot's MESSAGE or EDIT. Those of the latest edit count. JSON leaves the field out if there are none.
+	Buttons []*Button `protobuf:"bytes,16,rep,name=buttons,proto3" json:"buttons,omitempty"`
+	// Set if RunCommand or PressButton has sent it, and absent otherwise. No sender can set it.
+	//
+	// Types that are valid to be assigned to Cause:
+	//
+	//	*StoredMessage_Interaction
+	Cause isStoredMessage_Cause `protobuf_oneof:"cause"`
+	// Set for a bot's private answer: the channel in which clients show it. Absent otherwise.
+	//
+	// Types that are valid to be assigned to Subject:
+	//
+	//	*StoredMessage_AboutChannelId
+	Subject       isStoredMessage_Subject `protobuf_oneof:"subject"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1353,6 +1433,45 @@ func (x *StoredMessage) GetIsImported() bool {
 	return false
 }
 
+func (x *StoredMessage) GetButtons() []*Button {
+	if x != nil {
+		return x.Buttons
+	}
+	return nil
+}
+
+func (x *StoredMessage) GetCause() isStoredMessage_Cause {
+	if x != nil {
+		return x.Cause
+	}
+	return nil
+}
+
+func (x *StoredMessage) GetInteraction() *Interaction {
+	if x != nil {
+		if x, ok := x.Cause.(*StoredMessage_Interaction); ok {
+			return x.Interaction
+		}
+	}
+	return nil
+}
+
+func (x *StoredMessage) GetSubject() isStoredMessage_Subject {
+	if x != nil {
+		return x.Subject
+	}
+	return nil
+}
+
+func (x *StoredMessage) GetAboutChannelId() string {
+	if x != nil {
+		if x, ok := x.Subject.(*StoredMessage_AboutChannelId); ok {
+			return x.AboutChannelId
+		}
+	}
+	return ""
+}
+
 type isStoredMessage_Source interface {
 	isStoredMessage_Source()
 }
@@ -1413,6 +1532,604 @@ type StoredMessage_IsImported struct {
 
 func (*StoredMessage_IsImported) isStoredMessage_Origin() {}
 
+type isStoredMessage_Cause interface {
+	isStoredMessage_Cause()
+}
+
+type StoredMessage_Interaction struct {
+	Interaction *Interaction `protobuf:"bytes,17,opt,name=interaction,proto3,oneof"`
+}
+
+func (*StoredMessage_Interaction) isStoredMessage_Cause() {}
+
+type isStoredMessage_Subject interface {
+	isStoredMessage_Subject()
+}
+
+type StoredMessage_AboutChannelId struct {
+	AboutChannelId string `protobuf:"bytes,18,opt,name=about_channel_id,json=aboutChannelId,proto3,oneof"`
+}
+
+func (*StoredMessage_AboutChannelId) isStoredMessage_Subject() {}
+
+type Button struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ActionId      string                 `protobuf:"bytes,1,opt,name=action_id,json=actionId,proto3" json:"action_id,omitempty"` // unique in its message
+	Label         string                 `protobuf:"bytes,2,opt,name=label,proto3" json:"label,omitempty"`
+	Value         string                 `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
+	Style         Button_Style           `protobuf:"varint,4,opt,name=style,proto3,enum=raftogram.v1.Button_Style" json:"style,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Button) Reset() {
+	*x = Button{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Button) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Button) ProtoMessage() {}
+
+func (x *Button) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Button.ProtoReflect.Descriptor instead.
+func (*Button) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *Button) GetActionId() string {
+	if x != nil {
+		return x.ActionId
+	}
+	return ""
+}
+
+func (x *Button) GetLabel() string {
+	if x != nil {
+		return x.Label
+	}
+	return ""
+}
+
+func (x *Button) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+func (x *Button) GetStyle() Button_Style {
+	if x != nil {
+		return x.Style
+	}
+	return Button_PLAIN
+}
+
+// A command has `command` and `text`. A press has `action_id`, `value` and `sequence`.
+type Interaction struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Command       string                 `protobuf:"bytes,1,opt,name=command,proto3" json:"command,omitempty"` // without a slash
+	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	ActionId      string                 `protobuf:"bytes,3,opt,name=action_id,json=actionId,proto3" json:"action_id,omitempty"`
+	Value         string                 `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"`                          // from the stored button
+	ChannelId     string                 `protobuf:"bytes,5,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"` // where it happened; the bot gets no access to it
+	Sequence      uint64                 `protobuf:"varint,6,opt,name=sequence,proto3" json:"sequence,omitempty"`                   // of the message with the button
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Interaction) Reset() {
+	*x = Interaction{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Interaction) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Interaction) ProtoMessage() {}
+
+func (x *Interaction) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Interaction.ProtoReflect.Descriptor instead.
+func (*Interaction) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *Interaction) GetCommand() string {
+	if x != nil {
+		return x.Command
+	}
+	return ""
+}
+
+func (x *Interaction) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *Interaction) GetActionId() string {
+	if x != nil {
+		return x.ActionId
+	}
+	return ""
+}
+
+func (x *Interaction) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+func (x *Interaction) GetChannelId() string {
+	if x != nil {
+		return x.ChannelId
+	}
+	return ""
+}
+
+func (x *Interaction) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+type Command struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"` // without a slash; belongs to one bot
+	Hint          string                 `protobuf:"bytes,2,opt,name=hint,proto3" json:"hint,omitempty"` // its arguments, as in "SERVICE [VERSION]"
+	Description   string                 `protobuf:"bytes,3,opt,name=description,proto3" json:"description,omitempty"`
+	BotId         string                 `protobuf:"bytes,4,opt,name=bot_id,json=botId,proto3" json:"bot_id,omitempty"` // only in responses
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Command) Reset() {
+	*x = Command{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Command) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Command) ProtoMessage() {}
+
+func (x *Command) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Command.ProtoReflect.Descriptor instead.
+func (*Command) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *Command) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Command) GetHint() string {
+	if x != nil {
+		return x.Hint
+	}
+	return ""
+}
+
+func (x *Command) GetDescription() string {
+	if x != nil {
+		return x.Description
+	}
+	return ""
+}
+
+func (x *Command) GetBotId() string {
+	if x != nil {
+		return x.BotId
+	}
+	return ""
+}
+
+type SetCommandsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	BotId         string                 `protobuf:"bytes,1,opt,name=bot_id,json=botId,proto3" json:"bot_id,omitempty"` // empty: the caller
+	Commands      []*Command             `protobuf:"bytes,2,rep,name=commands,proto3" json:"commands,omitempty"`        // at most 50
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetCommandsRequest) Reset() {
+	*x = SetCommandsRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetCommandsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetCommandsRequest) ProtoMessage() {}
+
+func (x *SetCommandsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetCommandsRequest.ProtoReflect.Descriptor instead.
+func (*SetCommandsRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *SetCommandsRequest) GetBotId() string {
+	if x != nil {
+		return x.BotId
+	}
+	return ""
+}
+
+func (x *SetCommandsRequest) GetCommands() []*Command {
+	if x != nil {
+		return x.Commands
+	}
+	return nil
+}
+
+type SetCommandsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetCommandsResponse) Reset() {
+	*x = SetCommandsResponse{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetCommandsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetCommandsResponse) ProtoMessage() {}
+
+func (x *SetCommandsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetCommandsResponse.ProtoReflect.Descriptor instead.
+func (*SetCommandsResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{18}
+}
+
+type ListCommandsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListCommandsRequest) Reset() {
+	*x = ListCommandsRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListCommandsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListCommandsRequest) ProtoMessage() {}
+
+func (x *ListCommandsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListCommandsRequest.ProtoReflect.Descriptor instead.
+func (*ListCommandsRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{19}
+}
+
+type ListCommandsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Commands      []*Command             `protobuf:"bytes,1,rep,name=commands,proto3" json:"commands,omitempty"` // by name
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListCommandsResponse) Reset() {
+	*x = ListCommandsResponse{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListCommandsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListCommandsResponse) ProtoMessage() {}
+
+func (x *ListCommandsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListCommandsResponse.ProtoReflect.Descriptor instead.
+func (*ListCommandsResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *ListCommandsResponse) GetCommands() []*Command {
+	if x != nil {
+		return x.Commands
+	}
+	return nil
+}
+
+type RunCommandRequest struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	ChannelId       string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	Name            string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Text            string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	ClientMessageId string                 `protobuf:"bytes,4,opt,name=client_message_id,json=clientMessageId,proto3" json:"client_message_id,omitempty"` // non-empty: a repeat is deduplicated
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *RunCommandRequest) Reset() {
+	*x = RunCommandRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunCommandRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunCommandRequest) ProtoMessage() {}
+
+func (x *RunCommandRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunCommandRequest.ProtoReflect.Descriptor instead.
+func (*RunCommandRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *RunCommandRequest) GetChannelId() string {
+	if x != nil {
+		return x.ChannelId
+	}
+	return ""
+}
+
+func (x *RunCommandRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RunCommandRequest) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *RunCommandRequest) GetClientMessageId() string {
+	if x != nil {
+		return x.ClientMessageId
+	}
+	return ""
+}
+
+type PressButtonRequest struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	ChannelId       string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	Sequence        uint64                 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	ActionId        string                 `protobuf:"bytes,3,opt,name=action_id,json=actionId,proto3" json:"action_id,omitempty"`
+	ClientMessageId string                 `protobuf:"bytes,4,opt,name=client_message_id,json=clientMessageId,proto3" json:"client_message_id,omitempty"` // non-empty: a repeat is deduplicated
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *PressButtonRequest) Reset() {
+	*x = PressButtonRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PressButtonRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PressButtonRequest) ProtoMessage() {}
+
+func (x *PressButtonRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PressButtonRequest.ProtoReflect.Descriptor instead.
+func (*PressButtonRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *PressButtonRequest) GetChannelId() string {
+	if x != nil {
+		return x.ChannelId
+	}
+	return ""
+}
+
+func (x *PressButtonRequest) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *PressButtonRequest) GetActionId() string {
+	if x != nil {
+		return x.ActionId
+	}
+	return ""
+}
+
+func (x *PressButtonRequest) GetClientMessageId() string {
+	if x != nil {
+		return x.ClientMessageId
+	}
+	return ""
+}
+
+// Where the interaction is stored.
+type InteractionResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ChannelId     string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"` // the caller's direct channel with the bot
+	Sequence      uint64                 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *InteractionResponse) Reset() {
+	*x = InteractionResponse{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *InteractionResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*InteractionResponse) ProtoMessage() {}
+
+func (x *InteractionResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use InteractionResponse.ProtoReflect.Descriptor instead.
+func (*InteractionResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *InteractionResponse) GetChannelId() string {
+	if x != nil {
+		return x.ChannelId
+	}
+	return ""
+}
+
+func (x *InteractionResponse) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
 type File struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	FileId        string                 `protobuf:"bytes,1,opt,name=file_id,json=fileId,proto3" json:"file_id,omitempty"` // 32 hex digits
@@ -1426,7 +2143,7 @@ type File struct {
 
 func (x *File) Reset() {
 	*x = File{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[14]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1438,7 +2155,7 @@ func (x *File) String() string {
 func (*File) ProtoMessage() {}
 
 func (x *File) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[14]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1451,7 +2168,7 @@ func (x *File) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use File.ProtoReflect.Descriptor instead.
 func (*File) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{14}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *File) GetFileId() string {
@@ -1506,7 +2223,7 @@ type UploadFileRequest struct {
 
 func (x *UploadFileRequest) Reset() {
 	*x = UploadFileRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[15]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1518,7 +2235,7 @@ func (x *UploadFileRequest) String() string {
 func (*UploadFileRequest) ProtoMessage() {}
 
 func (x *UploadFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[15]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1531,7 +2248,7 @@ func (x *UploadFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadFileRequest.ProtoReflect.Descriptor instead.
 func (*UploadFileRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{15}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *UploadFileRequest) GetChannelId() string {
@@ -1586,7 +2303,7 @@ type DiscardUploadRequest struct {
 
 func (x *DiscardUploadRequest) Reset() {
 	*x = DiscardUploadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[16]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1598,7 +2315,7 @@ func (x *DiscardUploadRequest) String() string {
 func (*DiscardUploadRequest) ProtoMessage() {}
 
 func (x *DiscardUploadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[16]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1611,7 +2328,7 @@ func (x *DiscardUploadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardUploadRequest.ProtoReflect.Descriptor instead.
 func (*DiscardUploadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{16}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DiscardUploadRequest) GetChannelId() string {
@@ -1636,7 +2353,7 @@ type DiscardUploadResponse struct {
 
 func (x *DiscardUploadResponse) Reset() {
 	*x = DiscardUploadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[17]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1648,7 +2365,7 @@ func (x *DiscardUploadResponse) String() string {
 func (*DiscardUploadResponse) ProtoMessage() {}
 
 func (x *DiscardUploadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[17]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1661,7 +2378,7 @@ func (x *DiscardUploadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardUploadResponse.ProtoReflect.Descriptor instead.
 func (*DiscardUploadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{17}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{27}
 }
 
 type ListFileUsageRequest struct {
@@ -1673,7 +2390,7 @@ type ListFileUsageRequest struct {
 
 func (x *ListFileUsageRequest) Reset() {
 	*x = ListFileUsageRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[18]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1685,7 +2402,7 @@ func (x *ListFileUsageRequest) String() string {
 func (*ListFileUsageRequest) ProtoMessage() {}
 
 func (x *ListFileUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[18]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1698,7 +2415,7 @@ func (x *ListFileUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFileUsageRequest.ProtoReflect.Descriptor instead.
 func (*ListFileUsageRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{18}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ListFileUsageRequest) GetLimit() uint32 {
@@ -1719,7 +2436,7 @@ type FileUsage struct {
 
 func (x *FileUsage) Reset() {
 	*x = FileUsage{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[19]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1731,7 +2448,7 @@ func (x *FileUsage) String() string {
 func (*FileUsage) ProtoMessage() {}
 
 func (x *FileUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[19]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1744,7 +2461,7 @@ func (x *FileUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileUsage.ProtoReflect.Descriptor instead.
 func (*FileUsage) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{19}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *FileUsage) GetUserId() string {
@@ -1778,7 +2495,7 @@ type ListFileUsageResponse struct {
 
 func (x *ListFileUsageResponse) Reset() {
 	*x = ListFileUsageResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[20]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1790,7 +2507,7 @@ func (x *ListFileUsageResponse) String() string {
 func (*ListFileUsageResponse) ProtoMessage() {}
 
 func (x *ListFileUsageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[20]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1803,7 +2520,7 @@ func (x *ListFileUsageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFileUsageResponse.ProtoReflect.Descriptor instead.
 func (*ListFileUsageResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{20}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ListFileUsageResponse) GetUsers() []*FileUsage {
@@ -1830,7 +2547,7 @@ type DeleteUserFilesRequest struct {
 
 func (x *DeleteUserFilesRequest) Reset() {
 	*x = DeleteUserFilesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[21]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1842,7 +2559,7 @@ func (x *DeleteUserFilesRequest) String() string {
 func (*DeleteUserFilesRequest) ProtoMessage() {}
 
 func (x *DeleteUserFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[21]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1855,7 +2572,7 @@ func (x *DeleteUserFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteUserFilesRequest.ProtoReflect.Descriptor instead.
 func (*DeleteUserFilesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{21}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DeleteUserFilesRequest) GetUserId() string {
@@ -1882,7 +2599,7 @@ type DeleteUserFilesResponse struct {
 
 func (x *DeleteUserFilesResponse) Reset() {
 	*x = DeleteUserFilesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[22]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1894,7 +2611,7 @@ func (x *DeleteUserFilesResponse) String() string {
 func (*DeleteUserFilesResponse) ProtoMessage() {}
 
 func (x *DeleteUserFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[22]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1907,7 +2624,7 @@ func (x *DeleteUserFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteUserFilesResponse.ProtoReflect.Descriptor instead.
 func (*DeleteUserFilesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{22}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *DeleteUserFilesResponse) GetFileCount() uint64 {
@@ -1935,7 +2652,7 @@ type DownloadFileRequest struct {
 
 func (x *DownloadFileRequest) Reset() {
 	*x = DownloadFileRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[23]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1947,7 +2664,7 @@ func (x *DownloadFileRequest) String() string {
 func (*DownloadFileRequest) ProtoMessage() {}
 
 func (x *DownloadFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[23]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1960,7 +2677,7 @@ func (x *DownloadFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DownloadFileRequest.ProtoReflect.Descriptor instead.
 func (*DownloadFileRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{23}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DownloadFileRequest) GetFileId() string {
@@ -1994,7 +2711,7 @@ type DownloadFileResponse struct {
 
 func (x *DownloadFileResponse) Reset() {
 	*x = DownloadFileResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[24]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2006,7 +2723,7 @@ func (x *DownloadFileResponse) String() string {
 func (*DownloadFileResponse) ProtoMessage() {}
 
 func (x *DownloadFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[24]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2019,7 +2736,7 @@ func (x *DownloadFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DownloadFileResponse.ProtoReflect.Descriptor instead.
 func (*DownloadFileResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{24}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DownloadFileResponse) GetFile() *File {
@@ -2056,7 +2773,7 @@ type SearchMessagesRequest struct {
 
 func (x *SearchMessagesRequest) Reset() {
 	*x = SearchMessagesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[25]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2068,7 +2785,7 @@ func (x *SearchMessagesRequest) String() string {
 func (*SearchMessagesRequest) ProtoMessage() {}
 
 func (x *SearchMessagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[25]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2081,7 +2798,7 @@ func (x *SearchMessagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchMessagesRequest.ProtoReflect.Descriptor instead.
 func (*SearchMessagesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{25}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SearchMessagesRequest) GetQuery() string {
@@ -2171,7 +2888,7 @@ type SearchHit struct {
 
 func (x *SearchHit) Reset() {
 	*x = SearchHit{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[26]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2183,7 +2900,7 @@ func (x *SearchHit) String() string {
 func (*SearchHit) ProtoMessage() {}
 
 func (x *SearchHit) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[26]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2196,7 +2913,7 @@ func (x *SearchHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchHit.ProtoReflect.Descriptor instead.
 func (*SearchHit) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{26}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SearchHit) GetChannelId() string {
@@ -2264,7 +2981,7 @@ type SearchMessagesResponse struct {
 
 func (x *SearchMessagesResponse) Reset() {
 	*x = SearchMessagesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[27]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2276,7 +2993,7 @@ func (x *SearchMessagesResponse) String() string {
 func (*SearchMessagesResponse) ProtoMessage() {}
 
 func (x *SearchMessagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[27]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2289,7 +3006,7 @@ func (x *SearchMessagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchMessagesResponse.ProtoReflect.Descriptor instead.
 func (*SearchMessagesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{27}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *SearchMessagesResponse) GetHits() []*SearchHit {
@@ -2353,7 +3070,7 @@ type ListChannelsRequest struct {
 
 func (x *ListChannelsRequest) Reset() {
 	*x = ListChannelsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[28]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2365,7 +3082,7 @@ func (x *ListChannelsRequest) String() string {
 func (*ListChannelsRequest) ProtoMessage() {}
 
 func (x *ListChannelsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[28]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2378,7 +3095,7 @@ func (x *ListChannelsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelsRequest.ProtoReflect.Descriptor instead.
 func (*ListChannelsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{28}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ListChannelsRequest) GetAfterChannelId() string {
@@ -2433,7 +3150,7 @@ type ListChannelsResponse struct {
 
 func (x *ListChannelsResponse) Reset() {
 	*x = ListChannelsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[29]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2445,7 +3162,7 @@ func (x *ListChannelsResponse) String() string {
 func (*ListChannelsResponse) ProtoMessage() {}
 
 func (x *ListChannelsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[29]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2458,7 +3175,7 @@ func (x *ListChannelsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelsResponse.ProtoReflect.Descriptor instead.
 func (*ListChannelsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{29}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ListChannelsResponse) GetChannels() []*Channel {
@@ -2528,7 +3245,7 @@ type Channel struct {
 
 func (x *Channel) Reset() {
 	*x = Channel{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[30]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2540,7 +3257,7 @@ func (x *Channel) String() string {
 func (*Channel) ProtoMessage() {}
 
 func (x *Channel) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[30]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2553,7 +3270,7 @@ func (x *Channel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Channel.ProtoReflect.Descriptor instead.
 func (*Channel) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{30}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Channel) GetChannelId() string {
@@ -2805,7 +3522,7 @@ type ChannelPolicy struct {
 
 func (x *ChannelPolicy) Reset() {
 	*x = ChannelPolicy{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2817,7 +3534,7 @@ func (x *ChannelPolicy) String() string {
 func (*ChannelPolicy) ProtoMessage() {}
 
 func (x *ChannelPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2830,7 +3547,7 @@ func (x *ChannelPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelPolicy.ProtoReflect.Descriptor instead.
 func (*ChannelPolicy) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{31}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ChannelPolicy) GetPosting() ChannelPolicy_Rule {
@@ -2878,7 +3595,7 @@ type SetChannelPolicyRequest struct {
 
 func (x *SetChannelPolicyRequest) Reset() {
 	*x = SetChannelPolicyRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2890,7 +3607,7 @@ func (x *SetChannelPolicyRequest) String() string {
 func (*SetChannelPolicyRequest) ProtoMessage() {}
 
 func (x *SetChannelPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2903,7 +3620,7 @@ func (x *SetChannelPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelPolicyRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{32}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SetChannelPolicyRequest) GetChannelId() string {
@@ -2931,7 +3648,7 @@ type MakeChannelPrivateRequest struct {
 
 func (x *MakeChannelPrivateRequest) Reset() {
 	*x = MakeChannelPrivateRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2943,7 +3660,7 @@ func (x *MakeChannelPrivateRequest) String() string {
 func (*MakeChannelPrivateRequest) ProtoMessage() {}
 
 func (x *MakeChannelPrivateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2956,7 +3673,7 @@ func (x *MakeChannelPrivateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MakeChannelPrivateRequest.ProtoReflect.Descriptor instead.
 func (*MakeChannelPrivateRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{33}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *MakeChannelPrivateRequest) GetChannelId() string {
@@ -2982,7 +3699,7 @@ type TrashChannelRequest struct {
 
 func (x *TrashChannelRequest) Reset() {
 	*x = TrashChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2994,7 +3711,7 @@ func (x *TrashChannelRequest) String() string {
 func (*TrashChannelRequest) ProtoMessage() {}
 
 func (x *TrashChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3007,7 +3724,7 @@ func (x *TrashChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashChannelRequest.ProtoReflect.Descriptor instead.
 func (*TrashChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{34}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *TrashChannelRequest) GetChannelId() string {
@@ -3025,7 +3742,7 @@ type TrashChannelResponse struct {
 
 func (x *TrashChannelResponse) Reset() {
 	*x = TrashChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3037,7 +3754,7 @@ func (x *TrashChannelResponse) String() string {
 func (*TrashChannelResponse) ProtoMessage() {}
 
 func (x *TrashChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3050,7 +3767,7 @@ func (x *TrashChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashChannelResponse.ProtoReflect.Descriptor instead.
 func (*TrashChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{35}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{45}
 }
 
 type RestoreChannelRequest struct {
@@ -3062,7 +3779,7 @@ type RestoreChannelRequest struct {
 
 func (x *RestoreChannelRequest) Reset() {
 	*x = RestoreChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3074,7 +3791,7 @@ func (x *RestoreChannelRequest) String() string {
 func (*RestoreChannelRequest) ProtoMessage() {}
 
 func (x *RestoreChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3087,7 +3804,7 @@ func (x *RestoreChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreChannelRequest.ProtoReflect.Descriptor instead.
 func (*RestoreChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{36}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RestoreChannelRequest) GetChannelId() string {
@@ -3107,7 +3824,7 @@ type ListTrashRequest struct {
 
 func (x *ListTrashRequest) Reset() {
 	*x = ListTrashRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3119,7 +3836,7 @@ func (x *ListTrashRequest) String() string {
 func (*ListTrashRequest) ProtoMessage() {}
 
 func (x *ListTrashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3132,7 +3849,7 @@ func (x *ListTrashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTrashRequest.ProtoReflect.Descriptor instead.
 func (*ListTrashRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{37}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ListTrashRequest) GetAfterChannelId() string {
@@ -3160,7 +3877,7 @@ type TrashedChannel struct {
 
 func (x *TrashedChannel) Reset() {
 	*x = TrashedChannel{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3172,7 +3889,7 @@ func (x *TrashedChannel) String() string {
 func (*TrashedChannel) ProtoMessage() {}
 
 func (x *TrashedChannel) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3185,7 +3902,7 @@ func (x *TrashedChannel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashedChannel.ProtoReflect.Descriptor instead.
 func (*TrashedChannel) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{38}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *TrashedChannel) GetChannel() *Channel {
@@ -3219,7 +3936,7 @@ type ListTrashResponse struct {
 
 func (x *ListTrashResponse) Reset() {
 	*x = ListTrashResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3231,7 +3948,7 @@ func (x *ListTrashResponse) String() string {
 func (*ListTrashResponse) ProtoMessage() {}
 
 func (x *ListTrashResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3244,7 +3961,7 @@ func (x *ListTrashResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTrashResponse.ProtoReflect.Descriptor instead.
 func (*ListTrashResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{39}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ListTrashResponse) GetChannels() []*TrashedChannel {
@@ -3270,7 +3987,7 @@ type ChannelResponse struct {
 
 func (x *ChannelResponse) Reset() {
 	*x = ChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3282,7 +3999,7 @@ func (x *ChannelResponse) String() string {
 func (*ChannelResponse) ProtoMessage() {}
 
 func (x *ChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3295,7 +4012,7 @@ func (x *ChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelResponse.ProtoReflect.Descriptor instead.
 func (*ChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{40}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ChannelResponse) GetChannel() *Channel {
@@ -3318,7 +4035,7 @@ type CreatePrivateChannelRequest struct {
 
 func (x *CreatePrivateChannelRequest) Reset() {
 	*x = CreatePrivateChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3330,7 +4047,7 @@ func (x *CreatePrivateChannelRequest) String() string {
 func (*CreatePrivateChannelRequest) ProtoMessage() {}
 
 func (x *CreatePrivateChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3343,7 +4060,7 @@ func (x *CreatePrivateChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatePrivateChannelRequest.ProtoReflect.Descriptor instead.
 func (*CreatePrivateChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{41}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *CreatePrivateChannelRequest) GetName() string {
@@ -3390,7 +4107,7 @@ type OpenDirectRequest struct {
 
 func (x *OpenDirectRequest) Reset() {
 	*x = OpenDirectRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3402,7 +4119,7 @@ func (x *OpenDirectRequest) String() string {
 func (*OpenDirectRequest) ProtoMessage() {}
 
 func (x *OpenDirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3415,7 +4132,7 @@ func (x *OpenDirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenDirectRequest.ProtoReflect.Descriptor instead.
 func (*OpenDirectRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{42}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *OpenDirectRequest) GetUserIds() []string {
@@ -3435,7 +4152,7 @@ type OpenDirectResponse struct {
 
 func (x *OpenDirectResponse) Reset() {
 	*x = OpenDirectResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3447,7 +4164,7 @@ func (x *OpenDirectResponse) String() string {
 func (*OpenDirectResponse) ProtoMessage() {}
 
 func (x *OpenDirectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3460,7 +4177,7 @@ func (x *OpenDirectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenDirectResponse.ProtoReflect.Descriptor instead.
 func (*OpenDirectResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{43}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *OpenDirectResponse) GetChannel() *Channel {
@@ -3487,7 +4204,7 @@ type AddChannelMembersRequest struct {
 
 func (x *AddChannelMembersRequest) Reset() {
 	*x = AddChannelMembersRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3499,7 +4216,7 @@ func (x *AddChannelMembersRequest) String() string {
 func (*AddChannelMembersRequest) ProtoMessage() {}
 
 func (x *AddChannelMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3512,7 +4229,7 @@ func (x *AddChannelMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddChannelMembersRequest.ProtoReflect.Descriptor instead.
 func (*AddChannelMembersRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{44}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *AddChannelMembersRequest) GetChannelId() string {
@@ -3539,7 +4256,7 @@ type RemoveChannelMemberRequest struct {
 
 func (x *RemoveChannelMemberRequest) Reset() {
 	*x = RemoveChannelMemberRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3551,7 +4268,7 @@ func (x *RemoveChannelMemberRequest) String() string {
 func (*RemoveChannelMemberRequest) ProtoMessage() {}
 
 func (x *RemoveChannelMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3564,7 +4281,7 @@ func (x *RemoveChannelMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveChannelMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveChannelMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{45}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RemoveChannelMemberRequest) GetChannelId() string {
@@ -3589,7 +4306,7 @@ type RemoveChannelMemberResponse struct {
 
 func (x *RemoveChannelMemberResponse) Reset() {
 	*x = RemoveChannelMemberResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3601,7 +4318,7 @@ func (x *RemoveChannelMemberResponse) String() string {
 func (*RemoveChannelMemberResponse) ProtoMessage() {}
 
 func (x *RemoveChannelMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3614,7 +4331,7 @@ func (x *RemoveChannelMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveChannelMemberResponse.ProtoReflect.Descriptor instead.
 func (*RemoveChannelMemberResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{46}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{56}
 }
 
 type ListChannelMembersRequest struct {
@@ -3628,7 +4345,7 @@ type ListChannelMembersRequest struct {
 
 func (x *ListChannelMembersRequest) Reset() {
 	*x = ListChannelMembersRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3640,7 +4357,7 @@ func (x *ListChannelMembersRequest) String() string {
 func (*ListChannelMembersRequest) ProtoMessage() {}
 
 func (x *ListChannelMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3653,7 +4370,7 @@ func (x *ListChannelMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelMembersRequest.ProtoReflect.Descriptor instead.
 func (*ListChannelMembersRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{47}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ListChannelMembersRequest) GetChannelId() string {
@@ -3688,7 +4405,7 @@ type ChannelMember struct {
 
 func (x *ChannelMember) Reset() {
 	*x = ChannelMember{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3700,7 +4417,7 @@ func (x *ChannelMember) String() string {
 func (*ChannelMember) ProtoMessage() {}
 
 func (x *ChannelMember) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3713,7 +4430,7 @@ func (x *ChannelMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelMember.ProtoReflect.Descriptor instead.
 func (*ChannelMember) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{48}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ChannelMember) GetUserId() string {
@@ -3747,7 +4464,7 @@ type ListChannelMembersResponse struct {
 
 func (x *ListChannelMembersResponse) Reset() {
 	*x = ListChannelMembersResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3759,7 +4476,7 @@ func (x *ListChannelMembersResponse) String() string {
 func (*ListChannelMembersResponse) ProtoMessage() {}
 
 func (x *ListChannelMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3772,7 +4489,7 @@ func (x *ListChannelMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelMembersResponse.ProtoReflect.Descriptor instead.
 func (*ListChannelMembersResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{49}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ListChannelMembersResponse) GetMembers() []*ChannelMember {
@@ -3799,7 +4516,7 @@ type SetChannelOwnerRequest struct {
 
 func (x *SetChannelOwnerRequest) Reset() {
 	*x = SetChannelOwnerRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3811,7 +4528,7 @@ func (x *SetChannelOwnerRequest) String() string {
 func (*SetChannelOwnerRequest) ProtoMessage() {}
 
 func (x *SetChannelOwnerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3824,7 +4541,7 @@ func (x *SetChannelOwnerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelOwnerRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelOwnerRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{50}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *SetChannelOwnerRequest) GetChannelId() string {
@@ -3851,7 +4568,7 @@ type SetTopicRequest struct {
 
 func (x *SetTopicRequest) Reset() {
 	*x = SetTopicRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3863,7 +4580,7 @@ func (x *SetTopicRequest) String() string {
 func (*SetTopicRequest) ProtoMessage() {}
 
 func (x *SetTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3876,7 +4593,7 @@ func (x *SetTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTopicRequest.ProtoReflect.Descriptor instead.
 func (*SetTopicRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{51}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *SetTopicRequest) GetChannelId() string {
@@ -3907,7 +4624,7 @@ type WatchChannelsRequest struct {
 
 func (x *WatchChannelsRequest) Reset() {
 	*x = WatchChannelsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3919,7 +4636,7 @@ func (x *WatchChannelsRequest) String() string {
 func (*WatchChannelsRequest) ProtoMessage() {}
 
 func (x *WatchChannelsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3932,7 +4649,7 @@ func (x *WatchChannelsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchChannelsRequest.ProtoReflect.Descriptor instead.
 func (*WatchChannelsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{52}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *WatchChannelsRequest) GetReaderId() string {
@@ -3980,7 +4697,7 @@ type ChannelChange struct {
 
 func (x *ChannelChange) Reset() {
 	*x = ChannelChange{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3992,7 +4709,7 @@ func (x *ChannelChange) String() string {
 func (*ChannelChange) ProtoMessage() {}
 
 func (x *ChannelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4005,7 +4722,7 @@ func (x *ChannelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelChange.ProtoReflect.Descriptor instead.
 func (*ChannelChange) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{53}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ChannelChange) GetChannel() *Channel {
@@ -4067,7 +4784,7 @@ type WatchChannelsResponse struct {
 
 func (x *WatchChannelsResponse) Reset() {
 	*x = WatchChannelsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4079,7 +4796,7 @@ func (x *WatchChannelsResponse) String() string {
 func (*WatchChannelsResponse) ProtoMessage() {}
 
 func (x *WatchChannelsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4092,7 +4809,7 @@ func (x *WatchChannelsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchChannelsResponse.ProtoReflect.Descriptor instead.
 func (*WatchChannelsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{54}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *WatchChannelsResponse) GetChanges() []*ChannelChange {
@@ -4131,7 +4848,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4143,7 +4860,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4156,7 +4873,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{55}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Retention) GetMaxMessages() uint64 {
@@ -4205,7 +4922,7 @@ type UpdateChannelRequest struct {
 
 func (x *UpdateChannelRequest) Reset() {
 	*x = UpdateChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4217,7 +4934,7 @@ func (x *UpdateChannelRequest) String() string {
 func (*UpdateChannelRequest) ProtoMessage() {}
 
 func (x *UpdateChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4230,7 +4947,7 @@ func (x *UpdateChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateChannelRequest.ProtoReflect.Descriptor instead.
 func (*UpdateChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{56}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *UpdateChannelRequest) GetChannelId() string {
@@ -4263,7 +4980,7 @@ type UpdateChannelResponse struct {
 
 func (x *UpdateChannelResponse) Reset() {
 	*x = UpdateChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4275,7 +4992,7 @@ func (x *UpdateChannelResponse) String() string {
 func (*UpdateChannelResponse) ProtoMessage() {}
 
 func (x *UpdateChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4288,7 +5005,7 @@ func (x *UpdateChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateChannelResponse.ProtoReflect.Descriptor instead.
 func (*UpdateChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{57}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *UpdateChannelResponse) GetChannel() *Channel {
@@ -4308,7 +5025,7 @@ type PurgeChannelRequest struct {
 
 func (x *PurgeChannelRequest) Reset() {
 	*x = PurgeChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4320,7 +5037,7 @@ func (x *PurgeChannelRequest) String() string {
 func (*PurgeChannelRequest) ProtoMessage() {}
 
 func (x *PurgeChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4333,7 +5050,7 @@ func (x *PurgeChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeChannelRequest.ProtoReflect.Descriptor instead.
 func (*PurgeChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{58}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *PurgeChannelRequest) GetChannelId() string {
@@ -4359,7 +5076,7 @@ type PurgeChannelResponse struct {
 
 func (x *PurgeChannelResponse) Reset() {
 	*x = PurgeChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4371,7 +5088,7 @@ func (x *PurgeChannelResponse) String() string {
 func (*PurgeChannelResponse) ProtoMessage() {}
 
 func (x *PurgeChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4384,7 +5101,7 @@ func (x *PurgeChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeChannelResponse.ProtoReflect.Descriptor instead.
 func (*PurgeChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{59}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *PurgeChannelResponse) GetFirstSequence() uint64 {
@@ -4404,7 +5121,7 @@ type DeleteChannelRequest struct {
 
 func (x *DeleteChannelRequest) Reset() {
 	*x = DeleteChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4416,7 +5133,7 @@ func (x *DeleteChannelRequest) String() string {
 func (*DeleteChannelRequest) ProtoMessage() {}
 
 func (x *DeleteChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4429,7 +5146,7 @@ func (x *DeleteChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteChannelRequest.ProtoReflect.Descriptor instead.
 func (*DeleteChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{60}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *DeleteChannelRequest) GetChannelId() string {
@@ -4454,7 +5171,7 @@ type DeleteChannelResponse struct {
 
 func (x *DeleteChannelResponse) Reset() {
 	*x = DeleteChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4466,7 +5183,7 @@ func (x *DeleteChannelResponse) String() string {
 func (*DeleteChannelResponse) ProtoMessage() {}
 
 func (x *DeleteChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4479,7 +5196,7 @@ func (x *DeleteChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteChannelResponse.ProtoReflect.Descriptor instead.
 func (*DeleteChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{61}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{71}
 }
 
 type GetPresenceRequest struct {
@@ -4491,7 +5208,7 @@ type GetPresenceRequest struct {
 
 func (x *GetPresenceRequest) Reset() {
 	*x = GetPresenceRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4503,7 +5220,7 @@ func (x *GetPresenceRequest) String() string {
 func (*GetPresenceRequest) ProtoMessage() {}
 
 func (x *GetPresenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4516,7 +5233,7 @@ func (x *GetPresenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPresenceRequest.ProtoReflect.Descriptor instead.
 func (*GetPresenceRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{62}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *GetPresenceRequest) GetChannelId() string {
@@ -4536,7 +5253,7 @@ type GetPresenceResponse struct {
 
 func (x *GetPresenceResponse) Reset() {
 	*x = GetPresenceResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4548,7 +5265,7 @@ func (x *GetPresenceResponse) String() string {
 func (*GetPresenceResponse) ProtoMessage() {}
 
 func (x *GetPresenceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4561,7 +5278,7 @@ func (x *GetPresenceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPresenceResponse.ProtoReflect.Descriptor instead.
 func (*GetPresenceResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{63}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *GetPresenceResponse) GetUserIds() []string {
@@ -4590,7 +5307,7 @@ type SendSignalRequest struct {
 
 func (x *SendSignalRequest) Reset() {
 	*x = SendSignalRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4602,7 +5319,7 @@ func (x *SendSignalRequest) String() string {
 func (*SendSignalRequest) ProtoMessage() {}
 
 func (x *SendSignalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4615,7 +5332,7 @@ func (x *SendSignalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendSignalRequest.ProtoReflect.Descriptor instead.
 func (*SendSignalRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{64}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SendSignalRequest) GetChannelId() string {
@@ -4654,7 +5371,7 @@ type SendSignalResponse struct {
 
 func (x *SendSignalResponse) Reset() {
 	*x = SendSignalResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4666,7 +5383,7 @@ func (x *SendSignalResponse) String() string {
 func (*SendSignalResponse) ProtoMessage() {}
 
 func (x *SendSignalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4679,7 +5396,7 @@ func (x *SendSignalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendSignalResponse.ProtoReflect.Descriptor instead.
 func (*SendSignalResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{65}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{75}
 }
 
 type ReadRelatedRequest struct {
@@ -4693,7 +5410,7 @@ type ReadRelatedRequest struct {
 
 func (x *ReadRelatedRequest) Reset() {
 	*x = ReadRelatedRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[66]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4705,7 +5422,7 @@ func (x *ReadRelatedRequest) String() string {
 func (*ReadRelatedRequest) ProtoMessage() {}
 
 func (x *ReadRelatedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[66]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4718,7 +5435,7 @@ func (x *ReadRelatedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRelatedRequest.ProtoReflect.Descriptor instead.
 func (*ReadRelatedRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{66}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ReadRelatedRequest) GetChannelId() string {
@@ -4753,7 +5470,7 @@ type ReadRelatedResponse struct {
 
 func (x *ReadRelatedResponse) Reset() {
 	*x = ReadRelatedResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[67]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4765,7 +5482,7 @@ func (x *ReadRelatedResponse) String() string {
 func (*ReadRelatedResponse) ProtoMessage() {}
 
 func (x *ReadRelatedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[67]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4778,7 +5495,7 @@ func (x *ReadRelatedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRelatedResponse.ProtoReflect.Descriptor instead.
 func (*ReadRelatedResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{67}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ReadRelatedResponse) GetMessages() []*StoredMessage {
@@ -4814,7 +5531,7 @@ type ReadRepliesRequest struct {
 
 func (x *ReadRepliesRequest) Reset() {
 	*x = ReadRepliesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[68]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4826,7 +5543,7 @@ func (x *ReadRepliesRequest) String() string {
 func (*ReadRepliesRequest) ProtoMessage() {}
 
 func (x *ReadRepliesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[68]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4839,7 +5556,7 @@ func (x *ReadRepliesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepliesRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepliesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{68}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ReadRepliesRequest) GetChannelId() string {
@@ -4881,7 +5598,7 @@ type ReadRepliesResponse struct {
 
 func (x *ReadRepliesResponse) Reset() {
 	*x = ReadRepliesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[69]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4893,7 +5610,7 @@ func (x *ReadRepliesResponse) String() string {
 func (*ReadRepliesResponse) ProtoMessage() {}
 
 func (x *ReadRepliesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[69]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4906,7 +5623,7 @@ func (x *ReadRepliesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepliesResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepliesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{69}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ReadRepliesResponse) GetMessages() []*StoredMessage {
@@ -4942,7 +5659,7 @@ type MarkReadRequest struct {
 
 func (x *MarkReadRequest) Reset() {
 	*x = MarkReadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[70]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4954,7 +5671,7 @@ func (x *MarkReadRequest) String() string {
 func (*MarkReadRequest) ProtoMessage() {}
 
 func (x *MarkReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[70]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4967,7 +5684,7 @@ func (x *MarkReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkReadRequest.ProtoReflect.Descriptor instead.
 func (*MarkReadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{70}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *MarkReadRequest) GetChannelId() string {
@@ -5007,7 +5724,7 @@ type MarkReadResponse struct {
 
 func (x *MarkReadResponse) Reset() {
 	*x = MarkReadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[71]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5019,7 +5736,7 @@ func (x *MarkReadResponse) String() string {
 func (*MarkReadResponse) ProtoMessage() {}
 
 func (x *MarkReadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[71]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5032,7 +5749,7 @@ func (x *MarkReadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkReadResponse.ProtoReflect.Descriptor instead.
 func (*MarkReadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{71}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *MarkReadResponse) GetSequence() uint64 {
@@ -5054,7 +5771,7 @@ type ListUnreadRequest struct {
 
 func (x *ListUnreadRequest) Reset() {
 	*x = ListUnreadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[72]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5066,7 +5783,7 @@ func (x *ListUnreadRequest) String() string {
 func (*ListUnreadRequest) ProtoMessage() {}
 
 func (x *ListUnreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[72]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5079,7 +5796,7 @@ func (x *ListUnreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUnreadRequest.ProtoReflect.Descriptor instead.
 func (*ListUnreadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{72}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ListUnreadRequest) GetReaderId() string {
@@ -5120,7 +5837,7 @@ type ListUnreadResponse struct {
 
 func (x *ListUnreadResponse) Reset() {
 	*x = ListUnreadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[73]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5132,7 +5849,7 @@ func (x *ListUnreadResponse) String() string {
 func (*ListUnreadResponse) ProtoMessage() {}
 
 func (x *ListUnreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[73]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5145,7 +5862,7 @@ func (x *ListUnreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUnreadResponse.ProtoReflect.Descriptor instead.
 func (*ListUnreadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{73}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *ListUnreadResponse) GetRows() []*UnreadRow {
@@ -5182,7 +5899,7 @@ type UnreadRow struct {
 
 func (x *UnreadRow) Reset() {
 	*x = UnreadRow{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[74]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5194,7 +5911,7 @@ func (x *UnreadRow) String() string {
 func (*UnreadRow) ProtoMessage() {}
 
 func (x *UnreadRow) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[74]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5207,7 +5924,7 @@ func (x *UnreadRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadRow.ProtoReflect.Descriptor instead.
 func (*UnreadRow) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{74}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *UnreadRow) GetChannelId() string {
@@ -5288,7 +6005,7 @@ type JoinChannelRequest struct {
 
 func (x *JoinChannelRequest) Reset() {
 	*x = JoinChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[75]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5300,7 +6017,7 @@ func (x *JoinChannelRequest) String() string {
 func (*JoinChannelRequest) ProtoMessage() {}
 
 func (x *JoinChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[75]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5313,7 +6030,7 @@ func (x *JoinChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinChannelRequest.ProtoReflect.Descriptor instead.
 func (*JoinChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{75}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *JoinChannelRequest) GetChannelId() string {
@@ -5340,7 +6057,7 @@ type LeaveChannelRequest struct {
 
 func (x *LeaveChannelRequest) Reset() {
 	*x = LeaveChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[76]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5352,7 +6069,7 @@ func (x *LeaveChannelRequest) String() string {
 func (*LeaveChannelRequest) ProtoMessage() {}
 
 func (x *LeaveChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[76]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5365,7 +6082,7 @@ func (x *LeaveChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveChannelRequest.ProtoReflect.Descriptor instead.
 func (*LeaveChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{76}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *LeaveChannelRequest) GetChannelId() string {
@@ -5394,7 +6111,7 @@ type SetChannelSettingsRequest struct {
 
 func (x *SetChannelSettingsRequest) Reset() {
 	*x = SetChannelSettingsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[77]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5406,7 +6123,7 @@ func (x *SetChannelSettingsRequest) String() string {
 func (*SetChannelSettingsRequest) ProtoMessage() {}
 
 func (x *SetChannelSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[77]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5419,7 +6136,7 @@ func (x *SetChannelSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelSettingsRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{77}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *SetChannelSettingsRequest) GetChannelId() string {
@@ -5458,7 +6175,7 @@ type SetChannelSettingsResponse struct {
 
 func (x *SetChannelSettingsResponse) Reset() {
 	*x = SetChannelSettingsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[78]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5470,7 +6187,7 @@ func (x *SetChannelSettingsResponse) String() string {
 func (*SetChannelSettingsResponse) ProtoMessage() {}
 
 func (x *SetChannelSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[78]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5483,7 +6200,7 @@ func (x *SetChannelSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelSettingsResponse.ProtoReflect.Descriptor instead.
 func (*SetChannelSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{78}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{88}
 }
 
 type SetChannelDefaultRequest struct {
@@ -5496,7 +6213,7 @@ type SetChannelDefaultRequest struct {
 
 func (x *SetChannelDefaultRequest) Reset() {
 	*x = SetChannelDefaultRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[79]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5508,7 +6225,7 @@ func (x *SetChannelDefaultRequest) String() string {
 func (*SetChannelDefaultRequest) ProtoMessage() {}
 
 func (x *SetChannelDefaultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[79]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5521,7 +6238,7 @@ func (x *SetChannelDefaultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelDefaultRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelDefaultRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{79}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *SetChannelDefaultRequest) GetChannelId() string {
@@ -5548,7 +6265,7 @@ type ArchiveChannelRequest struct {
 
 func (x *ArchiveChannelRequest) Reset() {
 	*x = ArchiveChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[80]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5560,7 +6277,7 @@ func (x *ArchiveChannelRequest) String() string {
 func (*ArchiveChannelRequest) ProtoMessage() {}
 
 func (x *ArchiveChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[80]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5573,7 +6290,7 @@ func (x *ArchiveChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ArchiveChannelRequest.ProtoReflect.Descriptor instead.
 func (*ArchiveChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{80}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *ArchiveChannelRequest) GetChannelId() string {
@@ -5602,7 +6319,7 @@ type ReadThreadRequest struct {
 
 func (x *ReadThreadRequest) Reset() {
 	*x = ReadThreadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[81]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5614,7 +6331,7 @@ func (x *ReadThreadRequest) String() string {
 func (*ReadThreadRequest) ProtoMessage() {}
 
 func (x *ReadThreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[81]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5627,7 +6344,7 @@ func (x *ReadThreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadThreadRequest.ProtoReflect.Descriptor instead.
 func (*ReadThreadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{81}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *ReadThreadRequest) GetChannelId() string {
@@ -5668,7 +6385,7 @@ type ReadThreadResponse struct {
 
 func (x *ReadThreadResponse) Reset() {
 	*x = ReadThreadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[82]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5680,7 +6397,7 @@ func (x *ReadThreadResponse) String() string {
 func (*ReadThreadResponse) ProtoMessage() {}
 
 func (x *ReadThreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[82]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5693,7 +6410,7 @@ func (x *ReadThreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadThreadResponse.ProtoReflect.Descriptor instead.
 func (*ReadThreadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{82}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ReadThreadResponse) GetMessages() []*StoredMessage {
@@ -5721,7 +6438,7 @@ type GetThreadsRequest struct {
 
 func (x *GetThreadsRequest) Reset() {
 	*x = GetThreadsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[83]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5733,7 +6450,7 @@ func (x *GetThreadsRequest) String() string {
 func (*GetThreadsRequest) ProtoMessage() {}
 
 func (x *GetThreadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[83]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5746,7 +6463,7 @@ func (x *GetThreadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetThreadsRequest.ProtoReflect.Descriptor instead.
 func (*GetThreadsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{83}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *GetThreadsRequest) GetChannelId() string {
@@ -5785,7 +6502,7 @@ type Thread struct {
 
 func (x *Thread) Reset() {
 	*x = Thread{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[84]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5797,7 +6514,7 @@ func (x *Thread) String() string {
 func (*Thread) ProtoMessage() {}
 
 func (x *Thread) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[84]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5810,7 +6527,7 @@ func (x *Thread) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Thread.ProtoReflect.Descriptor instead.
 func (*Thread) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{84}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Thread) GetRootSequence() uint64 {
@@ -5871,7 +6588,7 @@ type GetThreadsResponse struct {
 
 func (x *GetThreadsResponse) Reset() {
 	*x = GetThreadsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[85]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5883,7 +6600,7 @@ func (x *GetThreadsResponse) String() string {
 func (*GetThreadsResponse) ProtoMessage() {}
 
 func (x *GetThreadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[85]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5896,7 +6613,7 @@ func (x *GetThreadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetThreadsResponse.ProtoReflect.Descriptor instead.
 func (*GetThreadsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{85}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *GetThreadsResponse) GetThreads() []*Thread {
@@ -5918,7 +6635,7 @@ type ListThreadsRequest struct {
 
 func (x *ListThreadsRequest) Reset() {
 	*x = ListThreadsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[86]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5930,7 +6647,7 @@ func (x *ListThreadsRequest) String() string {
 func (*ListThreadsRequest) ProtoMessage() {}
 
 func (x *ListThreadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[86]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5943,7 +6660,7 @@ func (x *ListThreadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListThreadsRequest.ProtoReflect.Descriptor instead.
 func (*ListThreadsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{86}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *ListThreadsRequest) GetReaderId() string {
@@ -5992,7 +6709,7 @@ type FollowedThread struct {
 
 func (x *FollowedThread) Reset() {
 	*x = FollowedThread{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[87]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6004,7 +6721,7 @@ func (x *FollowedThread) String() string {
 func (*FollowedThread) ProtoMessage() {}
 
 func (x *FollowedThread) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[87]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6017,7 +6734,7 @@ func (x *FollowedThread) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowedThread.ProtoReflect.Descriptor instead.
 func (*FollowedThread) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{87}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *FollowedThread) GetChannelId() string {
@@ -6087,7 +6804,7 @@ type ListThreadsResponse struct {
 
 func (x *ListThreadsResponse) Reset() {
 	*x = ListThreadsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[88]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6099,7 +6816,7 @@ func (x *ListThreadsResponse) String() string {
 func (*ListThreadsResponse) ProtoMessage() {}
 
 func (x *ListThreadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[88]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6112,7 +6829,7 @@ func (x *ListThreadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListThreadsResponse.ProtoReflect.Descriptor instead.
 func (*ListThreadsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{88}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *ListThreadsResponse) GetThreads() []*FollowedThread {
@@ -6148,7 +6865,7 @@ type FollowThreadRequest struct {
 
 func (x *FollowThreadRequest) Reset() {
 	*x = FollowThreadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[89]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6160,7 +6877,7 @@ func (x *FollowThreadRequest) String() string {
 func (*FollowThreadRequest) ProtoMessage() {}
 
 func (x *FollowThreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[89]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6173,7 +6890,7 @@ func (x *FollowThreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowThreadRequest.ProtoReflect.Descriptor instead.
 func (*FollowThreadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{89}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *FollowThreadRequest) GetChannelId() string {
@@ -6212,7 +6929,7 @@ type FollowThreadResponse struct {
 
 func (x *FollowThreadResponse) Reset() {
 	*x = FollowThreadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[90]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6224,7 +6941,7 @@ func (x *FollowThreadResponse) String() string {
 func (*FollowThreadResponse) ProtoMessage() {}
 
 func (x *FollowThreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[90]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6237,7 +6954,7 @@ func (x *FollowThreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowThreadResponse.ProtoReflect.Descriptor instead.
 func (*FollowThreadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{90}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{100}
 }
 
 type ListInboxRequest struct {
@@ -6252,7 +6969,7 @@ type ListInboxRequest struct {
 
 func (x *ListInboxRequest) Reset() {
 	*x = ListInboxRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[91]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6264,7 +6981,7 @@ func (x *ListInboxRequest) String() string {
 func (*ListInboxRequest) ProtoMessage() {}
 
 func (x *ListInboxRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[91]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6277,7 +6994,7 @@ func (x *ListInboxRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInboxRequest.ProtoReflect.Descriptor instead.
 func (*ListInboxRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{91}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *ListInboxRequest) GetReaderId() string {
@@ -6327,7 +7044,7 @@ type InboxItem struct {
 
 func (x *InboxItem) Reset() {
 	*x = InboxItem{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[92]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6339,7 +7056,7 @@ func (x *InboxItem) String() string {
 func (*InboxItem) ProtoMessage() {}
 
 func (x *InboxItem) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[92]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6352,7 +7069,7 @@ func (x *InboxItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InboxItem.ProtoReflect.Descriptor instead.
 func (*InboxItem) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{92}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *InboxItem) GetChannelId() string {
@@ -6426,7 +7143,7 @@ type ListInboxResponse struct {
 
 func (x *ListInboxResponse) Reset() {
 	*x = ListInboxResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[93]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6438,7 +7155,7 @@ func (x *ListInboxResponse) String() string {
 func (*ListInboxResponse) ProtoMessage() {}
 
 func (x *ListInboxResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[93]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6451,7 +7168,7 @@ func (x *ListInboxResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInboxResponse.ProtoReflect.Descriptor instead.
 func (*ListInboxResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{93}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *ListInboxResponse) GetItems() []*InboxItem {
@@ -6479,7 +7196,7 @@ type SetPinnedRequest struct {
 
 func (x *SetPinnedRequest) Reset() {
 	*x = SetPinnedRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[94]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6491,7 +7208,7 @@ func (x *SetPinnedRequest) String() string {
 func (*SetPinnedRequest) ProtoMessage() {}
 
 func (x *SetPinnedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[94]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6504,7 +7221,7 @@ func (x *SetPinnedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPinnedRequest.ProtoReflect.Descriptor instead.
 func (*SetPinnedRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{94}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *SetPinnedRequest) GetChannelId() string {
@@ -6536,7 +7253,7 @@ type SetPinnedResponse struct {
 
 func (x *SetPinnedResponse) Reset() {
 	*x = SetPinnedResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[95]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6548,7 +7265,7 @@ func (x *SetPinnedResponse) String() string {
 func (*SetPinnedResponse) ProtoMessage() {}
 
 func (x *SetPinnedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[95]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6561,7 +7278,7 @@ func (x *SetPinnedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPinnedResponse.ProtoReflect.Descriptor instead.
 func (*SetPinnedResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{95}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{105}
 }
 
 type ListPinsRequest struct {
@@ -6573,7 +7290,7 @@ type ListPinsRequest struct {
 
 func (x *ListPinsRequest) Reset() {
 	*x = ListPinsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[96]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6585,7 +7302,7 @@ func (x *ListPinsRequest) String() string {
 func (*ListPinsRequest) ProtoMessage() {}
 
 func (x *ListPinsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[96]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6598,7 +7315,7 @@ func (x *ListPinsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPinsRequest.ProtoReflect.Descriptor instead.
 func (*ListPinsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{96}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *ListPinsRequest) GetChannelId() string {
@@ -6623,7 +7340,7 @@ type Pin struct {
 
 func (x *Pin) Reset() {
 	*x = Pin{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[97]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6635,7 +7352,7 @@ func (x *Pin) String() string {
 func (*Pin) ProtoMessage() {}
 
 func (x *Pin) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[97]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6648,7 +7365,7 @@ func (x *Pin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pin.ProtoReflect.Descriptor instead.
 func (*Pin) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{97}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *Pin) GetMessage() *StoredMessage {
@@ -6707,7 +7424,7 @@ type ListPinsResponse struct {
 
 func (x *ListPinsResponse) Reset() {
 	*x = ListPinsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[98]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6719,7 +7436,7 @@ func (x *ListPinsResponse) String() string {
 func (*ListPinsResponse) ProtoMessage() {}
 
 func (x *ListPinsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[98]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6732,7 +7449,7 @@ func (x *ListPinsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPinsResponse.ProtoReflect.Descriptor instead.
 func (*ListPinsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{98}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *ListPinsResponse) GetPins() []*Pin {
@@ -6752,7 +7469,7 @@ type SetPreferenceRequest struct {
 
 func (x *SetPreferenceRequest) Reset() {
 	*x = SetPreferenceRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[99]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6764,7 +7481,7 @@ func (x *SetPreferenceRequest) String() string {
 func (*SetPreferenceRequest) ProtoMessage() {}
 
 func (x *SetPreferenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[99]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6777,7 +7494,7 @@ func (x *SetPreferenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPreferenceRequest.ProtoReflect.Descriptor instead.
 func (*SetPreferenceRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{99}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *SetPreferenceRequest) GetKey() string {
@@ -6802,7 +7519,7 @@ type SetPreferenceResponse struct {
 
 func (x *SetPreferenceResponse) Reset() {
 	*x = SetPreferenceResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[100]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6814,7 +7531,7 @@ func (x *SetPreferenceResponse) String() string {
 func (*SetPreferenceResponse) ProtoMessage() {}
 
 func (x *SetPreferenceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[100]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6827,7 +7544,7 @@ func (x *SetPreferenceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPreferenceResponse.ProtoReflect.Descriptor instead.
 func (*SetPreferenceResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{100}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{110}
 }
 
 type ListPreferencesRequest struct {
@@ -6838,7 +7555,7 @@ type ListPreferencesRequest struct {
 
 func (x *ListPreferencesRequest) Reset() {
 	*x = ListPreferencesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[101]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6850,7 +7567,7 @@ func (x *ListPreferencesRequest) String() string {
 func (*ListPreferencesRequest) ProtoMessage() {}
 
 func (x *ListPreferencesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[101]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6863,7 +7580,7 @@ func (x *ListPreferencesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPreferencesRequest.ProtoReflect.Descriptor instead.
 func (*ListPreferencesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{101}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{111}
 }
 
 type Preference struct {
@@ -6876,7 +7593,7 @@ type Preference struct {
 
 func (x *Preference) Reset() {
 	*x = Preference{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[102]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6888,7 +7605,7 @@ func (x *Preference) String() string {
 func (*Preference) ProtoMessage() {}
 
 func (x *Preference) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[102]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6901,7 +7618,7 @@ func (x *Preference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preference.ProtoReflect.Descriptor instead.
 func (*Preference) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{102}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *Preference) GetKey() string {
@@ -6927,7 +7644,7 @@ type ListPreferencesResponse struct {
 
 func (x *ListPreferencesResponse) Reset() {
 	*x = ListPreferencesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[103]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6939,7 +7656,7 @@ func (x *ListPreferencesResponse) String() string {
 func (*ListPreferencesResponse) ProtoMessage() {}
 
 func (x *ListPreferencesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[103]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6952,7 +7669,7 @@ func (x *ListPreferencesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPreferencesResponse.ProtoReflect.Descriptor instead.
 func (*ListPreferencesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{103}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *ListPreferencesResponse) GetPreferences() []*Preference {
@@ -6973,7 +7690,7 @@ type NotLeader struct {
 
 func (x *NotLeader) Reset() {
 	*x = NotLeader{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[104]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6985,7 +7702,7 @@ func (x *NotLeader) String() string {
 func (*NotLeader) ProtoMessage() {}
 
 func (x *NotLeader) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[104]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6998,7 +7715,7 @@ func (x *NotLeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotLeader.ProtoReflect.Descriptor instead.
 func (*NotLeader) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{104}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *NotLeader) GetLeaderGrpcTarget() string {
@@ -7029,7 +7746,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
-	"\acreated\x18\x03 \x01(\bR\acreated\"\x85\x03\n" +
+	"\acreated\x18\x03 \x01(\bR\acreated\"\xdf\x03\n" +
 	"\x12SendMessageRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x1b\n" +
@@ -7042,7 +7759,9 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\tmentioned\x18\b \x01(\v2\x17.raftogram.v1.MentionedR\tmentioned\x12\x1b\n" +
 	"\tin_thread\x18\t \x01(\bR\binThread\x12&\n" +
 	"\x0falso_in_channel\x18\n" +
-	" \x01(\bR\ralsoInChannel\"}\n" +
+	" \x01(\bR\ralsoInChannel\x12.\n" +
+	"\abuttons\x18\v \x03(\v2\x14.raftogram.v1.ButtonR\abuttons\x12(\n" +
+	"\x10about_channel_id\x18\f \x01(\tR\x0eaboutChannelId\"}\n" +
 	"\tMentioned\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x1f\n" +
 	"\vis_everyone\x18\x02 \x01(\bR\n" +
@@ -7084,7 +7803,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\n" +
 	"cluster_id\x18\x04 \x01(\tR\tclusterId\"I\n" +
 	"\x0eSubscribeChunk\x127\n" +
-	"\bmessages\x18\x01 \x03(\v2\x1b.raftogram.v1.StoredMessageR\bmessages\"\x8a\x05\n" +
+	"\bmessages\x18\x01 \x03(\v2\x1b.raftogram.v1.StoredMessageR\bmessages\"\xb9\x06\n" +
 	"\rStoredMessage\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1b\n" +
 	"\tauthor_id\x18\x02 \x01(\tR\bauthorId\x12\x18\n" +
@@ -7104,14 +7823,65 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x0fthread_sequence\x18\r \x01(\x04H\x03R\x0ethreadSequence\x12&\n" +
 	"\x0eis_thread_only\x18\x0e \x01(\bH\x04R\fisThreadOnly\x12!\n" +
 	"\vis_imported\x18\x0f \x01(\bH\x05R\n" +
-	"isImportedB\b\n" +
+	"isImported\x12.\n" +
+	"\abuttons\x18\x10 \x03(\v2\x14.raftogram.v1.ButtonR\abuttons\x12=\n" +
+	"\vinteraction\x18\x11 \x01(\v2\x19.raftogram.v1.InteractionH\x06R\vinteraction\x12*\n" +
+	"\x10about_channel_id\x18\x12 \x01(\tH\aR\x0eaboutChannelIdB\b\n" +
 	"\x06sourceB\b\n" +
 	"\x06senderB\n" +
 	"\n" +
 	"\bdecisionB\b\n" +
 	"\x06threadB\a\n" +
 	"\x05placeB\b\n" +
-	"\x06origin\"\x82\x01\n" +
+	"\x06originB\a\n" +
+	"\x05causeB\t\n" +
+	"\asubject\"\xb0\x01\n" +
+	"\x06Button\x12\x1b\n" +
+	"\taction_id\x18\x01 \x01(\tR\bactionId\x12\x14\n" +
+	"\x05label\x18\x02 \x01(\tR\x05label\x12\x14\n" +
+	"\x05value\x18\x03 \x01(\tR\x05value\x120\n" +
+	"\x05style\x18\x04 \x01(\x0e2\x1a.raftogram.v1.Button.StyleR\x05style\"+\n" +
+	"\x05Style\x12\t\n" +
+	"\x05PLAIN\x10\x00\x12\v\n" +
+	"\aPRIMARY\x10\x01\x12\n" +
+	"\n" +
+	"\x06DANGER\x10\x02\"\xa9\x01\n" +
+	"\vInteraction\x12\x18\n" +
+	"\acommand\x18\x01 \x01(\tR\acommand\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\x12\x1b\n" +
+	"\taction_id\x18\x03 \x01(\tR\bactionId\x12\x14\n" +
+	"\x05value\x18\x04 \x01(\tR\x05value\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18\x05 \x01(\tR\tchannelId\x12\x1a\n" +
+	"\bsequence\x18\x06 \x01(\x04R\bsequence\"j\n" +
+	"\aCommand\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04hint\x18\x02 \x01(\tR\x04hint\x12 \n" +
+	"\vdescription\x18\x03 \x01(\tR\vdescription\x12\x15\n" +
+	"\x06bot_id\x18\x04 \x01(\tR\x05botId\"^\n" +
+	"\x12SetCommandsRequest\x12\x15\n" +
+	"\x06bot_id\x18\x01 \x01(\tR\x05botId\x121\n" +
+	"\bcommands\x18\x02 \x03(\v2\x15.raftogram.v1.CommandR\bcommands\"\x15\n" +
+	"\x13SetCommandsResponse\"\x15\n" +
+	"\x13ListCommandsRequest\"I\n" +
+	"\x14ListCommandsResponse\x121\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.raftogram.v1.CommandR\bcommands\"\x86\x01\n" +
+	"\x11RunCommandRequest\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\x12*\n" +
+	"\x11client_message_id\x18\x04 \x01(\tR\x0fclientMessageId\"\x98\x01\n" +
+	"\x12PressButtonRequest\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x1a\n" +
+	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x1b\n" +
+	"\taction_id\x18\x03 \x01(\tR\bactionId\x12*\n" +
+	"\x11client_message_id\x18\x04 \x01(\tR\x0fclientMessageId\"P\n" +
+	"\x13InteractionResponse\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x1a\n" +
+	"\bsequence\x18\x02 \x01(\x04R\bsequence\"\x82\x01\n" +
 	"\x04File\x12\x17\n" +
 	"\afile_id\x18\x01 \x01(\tR\x06fileId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
@@ -7569,7 +8339,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\aHistory\x12\a\n" +
 	"\x03ALL\x10\x00\x12\x0e\n" +
 	"\n" +
-	"SINCE_JOIN\x10\x012\x8f\"\n" +
+	"SINCE_JOIN\x10\x012\xe5$\n" +
 	"\tMessenger\x12X\n" +
 	"\rCreateChannel\x12\".raftogram.v1.CreateChannelRequest\x1a#.raftogram.v1.CreateChannelResponse\x12R\n" +
 	"\vSendMessage\x12 .raftogram.v1.SendMessageRequest\x1a!.raftogram.v1.SendMessageResponse\x12U\n" +
@@ -7625,7 +8395,12 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\fDownloadFile\x12!.raftogram.v1.DownloadFileRequest\x1a\".raftogram.v1.DownloadFileResponse0\x01\x12]\n" +
 	"\rListFileUsage\x12\".raftogram.v1.ListFileUsageRequest\x1a#.raftogram.v1.ListFileUsageResponse\"\x03\x90\x02\x01\x12^\n" +
 	"\x0fDeleteUserFiles\x12$.raftogram.v1.DeleteUserFilesRequest\x1a%.raftogram.v1.DeleteUserFilesResponse\x12`\n" +
-	"\x0eSearchMessages\x12#.raftogram.v1.SearchMessagesRequest\x1a$.raftogram.v1.SearchMessagesResponse\"\x03\x90\x02\x01B3\n" +
+	"\x0eSearchMessages\x12#.raftogram.v1.SearchMessagesRequest\x1a$.raftogram.v1.SearchMessagesResponse\"\x03\x90\x02\x01\x12R\n" +
+	"\vSetCommands\x12 .raftogram.v1.SetCommandsRequest\x1a!.raftogram.v1.SetCommandsResponse\x12Z\n" +
+	"\fListCommands\x12!.raftogram.v1.ListCommandsRequest\x1a\".raftogram.v1.ListCommandsResponse\"\x03\x90\x02\x01\x12P\n" +
+	"\n" +
+	"RunCommand\x12\x1f.raftogram.v1.RunCommandRequest\x1a!.raftogram.v1.InteractionResponse\x12R\n" +
+	"\vPressButton\x12 .raftogram.v1.PressButtonRequest\x1a!.raftogram.v1.InteractionResponseB3\n" +
 	"\fraftogram.v1Z#example.com/raftogram/clients/go/pbb\x06proto3"
 
 var (
@@ -7640,276 +8415,301 @@ func file_raftogram_v1_messaging_proto_rawDescGZIP() []byte {
 	return file_raftogram_v1_messaging_proto_rawDescData
 }
 
-var file_raftogram_v1_messaging_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_raftogram_v1_messaging_proto_msgTypes = make([]protoimpl.MessageInfo, 105)
+var file_raftogram_v1_messaging_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
+var file_raftogram_v1_messaging_proto_msgTypes = make([]protoimpl.MessageInfo, 115)
 var file_raftogram_v1_messaging_proto_goTypes = []any{
 	(MessageKind)(0),                      // 0: raftogram.v1.MessageKind
 	(History)(0),                          // 1: raftogram.v1.History
-	(ChannelPolicy_Rule)(0),               // 2: raftogram.v1.ChannelPolicy.Rule
-	(SetChannelSettingsRequest_Notify)(0), // 3: raftogram.v1.SetChannelSettingsRequest.Notify
-	(InboxItem_Reason)(0),                 // 4: raftogram.v1.InboxItem.Reason
-	(*CreateChannelRequest)(nil),          // 5: raftogram.v1.CreateChannelRequest
-	(*CreateChannelResponse)(nil),         // 6: raftogram.v1.CreateChannelResponse
-	(*SendMessageRequest)(nil),            // 7: raftogram.v1.SendMessageRequest
-	(*Mentioned)(nil),                     // 8: raftogram.v1.Mentioned
-	(*SendMessageResponse)(nil),           // 9: raftogram.v1.SendMessageResponse
-	(*SendMessagesRequest)(nil),           // 10: raftogram.v1.SendMessagesRequest
-	(*SendMessagesResponse)(nil),          // 11: raftogram.v1.SendMessagesResponse
-	(*PublishRequest)(nil),                // 12: raftogram.v1.PublishRequest
-	(*PublishResponse)(nil),               // 13: raftogram.v1.PublishResponse
-	(*ReadHistoryRequest)(nil),            // 14: raftogram.v1.ReadHistoryRequest
-	(*ReadHistoryResponse)(nil),           // 15: raftogram.v1.ReadHistoryResponse
-	(*SubscribeRequest)(nil),              // 16: raftogram.v1.SubscribeRequest
-	(*SubscribeChunk)(nil),                // 17: raftogram.v1.SubscribeChunk
-	(*StoredMessage)(nil),                 // 18: raftogram.v1.StoredMessage
-	(*File)(nil),                          // 19: raftogram.v1.File
-	(*UploadFileRequest)(nil),             // 20: raftogram.v1.UploadFileRequest
-	(*DiscardUploadRequest)(nil),          // 21: raftogram.v1.DiscardUploadRequest
-	(*DiscardUploadResponse)(nil),         // 22: raftogram.v1.DiscardUploadResponse
-	(*ListFileUsageRequest)(nil),          // 23: raftogram.v1.ListFileUsageRequest
-	(*FileUsage)(nil),                     // 24: raftogram.v1.FileUsage
-	(*ListFileUsageResponse)(nil),         // 25: raftogram.v1.ListFileUsageResponse
-	(*DeleteUserFilesRequest)(nil),        // 26: raftogram.v1.DeleteUserFilesRequest
-	(*DeleteUserFilesResponse)(nil),       // 27: raftogram.v1.DeleteUserFilesResponse
-	(*DownloadFileRequest)(nil),           // 28: raftogram.v1.DownloadFileRequest
-	(*DownloadFileResponse)(nil),          // 29: raftogram.v1.DownloadFileResponse
-	(*SearchMessagesRequest)(nil),         // 30: raftogram.v1.SearchMessagesRequest
-	(*SearchHit)(nil),                     // 31: raftogram.v1.SearchHit
-	(*SearchMessagesResponse)(nil),        // 32: raftogram.v1.SearchMessagesResponse
-	(*ListChannelsRequest)(nil),           // 33: raftogram.v1.ListChannelsRequest
-	(*ListChannelsResponse)(nil),          // 34: raftogram.v1.ListChannelsResponse
-	(*Channel)(nil),                       // 35: raftogram.v1.Channel
-	(*ChannelPolicy)(nil),                 // 36: raftogram.v1.ChannelPolicy
-	(*SetChannelPolicyRequest)(nil),       // 37: raftogram.v1.SetChannelPolicyRequest
-	(*MakeChannelPrivateRequest)(nil),     // 38: raftogram.v1.MakeChannelPrivateRequest
-	(*TrashChannelRequest)(nil),           // 39: raftogram.v1.TrashChannelRequest
-	(*TrashChannelResponse)(nil),          // 40: raftogram.v1.TrashChannelResponse
-	(*RestoreChannelRequest)(nil),         // 41: raftogram.v1.RestoreChannelRequest
-	(*ListTrashRequest)(nil),              // 42: raftogram.v1.ListTrashRequest
-	(*TrashedChannel)(nil),                // 43: raftogram.v1.TrashedChannel
-	(*ListTrashResponse)(nil),             // 44: raftogram.v1.ListTrashResponse
-	(*ChannelResponse)(nil),               // 45: raftogram.v1.ChannelResponse
-	(*CreatePrivateChannelRequest)(nil),   // 46: raftogram.v1.CreatePrivateChannelRequest
-	(*OpenDirectRequest)(nil),             // 47: raftogram.v1.OpenDirectRequest
-	(*OpenDirectResponse)(nil),            // 48: raftogram.v1.OpenDirectResponse
-	(*AddChannelMembersRequest)(nil),      // 49: raftogram.v1.AddChannelMembersRequest
-	(*RemoveChannelMemberRequest)(nil),    // 50: raftogram.v1.RemoveChannelMemberRequest
-	(*RemoveChannelMemberResponse)(nil),   // 51: raftogram.v1.RemoveChannelMemberResponse
-	(*ListChannelMembersRequest)(nil),     // 52: raftogram.v1.ListChannelMembersRequest
-	(*ChannelMember)(nil),                 // 53: raftogram.v1.ChannelMember
-	(*ListChannelMembersResponse)(nil),    // 54: raftogram.v1.ListChannelMembersResponse
-	(*SetChannelOwnerRequest)(nil),        // 55: raftogram.v1.SetChannelOwnerRequest
-	(*SetTopicRequest)(nil),               // 56: raftogram.v1.SetTopicRequest
-	(*WatchChannelsRequest)(nil),          // 57: raftogram.v1.WatchChannelsRequest
-	(*ChannelChange)(nil),                 // 58: raftogram.v1.ChannelChange
-	(*WatchChannelsResponse)(nil),         // 59: raftogram.v1.WatchChannelsResponse
-	(*Retention)(nil),                     // 60: raftogram.v1.Retention
-	(*UpdateChannelRequest)(nil),          // 61: raftogram.v1.UpdateChannelRequest
-	(*UpdateChannelResponse)(nil),         // 62: raftogram.v1.UpdateChannelResponse
-	(*PurgeChannelRequest)(nil),           // 63: raftogram.v1.PurgeChannelRequest
-	(*PurgeChannelResponse)(nil),          // 64: raftogram.v1.PurgeChannelResponse
-	(*DeleteChannelRequest)(nil),          // 65: raftogram.v1.DeleteChannelRequest
-	(*DeleteChannelResponse)(nil),         // 66: raftogram.v1.DeleteChannelResponse
-	(*GetPresenceRequest)(nil),            // 67: raftogram.v1.GetPresenceRequest
-	(*GetPresenceResponse)(nil),           // 68: raftogram.v1.GetPresenceResponse
-	(*SendSignalRequest)(nil),             // 69: raftogram.v1.SendSignalRequest
-	(*SendSignalResponse)(nil),            // 70: raftogram.v1.SendSignalResponse
-	(*ReadRelatedRequest)(nil),            // 71: raftogram.v1.ReadRelatedRequest
-	(*ReadRelatedResponse)(nil),           // 72: raftogram.v1.ReadRelatedResponse
-	(*ReadRepliesRequest)(nil),            // 73: raftogram.v1.ReadRepliesRequest
-	(*ReadRepliesResponse)(nil),           // 74: raftogram.v1.ReadRepliesResponse
-	(*MarkReadRequest)(nil),               // 75: raftogram.v1.MarkReadRequest
-	(*MarkReadResponse)(nil),              // 76: raftogram.v1.MarkReadResponse
-	(*ListUnreadRequest)(nil),             // 77: raftogram.v1.ListUnreadRequest
-	(*ListUnreadResponse)(nil),            // 78: raftogram.v1.ListUnreadResponse
-	(*UnreadRow)(nil),                     // 79: raftogram.v1.UnreadRow
-	(*JoinChannelRequest)(nil),            // 80: raftogram.v1.JoinChannelRequest
-	(*LeaveChannelRequest)(nil),           // 81: raftogram.v1.LeaveChannelRequest
-	(*SetChannelSettingsRequest)(nil),     // 82: raftogram.v1.SetChannelSettingsRequest
-	(*SetChannelSettingsResponse)(nil),    // 83: raftogram.v1.SetChannelSettingsResponse
-	(*SetChannelDefaultRequest)(nil),      // 84: raftogram.v1.SetChannelDefaultRequest
-	(*ArchiveChannelRequest)(nil),         // 85: raftogram.v1.ArchiveChannelRequest
-	(*ReadThreadRequest)(nil),             // 86: raftogram.v1.ReadThreadRequest
-	(*ReadThreadResponse)(nil),            // 87: raftogram.v1.ReadThreadResponse
-	(*GetThreadsRequest)(nil),             // 88: raftogram.v1.GetThreadsRequest
-	(*Thread)(nil),                        // 89: raftogram.v1.Thread
-	(*GetThreadsResponse)(nil),            // 90: raftogram.v1.GetThreadsResponse
-	(*ListThreadsRequest)(nil),            // 91: raftogram.v1.ListThreadsRequest
-	(*FollowedThread)(nil),                // 92: raftogram.v1.FollowedThread
-	(*ListThreadsResponse)(nil),           // 93: raftogram.v1.ListThreadsResponse
-	(*FollowThreadRequest)(nil),           // 94: raftogram.v1.FollowThreadRequest
-	(*FollowThreadResponse)(nil),          // 95: raftogram.v1.FollowThreadResponse
-	(*ListInboxRequest)(nil),              // 96: raftogram.v1.ListInboxRequest
-	(*InboxItem)(nil),                     // 97: raftogram.v1.InboxItem
-	(*ListInboxResponse)(nil),             // 98: raftogram.v1.ListInboxResponse
-	(*SetPinnedRequest)(nil),              // 99: raftogram.v1.SetPinnedRequest
-	(*SetPinnedResponse)(nil),             // 100: raftogram.v1.SetPinnedResponse
-	(*ListPinsRequest)(nil),               // 101: raftogram.v1.ListPinsRequest
-	(*Pin)(nil),                           // 102: raftogram.v1.Pin
-	(*ListPinsResponse)(nil),              // 103: raftogram.v1.ListPinsResponse
-	(*SetPreferenceRequest)(nil),          // 104: raftogram.v1.SetPreferenceRequest
-	(*SetPreferenceResponse)(nil),         // 105: raftogram.v1.SetPreferenceResponse
-	(*ListPreferencesRequest)(nil),        // 106: raftogram.v1.ListPreferencesRequest
-	(*Preference)(nil),                    // 107: raftogram.v1.Preference
-	(*ListPreferencesResponse)(nil),       // 108: raftogram.v1.ListPreferencesResponse
-	(*NotLeader)(nil),                     // 109: raftogram.v1.NotLeader
+	(Button_Style)(0),                     // 2: raftogram.v1.Button.Style
+	(ChannelPolicy_Rule)(0),               // 3: raftogram.v1.ChannelPolicy.Rule
+	(SetChannelSettingsRequest_Notify)(0), // 4: raftogram.v1.SetChannelSettingsRequest.Notify
+	(InboxItem_Reason)(0),                 // 5: raftogram.v1.InboxItem.Reason
+	(*CreateChannelRequest)(nil),          // 6: raftogram.v1.CreateChannelRequest
+	(*CreateChannelResponse)(nil),         // 7: raftogram.v1.CreateChannelResponse
+	(*SendMessageRequest)(nil),            // 8: raftogram.v1.SendMessageRequest
+	(*Mentioned)(nil),                     // 9: raftogram.v1.Mentioned
+	(*SendMessageResponse)(nil),           // 10: raftogram.v1.SendMessageResponse
+	(*SendMessagesRequest)(nil),           // 11: raftogram.v1.SendMessagesRequest
+	(*SendMessagesResponse)(nil),          // 12: raftogram.v1.SendMessagesResponse
+	(*PublishRequest)(nil),                // 13: raftogram.v1.PublishRequest
+	(*PublishResponse)(nil),               // 14: raftogram.v1.PublishResponse
+	(*ReadHistoryRequest)(nil),            // 15: raftogram.v1.ReadHistoryRequest
+	(*ReadHistoryResponse)(nil),           // 16: raftogram.v1.ReadHistoryResponse
+	(*SubscribeRequest)(nil),              // 17: raftogram.v1.SubscribeRequest
+	(*SubscribeChunk)(nil),                // 18: raftogram.v1.SubscribeChunk
+	(*StoredMessage)(nil),                 // 19: raftogram.v1.StoredMessage
+	(*Button)(nil),                        // 20: raftogram.v1.Button
+	(*Interaction)(nil),                   // 21: raftogram.v1.Interaction
+	(*Command)(nil),                       // 22: raftogram.v1.Command
+	(*SetCommandsRequest)(nil),            // 23: raftogram.v1.SetCommandsRequest
+	(*SetCommandsResponse)(nil),           // 24: raftogram.v1.SetCommandsResponse
+	(*ListCommandsRequest)(nil),           // 25: raftogram.v1.ListCommandsRequest
+	(*ListCommandsResponse)(nil),          // 26: raftogram.v1.ListCommandsResponse
+	(*RunCommandRequest)(nil),             // 27: raftogram.v1.RunCommandRequest
+	(*PressButtonRequest)(nil),            // 28: raftogram.v1.PressButtonRequest
+	(*InteractionResponse)(nil),           // 29: raftogram.v1.InteractionResponse
+	(*File)(nil),                          // 30: raftogram.v1.File
+	(*UploadFileRequest)(nil),             // 31: raftogram.v1.UploadFileRequest
+	(*DiscardUploadRequest)(nil),          // 32: raftogram.v1.DiscardUploadRequest
+	(*DiscardUploadResponse)(nil),         // 33: raftogram.v1.DiscardUploadResponse
+	(*ListFileUsageRequest)(nil),          // 34: raftogram.v1.ListFileUsageRequest
+	(*FileUsage)(nil),                     // 35: raftogram.v1.FileUsage
+	(*ListFileUsageResponse)(nil),         // 36: raftogram.v1.ListFileUsageResponse
+	(*DeleteUserFilesRequest)(nil),        // 37: raftogram.v1.DeleteUserFilesRequest
+	(*DeleteUserFilesResponse)(nil),       // 38: raftogram.v1.DeleteUserFilesResponse
+	(*DownloadFileRequest)(nil),           // 39: raftogram.v1.DownloadFileRequest
+	(*DownloadFileResponse)(nil),          // 40: raftogram.v1.DownloadFileResponse
+	(*SearchMessagesRequest)(nil),         // 41: raftogram.v1.SearchMessagesRequest
+	(*SearchHit)(nil),                     // 42: raftogram.v1.SearchHit
+	(*SearchMessagesResponse)(nil),        // 43: raftogram.v1.SearchMessagesResponse
+	(*ListChannelsRequest)(nil),           // 44: raftogram.v1.ListChannelsRequest
+	(*ListChannelsResponse)(nil),          // 45: raftogram.v1.ListChannelsResponse
+	(*Channel)(nil),                       // 46: raftogram.v1.Channel
+	(*ChannelPolicy)(nil),                 // 47: raftogram.v1.ChannelPolicy
+	(*SetChannelPolicyRequest)(nil),       // 48: raftogram.v1.SetChannelPolicyRequest
+	(*MakeChannelPrivateRequest)(nil),     // 49: raftogram.v1.MakeChannelPrivateRequest
+	(*TrashChannelRequest)(nil),           // 50: raftogram.v1.TrashChannelRequest
+	(*TrashChannelResponse)(nil),          // 51: raftogram.v1.TrashChannelResponse
+	(*RestoreChannelRequest)(nil),         // 52: raftogram.v1.RestoreChannelRequest
+	(*ListTrashRequest)(nil),              // 53: raftogram.v1.ListTrashRequest
+	(*TrashedChannel)(nil),                // 54: raftogram.v1.TrashedChannel
+	(*ListTrashResponse)(nil),             // 55: raftogram.v1.ListTrashResponse
+	(*ChannelResponse)(nil),               // 56: raftogram.v1.ChannelResponse
+	(*CreatePrivateChannelRequest)(nil),   // 57: raftogram.v1.CreatePrivateChannelRequest
+	(*OpenDirectRequest)(nil),             // 58: raftogram.v1.OpenDirectRequest
+	(*OpenDirectResponse)(nil),            // 59: raftogram.v1.OpenDirectResponse
+	(*AddChannelMembersRequest)(nil),      // 60: raftogram.v1.AddChannelMembersRequest
+	(*RemoveChannelMemberRequest)(nil),    // 61: raftogram.v1.RemoveChannelMemberRequest
+	(*RemoveChannelMemberResponse)(nil),   // 62: raftogram.v1.RemoveChannelMemberResponse
+	(*ListChannelMembersRequest)(nil),     // 63: raftogram.v1.ListChannelMembersRequest
+	(*ChannelMember)(nil),                 // 64: raftogram.v1.ChannelMember
+	(*ListChannelMembersResponse)(nil),    // 65: raftogram.v1.ListChannelMembersResponse
+	(*SetChannelOwnerRequest)(nil),        // 66: raftogram.v1.SetChannelOwnerRequest
+	(*SetTopicRequest)(nil),               // 67: raftogram.v1.SetTopicRequest
+	(*WatchChannelsRequest)(nil),          // 68: raftogram.v1.WatchChannelsRequest
+	(*ChannelChange)(nil),                 // 69: raftogram.v1.ChannelChange
+	(*WatchChannelsResponse)(nil),         // 70: raftogram.v1.WatchChannelsResponse
+	(*Retention)(nil),                     // 71: raftogram.v1.Retention
+	(*UpdateChannelRequest)(nil),          // 72: raftogram.v1.UpdateChannelRequest
+	(*UpdateChannelResponse)(nil),         // 73: raftogram.v1.UpdateChannelResponse
+	(*PurgeChannelRequest)(nil),           // 74: raftogram.v1.PurgeChannelRequest
+	(*PurgeChannelResponse)(nil),          // 75: raftogram.v1.PurgeChannelResponse
+	(*DeleteChannelRequest)(nil),          // 76: raftogram.v1.DeleteChannelRequest
+	(*DeleteChannelResponse)(nil),         // 77: raftogram.v1.DeleteChannelResponse
+	(*GetPresenceRequest)(nil),            // 78: raftogram.v1.GetPresenceRequest
+	(*GetPresenceResponse)(nil),           // 79: raftogram.v1.GetPresenceResponse
+	(*SendSignalRequest)(nil),             // 80: raftogram.v1.SendSignalRequest
+	(*SendSignalResponse)(nil),            // 81: raftogram.v1.SendSignalResponse
+	(*ReadRelatedRequest)(nil),            // 82: raftogram.v1.ReadRelatedRequest
+	(*ReadRelatedResponse)(nil),           // 83: raftogram.v1.ReadRelatedResponse
+	(*ReadRepliesRequest)(nil),            // 84: raftogram.v1.ReadRepliesRequest
+	(*ReadRepliesResponse)(nil),           // 85: raftogram.v1.ReadRepliesResponse
+	(*MarkReadRequest)(nil),               // 86: raftogram.v1.MarkReadRequest
+	(*MarkReadResponse)(nil),              // 87: raftogram.v1.MarkReadResponse
+	(*ListUnreadRequest)(nil),             // 88: raftogram.v1.ListUnreadRequest
+	(*ListUnreadResponse)(nil),            // 89: raftogram.v1.ListUnreadResponse
+	(*UnreadRow)(nil),                     // 90: raftogram.v1.UnreadRow
+	(*JoinChannelRequest)(nil),            // 91: raftogram.v1.JoinChannelRequest
+	(*LeaveChannelRequest)(nil),           // 92: raftogram.v1.LeaveChannelRequest
+	(*SetChannelSettingsRequest)(nil),     // 93: raftogram.v1.SetChannelSettingsRequest
+	(*SetChannelSettingsResponse)(nil),    // 94: raftogram.v1.SetChannelSettingsResponse
+	(*SetChannelDefaultRequest)(nil),      // 95: raftogram.v1.SetChannelDefaultRequest
+	(*ArchiveChannelRequest)(nil),         // 96: raftogram.v1.ArchiveChannelRequest
+	(*ReadThreadRequest)(nil),             // 97: raftogram.v1.ReadThreadRequest
+	(*ReadThreadResponse)(nil),            // 98: raftogram.v1.ReadThreadResponse
+	(*GetThreadsRequest)(nil),             // 99: raftogram.v1.GetThreadsRequest
+	(*Thread)(nil),                        // 100: raftogram.v1.Thread
+	(*GetThreadsResponse)(nil),            // 101: raftogram.v1.GetThreadsResponse
+	(*ListThreadsRequest)(nil),            // 102: raftogram.v1.ListThreadsRequest
+	(*FollowedThread)(nil),                // 103: raftogram.v1.FollowedThread
+	(*ListThreadsResponse)(nil),           // 104: raftogram.v1.ListThreadsResponse
+	(*FollowThreadRequest)(nil),           // 105: raftogram.v1.FollowThreadRequest
+	(*FollowThreadResponse)(nil),          // 106: raftogram.v1.FollowThreadResponse
+	(*ListInboxRequest)(nil),              // 107: raftogram.v1.ListInboxRequest
+	(*InboxItem)(nil),                     // 108: raftogram.v1.InboxItem
+	(*ListInboxResponse)(nil),             // 109: raftogram.v1.ListInboxResponse
+	(*SetPinnedRequest)(nil),              // 110: raftogram.v1.SetPinnedRequest
+	(*SetPinnedResponse)(nil),             // 111: raftogram.v1.SetPinnedResponse
+	(*ListPinsRequest)(nil),               // 112: raftogram.v1.ListPinsRequest
+	(*Pin)(nil),                           // 113: raftogram.v1.Pin
+	(*ListPinsResponse)(nil),              // 114: raftogram.v1.ListPinsResponse
+	(*SetPreferenceRequest)(nil),          // 115: raftogram.v1.SetPreferenceRequest
+	(*SetPreferenceResponse)(nil),         // 116: raftogram.v1.SetPreferenceResponse
+	(*ListPreferencesRequest)(nil),        // 117: raftogram.v1.ListPreferencesRequest
+	(*Preference)(nil),                    // 118: raftogram.v1.Preference
+	(*ListPreferencesResponse)(nil),       // 119: raftogram.v1.ListPreferencesResponse
+	(*NotLeader)(nil),                     // 120: raftogram.v1.NotLeader
 }
 var file_raftogram_v1_messaging_proto_depIdxs = []int32{
-	60,  // 0: raftogram.v1.CreateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	71,  // 0: raftogram.v1.CreateChannelRequest.retention:type_name -> raftogram.v1.Retention
 	0,   // 1: raftogram.v1.SendMessageRequest.kind:type_name -> raftogram.v1.MessageKind
-	8,   // 2: raftogram.v1.SendMessageRequest.mentioned:type_name -> raftogram.v1.Mentioned
-	7,   // 3: raftogram.v1.SendMessagesRequest.messages:type_name -> raftogram.v1.SendMessageRequest
-	9,   // 4: raftogram.v1.SendMessagesResponse.results:type_name -> raftogram.v1.SendMessageResponse
-	7,   // 5: raftogram.v1.PublishRequest.messages:type_name -> raftogram.v1.SendMessageRequest
-	9,   // 6: raftogram.v1.PublishResponse.results:type_name -> raftogram.v1.SendMessageResponse
-	18,  // 7: raftogram.v1.ReadHistoryResponse.messages:type_name -> raftogram.v1.StoredMessage
-	18,  // 8: raftogram.v1.SubscribeChunk.messages:type_name -> raftogram.v1.StoredMessage
-	0,   // 9: raftogram.v1.StoredMessage.kind:type_name -> raftogram.v1.MessageKind
-	19,  // 10: raftogram.v1.StoredMessage.files:type_name -> raftogram.v1.File
-	8,   // 11: raftogram.v1.StoredMessage.mentioned:type_name -> raftogram.v1.Mentioned
-	24,  // 12: raftogram.v1.ListFileUsageResponse.users:type_name -> raftogram.v1.FileUsage
-	19,  // 13: raftogram.v1.DownloadFileResponse.file:type_name -> raftogram.v1.File
-	18,  // 14: raftogram.v1.SearchHit.message:type_name -> raftogram.v1.StoredMessage
-	31,  // 15: raftogram.v1.SearchMessagesResponse.hits:type_name -> raftogram.v1.SearchHit
-	35,  // 16: raftogram.v1.ListChannelsResponse.channels:type_name -> raftogram.v1.Channel
-	60,  // 17: raftogram.v1.Channel.retention:type_name -> raftogram.v1.Retention
-	36,  // 18: raftogram.v1.Channel.policy:type_name -> raftogram.v1.ChannelPolicy
-	2,   // 19: raftogram.v1.ChannelPolicy.posting:type_name -> raftogram.v1.ChannelPolicy.Rule
-	2,   // 20: raftogram.v1.ChannelPolicy.replying:type_name -> raftogram.v1.ChannelPolicy.Rule
-	2,   // 21: raftogram.v1.ChannelPolicy.mentioning_everyone:type_name -> raftogram.v1.ChannelPolicy.Rule
-	2,   // 22: raftogram.v1.ChannelPolicy.curating:type_name -> raftogram.v1.ChannelPolicy.Rule
-	36,  // 23: raftogram.v1.SetChannelPolicyRequest.policy:type_name -> raftogram.v1.ChannelPolicy
-	35,  // 24: raftogram.v1.TrashedChannel.channel:type_name -> raftogram.v1.Channel
-	43,  // 25: raftogram.v1.ListTrashResponse.channels:type_name -> raftogram.v1.TrashedChannel
-	35,  // 26: raftogram.v1.ChannelResponse.channel:type_name -> raftogram.v1.Channel
-	1,   // 27: raftogram.v1.CreatePrivateChannelRequest.history:type_name -> raftogram.v1.History
-	60,  // 28: raftogram.v1.CreatePrivateChannelRequest.retention:type_name -> raftogram.v1.Retention
-	35,  // 29: raftogram.v1.OpenDirectResponse.channel:type_name -> raftogram.v1.Channel
-	53,  // 30: raftogram.v1.ListChannelMembersResponse.members:type_name -> raftogram.v1.ChannelMember
-	35,  // 31: raftogram.v1.ChannelChange.channel:type_name -> raftogram.v1.Channel
-	79,  // 32: raftogram.v1.ChannelChange.unread:type_name -> raftogram.v1.UnreadRow
-	58,  // 33: raftogram.v1.WatchChannelsResponse.changes:type_name -> raftogram.v1.ChannelChange
-	60,  // 34: raftogram.v1.UpdateChannelRequest.retention:type_name -> raftogram.v1.Retention
-	35,  // 35: raftogram.v1.UpdateChannelResponse.channel:type_name -> raftogram.v1.Channel
-	18,  // 36: raftogram.v1.ReadRelatedResponse.messages:type_name -> raftogram.v1.StoredMessage
-	18,  // 37: raftogram.v1.ReadRepliesResponse.messages:type_name -> raftogram.v1.StoredMessage
-	79,  // 38: raftogram.v1.ListUnreadResponse.rows:type_name -> raftogram.v1.UnreadRow
-	3,   // 39: raftogram.v1.UnreadRow.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
-	3,   // 40: raftogram.v1.SetChannelSettingsRequest.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
-	18,  // 41: raftogram.v1.ReadThreadResponse.messages:type_name -> raftogram.v1.StoredMessage
-	89,  // 42: raftogram.v1.GetThreadsResponse.threads:type_name -> raftogram.v1.Thread
-	18,  // 43: raftogram.v1.FollowedThread.root:type_name -> raftogram.v1.StoredMessage
-	89,  // 44: raftogram.v1.FollowedThread.thread:type_name -> raftogram.v1.Thread
-	92,  // 45: raftogram.v1.ListThreadsResponse.threads:type_name -> raftogram.v1.FollowedThread
-	18,  // 46: raftogram.v1.InboxItem.message:type_name -> raftogram.v1.StoredMessage
-	4,   // 47: raftogram.v1.InboxItem.reason:type_name -> raftogram.v1.InboxItem.Reason
-	97,  // 48: raftogram.v1.ListInboxResponse.items:type_name -> raftogram.v1.InboxItem
-	18,  // 49: raftogram.v1.Pin.message:type_name -> raftogram.v1.StoredMessage
-	102, // 50: raftogram.v1.ListPinsResponse.pins:type_name -> raftogram.v1.Pin
-	107, // 51: raftogram.v1.ListPreferencesResponse.preferences:type_name -> raftogram.v1.Preference
-	5,   // 52: raftogram.v1.Messenger.CreateChannel:input_type -> raftogram.v1.CreateChannelRequest
-	7,   // 53: raftogram.v1.Messenger.SendMessage:input_type -> raftogram.v1.SendMessageRequest
-	10,  // 54: raftogram.v1.Messenger.SendMessages:input_type -> raftogram.v1.SendMessagesRequest
-	12,  // 55: raftogram.v1.Messenger.Publish:input_type -> raftogram.v1.PublishRequest
-	14,  // 56: raftogram.v1.Messenger.ReadHistory:input_type -> raftogram.v1.ReadHistoryRequest
-	33,  // 57: raftogram.v1.Messenger.ListChannels:input_type -> raftogram.v1.ListChannelsRequest
-	16,  // 58: raftogram.v1.Messenger.Subscribe:input_type -> raftogram.v1.SubscribeRequest
-	71,  // 59: raftogram.v1.Messenger.ReadRelated:input_type -> raftogram.v1.ReadRelatedRequest
-	73,  // 60: raftogram.v1.Messenger.ReadReplies:input_type -> raftogram.v1.ReadRepliesRequest
-	75,  // 61: raftogram.v1.Messenger.MarkRead:input_type -> raftogram.v1.MarkReadRequest
-	77,  // 62: raftogram.v1.Messenger.ListUnread:input_type -> raftogram.v1.ListUnreadRequest
-	67,  // 63: raftogram.v1.Messenger.GetPresence:input_type -> raftogram.v1.GetPresenceRequest
-	69,  // 64: raftogram.v1.Messenger.SendSignal:input_type -> raftogram.v1.SendSignalRequest
-	61,  // 65: raftogram.v1.Messenger.UpdateChannel:input_type -> raftogram.v1.UpdateChannelRequest
-	63,  // 66: raftogram.v1.Messenger.PurgeChannel:input_type -> raftogram.v1.PurgeChannelRequest
-	65,  // 67: raftogram.v1.Messenger.DeleteChannel:input_type -> raftogram.v1.DeleteChannelRequest
-	46,  // 68: raftogram.v1.Messenger.CreatePrivateChannel:input_type -> raftogram.v1.CreatePrivateChannelRequest
-	47,  // 69: raftogram.v1.Messenger.OpenDirect:input_type -> raftogram.v1.OpenDirectRequest
-	49,  // 70: raftogram.v1.Messenger.AddChannelMembers:input_type -> raftogram.v1.AddChannelMembersRequest
-	50,  // 71: raftogram.v1.Messenger.RemoveChannelMember:input_type -> raftogram.v1.RemoveChannelMemberRequest
-	52,  // 72: raftogram.v1.Messenger.ListChannelMembers:input_type -> raftogram.v1.ListChannelMembersRequest
-	55,  // 73: raftogram.v1.Messenger.SetChannelOwner:input_type -> raftogram.v1.SetChannelOwnerRequest
-	56,  // 74: raftogram.v1.Messenger.SetTopic:input_type -> raftogram.v1.SetTopicRequest
-	57,  // 75: raftogram.v1.Messenger.WatchChannels:input_type -> raftogram.v1.WatchChannelsRequest
-	80,  // 76: raftogram.v1.Messenger.JoinChannel:input_type -> raftogram.v1.JoinChannelRequest
-	81,  // 77: raftogram.v1.Messenger.LeaveChannel:input_type -> raftogram.v1.LeaveChannelRequest
-	82,  // 78: raftogram.v1.Messenger.SetChannelSettings:input_type -> raftogram.v1.SetChannelSettingsRequest
-	84,  // 79: raftogram.v1.Messenger.SetChannelDefault:input_type -> raftogram.v1.SetChannelDefaultRequest
-	85,  // 80: raftogram.v1.Messenger.ArchiveChannel:input_type -> raftogram.v1.ArchiveChannelRequest
-	37,  // 81: raftogram.v1.Messenger.SetChannelPolicy:input_type -> raftogram.v1.SetChannelPolicyRequest
-	38,  // 82: raftogram.v1.Messenger.MakeChannelPrivate:input_type -> raftogram.v1.MakeChannelPrivateRequest
-	39,  // 83: raftogram.v1.Messenger.TrashChannel:input_type -> raftogram.v1.TrashChannelRequest
-	41,  // 84: raftogram.v1.Messenger.RestoreChannel:input_type -> raftogram.v1.RestoreChannelRequest
-	42,  // 85: raftogram.v1.Messenger.ListTrash:input_type -> raftogram.v1.ListTrashRequest
-	86,  // 86: raftogram.v1.Messenger.ReadThread:input_type -> raftogram.v1.ReadThreadRequest
-	88,  // 87: raftogram.v1.Messenger.GetThreads:input_type -> raftogram.v1.GetThreadsRequest
-	91,  // 88: raftogram.v1.Messenger.ListThreads:input_type -> raftogram.v1.ListThreadsRequest
-	94,  // 89: raftogram.v1.Messenger.FollowThread:input_type -> raftogram.v1.FollowThreadRequest
-	96,  // 90: raftogram.v1.Messenger.ListInbox:input_type -> raftogram.v1.ListInboxRequest
-	99,  // 91: raftogram.v1.Messenger.SetPinned:input_type -> raftogram.v1.SetPinnedRequest
-	101, // 92: raftogram.v1.Messenger.ListPins:input_type -> raftogram.v1.ListPinsRequest
-	104, // 93: raftogram.v1.Messenger.SetPreference:input_type -> raftogram.v1.SetPreferenceRequest
-	106, // 94: raftogram.v1.Messenger.ListPreferences:input_type -> raftogram.v1.ListPreferencesRequest
-	20,  // 95: raftogram.v1.Messenger.UploadFile:input_type -> raftogram.v1.UploadFileRequest
-	21,  // 96: raftogram.v1.Messenger.DiscardUpload:input_type -> raftogram.v1.DiscardUploadRequest
-	28,  // 97: raftogram.v1.Messenger.DownloadFile:input_type -> raftogram.v1.DownloadFileRequest
-	23,  // 98: raftogram.v1.Messenger.ListFileUsage:input_type -> raftogram.v1.ListFileUsageRequest
-	26,  // 99: raftogram.v1.Messenger.DeleteUserFiles:input_type -> raftogram.v1.DeleteUserFilesRequest
-	30,  // 100: raftogram.v1.Messenger.SearchMessages:input_type -> raftogram.v1.SearchMessagesRequest
-	6,   // 101: raftogram.v1.Messenger.CreateChannel:output_type -> raftogram.v1.CreateChannelResponse
-	9,   // 102: raftogram.v1.Messenger.SendMessage:output_type -> raftogram.v1.SendMessageResponse
-	11,  // 103: raftogram.v1.Messenger.SendMessages:output_type -> raftogram.v1.SendMessagesResponse
-	13,  // 104: raftogram.v1.Messenger.Publish:output_type -> raftogram.v1.PublishResponse
-	15,  // 105: raftogram.v1.Messenger.ReadHistory:output_type -> raftogram.v1.ReadHistoryResponse
-	34,  // 106: raftogram.v1.Messenger.ListChannels:output_type -> raftogram.v1.ListChannelsResponse
-	17,  // 107: raftogram.v1.Messenger.Subscribe:output_type -> raftogram.v1.SubscribeChunk
-	72,  // 108: raftogram.v1.Messenger.ReadRelated:output_type -> raftogram.v1.ReadRelatedResponse
-	74,  // 109: raftogram.v1.Messenger.ReadReplies:output_type -> raftogram.v1.ReadRepliesResponse
-	76,  // 110: raftogram.v1.Messenger.MarkRead:output_type -> raftogram.v1.MarkReadResponse
-	78,  // 111: raftogram.v1.Messenger.ListUnread:output_type -> raftogram.v1.ListUnreadResponse
-	68,  // 112: raftogram.v1.Messenger.GetPresence:output_type -> raftogram.v1.GetPresenceResponse
-	70,  // 113: raftogram.v1.Messenger.SendSignal:output_type -> raftogram.v1.SendSignalResponse
-	62,  // 114: raftogram.v1.Messenger.UpdateChannel:output_type -> raftogram.v1.UpdateChannelResponse
-	64,  // 115: raftogram.v1.Messenger.PurgeChannel:output_type -> raftogram.v1.PurgeChannelResponse
-	66,  // 116: raftogram.v1.Messenger.DeleteChannel:output_type -> raftogram.v1.DeleteChannelResponse
-	45,  // 117: raftogram.v1.Messenger.CreatePrivateChannel:output_type -> raftogram.v1.ChannelResponse
-	48,  // 118: raftogram.v1.Messenger.OpenDirect:output_type -> raftogram.v1.OpenDirectResponse
-	45,  // 119: raftogram.v1.Messenger.AddChannelMembers:output_type -> raftogram.v1.ChannelResponse
-	51,  // 120: raftogram.v1.Messenger.RemoveChannelMember:output_type -> raftogram.v1.RemoveChannelMemberResponse
-	54,  // 121: raftogram.v1.Messenger.ListChannelMembers:output_type -> raftogram.v1.ListChannelMembersResponse
-	45,  // 122: raftogram.v1.Messenger.SetChannelOwner:output_type -> raftogram.v1.ChannelResponse
-	45,  // 123: raftogram.v1.Messenger.SetTopic:output_type -> raftogram.v1.ChannelResponse
-	59,  // 124: raftogram.v1.Messenger.WatchChannels:output_type -> raftogram.v1.WatchChannelsResponse
-	45,  // 125: raftogram.v1.Messenger.JoinChannel:output_type -> raftogram.v1.ChannelResponse
-	45,  // 126: raftogram.v1.Messenger.LeaveChannel:output_type -> raftogram.v1.ChannelResponse
-	83,  // 127: raftogram.v1.Messenger.SetChannelSettings:output_type -> raftogram.v1.SetChannelSettingsResponse
-	45,  // 128: raftogram.v1.Messenger.SetChannelDefault:output_type -> raftogram.v1.ChannelResponse
-	45,  // 129: raftogram.v1.Messenger.ArchiveChannel:output_type -> raftogram.v1.ChannelResponse
-	45,  // 130: raftogram.v1.Messenger.SetChannelPolicy:output_type -> raftogram.v1.ChannelResponse
-	45,  // 131: raftogram.v1.Messenger.MakeChannelPrivate:output_type -> raftogram.v1.ChannelResponse
-	40,  // 132: raftogram.v1.Messenger.TrashChannel:output_type -> raftogram.v1.TrashChannelResponse
-	45,  // 133: raftogram.v1.Messenger.RestoreChannel:output_type -> raftogram.v1.ChannelResponse
-	44,  // 134: raftogram.v1.Messenger.ListTrash:output_type -> raftogram.v1.ListTrashResponse
-	87,  // 135: raftogram.v1.Messenger.ReadThread:output_type -> raftogram.v1.ReadThreadResponse
-	90,  // 136: raftogram.v1.Messenger.GetThreads:output_type -> raftogram.v1.GetThreadsResponse
-	93,  // 137: raftogram.v1.Messenger.ListThreads:output_type -> raftogram.v1.ListThreadsResponse
-	95,  // 138: raftogram.v1.Messenger.FollowThread:output_type -> raftogram.v1.FollowThreadResponse
-	98,  // 139: raftogram.v1.Messenger.ListInbox:output_type -> raftogram.v1.ListInboxResponse
-	100, // 140: raftogram.v1.Messenger.SetPinned:output_type -> raftogram.v1.SetPinnedResponse
-	103, // 141: raftogram.v1.Messenger.ListPins:output_type -> raftogram.v1.ListPinsResponse
-	105, // 142: raftogram.v1.Messenger.SetPreference:output_type -> raftogram.v1.SetPreferenceResponse
-	108, // 143: raftogram.v1.Messenger.ListPreferences:output_type -> raftogram.v1.ListPreferencesResponse
-	19,  // 144: raftogram.v1.Messenger.UploadFile:output_type -> raftogram.v1.File
-	22,  // 145: raftogram.v1.Messenger.DiscardUpload:output_type -> raftogram.v1.DiscardUploadResponse
-	29,  // 146: raftogram.v1.Messenger.DownloadFile:output_type -> raftogram.v1.DownloadFileResponse
-	25,  // 147: raftogram.v1.Messenger.ListFileUsage:output_type -> raftogram.v1.ListFileUsageResponse
-	27,  // 148: raftogram.v1.Messenger.DeleteUserFiles:output_type -> raftogram.v1.DeleteUserFilesResponse
-	32,  // 149: raftogram.v1.Messenger.SearchMessages:output_type -> raftogram.v1.SearchMessagesResponse
-	101, // [101:150] is the sub-list for method output_type
-	52,  // [52:101] is the sub-list for method input_type
-	52,  // [52:52] is the sub-list for extension type_name
-	52,  // [52:52] is the sub-list for extension extendee
-	0,   // [0:52] is the sub-list for field type_name
+	9,   // 2: raftogram.v1.SendMessageRequest.mentioned:type_name -> raftogram.v1.Mentioned
+	20,  // 3: raftogram.v1.SendMessageRequest.buttons:type_name -> raftogram.v1.Button
+	8,   // 4: raftogram.v1.SendMessagesRequest.messages:type_name -> raftogram.v1.SendMessageRequest
+	10,  // 5: raftogram.v1.SendMessagesResponse.results:type_name -> raftogram.v1.SendMessageResponse
+	8,   // 6: raftogram.v1.PublishRequest.messages:type_name -> raftogram.v1.SendMessageRequest
+	10,  // 7: raftogram.v1.PublishResponse.results:type_name -> raftogram.v1.SendMessageResponse
+	19,  // 8: raftogram.v1.ReadHistoryResponse.messages:type_name -> raftogram.v1.StoredMessage
+	19,  // 9: raftogram.v1.SubscribeChunk.messages:type_name -> raftogram.v1.StoredMessage
+	0,   // 10: raftogram.v1.StoredMessage.kind:type_name -> raftogram.v1.MessageKind
+	30,  // 11: raftogram.v1.StoredMessage.files:type_name -> raftogram.v1.File
+	9,   // 12: raftogram.v1.StoredMessage.mentioned:type_name -> raftogram.v1.Mentioned
+	20,  // 13: raftogram.v1.StoredMessage.buttons:type_name -> raftogram.v1.Button
+	21,  // 14: raftogram.v1.StoredMessage.interaction:type_name -> raftogram.v1.Interaction
+	2,   // 15: raftogram.v1.Button.style:type_name -> raftogram.v1.Button.Style
+	22,  // 16: raftogram.v1.SetCommandsRequest.commands:type_name -> raftogram.v1.Command
+	22,  // 17: raftogram.v1.ListCommandsResponse.commands:type_name -> raftogram.v1.Command
+	35,  // 18: raftogram.v1.ListFileUsageResponse.users:type_name -> raftogram.v1.FileUsage
+	30,  // 19: raftogram.v1.DownloadFileResponse.file:type_name -> raftogram.v1.File
+	19,  // 20: raftogram.v1.SearchHit.message:type_name -> raftogram.v1.StoredMessage
+	42,  // 21: raftogram.v1.SearchMessagesResponse.hits:type_name -> raftogram.v1.SearchHit
+	46,  // 22: raftogram.v1.ListChannelsResponse.channels:type_name -> raftogram.v1.Channel
+	71,  // 23: raftogram.v1.Channel.retention:type_name -> raftogram.v1.Retention
+	47,  // 24: raftogram.v1.Channel.policy:type_name -> raftogram.v1.ChannelPolicy
+	3,   // 25: raftogram.v1.ChannelPolicy.posting:type_name -> raftogram.v1.ChannelPolicy.Rule
+	3,   // 26: raftogram.v1.ChannelPolicy.replying:type_name -> raftogram.v1.ChannelPolicy.Rule
+	3,   // 27: raftogram.v1.ChannelPolicy.mentioning_everyone:type_name -> raftogram.v1.ChannelPolicy.Rule
+	3,   // 28: raftogram.v1.ChannelPolicy.curating:type_name -> raftogram.v1.ChannelPolicy.Rule
+	47,  // 29: raftogram.v1.SetChannelPolicyRequest.policy:type_name -> raftogram.v1.ChannelPolicy
+	46,  // 30: raftogram.v1.TrashedChannel.channel:type_name -> raftogram.v1.Channel
+	54,  // 31: raftogram.v1.ListTrashResponse.channels:type_name -> raftogram.v1.TrashedChannel
+	46,  // 32: raftogram.v1.ChannelResponse.channel:type_name -> raftogram.v1.Channel
+	1,   // 33: raftogram.v1.CreatePrivateChannelRequest.history:type_name -> raftogram.v1.History
+	71,  // 34: raftogram.v1.CreatePrivateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	46,  // 35: raftogram.v1.OpenDirectResponse.channel:type_name -> raftogram.v1.Channel
+	64,  // 36: raftogram.v1.ListChannelMembersResponse.members:type_name -> raftogram.v1.ChannelMember
+	46,  // 37: raftogram.v1.ChannelChange.channel:type_name -> raftogram.v1.Channel
+	90,  // 38: raftogram.v1.ChannelChange.unread:type_name -> raftogram.v1.UnreadRow
+	69,  // 39: raftogram.v1.WatchChannelsResponse.changes:type_name -> raftogram.v1.ChannelChange
+	71,  // 40: raftogram.v1.UpdateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	46,  // 41: raftogram.v1.UpdateChannelResponse.channel:type_name -> raftogram.v1.Channel
+	19,  // 42: raftogram.v1.ReadRelatedResponse.messages:type_name -> raftogram.v1.StoredMessage
+	19,  // 43: raftogram.v1.ReadRepliesResponse.messages:type_name -> raftogram.v1.StoredMessage
+	90,  // 44: raftogram.v1.ListUnreadResponse.rows:type_name -> raftogram.v1.UnreadRow
+	4,   // 45: raftogram.v1.UnreadRow.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
+	4,   // 46: raftogram.v1.SetChannelSettingsRequest.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
+	19,  // 47: raftogram.v1.ReadThreadResponse.messages:type_name -> raftogram.v1.StoredMessage
+	100, // 48: raftogram.v1.GetThreadsResponse.threads:type_name -> raftogram.v1.Thread
+	19,  // 49: raftogram.v1.FollowedThread.root:type_name -> raftogram.v1.StoredMessage
+	100, // 50: raftogram.v1.FollowedThread.thread:type_name -> raftogram.v1.Thread
+	103, // 51: raftogram.v1.ListThreadsResponse.threads:type_name -> raftogram.v1.FollowedThread
+	19,  // 52: raftogram.v1.InboxItem.message:type_name -> raftogram.v1.StoredMessage
+	5,   // 53: raftogram.v1.InboxItem.reason:type_name -> raftogram.v1.InboxItem.Reason
+	108, // 54: raftogram.v1.ListInboxResponse.items:type_name -> raftogram.v1.InboxItem
+	19,  // 55: raftogram.v1.Pin.message:type_name -> raftogram.v1.StoredMessage
+	113, // 56: raftogram.v1.ListPinsResponse.pins:type_name -> raftogram.v1.Pin
+	118, // 57: raftogram.v1.ListPreferencesResponse.preferences:type_name -> raftogram.v1.Preference
+	6,   // 58: raftogram.v1.Messenger.CreateChannel:input_type -> raftogram.v1.CreateChannelRequest
+	8,   // 59: raftogram.v1.Messenger.SendMessage:input_type -> raftogram.v1.SendMessageRequest
+	11,  // 60: raftogram.v1.Messenger.SendMessages:input_type -> raftogram.v1.SendMessagesRequest
+	13,  // 61: raftogram.v1.Messenger.Publish:input_type -> raftogram.v1.PublishRequest
+	15,  // 62: raftogram.v1.Messenger.ReadHistory:input_type -> raftogram.v1.ReadHistoryRequest
+	44,  // 63: raftogram.v1.Messenger.ListChannels:input_type -> raftogram.v1.ListChannelsRequest
+	17,  // 64: raftogram.v1.Messenger.Subscribe:input_type -> raftogram.v1.SubscribeRequest
+	82,  // 65: raftogram.v1.Messenger.ReadRelated:input_type -> raftogram.v1.ReadRelatedRequest
+	84,  // 66: raftogram.v1.Messenger.ReadReplies:input_type -> raftogram.v1.ReadRepliesRequest
+	86,  // 67: raftogram.v1.Messenger.MarkRead:input_type -> raftogram.v1.MarkReadRequest
+	88,  // 68: raftogram.v1.Messenger.ListUnread:input_type -> raftogram.v1.ListUnreadRequest
+	78,  // 69: raftogram.v1.Messenger.GetPresence:input_type -> raftogram.v1.GetPresenceRequest
+	80,  // 70: raftogram.v1.Messenger.SendSignal:input_type -> raftogram.v1.SendSignalRequest
+	72,  // 71: raftogram.v1.Messenger.UpdateChannel:input_type -> raftogram.v1.UpdateChannelRequest
+	74,  // 72: raftogram.v1.Messenger.PurgeChannel:input_type -> raftogram.v1.PurgeChannelRequest
+	76,  // 73: raftogram.v1.Messenger.DeleteChannel:input_type -> raftogram.v1.DeleteChannelRequest
+	57,  // 74: raftogram.v1.Messenger.CreatePrivateChannel:input_type -> raftogram.v1.CreatePrivateChannelRequest
+	58,  // 75: raftogram.v1.Messenger.OpenDirect:input_type -> raftogram.v1.OpenDirectRequest
+	60,  // 76: raftogram.v1.Messenger.AddChannelMembers:input_type -> raftogram.v1.AddChannelMembersRequest
+	61,  // 77: raftogram.v1.Messenger.RemoveChannelMember:input_type -> raftogram.v1.RemoveChannelMemberRequest
+	63,  // 78: raftogram.v1.Messenger.ListChannelMembers:input_type -> raftogram.v1.ListChannelMembersRequest
+	66,  // 79: raftogram.v1.Messenger.SetChannelOwner:input_type -> raftogram.v1.SetChannelOwnerRequest
+	67,  // 80: raftogram.v1.Messenger.SetTopic:input_type -> raftogram.v1.SetTopicRequest
+	68,  // 81: raftogram.v1.Messenger.WatchChannels:input_type -> raftogram.v1.WatchChannelsRequest
+	91,  // 82: raftogram.v1.Messenger.JoinChannel:input_type -> raftogram.v1.JoinChannelRequest
+	92,  // 83: raftogram.v1.Messenger.LeaveChannel:input_type -> raftogram.v1.LeaveChannelRequest
+	93,  // 84: raftogram.v1.Messenger.SetChannelSettings:input_type -> raftogram.v1.SetChannelSettingsRequest
+	95,  // 85: raftogram.v1.Messenger.SetChannelDefault:input_type -> raftogram.v1.SetChannelDefaultRequest
+	96,  // 86: raftogram.v1.Messenger.ArchiveChannel:input_type -> raftogram.v1.ArchiveChannelRequest
+	48,  // 87: raftogram.v1.Messenger.SetChannelPolicy:input_type -> raftogram.v1.SetChannelPolicyRequest
+	49,  // 88: raftogram.v1.Messenger.MakeChannelPrivate:input_type -> raftogram.v1.MakeChannelPrivateRequest
+	50,  // 89: raftogram.v1.Messenger.TrashChannel:input_type -> raftogram.v1.TrashChannelRequest
+	52,  // 90: raftogram.v1.Messenger.RestoreChannel:input_type -> raftogram.v1.RestoreChannelRequest
+	53,  // 91: raftogram.v1.Messenger.ListTrash:input_type -> raftogram.v1.ListTrashRequest
+	97,  // 92: raftogram.v1.Messenger.ReadThread:input_type -> raftogram.v1.ReadThreadRequest
+	99,  // 93: raftogram.v1.Messenger.GetThreads:input_type -> raftogram.v1.GetThreadsRequest
+	102, // 94: raftogram.v1.Messenger.ListThreads:input_type -> raftogram.v1.ListThreadsRequest
+	105, // 95: raftogram.v1.Messenger.FollowThread:input_type -> raftogram.v1.FollowThreadRequest
+	107, // 96: raftogram.v1.Messenger.ListInbox:input_type -> raftogram.v1.ListInboxRequest
+	110, // 97: raftogram.v1.Messenger.SetPinned:input_type -> raftogram.v1.SetPinnedRequest
+	112, // 98: raftogram.v1.Messenger.ListPins:input_type -> raftogram.v1.ListPinsRequest
+	115, // 99: raftogram.v1.Messenger.SetPreference:input_type -> raftogram.v1.SetPreferenceRequest
+	117, // 100: raftogram.v1.Messenger.ListPreferences:input_type -> raftogram.v1.ListPreferencesRequest
+	31,  // 101: raftogram.v1.Messenger.UploadFile:input_type -> raftogram.v1.UploadFileRequest
+	32,  // 102: raftogram.v1.Messenger.DiscardUpload:input_type -> raftogram.v1.DiscardUploadRequest
+	39,  // 103: raftogram.v1.Messenger.DownloadFile:input_type -> raftogram.v1.DownloadFileRequest
+	34,  // 104: raftogram.v1.Messenger.ListFileUsage:input_type -> raftogram.v1.ListFileUsageRequest
+	37,  // 105: raftogram.v1.Messenger.DeleteUserFiles:input_type -> raftogram.v1.DeleteUserFilesRequest
+	41,  // 106: raftogram.v1.Messenger.SearchMessages:input_type -> raftogram.v1.SearchMessagesRequest
+	23,  // 107: raftogram.v1.Messenger.SetCommands:input_type -> raftogram.v1.SetCommandsRequest
+	25,  // 108: raftogram.v1.Messenger.ListCommands:input_type -> raftogram.v1.ListCommandsRequest
+	27,  // 109: raftogram.v1.Messenger.RunCommand:input_type -> raftogram.v1.RunCommandRequest
+	28,  // 110: raftogram.v1.Messenger.PressButton:input_type -> raftogram.v1.PressButtonRequest
+	7,   // 111: raftogram.v1.Messenger.CreateChannel:output_type -> raftogram.v1.CreateChannelResponse
+	10,  // 112: raftogram.v1.Messenger.SendMessage:output_type -> raftogram.v1.SendMessageResponse
+	12,  // 113: raftogram.v1.Messenger.SendMessages:output_type -> raftogram.v1.SendMessagesResponse
+	14,  // 114: raftogram.v1.Messenger.Publish:output_type -> raftogram.v1.PublishResponse
+	16,  // 115: raftogram.v1.Messenger.ReadHistory:output_type -> raftogram.v1.ReadHistoryResponse
+	45,  // 116: raftogram.v1.Messenger.ListChannels:output_type -> raftogram.v1.ListChannelsResponse
+	18,  // 117: raftogram.v1.Messenger.Subscribe:output_type -> raftogram.v1.SubscribeChunk
+	83,  // 118: raftogram.v1.Messenger.ReadRelated:output_type -> raftogram.v1.ReadRelatedResponse
+	85,  // 119: raftogram.v1.Messenger.ReadReplies:output_type -> raftogram.v1.ReadRepliesResponse
+	87,  // 120: raftogram.v1.Messenger.MarkRead:output_type -> raftogram.v1.MarkReadResponse
+	89,  // 121: raftogram.v1.Messenger.ListUnread:output_type -> raftogram.v1.ListUnreadResponse
+	79,  // 122: raftogram.v1.Messenger.GetPresence:output_type -> raftogram.v1.GetPresenceResponse
+	81,  // 123: raftogram.v1.Messenger.SendSignal:output_type -> raftogram.v1.SendSignalResponse
+	73,  // 124: raftogram.v1.Messenger.UpdateChannel:output_type -> raftogram.v1.UpdateChannelResponse
+	75,  // 125: raftogram.v1.Messenger.PurgeChannel:output_type -> raftogram.v1.PurgeChannelResponse
+	77,  // 126: raftogram.v1.Messenger.DeleteChannel:output_type -> raftogram.v1.DeleteChannelResponse
+	56,  // 127: raftogram.v1.Messenger.CreatePrivateChannel:output_type -> raftogram.v1.ChannelResponse
+	59,  // 128: raftogram.v1.Messenger.OpenDirect:output_type -> raftogram.v1.OpenDirectResponse
+	56,  // 129: raftogram.v1.Messenger.AddChannelMembers:output_type -> raftogram.v1.ChannelResponse
+	62,  // 130: raftogram.v1.Messenger.RemoveChannelMember:output_type -> raftogram.v1.RemoveChannelMemberResponse
+	65,  // 131: raftogram.v1.Messenger.ListChannelMembers:output_type -> raftogram.v1.ListChannelMembersResponse
+	56,  // 132: raftogram.v1.Messenger.SetChannelOwner:output_type -> raftogram.v1.ChannelResponse
+	56,  // 133: raftogram.v1.Messenger.SetTopic:output_type -> raftogram.v1.ChannelResponse
+	70,  // 134: raftogram.v1.Messenger.WatchChannels:output_type -> raftogram.v1.WatchChannelsResponse
+	56,  // 135: raftogram.v1.Messenger.JoinChannel:output_type -> raftogram.v1.ChannelResponse
+	56,  // 136: raftogram.v1.Messenger.LeaveChannel:output_type -> raftogram.v1.ChannelResponse
+	94,  // 137: raftogram.v1.Messenger.SetChannelSettings:output_type -> raftogram.v1.SetChannelSettingsResponse
+	56,  // 138: raftogram.v1.Messenger.SetChannelDefault:output_type -> raftogram.v1.ChannelResponse
+	56,  // 139: raftogram.v1.Messenger.ArchiveChannel:output_type -> raftogram.v1.ChannelResponse
+	56,  // 140: raftogram.v1.Messenger.SetChannelPolicy:output_type -> raftogram.v1.ChannelResponse
+	56,  // 141: raftogram.v1.Messenger.MakeChannelPrivate:output_type -> raftogram.v1.ChannelResponse
+	51,  // 142: raftogram.v1.Messenger.TrashChannel:output_type -> raftogram.v1.TrashChannelResponse
+	56,  // 143: raftogram.v1.Messenger.RestoreChannel:output_type -> raftogram.v1.ChannelResponse
+	55,  // 144: raftogram.v1.Messenger.ListTrash:output_type -> raftogram.v1.ListTrashResponse
+	98,  // 145: raftogram.v1.Messenger.ReadThread:output_type -> raftogram.v1.ReadThreadResponse
+	101, // 146: raftogram.v1.Messenger.GetThreads:output_type -> raftogram.v1.GetThreadsResponse
+	104, // 147: raftogram.v1.Messenger.ListThreads:output_type -> raftogram.v1.ListThreadsResponse
+	106, // 148: raftogram.v1.Messenger.FollowThread:output_type -> raftogram.v1.FollowThreadResponse
+	109, // 149: raftogram.v1.Messenger.ListInbox:output_type -> raftogram.v1.ListInboxResponse
+	111, // 150: raftogram.v1.Messenger.SetPinned:output_type -> raftogram.v1.SetPinnedResponse
+	114, // 151: raftogram.v1.Messenger.ListPins:output_type -> raftogram.v1.ListPinsResponse
+	116, // 152: raftogram.v1.Messenger.SetPreference:output_type -> raftogram.v1.SetPreferenceResponse
+	119, // 153: raftogram.v1.Messenger.ListPreferences:output_type -> raftogram.v1.ListPreferencesResponse
+	30,  // 154: raftogram.v1.Messenger.UploadFile:output_type -> raftogram.v1.File
+	33,  // 155: raftogram.v1.Messenger.DiscardUpload:output_type -> raftogram.v1.DiscardUploadResponse
+	40,  // 156: raftogram.v1.Messenger.DownloadFile:output_type -> raftogram.v1.DownloadFileResponse
+	36,  // 157: raftogram.v1.Messenger.ListFileUsage:output_type -> raftogram.v1.ListFileUsageResponse
+	38,  // 158: raftogram.v1.Messenger.DeleteUserFiles:output_type -> raftogram.v1.DeleteUserFilesResponse
+	43,  // 159: raftogram.v1.Messenger.SearchMessages:output_type -> raftogram.v1.SearchMessagesResponse
+	24,  // 160: raftogram.v1.Messenger.SetCommands:output_type -> raftogram.v1.SetCommandsResponse
+	26,  // 161: raftogram.v1.Messenger.ListCommands:output_type -> raftogram.v1.ListCommandsResponse
+	29,  // 162: raftogram.v1.Messenger.RunCommand:output_type -> raftogram.v1.InteractionResponse
+	29,  // 163: raftogram.v1.Messenger.PressButton:output_type -> raftogram.v1.InteractionResponse
+	111, // [111:164] is the sub-list for method output_type
+	58,  // [58:111] is the sub-list for method input_type
+	58,  // [58:58] is the sub-list for extension type_name
+	58,  // [58:58] is the sub-list for extension extendee
+	0,   // [0:58] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_messaging_proto_init() }
@@ -7927,33 +8727,35 @@ func file_raftogram_v1_messaging_proto_init() {
 		(*StoredMessage_ThreadSequence)(nil),
 		(*StoredMessage_IsThreadOnly)(nil),
 		(*StoredMessage_IsImported)(nil),
+		(*StoredMessage_Interaction)(nil),
+		(*StoredMessage_AboutChannelId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[26].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[36].OneofWrappers = []any{
 		(*SearchHit_EditorId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[27].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[37].OneofWrappers = []any{
 		(*SearchMessagesResponse_MatchedForms)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[30].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[40].OneofWrappers = []any{
 		(*Channel_LastUnixMs)(nil),
 		(*Channel_Policy)(nil),
 		(*Channel_IsManager)(nil),
 		(*Channel_HasGuests)(nil),
 		(*Channel_FormerId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[53].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[63].OneofWrappers = []any{
 		(*ChannelChange_MovedTo)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[74].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[84].OneofWrappers = []any{
 		(*UnreadRow_Mentions)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[87].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[97].OneofWrappers = []any{
 		(*FollowedThread_EditorId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[92].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[102].OneofWrappers = []any{
 		(*InboxItem_EditorId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[97].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[107].OneofWrappers = []any{
 		(*Pin_EditorId)(nil),
 	}
 	type x struct{}
@@ -7961,8 +8763,8 @@ func file_raftogram_v1_messaging_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_messaging_proto_rawDesc), len(file_raftogram_v1_messaging_proto_rawDesc)),
-			NumEnums:      5,
-			NumMessages:   105,
+			NumEnums:      6,
+			NumMessages:   115,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -70,6 +70,10 @@ const (
 	Messenger_ListFileUsage_FullMethodName        = "/raftogram.v1.Messenger/ListFileUsage"
 	Messenger_DeleteUserFiles_FullMethodName      = "/raftogram.v1.Messenger/DeleteUserFiles"
 	Messenger_SearchMessages_FullMethodName       = "/raftogram.v1.Messenger/SearchMessages"
+	Messenger_SetCommands_FullMethodName          = "/raftogram.v1.Messenger/SetCommands"
+	Messenger_ListCommands_FullMethodName         = "/raftogram.v1.Messenger/ListCommands"
+	Messenger_RunCommand_FullMethodName           = "/raftogram.v1.Messenger/RunCommand"
+	Messenger_PressButton_FullMethodName          = "/raftogram.v1.Messenger/PressButton"
 )
 
 // MessengerClient is the client API for Messenger service.
@@ -188,6 +192,12 @@ type MessengerClient interface {
 	// Newest first, among what the caller may read now. Every node.
 	// FAILED_PRECONDITION, SEARCH_DISABLED: search.enabled is off.
 	SearchMessages(ctx context.Context, in *SearchMessagesRequest, opts ...grpc.CallOption) (*SearchMessagesResponse, error)
+	// Replaces a bot's commands. An admin's first call makes the bot an app, which may then call it too.
+	SetCommands(ctx context.Context, in *SetCommandsRequest, opts ...grpc.CallOption) (*SetCommandsResponse, error)
+	ListCommands(ctx context.Context, in *ListCommandsRequest, opts ...grpc.CallOption) (*ListCommandsResponse, error)
+	// These two send a message with an `interaction` to the caller's direct channel with the bot.
+	RunCommand(ctx context.Context, in *RunCommandRequest, opts ...grpc.CallOption) (*InteractionResponse, error)
+	PressButton(ctx context.Context, in *PressButtonRequest, opts ...grpc.CallOption) (*InteractionResponse, error)
 }
 
 type messengerClient struct {
@@ -721,6 +731,46 @@ func (c *messengerClient) SearchMessages(ctx context.Context, in *SearchMessages
 	return out, nil
 }
 
+func (c *messengerClient) SetCommands(ctx context.Context, in *SetCommandsRequest, opts ...grpc.CallOption) (*SetCommandsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SetCommandsResponse)
+	err := c.cc.Invoke(ctx, Messenger_SetCommands_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *messengerClient) ListCommands(ctx context.Context, in *ListCommandsRequest, opts ...grpc.CallOption) (*ListCommandsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListCommandsResponse)
+	err := c.cc.Invoke(ctx, Messenger_ListCommands_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *messengerClient) RunCommand(ctx context.Context, in *RunCommandRequest, opts ...grpc.CallOption) (*InteractionResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(InteractionResponse)
+	err := c.cc.Invoke(ctx, Messenger_RunCommand_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *messengerClient) PressButton(ctx context.Context, in *PressButtonRequest, opts ...grpc.CallOption) (*InteractionResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(InteractionResponse)
+	err := c.cc.Invoke(ctx, Messenger_PressButton_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // MessengerServer is the server API for Messenger service.
 // All implementations must embed UnimplementedMessengerServer
 // for forward compatibility.
@@ -837,6 +887,12 @@ type MessengerServer interface {
 	// Newest first, among what the caller may read now. Every node.
 	// FAILED_PRECONDITION, SEARCH_DISABLED: search.enabled is off.
 	SearchMessages(context.Context, *SearchMessagesRequest) (*SearchMessagesResponse, error)
+	// Replaces a bot's commands. An admin's first call makes the bot an app, which may then call it too.
+	SetCommands(context.Context, *SetCommandsRequest) (*SetCommandsResponse, error)
+	ListCommands(context.Context, *ListCommandsRequest) (*ListCommandsResponse, error)
+	// These two send a message with an `interaction` to the caller's direct channel with the bot.
+	RunCommand(context.Context, *RunCommandRequest) (*InteractionResponse, error)
+	PressButton(context.Context, *PressButtonRequest) (*InteractionResponse, error)
 	mustEmbedUnimplementedMessengerServer()
 }
 
@@ -993,6 +1049,18 @@ func (UnimplementedMessengerServer) DeleteUserFiles(context.Context, *DeleteUser
 }
 func (UnimplementedMessengerServer) SearchMessages(context.Context, *SearchMessagesRequest) (*SearchMessagesResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SearchMessages not implemented")
+}
+func (UnimplementedMessengerServer) SetCommands(context.Context, *SetCommandsRequest) (*SetCommandsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetCommands not implemented")
+}
+func (UnimplementedMessengerServer) ListCommands(context.Context, *ListCommandsRequest) (*ListCommandsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListCommands not implemented")
+}
+func (UnimplementedMessengerServer) RunCommand(context.Context, *RunCommandRequest) (*InteractionResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method RunCommand not implemented")
+}
+func (UnimplementedMessengerServer) PressButton(context.Context, *PressButtonRequest) (*InteractionResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method PressButton not implemented")
 }
 func (UnimplementedMessengerServer) mustEmbedUnimplementedMessengerServer() {}
 func (UnimplementedMessengerServer) testEmbeddedByValue()                   {}
@@ -1854,6 +1922,78 @@ func _Messenger_SearchMessages_Handler(srv interface{}, ctx context.Context, dec
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Messenger_SetCommands_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SetCommandsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).SetCommands(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_SetCommands_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).SetCommands(ctx, req.(*SetCommandsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Messenger_ListCommands_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListCommandsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).ListCommands(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_ListCommands_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).ListCommands(ctx, req.(*ListCommandsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Messenger_RunCommand_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RunCommandRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).RunCommand(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_RunCommand_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).RunCommand(ctx, req.(*RunCommandRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Messenger_PressButton_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PressButtonRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).PressButton(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_PressButton_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).PressButton(ctx, req.(*PressButtonRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Messenger_ServiceDesc is the grpc.ServiceDesc for Messenger service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -2036,6 +2176,22 @@ var Messenger_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "SearchMessages",
 			Handler:    _Messenger_SearchMessages_Handler,
+		},
+		{
+			MethodName: "SetCommands",
+			Handler:    _Messenger_SetCommands_Handler,
+		},
+		{
+			MethodName: "ListCommands",
+			Handler:    _Messenger_ListCommands_Handler,
+		},
+		{
+			MethodName: "RunCommand",
+			Handler:    _Messenger_RunCommand_Handler,
+		},
+		{
+			MethodName: "PressButton",
+			Handler:    _Messenger_PressButton_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -140,6 +140,8 @@ class SendMessageRequest(_message.Message):
     MENTIONED_FIELD_NUMBER: _builtins.int
     IN_THREAD_FIELD_NUMBER: _builtins.int
     ALSO_IN_CHANNEL_FIELD_NUMBER: _builtins.int
+    BUTTONS_FIELD_NUMBER: _builtins.int
+    ABOUT_CHANNEL_ID_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     author_id: _builtins.str
     payload: _builtins.bytes
@@ -152,6 +154,8 @@ class SendMessageRequest(_message.Message):
     """of a MESSAGE with a target: a reply in the target's thread"""
     also_in_channel: _builtins.bool
     """with in_thread"""
+    about_channel_id: _builtins.str
+    """Of a bot's MESSAGE in a direct channel: a private answer, which clients show in that channel."""
     @_builtins.property
     def file_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """of a MESSAGE: up to 10 unattached uploads of the caller to this channel"""
@@ -159,6 +163,10 @@ class SendMessageRequest(_message.Message):
     @_builtins.property
     def mentioned(self) -> Global___Mentioned:
         """of a MESSAGE or EDIT; absent: the receiving node reads them from the text"""
+
+    @_builtins.property
+    def buttons(self) -> _containers.RepeatedCompositeFieldContainer[Global___Button]:
+        """of a bot's MESSAGE or EDIT; at most 25"""
 
     def __init__(
         self,
@@ -173,10 +181,12 @@ class SendMessageRequest(_message.Message):
         mentioned: Global___Mentioned | None = ...,
         in_thread: _builtins.bool = ...,
         also_in_channel: _builtins.bool = ...,
+        buttons: _abc.Iterable[Global___Button] | None = ...,
+        about_channel_id: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["mentioned", b"mentioned"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["also_in_channel", b"also_in_channel", "author_id", b"author_id", "channel_id", b"channel_id", "client_message_id", b"client_message_id", "file_ids", b"file_ids", "in_thread", b"in_thread", "kind", b"kind", "mentioned", b"mentioned", "payload", b"payload", "target_sequence", b"target_sequence"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "also_in_channel", b"also_in_channel", "author_id", b"author_id", "buttons", b"buttons", "channel_id", b"channel_id", "client_message_id", b"client_message_id", "file_ids", b"file_ids", "in_thread", b"in_thread", "kind", b"kind", "mentioned", b"mentioned", "payload", b"payload", "target_sequence", b"target_sequence"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -478,6 +488,9 @@ class StoredMessage(_message.Message):
     THREAD_SEQUENCE_FIELD_NUMBER: _builtins.int
     IS_THREAD_ONLY_FIELD_NUMBER: _builtins.int
     IS_IMPORTED_FIELD_NUMBER: _builtins.int
+    BUTTONS_FIELD_NUMBER: _builtins.int
+    INTERACTION_FIELD_NUMBER: _builtins.int
+    ABOUT_CHANNEL_ID_FIELD_NUMBER: _builtins.int
     sequence: _builtins.int
     author_id: _builtins.str
     payload: _builtins.bytes
@@ -493,10 +506,17 @@ class StoredMessage(_message.Message):
     thread_sequence: _builtins.int
     is_thread_only: _builtins.bool
     is_imported: _builtins.bool
+    about_channel_id: _builtins.str
     @_builtins.property
     def files(self) -> _containers.RepeatedCompositeFieldContainer[Global___File]: ...
     @_builtins.property
     def mentioned(self) -> Global___Mentioned: ...
+    @_builtins.property
+    def buttons(self) -> _containers.RepeatedCompositeFieldContainer[Global___Button]:
+        """Of a bot's MESSAGE or EDIT. Those of the latest edit count. JSON leaves the field out if there are none."""
+
+    @_builtins.property
+    def interaction(self) -> Global___Interaction: ...
     def __init__(
         self,
         *,
@@ -515,11 +535,16 @@ class StoredMessage(_message.Message):
         thread_sequence: _builtins.int = ...,
         is_thread_only: _builtins.bool = ...,
         is_imported: _builtins.bool = ...,
+        buttons: _abc.Iterable[Global___Button] | None = ...,
+        interaction: Global___Interaction | None = ...,
+        about_channel_id: _builtins.str = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["decision", b"decision", "is_from_hook", b"is_from_hook", "is_imported", b"is_imported", "is_thread_only", b"is_thread_only", "mentioned", b"mentioned", "origin", b"origin", "place", b"place", "sender", b"sender", "sender_id", b"sender_id", "source", b"source", "thread", b"thread", "thread_sequence", b"thread_sequence"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "cause", b"cause", "decision", b"decision", "interaction", b"interaction", "is_from_hook", b"is_from_hook", "is_imported", b"is_imported", "is_thread_only", b"is_thread_only", "mentioned", b"mentioned", "origin", b"origin", "place", b"place", "sender", b"sender", "sender_id", b"sender_id", "source", b"source", "subject", b"subject", "thread", b"thread", "thread_sequence", b"thread_sequence"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["author_id", b"author_id", "client_message_id", b"client_message_id", "decision", b"decision", "files", b"files", "is_deleted", b"is_deleted", "is_from_hook", b"is_from_hook", "is_imported", b"is_imported", "is_thread_only", b"is_thread_only", "kind", b"kind", "mentioned", b"mentioned", "origin", b"origin", "payload", b"payload", "place", b"place", "sender", b"sender", "sender_id", b"sender_id", "sequence", b"sequence", "source", b"source", "target_sequence", b"target_sequence", "thread", b"thread", "thread_sequence", b"thread_sequence", "timestamp_unix_ms", b"timestamp_unix_ms"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "author_id", b"author_id", "buttons", b"buttons", "cause", b"cause", "client_message_id", b"client_message_id", "decision", b"decision", "files", b"files", "interaction", b"interaction", "is_deleted", b"is_deleted", "is_from_hook", b"is_from_hook", "is_imported", b"is_imported", "is_thread_only", b"is_thread_only", "kind", b"kind", "mentioned", b"mentioned", "origin", b"origin", "payload", b"payload", "place", b"place", "sender", b"sender", "sender_id", b"sender_id", "sequence", b"sequence", "source", b"source", "subject", b"subject", "target_sequence", b"target_sequence", "thread", b"thread", "thread_sequence", b"thread_sequence", "timestamp_unix_ms", b"timestamp_unix_ms"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    _WhichOneofReturnType_cause: _TypeAlias = _typing.Literal["interaction"]  # noqa: Y015
+    _WhichOneofArgType_cause: _TypeAlias = _typing.Literal["cause", b"cause"]  # noqa: Y015
     _WhichOneofReturnType_decision: _TypeAlias = _typing.Literal["mentioned"]  # noqa: Y015
     _WhichOneofArgType_decision: _TypeAlias = _typing.Literal["decision", b"decision"]  # noqa: Y015
     _WhichOneofReturnType_origin: _TypeAlias = _typing.Literal["is_imported"]  # noqa: Y015
@@ -530,8 +555,12 @@ class StoredMessage(_message.Message):
     _WhichOneofArgType_sender: _TypeAlias = _typing.Literal["sender", b"sender"]  # noqa: Y015
     _WhichOneofReturnType_source: _TypeAlias = _typing.Literal["is_from_hook"]  # noqa: Y015
     _WhichOneofArgType_source: _TypeAlias = _typing.Literal["source", b"source"]  # noqa: Y015
+    _WhichOneofReturnType_subject: _TypeAlias = _typing.Literal["about_channel_id"]  # noqa: Y015
+    _WhichOneofArgType_subject: _TypeAlias = _typing.Literal["subject", b"subject"]  # noqa: Y015
     _WhichOneofReturnType_thread: _TypeAlias = _typing.Literal["thread_sequence"]  # noqa: Y015
     _WhichOneofArgType_thread: _TypeAlias = _typing.Literal["thread", b"thread"]  # noqa: Y015
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_cause) -> _WhichOneofReturnType_cause | None: ...
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_decision) -> _WhichOneofReturnType_decision | None: ...
     @_typing.overload
@@ -543,9 +572,287 @@ class StoredMessage(_message.Message):
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_source) -> _WhichOneofReturnType_source | None: ...
     @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_subject) -> _WhichOneofReturnType_subject | None: ...
+    @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_thread) -> _WhichOneofReturnType_thread | None: ...
 
 Global___StoredMessage: _TypeAlias = StoredMessage  # noqa: Y015
+
+@_typing.final
+class Button(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    class _Style:
+        ValueType = _typing.NewType("ValueType", _builtins.int)
+        V: _TypeAlias = ValueType  # noqa: Y015
+
+    class _StyleEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[Button._Style.ValueType], _builtins.type):
+        DESCRIPTOR: _descriptor.EnumDescriptor
+        PLAIN: Button._Style.ValueType  # 0
+        PRIMARY: Button._Style.ValueType  # 1
+        DANGER: Button._Style.ValueType  # 2
+
+    class Style(_Style, metaclass=_StyleEnumTypeWrapper): ...
+    PLAIN: Button.Style.ValueType  # 0
+    PRIMARY: Button.Style.ValueType  # 1
+    DANGER: Button.Style.ValueType  # 2
+
+    ACTION_ID_FIELD_NUMBER: _builtins.int
+    LABEL_FIELD_NUMBER: _builtins.int
+    VALUE_FIELD_NUMBER: _builtins.int
+    STYLE_FIELD_NUMBER: _builtins.int
+    action_id: _builtins.str
+    """unique in its message"""
+    label: _builtins.str
+    value: _builtins.str
+    style: Global___Button.Style.ValueType
+    def __init__(
+        self,
+        *,
+        action_id: _builtins.str = ...,
+        label: _builtins.str = ...,
+        value: _builtins.str = ...,
+        style: Global___Button.Style.ValueType = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["action_id", b"action_id", "label", b"label", "style", b"style", "value", b"value"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___Button: _TypeAlias = Button  # noqa: Y015
+
+@_typing.final
+class Interaction(_message.Message):
+    """A command has `command` and `text`. A press has `action_id`, `value` and `sequence`."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    COMMAND_FIELD_NUMBER: _builtins.int
+    TEXT_FIELD_NUMBER: _builtins.int
+    ACTION_ID_FIELD_NUMBER: _builtins.int
+    VALUE_FIELD_NUMBER: _builtins.int
+    CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    SEQUENCE_FIELD_NUMBER: _builtins.int
+    command: _builtins.str
+    """without a slash"""
+    text: _builtins.str
+    action_id: _builtins.str
+    value: _builtins.str
+    """from the stored button"""
+    channel_id: _builtins.str
+    """where it happened; the bot gets no access to it"""
+    sequence: _builtins.int
+    """of the message with the button"""
+    def __init__(
+        self,
+        *,
+        command: _builtins.str = ...,
+        text: _builtins.str = ...,
+        action_id: _builtins.str = ...,
+        value: _builtins.str = ...,
+        channel_id: _builtins.str = ...,
+        sequence: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["action_id", b"action_id", "channel_id", b"channel_id", "command", b"command", "sequence", b"sequence", "text", b"text", "value", b"value"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___Interaction: _TypeAlias = Interaction  # noqa: Y015
+
+@_typing.final
+class Command(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: _builtins.int
+    HINT_FIELD_NUMBER: _builtins.int
+    DESCRIPTION_FIELD_NUMBER: _builtins.int
+    BOT_ID_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    """without a slash; belongs to one bot"""
+    hint: _builtins.str
+    """its arguments, as in "SERVICE [VERSION]" """
+    description: _builtins.str
+    bot_id: _builtins.str
+    """only in responses"""
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+        hint: _builtins.str = ...,
+        description: _builtins.str = ...,
+        bot_id: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["bot_id", b"bot_id", "description", b"description", "hint", b"hint", "name", b"name"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___Command: _TypeAlias = Command  # noqa: Y015
+
+@_typing.final
+class SetCommandsRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    BOT_ID_FIELD_NUMBER: _builtins.int
+    COMMANDS_FIELD_NUMBER: _builtins.int
+    bot_id: _builtins.str
+    """empty: the caller"""
+    @_builtins.property
+    def commands(self) -> _containers.RepeatedCompositeFieldContainer[Global___Command]:
+        """at most 50"""
+
+    def __init__(
+        self,
+        *,
+        bot_id: _builtins.str = ...,
+        commands: _abc.Iterable[Global___Command] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["bot_id", b"bot_id", "commands", b"commands"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___SetCommandsRequest: _TypeAlias = SetCommandsRequest  # noqa: Y015
+
+@_typing.final
+class SetCommandsResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    def __init__(
+        self,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___SetCommandsResponse: _TypeAlias = SetCommandsResponse  # noqa: Y015
+
+@_typing.final
+class ListCommandsRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    def __init__(
+        self,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListCommandsRequest: _TypeAlias = ListCommandsRequest  # noqa: Y015
+
+@_typing.final
+class ListCommandsResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    COMMANDS_FIELD_NUMBER: _builtins.int
+    @_builtins.property
+    def commands(self) -> _containers.RepeatedCompositeFieldContainer[Global___Command]:
+        """by name"""
+
+    def __init__(
+        self,
+        *,
+        commands: _abc.Iterable[Global___Command] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["commands", b"commands"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListCommandsResponse: _TypeAlias = ListCommandsResponse  # noqa: Y015
+
+@_typing.final
+class RunCommandRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    NAME_FIELD_NUMBER: _builtins.int
+    TEXT_FIELD_NUMBER: _builtins.int
+    CLIENT_MESSAGE_ID_FIELD_NUMBER: _builtins.int
+    channel_id: _builtins.str
+    name: _builtins.str
+    text: _builtins.str
+    client_message_id: _builtins.str
+    """non-empty: a repeat is deduplicated"""
+    def __init__(
+        self,
+        *,
+        channel_id: _builtins.str = ...,
+        name: _builtins.str = ...,
+        text: _builtins.str = ...,
+        client_message_id: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "client_message_id", b"client_message_id", "name", b"name", "text", b"text"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___RunCommandRequest: _TypeAlias = RunCommandRequest  # noqa: Y015
+
+@_typing.final
+class PressButtonRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    SEQUENCE_FIELD_NUMBER: _builtins.int
+    ACTION_ID_FIELD_NUMBER: _builtins.int
+    CLIENT_MESSAGE_ID_FIELD_NUMBER: _builtins.int
+    channel_id: _builtins.str
+    sequence: _builtins.int
+    action_id: _builtins.str
+    client_message_id: _builtins.str
+    """non-empty: a repeat is deduplicated"""
+    def __init__(
+        self,
+        *,
+        channel_id: _builtins.str = ...,
+        sequence: _builtins.int = ...,
+        action_id: _builtins.str = ...,
+        client_message_id: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["action_id", b"action_id", "channel_id", b"channel_id", "client_message_id", b"client_message_id", "sequence", b"sequence"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___PressButtonRequest: _TypeAlias = PressButtonRequest  # noqa: Y015
+
+@_typing.final
+class InteractionResponse(_message.Message):
+    """Where the interaction is stored."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    SEQUENCE_FIELD_NUMBER: _builtins.int
+    channel_id: _builtins.str
+    """the caller's direct channel with the bot"""
+    sequence: _builtins.int
+    def __init__(
+        self,
+        *,
+        channel_id: _builtins.str = ...,
+        sequence: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "sequence", b"sequence"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___InteractionResponse: _TypeAlias = InteractionResponse  # noqa: Y015
 
 @_typing.final
 class File(_message.Message):

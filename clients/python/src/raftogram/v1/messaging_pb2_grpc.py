@@ -261,6 +261,26 @@ class MessengerStub(object):
                 request_serializer=raftogram_dot_v1_dot_messaging__pb2.SearchMessagesRequest.SerializeToString,
                 response_deserializer=raftogram_dot_v1_dot_messaging__pb2.SearchMessagesResponse.FromString,
                 )
+        self.SetCommands = channel.unary_unary(
+                '/raftogram.v1.Messenger/SetCommands',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.SetCommandsRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.SetCommandsResponse.FromString,
+                )
+        self.ListCommands = channel.unary_unary(
+                '/raftogram.v1.Messenger/ListCommands',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.ListCommandsRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.ListCommandsResponse.FromString,
+                )
+        self.RunCommand = channel.unary_unary(
+                '/raftogram.v1.Messenger/RunCommand',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.RunCommandRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.InteractionResponse.FromString,
+                )
+        self.PressButton = channel.unary_unary(
+                '/raftogram.v1.Messenger/PressButton',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.PressButtonRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.InteractionResponse.FromString,
+                )
 
 
 class MessengerServicer(object):
@@ -622,6 +642,32 @@ class MessengerServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def SetCommands(self, request, context):
+        """Replaces a bot's commands. An admin's first call makes the bot an app, which may then call it too.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ListCommands(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def RunCommand(self, request, context):
+        """These two send a message with an `interaction` to the caller's direct channel with the bot.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def PressButton(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_MessengerServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -869,6 +915,26 @@ def add_MessengerServicer_to_server(servicer, server):
                     servicer.SearchMessages,
                     request_deserializer=raftogram_dot_v1_dot_messaging__pb2.SearchMessagesRequest.FromString,
                     response_serializer=raftogram_dot_v1_dot_messaging__pb2.SearchMessagesResponse.SerializeToString,
+            ),
+            'SetCommands': grpc.unary_unary_rpc_method_handler(
+                    servicer.SetCommands,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.SetCommandsRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.SetCommandsResponse.SerializeToString,
+            ),
+            'ListCommands': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListCommands,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.ListCommandsRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.ListCommandsResponse.SerializeToString,
+            ),
+            'RunCommand': grpc.unary_unary_rpc_method_handler(
+                    servicer.RunCommand,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.RunCommandRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.InteractionResponse.SerializeToString,
+            ),
+            'PressButton': grpc.unary_unary_rpc_method_handler(
+                    servicer.PressButton,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.PressButtonRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.InteractionResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -1712,5 +1778,73 @@ class Messenger(object):
         return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/SearchMessages',
             raftogram_dot_v1_dot_messaging__pb2.SearchMessagesRequest.SerializeToString,
             raftogram_dot_v1_dot_messaging__pb2.SearchMessagesResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def SetCommands(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/SetCommands',
+            raftogram_dot_v1_dot_messaging__pb2.SetCommandsRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.SetCommandsResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ListCommands(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/ListCommands',
+            raftogram_dot_v1_dot_messaging__pb2.ListCommandsRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.ListCommandsResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def RunCommand(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/RunCommand',
+            raftogram_dot_v1_dot_messaging__pb2.RunCommandRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.InteractionResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def PressButton(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/PressButton',
+            raftogram_dot_v1_dot_messaging__pb2.PressButtonRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.InteractionResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

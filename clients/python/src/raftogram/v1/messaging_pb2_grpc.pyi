@@ -156,6 +156,12 @@ class MessengerStub:
     """Newest first, among what the caller may read now. Every node.
     FAILED_PRECONDITION, SEARCH_DISABLED: search.enabled is off.
     """
+    SetCommands: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.SetCommandsRequest, _messaging_pb2.SetCommandsResponse]
+    """Replaces a bot's commands. An admin's first call makes the bot an app, which may then call it too."""
+    ListCommands: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.ListCommandsRequest, _messaging_pb2.ListCommandsResponse]
+    RunCommand: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.RunCommandRequest, _messaging_pb2.InteractionResponse]
+    """These two send a message with an `interaction` to the caller's direct channel with the bot."""
+    PressButton: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.PressButtonRequest, _messaging_pb2.InteractionResponse]
 
 @_typing.type_check_only
 class MessengerAsyncStub(MessengerStub):
@@ -285,6 +291,12 @@ class MessengerAsyncStub(MessengerStub):
     """Newest first, among what the caller may read now. Every node.
     FAILED_PRECONDITION, SEARCH_DISABLED: search.enabled is off.
     """
+    SetCommands: _aio.UnaryUnaryMultiCallable[_messaging_pb2.SetCommandsRequest, _messaging_pb2.SetCommandsResponse]  # type: ignore[assignment]
+    """Replaces a bot's commands. An admin's first call makes the bot an app, which may then call it too."""
+    ListCommands: _aio.UnaryUnaryMultiCallable[_messaging_pb2.ListCommandsRequest, _messaging_pb2.ListCommandsResponse]  # type: ignore[assignment]
+    RunCommand: _aio.UnaryUnaryMultiCallable[_messaging_pb2.RunCommandRequest, _messaging_pb2.InteractionResponse]  # type: ignore[assignment]
+    """These two send a message with an `interaction` to the caller's direct channel with the bot."""
+    PressButton: _aio.UnaryUnaryMultiCallable[_messaging_pb2.PressButtonRequest, _messaging_pb2.InteractionResponse]  # type: ignore[assignment]
 
 class MessengerServicer(metaclass=_abc_1.ABCMeta):
     """Clients repeat a write that is marked IDEMPOTENT when its outcome is unknown. So a write has that option only if a
@@ -705,5 +717,35 @@ class MessengerServicer(metaclass=_abc_1.ABCMeta):
         """Newest first, among what the caller may read now. Every node.
         FAILED_PRECONDITION, SEARCH_DISABLED: search.enabled is off.
         """
+
+    @_abc_1.abstractmethod
+    def SetCommands(
+        self,
+        request: _messaging_pb2.SetCommandsRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.SetCommandsResponse, _abc.Awaitable[_messaging_pb2.SetCommandsResponse]]:
+        """Replaces a bot's commands. An admin's first call makes the bot an app, which may then call it too."""
+
+    @_abc_1.abstractmethod
+    def ListCommands(
+        self,
+        request: _messaging_pb2.ListCommandsRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.ListCommandsResponse, _abc.Awaitable[_messaging_pb2.ListCommandsResponse]]: ...
+
+    @_abc_1.abstractmethod
+    def RunCommand(
+        self,
+        request: _messaging_pb2.RunCommandRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.InteractionResponse, _abc.Awaitable[_messaging_pb2.InteractionResponse]]:
+        """These two send a message with an `interaction` to the caller's direct channel with the bot."""
+
+    @_abc_1.abstractmethod
+    def PressButton(
+        self,
+        request: _messaging_pb2.PressButtonRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.InteractionResponse, _abc.Awaitable[_messaging_pb2.InteractionResponse]]: ...
 
 def add_MessengerServicer_to_server(servicer: MessengerServicer, server: _typing.Union[_grpc.Server, _aio.Server]) -> None: ...
