@@ -2,6 +2,11 @@
 #ifndef RAFTOGRAM_SERVICES_APPS_H
 #define RAFTOGRAM_SERVICES_APPS_H
 
+#include "dispatch/command_rows.h"
+
 extern const struct service apps_service;
+
+/* The rule of a COMMAND_APPS. */
+enum node_outcome apps_check_change(const struct trial *trial, const struct command *command);
 
 #endif
