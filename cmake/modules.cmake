@@ -26,6 +26,12 @@ check_c_compiler_flag(-mstringop-strategy=libcall HAS_STRINGOP_STRATEGY)
 function(raftogram_target target)
   target_compile_options(${target} PRIVATE ${RAFTOGRAM_WARNINGS} ${RAFTOGRAM_SANITIZE_FLAGS})
   target_link_options(${target} PRIVATE ${RAFTOGRAM_SANITIZE_FLAGS})
+  # Under a sanitizer, optimizing doubles the time to compile. It pays only where tests spend theirs.
+  file(RELATIVE_PATH folder ${CMAKE_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+  if(RAFTOGRAM_SANITIZE AND NOT RAFTOGRAM_FUZZ AND
+     folder MATCHES "^(ctl|frontends|bench|node/(services|dispatch|daemon|config)|tests/fuzz)")
+    target_compile_options(${target} PRIVATE -O0)
+  endif()
   target_link_libraries(${target} PRIVATE raftogram_hardening)
   # Nothing replaces our functions at run time, so calls within a file may be inlined despite -fPIC.
   target_compile_options(${target} PRIVATE -fno-semantic-interposition)
