@@ -1,0 +1,54 @@
+/* Tickets: what the URL of a socket, an upload or a response carries in place of a token.
+ *
+ * A ticket names an API token by its id, and is signed with a key that is derived from the token's
+ * hash and the cluster's secret. So every node can check it, it ends with the token, and neither
+ * the token's holder nor the reader of an export can make one. Its content is not secret. */
+#ifndef RAFTOGRAM_SERVICES_SLACK_TICKET_H
+#define RAFTOGRAM_SERVICES_SLACK_TICKET_H
+
+#include "dispatch/dispatch.h"
+
+#define TICKET_SOCKET_MS UINT64_C(30000)
+#define TICKET_UPLOAD_MS (UINT64_C(30) * 60000)
+#define TICKET_RESPONSE_MS (UINT64_C(30) * 60000)
+#define TICKET_CHANNEL_ID_BYTES_MAX 256
+#define TICKET_FILE_NAME_BYTES_MAX 255
+#define TICKET_TOKEN_ID_BYTES 12
+#define TICKET_KEY_BYTES 32
+
+enum ticket_purpose { TICKET_SOCKET = 1, TICKET_UPLOAD = 2, TICKET_RESPONSE = 3 };
+
+/* An interaction, as its message has it. */
+struct ticket_response {
+    char direct_channel_id[TICKET_CHANNEL_ID_BYTES_MAX + 1]; /* where that message is */
+    uint64_t direct_sequence;
+    char channel_id[TICKET_CHANNEL_ID_BYTES_MAX + 1]; /* interaction.channel_id */
+    uint64_t sequence;                                /* interaction.sequence; 0: a command */
+};
+
+struct ticket_upload {
+    uint8_t nonce[16];
+    uint64_t size;
+    char name[TICKET_FILE_NAME_BYTES_MAX + 1];
+};
+
+struct ticket {
+    enum ticket_purpose purpose;
+    uint64_t expires_ms; /* wall time */
+    union {
+        struct ticket_response response;
+        struct ticket_upload upload;
+    };
+};
+
+/* Signs the tickets of one token. It is a secret, and may be copied. */
+struct ticket_signer {
+    uint8_t token_id[TICKET_TOKEN_ID_BYTES];
+    uint8_t key[TICKET_KEY_BYTES];
+};
+
+/* Appends the ticket in base64url. Any thread; no I/O. Without memory, `out` fails. */
+void ticket_append(const struct ticket_signer *signer, const struct ticket *ticket,
+                   struct buf *out);
+
+#endif
