@@ -1,0 +1,46 @@
+/* Slack's names for our things. They are computed both ways, so they need no table. Pure. */
+#ifndef RAFTOGRAM_SLACK_IDS_H
+#define RAFTOGRAM_SLACK_IDS_H
+
+#include "common/lookups.h"
+
+#define SLACK_TEAM_ID "TOJQWM5DPM5ZGC3I" /* of "raftogram" */
+#define SLACK_ID_BYTES_MAX (1 + (LOOKUP_ID_BYTES_MAX * 8 + 4) / 5)
+
+/* These two are returned by value, as in json_string(slack_id('U', user_id).text). */
+struct slack_id {
+    char text[SLACK_ID_BYTES_MAX + 1];
+};
+struct slack_ts {
+    char text[32];
+};
+
+/* A letter, and our id in base32: U for a user, B for a bot, A for its app, S for a group, F for a
+ * file. */
+struct slack_id slack_id(char letter, const char *id);
+/* C for a public channel, D for a direct one of one or two people, and G for the others. */
+struct slack_id slack_channel_id(const Raftogram__V1__Channel *channel);
+/* False: `text` is not what slack_id() makes with one of these letters. */
+bool slack_read_id(struct bytes text, const char *letters, char out[LOOKUP_ID_BYTES_MAX + 1]);
+/* Reads a U or B id, "@id" or our own id. False: it is empty, too long or not UTF-8. */
+bool slack_read_user(struct bytes text, char out[LOOKUP_ID_BYTES_MAX + 1]);
+
+#define SLACK_TS_MODULUS 1000000
+
+/* A message's second, a dot, and the last six digits of its sequence. A message whose time is not
+ * known, such as a trimmed root, has 0 for `unix_ms`. The other digits of its sequence then stand
+ * for the second, which is less than SLACK_TS_MODULUS. */
+struct slack_ts slack_ts(int64_t unix_ms, uint64_t sequence);
+struct slack_ts slack_ts_of(const Raftogram__V1__StoredMessage *message);
+
+struct slack_moment {
+    uint64_t second;
+    uint32_t digits;
+};
+
+/* Reads any decimal number of seconds, and ignores digits after the sixth. */
+bool slack_read_ts(const char *text, struct slack_moment *out);
+/* Returns the first sequence from `first` on that ends with these digits. */
+uint64_t slack_sequence_from(uint64_t first, uint32_t digits);
+
+#endif

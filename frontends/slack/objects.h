@@ -1,0 +1,29 @@
+/* Slack's JSON of users, conversations, files and texts. Pure. Each function returns a new value,
+ * or NULL without memory. `base_url` is "http(s)://HOST/". */
+#ifndef RAFTOGRAM_SLACK_OBJECTS_H
+#define RAFTOGRAM_SLACK_OBJECTS_H
+
+#include "ids.h"
+#include "json/json.h"
+
+#define SLACK_FILES_PATH "/slack/files/"
+
+json_t *slack_user_json(const Raftogram__V1__User *user, const char *base_url);
+/* `self_id` is the caller. */
+json_t *slack_conversation_json(const Raftogram__V1__Channel *channel, const char *self_id,
+                                bool is_member);
+/* The `name` of a conversation. It is a view into the channel. */
+const char *slack_channel_name(const Raftogram__V1__Channel *channel);
+/* An event's `channel_type`: "channel", "group", "im" or "mpim". */
+const char *slack_channel_type(const Raftogram__V1__Channel *channel);
+/* `message` is the one that has the file, or NULL. */
+json_t *slack_file_json(const Raftogram__V1__File *file,
+                        const Raftogram__V1__StoredMessage *message, const char *base_url);
+/* A text without markup, such as a command's or a topic, with "&", "<" and ">" escaped. */
+json_t *slack_plain_json(const char *text);
+/* A string of any bytes. What is not UTF-8 becomes U+FFFD. */
+json_t *slack_string_json(struct bytes text);
+/* A reaction's name, such as "+1::skin-tone-2". One that is no known emoji is its own name. */
+json_t *slack_reaction_json(struct bytes payload);
+
+#endif
