@@ -205,6 +205,18 @@ static void add_news(struct channel_news *news, struct overlay_channel *channel,
     }
 }
 
+static void add_arrival(struct channel_news *list, const struct overlay_channel *channel,
+                        uint64_t *listed_round)
+{
+    if (channel_news_is_wanted(list) && *listed_round != list->round + 1 &&
+        channel->state.last_sequence > channel->published.last_sequence) {
+        *listed_round = list->round + 1;
+        channel_news_add(list, (struct channel_news_item){
+                                   .stored_id = channel_id(channel),
+                                   .first_sequence = channel->published.last_sequence + 1});
+    }
+}
+
 /* Under the lock. */
 static void publish(struct chat *chat)
 {
@@ -223,13 +235,8 @@ static void publish(struct chat *chat)
         touched->is_deleted = channel->state.is_deleted || channel->state.is_trashed ||
                               channel->state.created_index != channel->published.created_index ||
                               channel->id != channel->published_id;
-        if (channel_news_is_wanted(arrivals) && channel->arrivals_round != arrivals->round + 1 &&
-            channel->state.last_sequence > channel->published.last_sequence) {
-            channel->arrivals_round = arrivals->round + 1;
-            channel_news_add(arrivals, (struct channel_news_item){
-                                           .stored_id = channel_id(channel),
-                                           .first_sequence = channel->published.last_sequence + 1});
-        }
+        add_arrival(arrivals, channel, &channel->arrivals_round);
+        add_arrival(&chat->activity, channel, &channel->activity_round);
         overlay_publish_channel(&chat->overlay, channel);
         touched->number = channel->number;
         touched->last_sequence = channel->state.last_sequence;
@@ -244,6 +251,7 @@ static void publish(struct chat *chat)
     news->published_bytes = news->items.size;
     changes->published_bytes = changes->items.size;
     arrivals->published_bytes = arrivals->items.size;
+    chat->activity.published_bytes = chat->activity.items.size;
     overlay_publish_values(&chat->overlay);
     chat->published = applier->working;
     atomic_store_explicit(&chat->applied, applier->working.applied_index, memory_order_release);

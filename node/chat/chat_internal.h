@@ -112,6 +112,7 @@ struct chat {
     struct channel_news news;
     struct channel_news changes;
     struct channel_news arrivals;
+    struct channel_news activity;
     struct store_meta published;
     struct store_meta durable;
     bool has_retry; /* the last commit of the frozen generation failed, with: */

@@ -1,6 +1,6 @@
-/* Which channels have changed, in three lists: the *news* for the thread that serves WatchChannels,
- * the *changes* for the search index, and the *arrivals* for Web Push. Nothing is recorded while
- * nobody wants it. */
+/* Which channels have changed, in four lists: the *news* for the thread that serves WatchChannels,
+ * the *changes* for the search index, the *arrivals* for Web Push, and the *activity* for Socket
+ * Mode. Nothing is recorded while nobody wants it. */
 #ifndef RAFTOGRAM_CHAT_CHANNEL_NEWS_H
 #define RAFTOGRAM_CHAT_CHANNEL_NEWS_H
 
@@ -42,6 +42,9 @@ bool chat_take_changes(struct chat *chat, struct buf *out);
  * subject the endpoint of a struct push_id. */
 void chat_record_arrivals(struct chat *chat, bool is_wanted);
 bool chat_take_arrivals(struct chat *chat, struct buf *out);
+/* The same for the activity: arrivals without subjects. */
+void chat_record_activity(struct chat *chat, bool is_wanted);
+bool chat_take_activity(struct chat *chat, struct buf *out);
 /* Takes the next item from the front. Returns false at the end. */
 bool channel_news_next(struct bytes *news, struct channel_news_item *out);
 

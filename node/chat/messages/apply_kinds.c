@@ -7,6 +7,7 @@
 #include "chat/channels/apply_reach.h"
 #include "chat/files/apply_files.h"
 #include "chat/messages/records.h"
+#include "chat/slack/apply_slack.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -334,6 +335,7 @@ int apply_prepare_kind(struct chat *chat, struct overlay_channel *channel,
         rc = prepare_edit(chat, channel, target->sequence, outcome);
     } else if (*outcome == COMMAND_OK && command->message_kind == MESSAGE_DELETE) {
         rc = prepare_delete(chat, channel, target);
+        rc = rc == 0 ? slack_note_deletion(chat, channel, command, target) : rc;
     } else if (*outcome == COMMAND_OK && command->message_kind == MESSAGE_REACTION) {
         rc = prepare_reaction(chat, channel, command, outcome, repeated);
     }

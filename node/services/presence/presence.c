@@ -288,16 +288,19 @@ void dispatch_presence_list(struct dispatch_presence *presence, struct buf *out)
 void dispatch_show_online(struct dispatch *dispatch, const struct principal *principal,
                           struct presence_user **shown)
 {
-    struct presence_user *before = *shown;
     bool has_account = principal != NULL && principal->standing.has_account;
-    if (before == NULL && !has_account) {
+    dispatch_show_name(dispatch, bytes_of_text(has_account ? principal->subject : ""), shown);
+}
+
+void dispatch_show_name(struct dispatch *dispatch, struct bytes name, struct presence_user **shown)
+{
+    struct presence_user *before = *shown;
+    if (before == NULL && name.size == 0) {
         return;
     }
     struct dispatch_presences *presences = dispatch_state_of(dispatch, &presence_service);
     pthread_mutex_lock(&presences->lock);
-    *shown = has_account
-                 ? presence_begin_online(presences->presence, bytes_of_text(principal->subject))
-                 : NULL;
+    *shown = name.size > 0 ? presence_begin_online(presences->presence, name) : NULL;
     if (before != NULL) {
         presence_end_online(presences->presence, before);
     }

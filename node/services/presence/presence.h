@@ -43,7 +43,9 @@ bool dispatch_presence_may_know(struct dispatch_presence *presence);
 struct presence_user;
 void dispatch_show_online(struct dispatch *dispatch, const struct principal *principal,
                           struct presence_user **shown);
-/* True if the account is online on any node. Any thread. */
+/* The same for a sign of life under a name that no account can have. An empty one shows nothing. */
+void dispatch_show_name(struct dispatch *dispatch, struct bytes name, struct presence_user **shown);
+/* True if the account or name is online on any node. Any thread. */
 bool dispatch_is_online(struct dispatch *dispatch, struct bytes user_id);
 
 /* Returns "presence" or "signal". */

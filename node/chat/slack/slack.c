@@ -1,0 +1,80 @@
+/* The encoding of a COMMAND_SLACK. An item is its size in two bytes, and its fields. */
+#include "chat/slack/slack.h"
+
+#include "chat/command.h"
+#include "chat/record_codec.h"
+
+static const struct record_field item_fields[] = {
+    RECORD_NUMBER(slack_item, operation),
+    RECORD_BYTES(slack_item, bot_id, ACCOUNT_ID_BYTES_MAX),
+    RECORD_NUMBER(slack_item, holder),
+    RECORD_NUMBER(slack_item, previous),
+    RECORD_BYTES(slack_item, node_id, SLACK_NODE_ID_BYTES_MAX),
+    RECORD_BYTES(slack_item, stored_id, COMMAND_ID_BYTES_MAX),
+    RECORD_NUMBER(slack_item, life),
+    RECORD_NUMBER(slack_item, lane),
+    RECORD_NUMBER(slack_item, sequence),
+    RECORD_BYTES(slack_item, unacknowledged, SLACK_WINDOW_MAX * sizeof(uint64_t)),
+};
+
+bool slack_position_is_valid(const struct slack_position *position)
+{
+    const struct bytes list = position->unacknowledged;
+    uint64_t previous = 0;
+    for (size_t at = 0; at + sizeof(uint64_t) <= list.size; at += sizeof(uint64_t)) {
+        const uint64_t sequence = load_u64((const uint8_t *)list.data + at);
+        if (sequence <= previous) {
+            return false;
+        }
+        previous = sequence;
+    }
+    return list.size % sizeof(uint64_t) == 0 && previous <= position->sequence;
+}
+
+static bool is_complete(const struct slack_item *item)
+{
+    if (!account_is_id(item->bot_id) || item->holder == 0) {
+        return false;
+    }
+    if (item->operation == SLACK_ACQUIRE) {
+        return item->node_id.size > 0 && bytes_is_utf8(item->node_id);
+    }
+    return item->operation == SLACK_ADVANCE && item->stored_id.size > 0 &&
+           item->lane < SLACK_LANES &&
+           slack_position_is_valid(&(struct slack_position){item->sequence, item->unacknowledged});
+}
+
+void slack_items_add(struct buf *list, const struct slack_item *item)
+{
+    const size_t begin = list->size;
+    buf_append_u16(list, 0);
+    record_encode(item_fields, RECORD_COUNT(item_fields), item, list);
+    if (!buf_failed(list)) {
+        store_u16(list->data + begin, (uint16_t)(list->size - begin - sizeof(uint16_t)));
+    }
+}
+
+bool slack_items_next(struct bytes *list, struct slack_item *out)
+{
+    const uint8_t *at = list->data;
+    if (list->size < sizeof(uint16_t) || load_u16(at) > list->size - sizeof(uint16_t)) {
+        return false;
+    }
+    const struct bytes item = {at + sizeof(uint16_t), load_u16(at)};
+    if (record_decode(item_fields, RECORD_COUNT(item_fields), item, out) != 0 ||
+        !is_complete(out)) {
+        return false;
+    }
+    const size_t size = sizeof(uint16_t) + item.size;
+    *list = (struct bytes){at + size, list->size - size};
+    return true;
+}
+
+size_t slack_items_count(struct bytes list)
+{
+    size_t count = 0;
+    for (struct slack_item item; slack_items_next(&list, &item);) {
+        count++;
+    }
+    return list.size == 0 && count <= SLACK_CHANGE_ITEMS_MAX ? count : 0;
+}
