@@ -522,7 +522,7 @@ export interface Methods {
   SetRoles: [{ userId?: string; roles?: ReadonlyArray<string> }, { user: User }];
   SetDisabled: [{ userId?: string; isDisabled?: boolean }, { pausedHooks: Array<Hook>; hasMore: boolean }];
   CreateToken: [{ name?: string; ttlMs?: string | number; userId?: string }, { token: string; tokenId: string;
-    expiresUnixMs: string }];
+    expiresUnixMs: string; slackApiUrl?: string }];
   ListTokens: [{ userId?: string }, { tokens: Array<Token> }];
   RevokeToken: [{ tokenId?: string }, Empty];
   SuggestUserId: [{ name?: string }, { userId: string }];

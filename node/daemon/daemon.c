@@ -261,6 +261,7 @@ static int create_dispatch(struct daemon *daemon)
         .trusted_proxies = &config->trusted_proxies,
         .public_url = config->http_public_url,
         .has_tls = config->tls.cert_file[0] != '\0',
+        .has_slack = config->slack_enabled,
         .per_client =
             {
                 .connections = (uint32_t)config->limits.per_client.connections,

@@ -118,6 +118,7 @@ enum method_flag {
     METHOD_FOR_MANAGERS = 1 << 8,
     /* It acts for a person who does not send it, and must not hold up that person's own writes. */
     METHOD_OWN_WINDOW = 1 << 9,
+    METHOD_FOR_APPS = 1 << 10,  /* an app may call it without the permission (access/apps.h) */
     METHOD_NO_GUESTS = 1 << 14, /* not even where a guest has the permission, or is a member */
     /* Without `manage`, only a public channel's creator may: see reach_needs_creator(). */
     METHOD_FOR_CREATOR = 1 << 15,

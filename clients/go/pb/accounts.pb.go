@@ -1569,6 +1569,12 @@ type CreateTokenResponse struct {
 	Token         string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"` // shown only here
 	TokenId       string                 `protobuf:"bytes,2,opt,name=token_id,json=tokenId,proto3" json:"token_id,omitempty"`
 	ExpiresUnixMs int64                  `protobuf:"varint,3,opt,name=expires_unix_ms,json=expiresUnixMs,proto3" json:"expires_unix_ms,omitempty"` // 0: never
+	// The base URL of Slack's API. Absent unless this node serves it.
+	//
+	// Types that are valid to be assigned to Slack:
+	//
+	//	*CreateTokenResponse_SlackApiUrl
+	Slack         isCreateTokenResponse_Slack `protobuf_oneof:"slack"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1623,6 +1629,32 @@ func (x *CreateTokenResponse) GetExpiresUnixMs() int64 {
 	}
 	return 0
 }
+
+func (x *CreateTokenResponse) GetSlack() isCreateTokenResponse_Slack {
+	if x != nil {
+		return x.Slack
+	}
+	return nil
+}
+
+func (x *CreateTokenResponse) GetSlackApiUrl() string {
+	if x != nil {
+		if x, ok := x.Slack.(*CreateTokenResponse_SlackApiUrl); ok {
+			return x.SlackApiUrl
+		}
+	}
+	return ""
+}
+
+type isCreateTokenResponse_Slack interface {
+	isCreateTokenResponse_Slack()
+}
+
+type CreateTokenResponse_SlackApiUrl struct {
+	SlackApiUrl string `protobuf:"bytes,4,opt,name=slack_api_url,json=slackApiUrl,proto3,oneof"`
+}
+
+func (*CreateTokenResponse_SlackApiUrl) isCreateTokenResponse_Slack() {}
 
 type ListTokensRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4929,11 +4961,13 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x12CreateTokenRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x15\n" +
 	"\x06ttl_ms\x18\x02 \x01(\x04R\x05ttlMs\x12\x17\n" +
-	"\auser_id\x18\x03 \x01(\tR\x06userId\"n\n" +
+	"\auser_id\x18\x03 \x01(\tR\x06userId\"\x9d\x01\n" +
 	"\x13CreateTokenResponse\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x19\n" +
 	"\btoken_id\x18\x02 \x01(\tR\atokenId\x12&\n" +
-	"\x0fexpires_unix_ms\x18\x03 \x01(\x03R\rexpiresUnixMs\",\n" +
+	"\x0fexpires_unix_ms\x18\x03 \x01(\x03R\rexpiresUnixMs\x12$\n" +
+	"\rslack_api_url\x18\x04 \x01(\tH\x00R\vslackApiUrlB\a\n" +
+	"\x05slack\",\n" +
 	"\x11ListTokensRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\"\xef\x01\n" +
 	"\x05Token\x12\x19\n" +
@@ -5413,6 +5447,9 @@ func file_raftogram_v1_accounts_proto_init() {
 	file_raftogram_v1_hooks_proto_init()
 	file_raftogram_v1_accounts_proto_msgTypes[0].OneofWrappers = []any{
 		(*User_IsUnclaimed)(nil),
+	}
+	file_raftogram_v1_accounts_proto_msgTypes[23].OneofWrappers = []any{
+		(*CreateTokenResponse_SlackApiUrl)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -2,6 +2,7 @@
 #include "chat/accounts/apply_identities.h"
 
 #include "chat/accounts/account_email.h"
+#include "chat/apps/apply_apps.h"
 #include "chat/mail/apply_mail.h"
 #include "chat/second_factor/apply_second_factor.h"
 
@@ -122,6 +123,7 @@ void records_erase_account(struct record_access *records, const struct account *
     erase_identities(records, account, account->identities);
     erase_identities(records, account, identities);
     records_drop_second_factor(records, &erased);
+    records_drop_app(records, account->id);
     records_put(records, RECORD_KEY(avatar_record, account->id), none);
     records_put(records, RECORD_KEY(ticket_record, account->id), none);
     records_end_tokens(records, account->id, (struct records_choice){0});

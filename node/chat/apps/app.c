@@ -5,24 +5,12 @@
 #include "chat/apply_record_access.h"
 #include "chat/records/record_queries.h"
 
-#include <string.h>
-
-static bool take_text(struct bytes *list, struct bytes *out)
-{
-    const uint8_t *end = list->size > 0 ? memchr(list->data, 0, list->size) : NULL;
-    if (end == NULL) {
-        return false;
-    }
-    *out = (struct bytes){list->data, (size_t)(end - (const uint8_t *)list->data)};
-    *list = (struct bytes){end + 1, list->size - out->size - 1};
-    return true;
-}
-
 bool app_command_next(struct bytes *list, struct app_command *out)
 {
     struct bytes rest = *list;
-    const bool is_whole = take_text(&rest, &out->name) && take_text(&rest, &out->hint) &&
-                          take_text(&rest, &out->description);
+    const bool is_whole = account_list_next(&rest, &out->name) &&
+                          account_list_next(&rest, &out->hint) &&
+                          account_list_next(&rest, &out->description);
     *list = is_whole ? rest : *list;
     return is_whole;
 }
@@ -38,6 +26,26 @@ bool app_is_command_name(struct bytes name)
         }
     }
     return name.size > 0 && name.size <= APP_COMMAND_NAME_BYTES_MAX;
+}
+
+static bool is_text(struct bytes text)
+{
+    return text.size <= APP_COMMAND_TEXT_BYTES_MAX && bytes_is_utf8(text);
+}
+
+bool app_is_command_list(struct bytes list)
+{
+    struct bytes rest = list;
+    struct bytes previous = bytes_of_text("");
+    size_t count = 0;
+    for (struct app_command command; app_command_next(&rest, &command); count++) {
+        if (!app_is_command_name(command.name) || bytes_compare(previous, command.name) >= 0 ||
+            !is_text(command.hint) || !is_text(command.description)) {
+            return false;
+        }
+        previous = command.name;
+    }
+    return rest.size == 0 && count <= APP_COMMANDS_MAX && list.size <= APP_COMMANDS_BYTES_MAX;
 }
 
 bool records_is_app(struct record_access *records, struct bytes id)

@@ -8,16 +8,14 @@
 #define APPS_MAX 100
 #define APP_COMMANDS_MAX 50
 #define APP_COMMAND_NAME_BYTES_MAX 32
-#define APP_COMMAND_HINT_BYTES_MAX 256
-#define APP_COMMAND_DESCRIPTION_BYTES_MAX 512
-#define APP_COMMANDS_BYTES_MAX 8192 /* of one app's list, which is its share of ListCommands */
+#define APP_COMMAND_TEXT_BYTES_MAX 256 /* of a hint, and of a description */
+#define APP_COMMANDS_BYTES_MAX 8192    /* of one app's list, which is its share of ListCommands */
 
 struct chat;
 struct record_access;
 
 struct app {
-    uint64_t created_index; /* the log entry that made it an app */
-    struct bytes commands;  /* a list (account.h): the name, hint and description of each */
+    struct bytes commands; /* a list (account.h): the name, hint and description of each */
 };
 RECORD_TYPE(app_record, struct app, struct bytes bot_id);
 /* The id of the bot that has the command. */
@@ -33,6 +31,19 @@ struct app_command {
 bool app_command_next(struct bytes *list, struct app_command *out);
 /* True for [a-z0-9][a-z0-9_-]{0,31}. */
 bool app_is_command_name(struct bytes name);
+/* True for a whole list within the limits, whose names ascend. */
+bool app_is_command_list(struct bytes list);
+
+/* The value of a COMMAND_APPS, which replaces a bot's commands. */
+struct app_change {
+    struct bytes bot_id;
+    uint64_t is_by_admin; /* otherwise by the bot, which must be an app already */
+    struct bytes commands;
+};
+#define APP_CHANGE_BYTES_MAX (APP_COMMANDS_BYTES_MAX + ACCOUNT_ID_BYTES_MAX + 32)
+void app_change_encode(const struct app_change *change, struct buf *out);
+/* Errors: ERR_CORRUPT. */
+int app_change_decode(struct bytes value, struct app_change *out);
 
 /* ---- lookups, which take any bytes as an id or a name ---- */
 

@@ -3,20 +3,31 @@
 #include "chat/records/checking.h"
 
 static const struct record_field app_fields[] = {
-    RECORD_INTERNAL(app, created_index, 0),
     RECORD_FIELD(app, commands, APP_COMMANDS_BYTES_MAX, MEANS_NAMES),
 };
+
+static bool is_app(const void *value)
+{
+    const struct app *app = value;
+    return app_is_command_list(app->commands);
+}
+
+static bool has_no_account(struct checker *checker, const struct record *record)
+{
+    return !checker_has(checker, RECORD_KEY(account_record, record->parts.person));
+}
 
 const struct record_type app_record = {
     .name = "app",
     .format = 11,
     .key = {KEY_TAG("Aa"), KEY_USER_ID},
-    .value = {VALUE_STRUCT(app, app_fields)},
+    .value = {VALUE_STRUCT(app, app_fields), .is_valid = is_app},
     .on_export = EXPORTED,
     .if_lost = "left out; an admin sets the bot's commands again",
     .on_erasure = POLICY_REMOVED,
     .on_channel_deletion = POLICY_UNRELATED,
     .on_restore = RESTORE_KEEPS,
+    .is_orphan = has_no_account,
 };
 
 static void derive_commands(struct checker *checker)

@@ -3,6 +3,7 @@
 #include "auth/ranges.h"
 #include "base/errors.h"
 #include "base/text.h"
+#include "dispatch/access/apps.h"
 #include "dispatch/access/standing.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/fields.h"
@@ -246,7 +247,8 @@ static bool decide_right(const struct question *question, uint32_t right, struct
 
 static bool decide(const struct question *question, struct bytes target)
 {
-    return decide_right(question, question->method->right, target);
+    return access_admits_app(question->dispatch, question->principal, question->method) ||
+           decide_right(question, question->method->right, target);
 }
 
 bool access_is_deferred(const struct dispatch_method *method, struct bytes channel_id)

@@ -1,5 +1,6 @@
 /* What the roles of a caller allow, for a page that shows only that. */
 #include "auth/guest.h"
+#include "dispatch/access/apps.h"
 #include "dispatch/access/login.h"
 #include "dispatch/dispatch_internal.h"
 #include "json/json.h"
@@ -128,7 +129,8 @@ bool dispatch_offers(struct dispatch *dispatch, const struct principal *principa
     }
     struct auth_rules *rules = auth_acquire(dispatch->options.auth);
     uint32_t rights = AUTH_READ | auth_cluster_rights(rules, principal);
-    if ((rights & (AUTH_PRIVATE_CREATE | AUTH_PRIVATE_ACCESS)) != 0) {
+    if ((rights & (AUTH_PRIVATE_CREATE | AUTH_PRIVATE_ACCESS)) != 0 ||
+        access_is_app(dispatch, principal)) {
         rights |= AUTH_SEND;
     }
     struct auth_grants grants;
@@ -138,7 +140,7 @@ bool dispatch_offers(struct dispatch *dispatch, const struct principal *principa
         }
     }
     auth_release(rules);
-    return (rights & method->right) != 0;
+    return (rights & method->right) != 0 || access_admits_app(dispatch, principal, method);
 }
 
 void dispatch_append_all_roles(struct dispatch *dispatch, const struct principal *principal,

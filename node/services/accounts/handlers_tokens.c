@@ -241,7 +241,17 @@ static void create_token_applied(struct work *work)
     response.token = accounts_work_of(work)->secret.text;
     response.expires_unix_ms = (int64_t)work->request.result.sequence;
     response.token_id = token_id;
+    struct buf url = {0};
+    if (work->dispatch->options.has_slack) {
+        accounts_append_web_url(work->dispatch, &url);
+    }
+    if (url.size > 0) {
+        buf_append_text(&url, "slack/api/");
+        response.slack_case = RAFTOGRAM__V1__CREATE_TOKEN_RESPONSE__SLACK_SLACK_API_URL;
+        response.slack_api_url = unconst(buf_text(&url));
+    }
     dispatch_finish_work(work, &response.base);
+    buf_finish(&url);
 }
 
 /* ---- GetLoginOptions ---- */

@@ -1,22 +1,298 @@
 /* SetCommands and ListCommands. */
-#include "dispatch/handler.h"
+#include "base/errors.h"
+#include "base/unconst.h"
+#include "chat/accounts/account_queries.h"
+#include "chat/apps/app.h"
+#include "chat/records/record_queries.h"
+#include "services/accounts/accounts.h"
 #include "services/apps/apps.h"
+#include "services/guests/guests.h"
 
-static bool refuse(struct work *work)
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The commands of web/compose/commands.js. Apply does not know them, so the list may change. */
+static const char *const reserved_names[] = {
+    "dm", "invite", "leave", "me", "msg", "mute", "search", "shrug", "status", "topic",
+};
+
+static int compare_names(const void *a, const void *b)
 {
-    dispatch_status_set(&work->call->status, DISPATCH_UNIMPLEMENTED, "UNIMPLEMENTED",
-                        "not built yet");
-    dispatch_finish_work(work, NULL);
-    return false;
+    return strcmp((*(const Raftogram__V1__Command *const *)a)->name,
+                  (*(const Raftogram__V1__Command *const *)b)->name);
 }
 
+/* ---- SetCommands. It is not repeated: a second one could undo what came in between ---- */
+
+static_assert(APP_COMMAND_TEXT_BYTES_MAX == AUTH_SUBJECT_BYTES_MAX, "is_line() relies on it");
+
+static bool is_line(const char *text)
+{
+    return text[0] == '\0' || auth_is_subject(bytes_of_text(text));
+}
+
+/* Returns NULL, or one line that says why the request is refused. */
+static const char *list_commands(const Raftogram__V1__SetCommandsRequest *request, struct buf *out)
+{
+    const Raftogram__V1__Command *sorted[APP_COMMANDS_MAX];
+    if (request->n_commands > APP_COMMANDS_MAX) {
+        return "a bot has at most 50 commands";
+    }
+    for (size_t i = 0; i < request->n_commands; i++) {
+        sorted[i] = request->commands[i];
+        if (!app_is_command_name(bytes_of_text(sorted[i]->name))) {
+            return "commands: a name must be 1 to 32 lower-case letters, digits, - and _, start "
+                   "with a letter or a digit, and have no slash";
+        }
+        if (!is_line(sorted[i]->hint) || !is_line(sorted[i]->description)) {
+            return "commands: a hint and a description must be at most 256 bytes each, without "
+                   "control characters";
+        }
+    }
+    qsort((void *)sorted, request->n_commands, sizeof(const void *), compare_names);
+    for (size_t i = 0; i < request->n_commands; i++) {
+        if (i > 0 && strcmp(sorted[i - 1]->name, sorted[i]->name) == 0) {
+            return "commands: two have the same name";
+        }
+        account_list_add(out, bytes_of_text(sorted[i]->name));
+        account_list_add(out, bytes_of_text(sorted[i]->hint));
+        account_list_add(out, bytes_of_text(sorted[i]->description));
+    }
+    return out->size > APP_COMMANDS_BYTES_MAX
+               ? "commands: the names, hints and descriptions must be at most 8 KiB together"
+               : NULL;
+}
+
+static void refuse_taken(struct work *work, const char *name, const char *holder)
+{
+    struct dispatch_status *status = &work->call->status;
+    dispatch_status_of_refusal(COMMAND_COMMAND_TAKEN, status);
+    dispatch_status_set(status, status->code, status->reason,
+                        "the command /%s belongs to %s: choose another name", name, holder);
+    dispatch_finish_work(work, NULL);
+}
+
+static void set_start(struct work *work)
+{
+    const Raftogram__V1__SetCommandsRequest *request = (const void *)work->call->request;
+    for (size_t i = 0; i < request->n_commands; i++) {
+        for (size_t r = 0; r < sizeof(reserved_names) / sizeof(reserved_names[0]); r++) {
+            if (strcmp(request->commands[i]->name, reserved_names[r]) == 0) {
+                refuse_taken(work, reserved_names[r], "the web UI");
+                return;
+            }
+        }
+    }
+    work_submit(work);
+}
+
+static bool prepare_change(struct work *work, const struct app_change *change)
+{
+    struct buf value = {0};
+    app_change_encode(change, &value);
+    work->command.failed |= buf_failed(&value);
+    work->start = set_start;
+    const bool is_prepared = work_prepare_command(
+        work, &(struct command){.kind = COMMAND_APPS, .value = buf_bytes(&value)});
+    buf_finish(&value);
+    return is_prepared;
+}
+
+static bool set_prepare(struct work *work)
+{
+    const Raftogram__V1__SetCommandsRequest *request = (const void *)work->call->request;
+    if (!accounts_check_enabled(work)) {
+        return false;
+    }
+    const struct dispatch_caller *caller = &work->call->caller;
+    const struct bytes subject = bytes_of_text(caller->principal->subject);
+    const struct bytes bot_id =
+        request->bot_id[0] != '\0' ? bytes_of_text(request->bot_id) : subject;
+    if (!account_is_id(bot_id)) {
+        return work_refuse_field(work, "INVALID_FIELD", "bot_id must be the id of a bot");
+    }
+    work->further_right = bytes_equal(bot_id, subject) ? 0 : AUTH_USERS;
+    struct buf commands = {0};
+    const char *fault = list_commands(request, &commands);
+    const struct app_change change = {
+        .bot_id = bot_id,
+        .is_by_admin = work->further_right != 0 ||
+                       access_is_granted(work->dispatch, caller, AUTH_USERS, (struct bytes){0}),
+        .commands = buf_bytes(&commands),
+    };
+    work->command.failed |= buf_failed(&commands);
+    const bool is_prepared = fault == NULL ? prepare_change(work, &change)
+                                           : work_refuse_field(work, "INVALID_FIELD", fault);
+    buf_finish(&commands);
+    return is_prepared;
+}
+
+static void set_applied(struct work *work)
+{
+    struct bytes items = work->request.result.items;
+    struct bytes name;
+    struct bytes holder;
+    if (work->request.outcome == NODE_OK && work->request.result.outcome == COMMAND_COMMAND_TAKEN &&
+        account_list_next(&items, &name) && account_list_next(&items, &holder)) {
+        refuse_taken(work, name.data, holder.data);
+    } else if (!work_refuse_result(work)) {
+        Raftogram__V1__SetCommandsResponse response = RAFTOGRAM__V1__SET_COMMANDS_RESPONSE__INIT;
+        dispatch_finish_work(work, &response.base);
+    }
+}
+
+static bool set_event(const struct command *command, struct admin_event *out)
+{
+    struct app_change change;
+    if (command->kind != COMMAND_APPS || app_change_decode(command->value, &change) != 0) {
+        return false;
+    }
+    out->target = change.bot_id;
+    return true;
+}
+
+/* Whether the bot is an app is for apply to decide. */
 enum node_outcome apps_check_change(const struct trial *trial, const struct command *command)
 {
-    return NODE_FORBIDDEN;
+    struct app_change change;
+    return auth_accounts_of(trial->rules)->is_enabled &&
+                   app_change_decode(command->value, &change) == 0 &&
+                   (change.is_by_admin != 0 ? trial_has_rights(trial, AUTH_USERS)
+                                            : trial_is_caller(trial, change.bot_id))
+               ? NODE_OK
+               : NODE_FORBIDDEN;
+}
+
+/* ---- ListCommands ---- */
+
+struct listed_app {
+    char id[ACCOUNT_ID_BYTES_MAX + 1];
+    struct buf record;
+    struct app app; /* views of the record */
+};
+
+/* The enabled apps that have commands. */
+struct listing {
+    size_t count;
+    struct listed_app apps[APPS_MAX];
+    char *ids[APPS_MAX];  /* those of `apps`, with the ones that the caller may see in front */
+    size_t visible_count; /* of `ids` */
+    struct contact_cursor cursor;
+};
+
+static void destroy_listing(void *kept)
+{
+    struct listing *listing = kept;
+    for (size_t i = 0; i < APPS_MAX; i++) {
+        buf_finish(&listing->apps[i].record);
+    }
+    free(listing);
+}
+
+static int load_apps(struct chat *chat, struct listing *listing)
+{
+    const struct record_key prefix = RECORD_PREFIX(app_record);
+    struct record_key key = {0};
+    struct buf memory = {0};
+    int rc = 0;
+    while (rc == 0 && listing->count < APPS_MAX) {
+        struct listed_app *listed = &listing->apps[listing->count];
+        struct account account = {0};
+        rc = chat_next_record(chat, &prefix, &key, &listed->record);
+        rc = rc == 0 ? RECORD_DECODE(app_record, buf_bytes(&listed->record), &listed->app) : rc;
+        if (rc != 0 || listed->app.commands.size == 0) {
+            continue;
+        }
+        const struct bytes id = {key.data + prefix.size, key.size - prefix.size};
+        rc = account_is_id(id) ? CHAT_READ(chat, &memory, &account, account_record, id)
+                               : ERR_CORRUPT;
+        if (rc == 0 && (account.flags & (ACCOUNT_IS_BOT | ACCOUNT_IS_DISABLED)) == ACCOUNT_IS_BOT) {
+            memcpy(listed->id, id.data, id.size);
+            listing->ids[listing->count++] = listed->id;
+        }
+    }
+    buf_finish(&memory);
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
+static void respond_list(struct work *work, const struct listing *listing)
+{
+    const size_t capacity = listing->visible_count * APP_COMMANDS_MAX + 1;
+    Raftogram__V1__ListCommandsResponse response = RAFTOGRAM__V1__LIST_COMMANDS_RESPONSE__INIT;
+    Raftogram__V1__Command *rows = calloc(capacity, sizeof(*rows));
+    response.commands = (Raftogram__V1__Command **)calloc(capacity, sizeof(void *));
+    const bool has_memory = rows != NULL && response.commands != NULL;
+    for (size_t i = 0; has_memory && i < listing->visible_count; i++) {
+        struct bytes list = CONTAINER_OF(listing->ids[i], struct listed_app, id)->app.commands;
+        for (struct app_command command; app_command_next(&list, &command);) {
+            Raftogram__V1__Command *row = &rows[response.n_commands];
+            raftogram__v1__command__init(row);
+            row->name = unconst(command.name.data);
+            row->hint = unconst(command.hint.data);
+            row->description = unconst(command.description.data);
+            row->bot_id = listing->ids[i];
+            response.commands[response.n_commands++] = row;
+        }
+    }
+    if (has_memory) {
+        qsort((void *)response.commands, response.n_commands, sizeof(void *), compare_names);
+        dispatch_finish_work(work, &response.base);
+    } else {
+        work_finish_with_error(work, ERR_NOMEM);
+    }
+    free((void *)response.commands);
+    free(rows);
+}
+
+/* A guest sees the bots that they can find: those in their own channels. */
+static void choose_visible(struct reader_job *job, struct reader *reader)
+{
+    struct work *work = CONTAINER_OF(job, struct work, job);
+    struct listing *listing = work->kept;
+    int rc = 0;
+    if (principal_is_guest(work->call->caller.principal)) {
+        rc = contacts_find(work, &listing->cursor, listing->ids, listing->count,
+                           &listing->visible_count);
+    } else {
+        listing->visible_count = listing->count;
+    }
+    if (rc == ERR_BUSY) {
+        work_post(work, choose_visible);
+    } else if (rc != 0) {
+        work_finish_with_error(work, rc);
+    } else {
+        respond_list(work, listing);
+    }
+}
+
+static bool list_prepare(struct work *work)
+{
+    work->request.kind = NODE_REQUEST_READ;
+    return accounts_check_enabled(work);
+}
+
+static void list_read(struct work *work)
+{
+    struct listing *listing = calloc(1, sizeof(*listing));
+    if (listing == NULL) {
+        work_finish_with_error(work, ERR_NOMEM);
+        return;
+    }
+    work_keep(work, listing, destroy_listing);
+    const int rc = load_apps(work->dispatch->chat, listing);
+    if (rc != 0) {
+        work_finish_with_error(work, rc);
+    } else {
+        choose_visible(&work->job, NULL);
+    }
 }
 
 const struct method_row apps_command_methods[] = {
-    METHOD(SET_COMMANDS, "SetCommands", AUTH_USERS, 0, refuse),
-    METHOD(LIST_COMMANDS, "ListCommands", AUTH_USERS, 0, refuse),
+    METHOD(SET_COMMANDS, "SetCommands", AUTH_USERS,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_FOR_APPS, set_prepare, set_applied,
+           .request_size = DISPATCH_REQUEST_LARGE, .event = set_event),
+    METHOD(LIST_COMMANDS, "ListCommands", ANY_CALLER, 0, list_prepare, work_finish_with_outcome,
+           list_read),
     {0},
 };

@@ -1,5 +1,18 @@
 /* The leader's checks of the commands of `channels`, and the statuses of their refusals. */
+#include "chat/channels/conversation.h"
+#include "dispatch/access/apps.h"
 #include "dispatch/command_rows.h"
+
+/* An app may open direct channels, and create no others. */
+static enum node_outcome check_creation(const struct trial *trial, const struct command *command)
+{
+    const enum node_outcome outcome = trial_check_target(trial, command);
+    return outcome != NODE_OK && (command->flags & CONVERSATION_IS_DIRECT) != 0 &&
+                   command->reach == 0 &&
+                   access_admits_app(trial->dispatch, trial->principal, trial->method)
+               ? NODE_OK
+               : outcome;
+}
 
 /* TRIM_CHANNELS has no rule: only the leader proposes it. */
 const struct command_rule channels_rules[] = {
@@ -7,7 +20,7 @@ const struct command_rule channels_rules[] = {
     {COMMAND_UPDATE_CHANNEL, .check = trial_check_target},
     {COMMAND_PURGE_CHANNEL, .check = trial_check_target},
     {COMMAND_DELETE_CHANNEL, .check = trial_check_target},
-    {COMMAND_CREATE_PRIVATE, .check = trial_check_target},
+    {COMMAND_CREATE_PRIVATE, .check = check_creation},
     {COMMAND_ADD_MEMBERS, .check = trial_check_target},
     {COMMAND_REMOVE_MEMBER, .check = trial_check_target},
     {COMMAND_SET_OWNER, .check = trial_check_target},

@@ -475,8 +475,8 @@ const struct method_row private_methods[] = {
     METHOD(CREATE_PRIVATE_CHANNEL, "CreatePrivateChannel", AUTH_PRIVATE_CREATE,
            METHOD_NO_GUESTS | METHOD_WRITES | METHOD_AUDITED, create_private_prepare,
            respond_channel, .request_size = DISPATCH_REQUEST_LARGE),
-    METHOD(OPEN_DIRECT, "OpenDirect", AUTH_PRIVATE_CREATE, METHOD_WRITES, open_direct_prepare,
-           open_direct_applied),
+    METHOD(OPEN_DIRECT, "OpenDirect", AUTH_PRIVATE_CREATE, METHOD_WRITES | METHOD_FOR_APPS,
+           open_direct_prepare, open_direct_applied),
     METHOD(ADD_CHANNEL_MEMBERS, "AddChannelMembers", AUTH_READ | AUTH_SEND,
            METHOD_NO_GUESTS | METHOD_WRITES | METHOD_AUDITED, add_members_prepare, respond_channel,
            .forbidden =

@@ -712,23 +712,28 @@ class CreateTokenResponse(_message.Message):
     TOKEN_FIELD_NUMBER: _builtins.int
     TOKEN_ID_FIELD_NUMBER: _builtins.int
     EXPIRES_UNIX_MS_FIELD_NUMBER: _builtins.int
+    SLACK_API_URL_FIELD_NUMBER: _builtins.int
     token: _builtins.str
     """shown only here"""
     token_id: _builtins.str
     expires_unix_ms: _builtins.int
     """0: never"""
+    slack_api_url: _builtins.str
     def __init__(
         self,
         *,
         token: _builtins.str = ...,
         token_id: _builtins.str = ...,
         expires_unix_ms: _builtins.int = ...,
+        slack_api_url: _builtins.str = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["slack", b"slack", "slack_api_url", b"slack_api_url"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["expires_unix_ms", b"expires_unix_ms", "token", b"token", "token_id", b"token_id"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["expires_unix_ms", b"expires_unix_ms", "slack", b"slack", "slack_api_url", b"slack_api_url", "token", b"token", "token_id", b"token_id"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    def WhichOneof(self, oneof_group: _Never) -> None: ...
+    _WhichOneofReturnType_slack: _TypeAlias = _typing.Literal["slack_api_url"]  # noqa: Y015
+    _WhichOneofArgType_slack: _TypeAlias = _typing.Literal["slack", b"slack"]  # noqa: Y015
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_slack) -> _WhichOneofReturnType_slack | None: ...
 
 Global___CreateTokenResponse: _TypeAlias = CreateTokenResponse  # noqa: Y015
 

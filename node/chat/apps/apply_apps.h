@@ -1,0 +1,13 @@
+/* Changes apps. For the files of apply, with the chat's lock held. */
+#ifndef RAFTOGRAM_CHAT_APPLY_APPS_H
+#define RAFTOGRAM_CHAT_APPLY_APPS_H
+
+#include "chat/apply_record_access.h"
+
+/* After COMMAND_COMMAND_TAKEN, out->items is a list of the name and the bot that has it. */
+#define APP_RESULT_BYTES_MAX 80
+int apply_app_change(struct chat *chat, const struct command *command, struct command_result *out);
+/* For an erasure: frees the account's names and its place among the apps, if it is one. */
+void records_drop_app(struct record_access *records, struct bytes id);
+
+#endif
