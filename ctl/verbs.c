@@ -22,6 +22,7 @@ const struct verb *const verbs_all[] = {
     &verb_pin,
     &verb_file,
     &verb_hook,
+    &verb_app,
     &verb_get,
     &verb_put,
     &verb_del,

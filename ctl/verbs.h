@@ -22,6 +22,7 @@ extern const struct verb verb_inbox;
 extern const struct verb verb_pin;
 extern const struct verb verb_file;
 extern const struct verb verb_hook;
+extern const struct verb verb_app;
 extern const struct verb verb_get;
 extern const struct verb verb_put;
 extern const struct verb verb_del;

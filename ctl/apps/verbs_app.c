@@ -1,0 +1,236 @@
+/* The subcommand app. */
+#include "accounts/accounts.h"
+#include "accounts/roles.h"
+#include "chat/apps/app.h"
+#include "cli/action.h"
+#include "cli/complain.h"
+#include "cli/field.h"
+#include "raftogram/v1/messaging.pb-c.h"
+#include "verbs.h"
+
+#include <string.h>
+
+#define MESSENGER_PATH(method) "/raftogram.v1.Messenger/" method
+#define DEFAULT_ROLE "bot"
+
+/* Makes a call about the bot that the command line names. `out` may be NULL. */
+static int call_for_bot(struct cluster *cluster, const struct arguments *arguments,
+                        const char *path, const ProtobufCMessage *request,
+                        const ProtobufCMessageDescriptor *type, ProtobufCMessage **out)
+{
+    /* An empty id means the caller, so an unset shell variable would give an admin's token. */
+    if (arguments->operands[1][0] == '\0') {
+        complain("the bot's id is empty; see raftogramctl app -h");
+        return EXIT_USAGE;
+    }
+    const struct cluster_call call = {.kind = CALL_ONCE,
+                                      .path = path,
+                                      .what = "user",
+                                      .name = arguments->operands[1],
+                                      .request = request,
+                                      .response = type};
+    ProtobufCMessage *response;
+    const int code = cluster_call(cluster, &call, &response);
+    if (code == 0 && out != NULL) {
+        *out = response;
+    } else if (code == 0) {
+        protobuf_c_message_free_unpacked(response, NULL);
+    }
+    return code;
+}
+
+/* ---- commands ---- */
+
+static int run_list(struct cluster *cluster, const struct arguments *arguments)
+{
+    static const char *const headers[] = {"COMMAND", "BOT", "HINT", "DESCRIPTION"};
+    Raftogram__V1__ListCommandsRequest request = RAFTOGRAM__V1__LIST_COMMANDS_REQUEST__INIT;
+    const struct cluster_call call = {
+        .kind = CALL_READ,
+        .path = MESSENGER_PATH("ListCommands"),
+        .request = &request.base,
+        .response = &raftogram__v1__list_commands_response__descriptor,
+    };
+    Raftogram__V1__ListCommandsResponse *response;
+    const int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    if (code != 0) {
+        return code;
+    }
+    if (arguments->is_json) {
+        output_json(&response->base, NULL);
+    } else {
+        struct table table = {.headers = headers, .columns = sizeof(headers) / sizeof(headers[0])};
+        for (size_t i = 0; i < response->n_commands; i++) {
+            table_add_text(&table, response->commands[i]->name);
+            table_add_text(&table, response->commands[i]->bot_id);
+            table_add_text(&table, response->commands[i]->hint);
+            table_add_text(&table, response->commands[i]->description);
+        }
+        table_print(&table);
+        table_finish(&table);
+    }
+    protobuf_c_message_free_unpacked(&response->base, NULL);
+    return EXIT_DONE;
+}
+
+/* Ends the text at its first colon, and returns what follows. */
+static char *cut_at_colon(char *text)
+{
+    char *colon = strchrnul(text, ':');
+    if (*colon == ':') {
+        *colon++ = '\0';
+    }
+    return colon;
+}
+
+/* The operands after the bot's id are NAME[:HINT[:DESCRIPTION]]. */
+static int set_commands(struct cluster *cluster, const struct arguments *arguments)
+{
+    Raftogram__V1__Command commands[APP_COMMANDS_MAX];
+    Raftogram__V1__Command *list[APP_COMMANDS_MAX];
+    Raftogram__V1__SetCommandsRequest request = RAFTOGRAM__V1__SET_COMMANDS_REQUEST__INIT;
+    request.bot_id = arguments->operands[1];
+    request.commands = list;
+    request.n_commands = arguments->operand_count - 2;
+    for (size_t i = 0; i < request.n_commands; i++) {
+        char *text = arguments->operands[2 + i];
+        list[i] = &commands[i];
+        raftogram__v1__command__init(list[i]);
+        list[i]->name = text + (text[0] == '/');
+        list[i]->hint = cut_at_colon(text);
+        list[i]->description = cut_at_colon(list[i]->hint);
+    }
+    return call_for_bot(cluster, arguments, MESSENGER_PATH("SetCommands"), &request.base,
+                        &raftogram__v1__set_commands_response__descriptor, NULL);
+}
+
+static int run_set(struct cluster *cluster, const struct arguments *arguments)
+{
+    const size_t count = arguments->operand_count - 2;
+    const int code = set_commands(cluster, arguments);
+    if (code == 0 && arguments->is_json) {
+        puts("{}");
+    } else if (code == 0) {
+        accounts_say(stdout, "%s is an app with %zu command%s", arguments->operands[1], count,
+                     count == 1 ? "" : "s");
+    }
+    return code;
+}
+
+/* ---- tokens ---- */
+
+static void print_variables(const Raftogram__V1__CreateTokenResponse *response)
+{
+    const bool has_url =
+        response->slack_case == RAFTOGRAM__V1__CREATE_TOKEN_RESPONSE__SLACK_SLACK_API_URL;
+    if (has_url) {
+        accounts_say(stdout, "SLACK_API_URL=%s", response->slack_api_url);
+    }
+    accounts_say(stdout, "SLACK_BOT_TOKEN=xoxb-%s", response->token);
+    accounts_say(stdout, "SLACK_APP_TOKEN=xapp-%s", response->token);
+    accounts_say(stderr,
+                 "The token is shown only once. Its id is %s. Without xoxb-, it works in "
+                 "raftogram's own clients.",
+                 response->token_id);
+    if (!has_url) {
+        accounts_say(stderr, "This node does not serve Slack's API. For programs that need it, set "
+                             "slack.enabled; SLACK_API_URL is then PUBLIC_URL/slack/api/.");
+    }
+}
+
+static int create_token(struct cluster *cluster, const struct arguments *arguments)
+{
+    Raftogram__V1__CreateTokenRequest request = RAFTOGRAM__V1__CREATE_TOKEN_REQUEST__INIT;
+    request.name = field_of_text("app");
+    request.user_id = arguments->operands[1];
+    request.ttl_ms = arguments->ttl_ms;
+    ProtobufCMessage *response;
+    const int code = call_for_bot(cluster, arguments, ACCOUNTS_PATH("CreateToken"), &request.base,
+                                  &raftogram__v1__create_token_response__descriptor, &response);
+    if (code != 0) {
+        return code;
+    }
+    if (arguments->is_json) {
+        output_json(response, NULL);
+    } else {
+        print_variables((const void *)response);
+    }
+    protobuf_c_message_free_unpacked(response, NULL);
+    return EXIT_DONE;
+}
+
+/* ---- a new app ---- */
+
+static int run_add(struct cluster *cluster, const struct arguments *arguments)
+{
+    struct roles roles;
+    int code = roles_split(arguments->roles != NULL ? arguments->roles : DEFAULT_ROLE, &roles);
+    if (code != 0) {
+        return code;
+    }
+    Raftogram__V1__CreateBotRequest request = RAFTOGRAM__V1__CREATE_BOT_REQUEST__INIT;
+    request.user_id = arguments->operands[1];
+    request.display_name = field_of_text(arguments->name);
+    request.roles = roles.names;
+    request.n_roles = roles.count;
+    code = call_for_bot(cluster, arguments, ACCOUNTS_PATH("CreateBot"), &request.base,
+                        &raftogram__v1__user_response__descriptor, NULL);
+    if (code != 0) {
+        return code;
+    }
+    const int set_code = set_commands(cluster, arguments);
+    code = set_code == 0 ? create_token(cluster, arguments) : set_code;
+    if (code != 0) {
+        complain("the bot %s was created; finish with raftogramctl %sapp token", request.user_id,
+                 set_code != 0 ? "app set and " : "");
+    }
+    return code;
+}
+
+static const struct action actions[] = {
+    {"add", "BOT [COMMAND]...", 1, 1 + APP_COMMANDS_MAX, OPTION(NAME) | OPTION(ROLES) | OPTION(TTL),
+     run_add},
+    {"set", "BOT [COMMAND]...", 1, 1 + APP_COMMANDS_MAX, 0, run_set},
+    {"list", "", 0, 0, 0, run_list},
+    {"token", "BOT", 1, 1, OPTION(TTL), create_token},
+};
+
+static int run_app(struct cluster *cluster, const struct arguments *arguments)
+{
+    const struct action *action =
+        action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);
+    if (action == NULL) {
+        complain(
+            "app is followed by add, set, list or token, not by \"%s\"; see raftogramctl app -h",
+            arguments->operands[0]);
+        return EXIT_USAGE;
+    }
+    return action_run(action, cluster, arguments);
+}
+
+const struct verb verb_app = {
+    .name = "app",
+    .synopsis = "add|set|list|token [BOT] [COMMAND]...",
+    .summary = "Manages apps and their slash commands",
+    .help =
+        "  add BOT [COMMAND]...  creates a bot, makes it an app, and prints its token\n"
+        "    -name NAME            the display name (default: the id)\n"
+        "    -roles R[,...]        its roles (default: " DEFAULT_ROLE ")\n"
+        "    -ttl DURATION         when the token expires (default: never)\n"
+        "  set BOT [COMMAND]...  replaces a bot's commands, and makes it an app\n"
+        "  list                  shows the commands of all enabled apps\n"
+        "  token BOT [-ttl D]    prints another token, as add does\n"
+        "\n"
+        "A COMMAND is NAME[:HINT[:DESCRIPTION]]. A bot has at most 50. The token is printed as\n"
+        "SLACK_API_URL, SLACK_BOT_TOKEN and SLACK_APP_TOKEN. Changes need the permission users,\n"
+        "but an app may set its own commands.\n"
+        "\n"
+        "Examples:\n"
+        "  (umask 077; raftogramctl app add deploybot -name Deploy > deploybot.env)\n"
+        "  raftogramctl app set deploybot \"deploy:SERVICE:Deploys a service\" rollback\n",
+    .operands_min = 1,
+    .operands_max = ARGUMENTS_OPERANDS_MAX,
+    .options = OPTION(NAME) | OPTION(ROLES) | OPTION(TTL),
+    .first_operand = "add|set|list|token",
+    .run = run_app,
+};
