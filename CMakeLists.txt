@@ -15,6 +15,7 @@ option(RAFTOGRAM_FRONTEND_GRPC "build the gRPC frontend" ON)
 option(RAFTOGRAM_FRONTEND_HTTP "build the HTTP and WebSocket frontend" ON)
 option(RAFTOGRAM_FRONTEND_IRC "build the IRC frontend" ON)
 option(RAFTOGRAM_FRONTEND_MCP "build the MCP frontend, if HTTP is built" ON)
+option(RAFTOGRAM_FRONTEND_SLACK "build the frontend for Slack's API, if HTTP is built" ON)
 option(RAFTOGRAM_BENCH "build the load generator raftogram-bench" ON)
 set(RAFTOGRAM_SANITIZE "" CACHE STRING "sanitizers, such as address,undefined or thread")
 

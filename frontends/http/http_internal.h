@@ -14,6 +14,7 @@
 #include "http1/http1.h"
 #include "mcp/mcp.h"
 #include "redirect.h"
+#include "slack/slack.h"
 #include "static_files.h"
 #include "ws/ws.h"
 
@@ -41,6 +42,7 @@ struct http_frontend {
     struct redirect_server redirects;
     struct ws_service ws;
     struct mcp_service mcp;
+    struct slack_service slack;
     struct metric_source metrics;
     _Atomic enum http_phase phase;
     atomic_uint_fast64_t process_start_s; /* since 1970; constant after the first read */

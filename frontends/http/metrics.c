@@ -290,6 +290,10 @@ struct http_stats {
     uint64_t mcp_calls_total;
     uint64_t mcp_errors_total;
     uint64_t mcp_waiting_count;
+    uint64_t slack_calls_total;
+    uint64_t slack_errors_total;
+    uint64_t slack_rate_limited_total;
+    uint64_t slack_unknown_methods_total;
 };
 
 #define ROW(type, field, name, status_name, help) \
@@ -328,6 +332,14 @@ static const struct metric http_metric_rows[] = {
         "Calls of MCP tools that ended with a tool error."),
     ROW(GAUGE, mcp_waiting_count, "mcp_waiting_calls", "mcp_waiting_calls",
         "Calls of wait_for_messages that are waiting."),
+    ROW(COUNTER, slack_calls_total, "slack_calls_total", "slack_calls_total",
+        "Calls of Slack's API."),
+    ROW(COUNTER, slack_errors_total, "slack_errors_total", "slack_errors_total",
+        "Calls of Slack's API that ended with an error."),
+    ROW(COUNTER, slack_rate_limited_total, "slack_rate_limited_total", "slack_rate_limited_total",
+        "Calls of Slack's API that got status 429."),
+    ROW(COUNTER, slack_unknown_methods_total, "slack_unknown_methods_total",
+        "slack_unknown_methods_total", "Calls of methods of Slack's API that are not served."),
 };
 
 static void get_stats(void *context, void *figures)
@@ -349,6 +361,10 @@ static void get_stats(void *context, void *figures)
         .mcp_calls_total = frontend->mcp.calls_total,
         .mcp_errors_total = frontend->mcp.errors_total,
         .mcp_waiting_count = frontend->mcp.waiting_count,
+        .slack_calls_total = frontend->slack.calls_total,
+        .slack_errors_total = frontend->slack.errors_total,
+        .slack_rate_limited_total = frontend->slack.rate_limited_total,
+        .slack_unknown_methods_total = frontend->slack.unknown_methods_total,
     };
 }
 

@@ -6,6 +6,7 @@
 #include "http_internal.h"
 #include "services/accounts/accounts.h"
 #include "services/organization/organization.h"
+#include "slack_route.h"
 
 #define PACKED_HERE_BYTES_MAX (256u << 10)
 
@@ -25,7 +26,9 @@ static void answer_refusal(struct session *session, struct answer *answer)
     (void)http_decode(head->path, &path);
     const struct request request = {.session = session, .path = buf_text(&path), .head = head};
     bool is_temporary = head->status == 408 || head->status == 503;
-    if (is_temporary && events_is_request(&request)) {
+    if (session->http.filter.is_gathered && slack_route_has_path(request.path)) {
+        slack_route_refuse_body(&request, answer);
+    } else if (is_temporary && events_is_request(&request)) {
         events_answer_retry(head->message, answer);
     } else if (session->http.filter.is_gathered ||
                (is_temporary && connect_has_path(request.path))) {
@@ -210,6 +213,10 @@ static bool serve_path(const struct request *request, const struct dispatch_stat
         !preflight_is(request->head)) {
         return hooks_serve(request, answer); /* the path is its only credential */
     }
+    if (session->port == HTTP_PORT_CLIENTS && slack_route_has_path(request->path) &&
+        !preflight_is(request->head)) {
+        return slack_route_serve(request, answer);
+    }
     if (login == NULL && needs_caller(request) && !identity_find(session, &status)) {
         return true;
     }
@@ -284,6 +291,9 @@ static size_t body_bytes_max(const struct request *request, struct answer *answe
     struct connect_request call;
     if (hooks_has_path(request->path)) {
         return hooks_accept_body(request);
+    }
+    if (slack_route_has_path(request->path)) {
+        return slack_route_accept_body(request);
     }
     if (strcmp(request->path, FILES_PATH) == 0) {
         return HTTP1_STREAMED;

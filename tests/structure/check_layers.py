@@ -51,8 +51,9 @@ MAY_INCLUDE = {
     "frontend_common": {"base", "json", "net", "proto", "dispatch", "services"},
     "frontend_ws": {"base", "json", "net", "http1", "proto", "services", "frontend_common"},
     "frontend_http": {"base", "json", "http1", "proto", "dispatch", "services", "health",
-                      "frontend_common", "frontend_ws", "frontend_mcp", "markup"},
+                      "frontend_common", "frontend_ws", "frontend_mcp", "frontend_slack", "markup"},
     "frontend_mcp": {"base", "json", "markup", "http1", "proto", "dispatch", "frontend_common"},
+    "frontend_slack": {"base", "json", "markup", "net", "http1", "proto", "dispatch", "services", "frontend_common"},
     "frontend_irc": {"base", "net", "proto", "dispatch", "services", "frontend_common"},
     "ctl": {"base", "auth", "backup", "backups", "chat", "config", "fetch", "json", "markup", "rpc", "proto"},
 }
@@ -78,6 +79,7 @@ ONLY_HEADERS = {
     ("frontend_http", "frontend_ws"): {"frontends/ws/ws.h"},
     ("frontend_http", "frontend_mcp"): {"frontends/mcp/mcp.h"},
     ("frontend_mcp", "dispatch"): {"node/dispatch/dispatch.h"},
+    ("frontend_slack", "dispatch"): {"node/dispatch/dispatch.h", "node/dispatch/access/login.h"},
     ("frontend_http", "dispatch"): {"node/dispatch/dispatch.h", "node/dispatch/frontend.h",
                                     "node/dispatch/access/login.h", "node/dispatch/access/sign_on.h"},
     ("frontend_irc", "dispatch"): {"node/dispatch/dispatch.h", "node/dispatch/frontend.h",

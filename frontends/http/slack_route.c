@@ -1,0 +1,179 @@
+#include "slack_route.h"
+
+#ifdef RAFTOGRAM_FRONTEND_SLACK
+
+#define PACKED_BYTES_MAX (256u << 10) /* a larger body would hold the loop up */
+
+/* ---- responses ---- */
+
+static void fill_answer(struct slack_response response, struct answer *answer)
+{
+    answer->status = response.http_status;
+    answer->content_type = "application/json; charset=utf-8";
+    answer->is_last |= response.is_last;
+    buf_finish(&answer->body);
+    answer->body = response.body;
+    if (response.retry_after_s > 0) {
+        buf_printf(&answer->fields, "retry-after: %u\r\n", response.retry_after_s);
+    }
+}
+
+void slack_route_respond(struct client_session *client, struct slack_response response)
+{
+    struct session *session = CONTAINER_OF(client, struct session, client);
+    struct answer answer = {0};
+    fill_answer(response, &answer);
+    if (answer.body.size <= PACKED_BYTES_MAX) {
+        answer_pack(&answer, http_list_accepts(session->http.filter.head.accept_encoding, "gzip"));
+    }
+    session_answer(session, &answer);
+}
+
+void slack_route_refuse(struct answer *answer, int status, const char *error, const char *message)
+{
+    fill_answer(slack_refusal(status, error, message), answer);
+}
+
+void slack_route_refuse_body(const struct request *request, struct answer *answer)
+{
+    const struct http_head *head = request->head;
+    if (head->status == 413 && head->authorization.data == NULL) {
+        slack_route_refuse(answer, 413, "request_too_large",
+                           "a body may have 256 KiB without an Authorization header, and "
+                           "limits.max_frame_bytes with one");
+    } else if (head->status == 413) {
+        slack_route_refuse(answer, 413, "request_too_large",
+                           request->session->frontend->host.too_large_text);
+    } else if (head->status == 503) {
+        slack_route_refuse(answer, 429, "ratelimited", head->message);
+    } else {
+        slack_route_refuse(answer, head->status,
+                           head->status == 408 ? "request_timeout" : "invalid_form_data",
+                           head->message);
+    }
+}
+
+/* ---- the Web API ---- */
+
+void slack_route_base_url(const struct request *request, struct buf *out)
+{
+    const struct session *session = request->session;
+    const struct bytes host = request->head->host;
+    if (session->frontend->options.public_url[0] != '\0') {
+        buf_append_text(out, session->frontend->options.public_url);
+        return;
+    }
+    const bool has_tls = net_tls(session->http.net) != NULL || session->is_forwarded_https;
+    buf_append_text(out, has_tls ? "https://" : "http://");
+    buf_append(out, host.data, host.size);
+    buf_append_byte(out, '/');
+}
+
+static size_t accept_call(const struct request *request)
+{
+    const size_t bytes_max = request->session->frontend->options.max_frame_bytes;
+    return request->head->authorization.data == NULL && bytes_max > SLACK_FORM_BYTES_MAX
+               ? SLACK_FORM_BYTES_MAX
+               : bytes_max;
+}
+
+static bool serve_call(const struct request *request, struct answer *answer)
+{
+    struct session *session = request->session;
+    const struct http_head *head = request->head;
+    if (head->method != HTTP_METHOD_GET && head->method != HTTP_METHOD_POST) {
+        slack_route_refuse(answer, 405, "invalid_arguments", "a method is called by GET or POST");
+        answer->allow = "GET, POST";
+        return false;
+    }
+    if (head->method == HTTP_METHOD_POST && (head->is_chunked || head->body_size > 0) &&
+        !session->http.filter.is_gathered) { /* the port was full when its head came */
+        slack_route_refuse(answer, 429, "ratelimited", "too many connections");
+        return false;
+    }
+    struct buf base_url = {0};
+    slack_route_base_url(request, &base_url);
+    const char *base = buf_text(&base_url);
+    const bool is_served =
+        !buf_failed(&base_url) &&
+        slack_serve(&session->frontend->slack, &session->client, &session->http, base,
+                    request->path + strlen(SLACK_API_PATH), slack_route_respond) == 0;
+    buf_finish(&base_url);
+    if (!is_served) {
+        slack_route_refuse(answer, 429, "ratelimited", "this node has no memory left for the call");
+    }
+    return is_served;
+}
+
+/* ---- routes ---- */
+
+static const struct slack_route {
+    const char *prefix;
+    size_t (*accept_body)(const struct request *request); /* NULL: it reads none */
+    bool (*serve)(const struct request *request, struct answer *answer);
+} routes[] = {
+    {.prefix = SLACK_API_PATH, .accept_body = accept_call, .serve = serve_call},
+};
+
+static const struct slack_route *find_route(const struct request *request)
+{
+    for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++) {
+        if (strncmp(request->path, routes[i].prefix, strlen(routes[i].prefix)) == 0) {
+            return &routes[i];
+        }
+    }
+    return NULL;
+}
+
+bool slack_route_has_path(const char *path)
+{
+    return strncmp(path, SLACK_PATH, strlen(SLACK_PATH)) == 0;
+}
+
+size_t slack_route_accept_body(const struct request *request)
+{
+    const struct slack_route *route = find_route(request);
+    return request->session->frontend->options.has_slack && !request->is_over && route != NULL &&
+                   route->accept_body != NULL
+               ? route->accept_body(request)
+               : 0;
+}
+
+bool slack_route_serve(const struct request *request, struct answer *answer)
+{
+    const struct slack_route *route = find_route(request);
+    if (!request->session->frontend->options.has_slack) {
+        slack_route_refuse(answer, 404, "not_found",
+                           "Slack's API is off on this node: set slack.enabled");
+    } else if (route == NULL) {
+        slack_route_refuse(answer, 404, "not_found", "Slack's methods are at " SLACK_API_PATH);
+    } else if (request->is_over) {
+        slack_route_refuse(answer, 429, "ratelimited", "too many connections");
+    } else {
+        return route->serve(request, answer);
+    }
+    return false;
+}
+
+#else
+
+bool slack_route_has_path(const char *path)
+{
+    return false;
+}
+
+size_t slack_route_accept_body(const struct request *request)
+{
+    return 0;
+}
+
+bool slack_route_serve(const struct request *request, struct answer *answer)
+{
+    return false;
+}
+
+void slack_route_refuse_body(const struct request *request, struct answer *answer)
+{
+}
+
+#endif

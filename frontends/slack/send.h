@@ -1,0 +1,24 @@
+/* Sends what a call's arguments hold (content.h) as a message, a private answer or an edit, or
+ * deletes a message. For the chat methods, a response_url and an acknowledgement's payload. */
+#ifndef RAFTOGRAM_SLACK_SEND_H
+#define RAFTOGRAM_SLACK_SEND_H
+
+#include "slack/call.h"
+
+/* The ids are ours, and must last until `next`. */
+struct slack_send {
+    Raftogram__V1__MessageKind kind; /* MESSAGE, EDIT or DELETE */
+    const char *channel_id;
+    uint64_t target_sequence; /* of an edit, a deletion or a reply in a thread; 0: none */
+    bool is_broadcast;        /* the reply also appears in the channel */
+    /* Not NULL: the message goes to the direct channel with this user, and is about channel_id. */
+    const char *only_for;
+    const char *client_message_id; /* NULL: a random one */
+    bool may_fail; /* as with slack_try(); content that is refused ends the call in any case */
+};
+
+/* `next` finds a SendMessageResponse in call->exchange.response. The content is converted once, so
+ * `next` may send it elsewhere after a failure. Its warnings go into the call's result. */
+void slack_send(struct slack_call *call, const struct slack_send *send, slack_step *next);
+
+#endif
