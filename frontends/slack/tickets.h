@@ -22,6 +22,11 @@ struct slack_tickets {
     struct dispatch_status status; /* UNAUTHENTICATED for every ticket that is not valid */
     struct ticket_signer signer;
     struct ticket ticket; /* after slack_tickets_redeem() */
+    /* Private. */
+    struct ticket_check check;
+    struct net_task task;
+    struct client_session *session;
+    struct buf text;
 };
 
 /* Gets the signer of the session's token. Only the cluster's first call writes, for its secret. */
@@ -30,6 +35,10 @@ void slack_tickets_sign(struct slack_tickets *check, struct client_session *sess
  * principal is the token's own, so it ends as any other does. `session->is_private` must be set. */
 void slack_tickets_redeem(struct slack_tickets *check, struct client_session *session,
                           enum ticket_purpose purpose, struct bytes text);
+
+/* Counts one use of a response_url. The reason of a refusal is TICKET_USED. */
+void slack_tickets_count_use(struct slack_tickets *check, struct client_session *session,
+                             const struct ticket_response *response);
 
 /* Appends the URL of a ticket. `base_url` is "http(s)://HOST/"; a socket's begins with ws(s). */
 void slack_ticket_append_url(const struct ticket_signer *signer, const struct ticket *ticket,

@@ -43,7 +43,8 @@
  * mentions of a message may have is_here (attention/mention_list.h). It also adds the option
  * `event`, which is the size of an admin event. That follows the options and the file ids. Sends,
  * topics and pins may have the option `claims`, and obey their channel's policy (policy/policy.h).
- * A join may have `is_indexed`, and the deletion of a channel `is_from_trash`.
+ * A join may have `is_indexed`, and the deletion of a channel `is_from_trash`. A FILE may have
+ * `attempt`.
  */
 #ifndef RAFTOGRAM_CHAT_COMMAND_H
 #define RAFTOGRAM_CHAT_COMMAND_H
@@ -140,6 +141,7 @@ enum command_kind {
     COMMAND_RENEWAL = 55,          /* value (renewal/) */
     COMMAND_SLACK = 56,            /* value (slack/) */
     COMMAND_INTERACTION = 57,      /* value (apps/) */
+    COMMAND_TICKET = 58,           /* value (slack/) */
 };
 
 /* Who a command is from, and when its node last knew that their credential and roles were valid.
@@ -210,8 +212,11 @@ struct command {
     /* REMOVE_MEMBER, SET_OWNER: a channel does not pass to a disabled member. ACCOUNT: a bot's
      * token names its creator. HOOK: it may be an adoption. */
     bool minds_leavers;
-    bool is_import;     /* FILE: its channel takes imports, and the sender need not be a member */
-    bool is_of_bucket;  /* FILE: its operation is about an object in S3 */
+    bool is_import;    /* FILE: its channel takes imports, and the sender need not be a member */
+    bool is_of_bucket; /* FILE: its operation is about an object in S3 */
+    /* FILE, for an upload without a channel, whose id was given out beforehand: a random number
+     * that tells it from others with that id. */
+    uint64_t attempt;
     bool has_retention; /* CREATE_CHANNEL, CREATE_PRIVATE, UPDATE_CHANNEL */
     struct store_retention retention;
     /* An encoded struct admin_event, which the leader adds. It is stored if the command succeeds.

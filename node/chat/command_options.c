@@ -71,6 +71,7 @@ const struct command_option command_options[] = {
            .raises_batch = true),
     OPTION(46, "is_indexed", is_indexed, 1, 11, .kinds = KIND(ATTEND)),
     OPTION(47, "is_from_trash", is_from_trash, 1, 11, .kinds = KIND(DELETE_CHANNEL)),
+    OPTION(48, "attempt", attempt, UINT64_MAX, 11, .kinds = KIND(FILE)),
 };
 
 static inline uint64_t get(const struct command *command, const struct command_option *option)

@@ -175,45 +175,67 @@ static struct overlay_channel *find_channel(struct record_access *records,
     return reached.channel;
 }
 
+/* Two uploads may have the same id only if they are unbound, and must not mix their chunks. */
+static bool is_upload_of(const struct file *file, const struct command *command)
+{
+    return is_owner(file, command->guard.subject) &&
+           command->attempt == (file_is_unbound(file) ? file->sequence : 0);
+}
+
+/* `channel` is NULL for an unbound upload. */
+static enum command_outcome create(struct record_access *records, const struct command *command,
+                                   const struct file_change *change,
+                                   const struct overlay_channel *channel)
+{
+    struct file file;
+    if (get_file(records, change->ids.data, &file)) {
+        return is_upload_of(&file, command) ? COMMAND_OK : COMMAND_UPLOAD_LOST;
+    }
+    if (command->is_of_bucket && !records_allow_bucket(records, change->bucket)) {
+        return COMMAND_OTHER_BUCKET;
+    }
+    if (count_unattached(records, change->uploader) >= FILE_UNATTACHED_MAX) {
+        return COMMAND_TOO_MANY_UPLOADS;
+    }
+    if (!fits(records, command, change, change->uploader, change->number)) {
+        return COMMAND_FILE_QUOTA;
+    }
+    file = (struct file){
+        .state = FILE_UPLOADING,
+        .owner = {command->guard.subject, ACCOUNT_KEY_BYTES},
+        .uploader = change->uploader,
+        .channel_id = channel != NULL ? channel_id(channel) : (struct bytes){0},
+        .life = channel != NULL ? apply_life_of(channel) : 0,
+        .sequence = command->attempt,
+        .size_bytes = change->number,
+        .changed_ms = records->now_ms,
+        .name = change->name,
+        .content_type = change->content_type,
+    };
+    put_file(records, change->ids.data, &no_file, &file);
+    return COMMAND_OK;
+}
+
 static enum command_outcome begin(struct record_access *records, const struct command *command,
                                   const struct file_change *change)
 {
     enum command_outcome outcome;
-    struct file file;
     if (change->quota_bytes == 0) {
         return COMMAND_FILES_DISABLED;
+    }
+    if (command->attempt != 0) {
+        return create(records, command, change, NULL);
     }
     struct overlay_channel *channel = find_channel(records, command, &outcome);
     if (channel == NULL) {
         return outcome;
     }
     channel->pins++;
-    if (!command->is_import) {
+    if (!command->is_import) { /* nothing could attach it in an archived channel */
         records_fail(records, attention_refuse_archived(records->chat, channel, &outcome));
     }
-    if (outcome != COMMAND_OK) {
-        /* Nothing could attach it. */
-    } else if (get_file(records, change->ids.data, &file)) {
-        outcome = is_owner(&file, command->guard.subject) ? COMMAND_OK : COMMAND_UPLOAD_LOST;
-    } else if (command->is_of_bucket && !records_allow_bucket(records, change->bucket)) {
-        outcome = COMMAND_OTHER_BUCKET;
-    } else if (count_unattached(records, change->uploader) >= FILE_UNATTACHED_MAX) {
-        outcome = COMMAND_TOO_MANY_UPLOADS;
-    } else if (!fits(records, command, change, change->uploader, change->number)) {
-        outcome = COMMAND_FILE_QUOTA;
-    } else {
-        file = (struct file){
-            .state = FILE_UPLOADING,
-            .owner = {command->guard.subject, ACCOUNT_KEY_BYTES},
-            .uploader = change->uploader,
-            .channel_id = channel_id(channel),
-            .life = apply_life_of(channel),
-            .size_bytes = change->number,
-            .changed_ms = records->now_ms,
-            .name = change->name,
-            .content_type = change->content_type,
-        };
-        put_file(records, change->ids.data, &no_file, &file);
+    if (outcome == COMMAND_OK) {
+        outcome = create(records, command, change, channel);
     }
     channel->pins--;
     return outcome;
@@ -324,13 +346,13 @@ static enum command_outcome continue_upload(struct record_access *records,
     const uint8_t *id = change->ids.data;
     struct file before;
     /* Clients send this one themselves, so it must treat a channel as any other method does. */
-    if (change->operation == FILE_ABORT) {
+    if (change->operation == FILE_ABORT && command->attempt == 0) {
         enum command_outcome outcome;
         if (find_channel(records, command, &outcome) == NULL) {
             return outcome;
         }
     }
-    if (!get_file(records, id, &before) || !is_owner(&before, command->guard.subject)) {
+    if (!get_file(records, id, &before) || !is_upload_of(&before, command)) {
         return COMMAND_UPLOAD_LOST;
     }
     if (change->operation == FILE_ABORT && before.state != FILE_ATTACHED) {
@@ -419,7 +441,7 @@ static enum command_outcome move(struct record_access *records, const struct com
 static struct file_home find_home(struct record_access *records, const struct file *file)
 {
     struct overlay_channel *channel;
-    int rc = file->state == FILE_DISCARDED
+    int rc = file->state == FILE_DISCARDED || file_is_unbound(file)
                  ? ERR_NOT_FOUND
                  : apply_find_recorded_channel(records->chat, file->channel_id, &channel);
     if (rc != 0) {
@@ -496,13 +518,20 @@ void records_discard_upload_of(struct record_access *records, const uint8_t *id,
 
 /* ---- messages ---- */
 
+/* An unbound file gets the channel, in `out` alone. */
 static bool get_unattached(struct record_access *records, const uint8_t *id,
                            const struct overlay_channel *channel,
                            const uint8_t sender[ACCOUNT_KEY_BYTES], struct file *out)
 {
     const struct file_home home = {.life = apply_life_of(channel)};
-    return get_file(records, id, out) && out->state == FILE_UNATTACHED && is_owner(out, sender) &&
-           !file_is_obsolete(out, home, records->now_ms);
+    if (!get_file(records, id, out) || out->state != FILE_UNATTACHED || !is_owner(out, sender)) {
+        return false;
+    }
+    if (file_is_unbound(out)) {
+        out->channel_id = channel_id(channel);
+        out->life = home.life;
+    }
+    return !file_is_obsolete(out, home, records->now_ms);
 }
 
 int apply_attach_files(struct chat *chat, const struct overlay_channel *channel,

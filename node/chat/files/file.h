@@ -37,7 +37,7 @@ struct file {
     struct bytes uploader;   /* whose unattached files it counts among */
     struct bytes channel_id; /* as it is stored (conversation.h) */
     uint64_t life;           /* of the channel (records.h) */
-    uint64_t sequence;       /* of its message */
+    uint64_t sequence;       /* of its message; while it is unbound, its upload's attempt */
     uint64_t size_bytes;     /* what it takes of the quota */
     uint64_t stored_bytes;   /* of the chunks that have arrived */
     uint64_t chunk_count;    /* one more than the highest number */
@@ -60,6 +60,11 @@ RECORD_TYPE(file_index_record, struct bytes, uint64_t state, uint64_t life, uint
             const uint8_t id[FILE_ID_BYTES]);
 /* How many unattached files the uploader has. */
 RECORD_TYPE(upload_count_record, struct bytes, struct bytes uploader);
+/* True for an upload without a channel. The message that attaches it gives it one. */
+static inline bool file_is_unbound(const struct file *file)
+{
+    return file->state != FILE_DISCARDED && file->channel_id.size == 0;
+}
 /* For a complete file. */
 struct message_file file_describe(const uint8_t id[FILE_ID_BYTES], const struct file *file);
 

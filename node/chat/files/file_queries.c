@@ -64,7 +64,7 @@ static int judge(struct chat *chat, const uint8_t *id, uint64_t now_ms, bool *is
     struct channel_info channel;
     struct file_home home = {0};
     int rc = chat_find_file(chat, id, &memory, &file);
-    if (rc == 0 && file.state != FILE_DISCARDED) {
+    if (rc == 0 && file.state != FILE_DISCARDED && !file_is_unbound(&file)) {
         rc = chat_find_recorded_channel(chat, file.channel_id, &channel);
         if (rc == 0) {
             home = (struct file_home){channel_info_life(&channel), channel.first_sequence};

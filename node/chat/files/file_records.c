@@ -92,7 +92,7 @@ static bool is_obsolete(struct checker *checker, const struct record *record)
     struct file file;
     CHECKER_DECODE(file_record, record, &file);
     const struct checked_channel *channel = checker_channel(checker, file.life);
-    if (file.state == FILE_DISCARDED || channel == NULL) {
+    if (file.state == FILE_DISCARDED || (channel == NULL && !file_is_unbound(&file))) {
         return true;
     }
     return file.state == FILE_ATTACHED ? file.sequence <= channel->trimmed_sequence

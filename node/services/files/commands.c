@@ -1,6 +1,7 @@
 /* The leader's checks of the commands of `files`, and the statuses of their refusals. */
 #include "chat/files/file.h"
 #include "dispatch/command_rows.h"
+#include "services/files/upload.h"
 #include "services/import/import.h"
 
 /* A moved node's report can only stop deletions from S3. */
@@ -13,6 +14,9 @@ static bool only_checks_marker(const struct command *command)
 
 static enum node_outcome check(const struct trial *trial, const struct command *command)
 {
+    if (command->attempt != 0) {
+        return upload_may_be_unbound(trial->dispatch, trial->principal) ? NODE_OK : NODE_FORBIDDEN;
+    }
     return command->is_import ? import_check_command(trial, command)
                               : trial_check_target(trial, command);
 }

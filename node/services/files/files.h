@@ -45,6 +45,9 @@ struct dispatch_upload_head {
     uint64_t size;             /* 0: unknown, or empty */
     const void *connection;    /* as in struct dispatch_call */
     bool is_import;
+    /* Not NULL: the file gets this id, of 16 random bytes, and has no channel until a message
+     * attaches it. While it exists, another upload with the id is UPLOAD_LOST. */
+    const uint8_t *unbound_id;
     /* Names the memory that the upload is charged to, such as a port's. If that is used up, the
      * upload opens only by evicting another of the pool, and takes over its charge. */
     const void *pool;

@@ -60,6 +60,14 @@ static bool upload_prepare(struct work *work)
     if (command == NULL) {
         return work_refuse_field(work, "INVALID_FIELD", "this method is a stream");
     }
+    if (command->attempt != 0 &&
+        !upload_may_be_unbound(work->dispatch, work->call->caller.principal)) {
+        work->is_denied = true;
+        dispatch_status_set(&work->call->status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
+                            "an upload needs the permission `send` on some channel");
+        dispatch_finish_work(work, NULL);
+        return false;
+    }
     work->start = command->payload.size == 0 && may_grow(command) ? start_beginning : NULL;
     return encode_step(work);
 }
@@ -181,13 +189,14 @@ static int check_reader(struct work *work, const struct file *file)
         work->is_privileged = rc == 0 && channel_is_private(&channel) && !channel.is_member;
     } else if (file->state == FILE_UNATTACHED &&
                bytes_equal(file->owner, (struct bytes){sender.guard.subject, ACCOUNT_KEY_BYTES})) {
-        rc = chat_find_channel(dispatch->chat, file->channel_id, &channel);
+        rc = file_is_unbound(file) ? 0
+                                   : chat_find_channel(dispatch->chat, file->channel_id, &channel);
         rc = rc == ERR_NOT_FOUND
                  ? moved_find_own(dispatch->chat, &lister, file->channel_id, &channel)
                  : rc;
     }
     reach_close_lister(&lister);
-    if (rc != 0) {
+    if (rc != 0 || file_is_unbound(file)) {
         return rc;
     }
     /* For a member, the channel starts at the floor. The leader's sweep keeps the time limits. */

@@ -22,7 +22,7 @@ static void set_too_large(const struct dispatch *dispatch, struct dispatch_statu
 static const char *find_invalid_field(const struct dispatch_upload_head *head)
 {
     const struct command command = {.kind = COMMAND_DELETE_CHANNEL, .channel_id = head->channel_id};
-    if (command_check(&command, 0) != COMMAND_FINE) {
+    if (head->unbound_id == NULL && command_check(&command, 0) != COMMAND_FINE) {
         return "the channel is required: 1 to 256 bytes of UTF-8";
     }
     if (!file_is_name(head->name)) {
@@ -32,6 +32,13 @@ static const char *find_invalid_field(const struct dispatch_upload_head *head)
         return "the content type must be at most 255 printable ASCII characters";
     }
     return NULL;
+}
+
+bool upload_may_be_unbound(struct dispatch *dispatch, struct principal *caller)
+{
+    const struct command to_private_channel = {.reach = REACH_NOT_PUBLIC};
+    return dispatch_offers(dispatch, caller, dispatch_method(DISPATCH_UPLOAD_FILE)) ||
+           !reach_is_stranger(dispatch, caller, &to_private_channel);
 }
 
 static bool check_head(struct dispatch *dispatch, const struct dispatch_caller *caller,
@@ -67,8 +74,14 @@ static struct dispatch_upload *create(struct dispatch *dispatch,
     upload->announced_bytes = head->size;
     upload->is_import = head->is_import;
     list_init(&upload->chunks);
-    memcpy(upload->channel_id, head->channel_id.data, head->channel_id.size);
-    random_bytes(upload->id, sizeof(upload->id));
+    if (head->unbound_id != NULL) {
+        memcpy(upload->id, head->unbound_id, sizeof(upload->id));
+        random_bytes(&upload->attempt, sizeof(upload->attempt));
+        upload->attempt |= 1;
+    } else {
+        memcpy(upload->channel_id, head->channel_id.data, head->channel_id.size);
+        random_bytes(upload->id, sizeof(upload->id));
+    }
     upload->hashing = hashing;
     const struct message_file file = {upload->id, upload->sha256, 0, head->name,
                                       head->content_type.size > 0

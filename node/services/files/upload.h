@@ -89,6 +89,7 @@ struct dispatch_upload {
     struct dispatch_upload_events events;
     char channel_id[COMMAND_ID_BYTES_MAX + 1];
     bool is_import;
+    uint64_t attempt; /* see struct command */
     uint8_t id[FILE_ID_BYTES];
     uint8_t tag[FILE_TAG_BYTES];
     uint64_t announced_bytes; /* 0: unknown */
@@ -120,6 +121,8 @@ struct dispatch_upload {
     bool is_closed;
 };
 
+/* True if the caller could send to some channel, which an unbound upload needs. */
+bool upload_may_be_unbound(struct dispatch *dispatch, struct principal *caller);
 /* Returns NULL without memory. */
 struct upload_step *upload_step_create(struct dispatch_upload *upload,
                                        enum file_operation operation, uint64_t number,

@@ -242,7 +242,8 @@ static void make_command(struct upload_step *step)
                                      .value = buf_bytes(&step->change),
                                      .payload = payload,
                                      .is_of_bucket = file_operation_is_of_bucket(step->operation),
-                                     .is_import = upload->is_import};
+                                     .is_import = upload->is_import,
+                                     .attempt = upload->attempt};
 }
 
 /* The request names the channel, for the check of the permission. An import needs `users` instead.

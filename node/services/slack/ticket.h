@@ -27,7 +27,7 @@ struct ticket_response {
 };
 
 struct ticket_upload {
-    uint8_t nonce[16];
+    uint8_t file_id[16];
     uint64_t size;
     char name[TICKET_FILE_NAME_BYTES_MAX + 1];
 };
@@ -50,5 +50,34 @@ struct ticket_signer {
 /* Appends the ticket in base64url. Any thread; no I/O. Without memory, `out` fails. */
 void ticket_append(const struct ticket_signer *signer, const struct ticket *ticket,
                    struct buf *out);
+
+/* Reads a ticket, without checking it. False: `text` is none. */
+bool ticket_parse(struct bytes text, struct ticket *ticket,
+                  uint8_t token_id[TICKET_TOKEN_ID_BYTES]);
+/* True if this signer has made `text`, which ticket_parse() accepts. */
+bool ticket_is_signed(const struct ticket_signer *signer, struct bytes text);
+
+/* ---- ticket_checks.c ---- */
+
+/* The memory, and that of the arguments, is the caller's until done(). */
+struct ticket_check {
+    /* In: runs once, on any thread, perhaps at once. Must only signal. */
+    void (*done)(struct ticket_check *check);
+    /* Out. */
+    struct dispatch_status status;
+    struct ticket_signer signer;
+    struct ticket ticket;        /* these two: of ticket_redeem() */
+    struct principal *principal; /* the caller's, for dispatch_drop_principal() */
+};
+
+/* Finds the signer of the caller's API token. Creates the cluster's secret if there is none. */
+void ticket_find_signer(struct dispatch *dispatch, const struct dispatch_caller *caller,
+                        struct ticket_check *check);
+/* Checks a ticket, as of everything that was acknowledged before. */
+void ticket_redeem(struct dispatch *dispatch, const char *address, enum ticket_purpose purpose,
+                   struct bytes text, struct ticket_check *check);
+/* Counts one use of a response_url. After the fifth, the reason is TICKET_USED. */
+void ticket_count_use(struct dispatch *dispatch, const struct dispatch_caller *caller,
+                      const struct ticket_response *response, struct ticket_check *check);
 
 #endif

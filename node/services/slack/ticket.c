@@ -1,0 +1,117 @@
+/* The form of a ticket: its fields, then their HMAC, in base64url. */
+#include "services/slack/ticket.h"
+
+#include "auth/hmac.h"
+#include "base/base64.h"
+#include "chat/record_codec.h"
+
+#include <string.h>
+
+#define TICKET_BYTES_MAX 640
+
+struct wire {
+    struct bytes token_id;
+    uint64_t purpose;
+    uint64_t expires_ms;
+    struct bytes first; /* a direct channel, or a file's id */
+    uint64_t first_number;
+    struct bytes second; /* a channel, or a file's name */
+    uint64_t second_number;
+};
+
+static const struct record_field fields[] = {
+    RECORD_BYTES(wire, token_id, TICKET_TOKEN_ID_BYTES),
+    RECORD_NUMBER(wire, purpose),
+    RECORD_NUMBER(wire, expires_ms),
+    RECORD_BYTES(wire, first, TICKET_CHANNEL_ID_BYTES_MAX),
+    RECORD_NUMBER(wire, first_number),
+    RECORD_BYTES(wire, second, TICKET_CHANNEL_ID_BYTES_MAX),
+    RECORD_NUMBER(wire, second_number),
+};
+
+static bool sign(const struct ticket_signer *signer, struct bytes content,
+                 uint8_t out[HMAC_SHA256_BYTES])
+{
+    return hmac_sha256((struct bytes){signer->key, sizeof(signer->key)}, content, out) == 0;
+}
+
+void ticket_append(const struct ticket_signer *signer, const struct ticket *ticket, struct buf *out)
+{
+    struct wire wire = {.token_id = {signer->token_id, sizeof(signer->token_id)},
+                        .purpose = ticket->purpose,
+                        .expires_ms = ticket->expires_ms};
+    if (ticket->purpose == TICKET_RESPONSE) {
+        wire.first = bytes_of_text(ticket->response.direct_channel_id);
+        wire.first_number = ticket->response.direct_sequence;
+        wire.second = bytes_of_text(ticket->response.channel_id);
+        wire.second_number = ticket->response.sequence;
+    } else if (ticket->purpose == TICKET_UPLOAD) {
+        wire.first = (struct bytes){ticket->upload.file_id, sizeof(ticket->upload.file_id)};
+        wire.first_number = ticket->upload.size;
+        wire.second = bytes_of_text(ticket->upload.name);
+    }
+    struct buf data = {0};
+    uint8_t mac[HMAC_SHA256_BYTES] = {0};
+    record_encode(fields, RECORD_COUNT(fields), &wire, &data);
+    out->failed |= !sign(signer, buf_bytes(&data), mac);
+    buf_append(&data, mac, sizeof(mac));
+    out->failed |= buf_failed(&data);
+    base64_append(out, buf_bytes(&data), BASE64_URL);
+    buf_finish(&data);
+}
+
+/* Returns the fields, which the HMAC follows in `memory`. Empty: `text` is no ticket. */
+static struct bytes decode(struct bytes text, uint8_t memory[TICKET_BYTES_MAX])
+{
+    const size_t size = base64_decoded_size(text);
+    const bool is_valid = size > HMAC_SHA256_BYTES && size <= TICKET_BYTES_MAX &&
+                          base64_decode(text, BASE64_URL, memory);
+    return (struct bytes){memory, is_valid ? size - HMAC_SHA256_BYTES : 0};
+}
+
+static bool copy(void *out, size_t size_max, struct bytes field)
+{
+    if (field.size > 0 && field.size <= size_max) {
+        memcpy(out, field.data, field.size);
+    }
+    return field.size <= size_max;
+}
+
+bool ticket_parse(struct bytes text, struct ticket *ticket, uint8_t token_id[TICKET_TOKEN_ID_BYTES])
+{
+    uint8_t memory[TICKET_BYTES_MAX];
+    struct wire wire;
+    if (record_decode(fields, RECORD_COUNT(fields), decode(text, memory), &wire) != 0 ||
+        wire.token_id.size != TICKET_TOKEN_ID_BYTES || wire.purpose < TICKET_SOCKET ||
+        wire.purpose > TICKET_RESPONSE) {
+        return false;
+    }
+    memcpy(token_id, wire.token_id.data, TICKET_TOKEN_ID_BYTES);
+    memset(ticket, 0, sizeof(*ticket));
+    ticket->purpose = (enum ticket_purpose)wire.purpose;
+    ticket->expires_ms = wire.expires_ms;
+    if (ticket->purpose == TICKET_UPLOAD) {
+        ticket->upload.size = wire.first_number;
+        return copy(ticket->upload.file_id, sizeof(ticket->upload.file_id), wire.first) &&
+               copy(ticket->upload.name, TICKET_FILE_NAME_BYTES_MAX, wire.second);
+    }
+    ticket->response.direct_sequence = wire.first_number;
+    ticket->response.sequence = wire.second_number;
+    return copy(ticket->response.direct_channel_id, TICKET_CHANNEL_ID_BYTES_MAX, wire.first) &&
+           copy(ticket->response.channel_id, TICKET_CHANNEL_ID_BYTES_MAX, wire.second);
+}
+
+bool ticket_is_signed(const struct ticket_signer *signer, struct bytes text)
+{
+    uint8_t memory[TICKET_BYTES_MAX];
+    uint8_t mac[HMAC_SHA256_BYTES];
+    const struct bytes content = decode(text, memory);
+    if (content.size == 0 || !sign(signer, content, mac)) {
+        return false;
+    }
+    volatile uint8_t difference = 0; /* in constant time */
+    for (size_t i = 0; i < sizeof(mac); i++) {
+        difference |= mac[i] ^ memory[content.size + i];
+    }
+    return difference == 0;
+}

@@ -1,0 +1,231 @@
+/* The steps of tickets that need the cluster: its secret, the token, and the count of uses. */
+#include "auth/hmac.h"
+#include "base/errors.h"
+#include "base/random.h"
+#include "chat/records/record_queries.h"
+#include "chat/slack/ticket.h"
+#include "dispatch/access/standing.h"
+#include "dispatch/handler.h"
+#include "services/slack/ticket.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+static_assert(TICKET_TOKEN_ID_BYTES == ACCOUNT_KEY_BYTES, "a ticket has a token's id");
+static_assert(TICKET_KEY_BYTES == HMAC_SHA256_BYTES, "a signer's key is an HMAC");
+
+#define COMMAND_ESTIMATE 8
+
+struct steps {
+    struct dispatch *dispatch;
+    struct ticket_check *check;
+    struct catch_up catch_up;
+    struct node_request request;
+    struct buf command;
+    uint32_t owner;
+    uint8_t digest[AUTH_DIGEST_BYTES]; /* of the caller's token */
+    const char *address;               /* these two: of a ticket that is redeemed */
+    struct bytes text;
+};
+
+/* NULL: the check has ended. */
+static struct steps *begin(struct dispatch *dispatch, struct ticket_check *check)
+{
+    struct steps *steps = calloc(1, sizeof(*steps));
+    *check = (struct ticket_check){.done = check->done};
+    if (steps == NULL) {
+        dispatch_status_of_error(ERR_NOMEM, &check->status);
+        check->done(check);
+        return NULL;
+    }
+    steps->dispatch = dispatch;
+    steps->check = check;
+    return steps;
+}
+
+static void end(struct steps *steps)
+{
+    struct ticket_check *check = steps->check;
+    buf_finish(&steps->command);
+    free(steps);
+    check->done(check);
+}
+
+static void catch_up(struct steps *steps)
+{
+    if (!catch_up_await(steps->dispatch, &steps->catch_up)) {
+        dispatch_status_set(&steps->check->status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
+                            "too many tickets wait to be checked: try again later");
+        end(steps);
+    }
+}
+
+/* The node's thread. A new secret is read once this node has applied it. */
+static void on_applied(struct node_request *request)
+{
+    struct steps *steps = CONTAINER_OF(request, struct steps, request);
+    struct dispatch_status *status = &steps->check->status;
+    if (request->outcome != NODE_OK) {
+        dispatch_status_of_outcome(steps->dispatch, request, status);
+    } else if (request->result.outcome != COMMAND_OK) {
+        dispatch_status_set(status, DISPATCH_FAILED_PRECONDITION, "TICKET_USED",
+                            "a response_url works %d times", TICKET_USES_MAX);
+    } else if (steps->catch_up.done != NULL) {
+        catch_up(steps);
+        return;
+    }
+    end(steps);
+}
+
+static void propose(struct steps *steps, const struct ticket_change *change)
+{
+    ticket_command_encode(change, &steps->command);
+    steps->request =
+        (struct node_request){.kind = NODE_REQUEST_COMMAND,
+                              .deadline_ns = UINT64_MAX,
+                              .may_forward = true,
+                              .may_repeat = change->secret.size > 0,
+                              .command = steps->command.data,
+                              .command_size = (uint32_t)steps->command.size,
+                              .charge = {.owner = steps->owner, .estimate = COMMAND_ESTIMATE},
+                              .done = on_applied};
+    const int rc = buf_failed(&steps->command)
+                       ? ERR_NOMEM
+                       : node_submit(steps->dispatch->node, &steps->request);
+    if (rc != 0) {
+        steps->request.outcome = rc == ERR_CLOSED ? NODE_DRAINING : NODE_OVERLOADED;
+        on_applied(&steps->request);
+    }
+}
+
+/* Errors: ERR_NOT_FOUND (the cluster has no secret), those of the store. */
+static int derive_signer(const struct steps *steps, struct ticket_signer *out)
+{
+    struct buf secret = {0};
+    int rc = chat_get_record(steps->dispatch->chat, RECORD_KEY(ticket_secret_record), &secret);
+    if (rc == 0) {
+        memcpy(out->token_id, steps->digest, sizeof(out->token_id));
+        rc = hmac_sha256(buf_bytes(&secret), (struct bytes){steps->digest, sizeof(steps->digest)},
+                         out->key);
+    }
+    buf_finish(&secret);
+    return rc;
+}
+
+/* ---- signing ---- */
+
+static void find_signer(struct catch_up *waiter, const struct dispatch_status *status)
+{
+    struct steps *steps = CONTAINER_OF(waiter, struct steps, catch_up);
+    const int rc = derive_signer(steps, &steps->check->signer);
+    if (rc != 0 && status->code != DISPATCH_OK) {
+        steps->check->status = *status;
+    } else if (rc == ERR_NOT_FOUND && steps->command.size == 0) {
+        uint8_t secret[TICKET_SECRET_BYTES];
+        random_bytes(secret, sizeof(secret));
+        propose(steps, &(struct ticket_change){.secret = {secret, sizeof(secret)}});
+        return;
+    } else if (rc != 0) {
+        dispatch_status_of_error(rc, &steps->check->status);
+    }
+    end(steps);
+}
+
+void ticket_find_signer(struct dispatch *dispatch, const struct dispatch_caller *caller,
+                        struct ticket_check *check)
+{
+    struct steps *steps = begin(dispatch, check);
+    if (steps == NULL) {
+        return;
+    }
+    if (caller->principal == NULL || caller->principal->standing.token_kind != ACCOUNT_API) {
+        dispatch_status_set(&check->status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
+                            "this needs the API token of an account");
+        end(steps);
+        return;
+    }
+    memcpy(steps->digest, caller->principal->token, sizeof(steps->digest));
+    steps->owner = dispatch_owner_of(caller);
+    steps->catch_up.done = find_signer;
+    catch_up(steps);
+}
+
+/* ---- redeeming ---- */
+
+static void refuse(struct steps *steps, enum auth_result result)
+{
+    const struct dispatch_caller caller = {.address = steps->address};
+    struct dispatch_status *status = &steps->check->status;
+    dispatch_status_of_login(result, "its ticket is not valid, or its token was revoked", status);
+    trail_note_refusal(steps->dispatch, &caller, NULL, "Authenticate", (struct bytes){0},
+                       status->reason);
+    end(steps);
+}
+
+static enum auth_result verify(struct steps *steps)
+{
+    struct ticket_check *check = steps->check;
+    struct buf memory = {0};
+    struct account_token token;
+    int rc = chat_find_token(steps->dispatch->chat, steps->digest, &memory, &token);
+    if (rc == 0) {
+        memcpy(steps->digest, token.hash.data, sizeof(steps->digest));
+        rc = derive_signer(steps, &check->signer);
+    }
+    buf_finish(&memory);
+    if (rc != 0 || !ticket_is_signed(&check->signer, steps->text)) {
+        return rc == 0 || rc == ERR_NOT_FOUND ? AUTH_TOKEN_INVALID : AUTH_NO_MEMORY;
+    }
+    struct auth_rules *rules = auth_acquire(steps->dispatch->options.auth);
+    const enum auth_result result =
+        standing_find_token(steps->dispatch, rules, steps->digest, &check->principal);
+    auth_release(rules);
+    return result;
+}
+
+static void redeem(struct catch_up *waiter, const struct dispatch_status *status)
+{
+    struct steps *steps = CONTAINER_OF(waiter, struct steps, catch_up);
+    const enum auth_result result = status->code == DISPATCH_OK ? verify(steps) : AUTH_OK;
+    steps->check->status = *status;
+    if (result == AUTH_OK) {
+        end(steps);
+    } else {
+        refuse(steps, result);
+    }
+}
+
+void ticket_redeem(struct dispatch *dispatch, const char *address, enum ticket_purpose purpose,
+                   struct bytes text, struct ticket_check *check)
+{
+    struct steps *steps = begin(dispatch, check);
+    if (steps == NULL) {
+        return;
+    }
+    steps->address = address;
+    steps->text = text;
+    steps->catch_up.done = redeem;
+    if (!dispatch_has_accounts(dispatch) || !ticket_parse(text, &check->ticket, steps->digest) ||
+        check->ticket.purpose != purpose) {
+        refuse(steps, AUTH_TOKEN_INVALID);
+    } else if (check->ticket.expires_ms <= (uint64_t)clock_wall_ms(clock_system())) {
+        refuse(steps, AUTH_TOKEN_EXPIRED);
+    } else {
+        catch_up(steps);
+    }
+}
+
+/* ---- counting ---- */
+
+void ticket_count_use(struct dispatch *dispatch, const struct dispatch_caller *caller,
+                      const struct ticket_response *response, struct ticket_check *check)
+{
+    struct steps *steps = begin(dispatch, check);
+    if (steps != NULL) {
+        steps->owner = dispatch_owner_of(caller);
+        propose(steps,
+                &(struct ticket_change){.channel_id = bytes_of_text(response->direct_channel_id),
+                                        .sequence = response->direct_sequence});
+    }
+}
