@@ -61,6 +61,24 @@ export interface StoredMessage {
   aboutChannelId?: string;
 }
 
+export interface Button {
+  /** Unique in its message. */
+  actionId: string;
+  label: string;
+  value: string;
+  style: 'PLAIN' | 'PRIMARY' | 'DANGER';
+}
+
+/** A command has `command` and `text`. A press has `actionId`, `value` and `sequence`. */
+export interface Interaction {
+  command: string;
+  text: string;
+  actionId: string;
+  value: string;
+  channelId: string;
+  sequence: string;
+}
+
 export interface StoredFile {
   fileId: string;
   /** The uploader's text, like `contentType`. */
@@ -150,6 +168,10 @@ export interface NewMessage {
   inThread?: boolean;
   /** With `inThread`. */
   alsoInChannel?: boolean;
+  /** Of a bot's MESSAGE or EDIT. An edit without any removes them. */
+  buttons?: ReadonlyArray<Pick<Button, 'actionId' | 'label'> & Partial<Button>>;
+  /** Of a bot's MESSAGE in a direct channel: it is shown in that channel, to the person alone. */
+  aboutChannelId?: string;
 }
 
 export interface Sent {
