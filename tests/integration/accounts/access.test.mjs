@@ -50,6 +50,8 @@ const TABLE = {
     ReadRelated: { right: 'read', request: { channelId: 'a', targetSequences: [1] }, on: unary },
     ReadReplies: { right: 'read', request: { channelId: 'a', targetSequences: [1] }, on: unary },
     SearchMessages: { right: 'read', request: { channelId: 'a', query: 'x' }, on: unary },
+    SetCommands: { right: 'users', request: { botId: 'nobody' }, on: unary },
+    ListCommands: { right: null, request: {}, on: unary },
     UploadFile: { right: 'send', request: { channelId: 'a', name: 'x' }, on: [] },
     DiscardUpload: { right: 'send', request: { channelId: 'a', fileId: '0'.repeat(32) }, on: unary },
     // Of a file that does not exist. files.test.mjs has who may download one.

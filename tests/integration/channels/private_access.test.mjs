@@ -188,7 +188,7 @@ const UNRELATED = `Status TransferLeadership Compact ListKeys Backup Verify AddM
   CreateToken ListTokens RevokeToken Propose Read Discover ListFileUsage DeleteUserFiles MoveFiles OwnFiles VerifyFiles
   SetPreference ListPreferences GetPushKey RegisterPush UnregisterPush TestPush ImportUser SetNotifications GetNotifications StopMail
   RequestPasswordReset SetEmail ConfirmEmail TestMail GetMailStatus
-  BeginTotp ConfirmTotp RemoveTotp
+  BeginTotp ConfirmTotp RemoveTotp SetCommands ListCommands
   SetGuest SetGroup DeleteGroup ListGroups SetOrganization GetOrganization GetLogo`.split(/\s+/);
 
 // `page`: must not mention the channel. `protocol`: serves the methods above.

@@ -55,6 +55,8 @@ mail: {url: "smtp://127.0.0.1:${relay.address().port}", from: chat@example.com}`
   await team.call(ann, 'SetChannelPolicy', { channelId: 'old', policy: { posting: 'RESTRICTED', posterIds: ['bob'] } });
   await team.call(ann, 'TrashChannel', { channelId: 'old' });
   await team.call(team.root, 'SetGroup', { groupId: 'oncall', memberIds: ['bob'] });
+  await team.call(team.root, 'CreateBot', { userId: 'ship' });
+  await team.call(team.root, 'SetCommands', { botId: 'ship', commands: [{ name: 'deploy' }] });
   await team.call(await team.join('gil'), 'JoinChannel', { channelId: 'a' });
   await team.call(team.root, 'SetGuest', { userId: 'gil', isGuest: true, untilUnixMs: Date.now() + 3600_000 });
 
@@ -111,7 +113,7 @@ test('-all only appends lines, of types of their own', async () => {
 });
 
 test('accounts and preferences have their texts as text', () => {
-  assert.deepEqual(usersOf({ type: 'account' }), ['ann', 'bob', 'gil', 'root']);
+  assert.deepEqual(usersOf({ type: 'account' }), ['ann', 'bob', 'gil', 'root', 'ship']);
   assert.deepEqual(find({ type: 'account', userId: 'ann' }), [{
     type: 'account', userId: 'ann', name: 'Zoë "Ann" Lee', roles: ['person'], flags: '8', email: '', status: 'away 🌴', statusUntilMs: '0',
   }]);

@@ -182,6 +182,8 @@ static const struct method_case {
     {DISPATCH_CONFIRM_TOTP, "", 0},
     {DISPATCH_REMOVE_TOTP, "", 0},
     {DISPATCH_RENEW_SESSION, "", 0}, /* tests/integration/renewal/ */
+    {DISPATCH_SET_COMMANDS, "{\"botId\":\"robot\"}", AUTH_USERS},
+    {DISPATCH_LIST_COMMANDS, "{}", 0},
 };
 
 /* ---- the fixture: roles by name, and callers who have one ---- */
