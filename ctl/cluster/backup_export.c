@@ -3,6 +3,7 @@
 
 #include "backup/contents.h"
 #include "base/errors.h"
+#include "base/unconst.h"
 #include "chat/channels/conversation.h"
 #include "cli/complain.h"
 #include "cli/field.h"
@@ -120,6 +121,44 @@ static void describe_attention(const struct message *message, Raftogram__V1__Men
     row->mentioned = mentioned;
 }
 
+struct extras_memory {
+    Raftogram__V1__Interaction interaction;
+    Raftogram__V1__Button buttons[MESSAGE_BUTTONS_MAX];
+    Raftogram__V1__Button *links[MESSAGE_BUTTONS_MAX];
+};
+
+static void describe_extras(const struct message *message, struct extras_memory *memory,
+                            Raftogram__V1__StoredMessage *row)
+{
+    struct message_extras extras;
+    (void)message_extras_decode(message_extras(message), &extras);
+    if (extras.has_interaction) {
+        row->cause_case = RAFTOGRAM__V1__STORED_MESSAGE__CAUSE_INTERACTION;
+        row->interaction = &memory->interaction;
+        raftogram__v1__interaction__init(row->interaction);
+        row->interaction->command = unconst(extras.interaction.command);
+        row->interaction->text = unconst(extras.interaction.text);
+        row->interaction->action_id = unconst(extras.interaction.action_id);
+        row->interaction->value = unconst(extras.interaction.value);
+        row->interaction->channel_id = unconst(extras.interaction.channel_id);
+        row->interaction->sequence = extras.interaction.sequence;
+    }
+    if (extras.about_channel_id != NULL) {
+        row->subject_case = RAFTOGRAM__V1__STORED_MESSAGE__SUBJECT_ABOUT_CHANNEL_ID;
+        row->about_channel_id = unconst(extras.about_channel_id);
+    }
+    row->n_buttons = extras.button_count;
+    row->buttons = memory->links;
+    for (size_t i = 0; i < extras.button_count; i++) {
+        Raftogram__V1__Button *button = memory->links[i] = &memory->buttons[i];
+        raftogram__v1__button__init(button);
+        button->action_id = unconst(extras.buttons[i].action_id);
+        button->label = unconst(extras.buttons[i].label);
+        button->value = unconst(extras.buttons[i].value);
+        button->style = (Raftogram__V1__Button__Style)extras.buttons[i].style;
+    }
+}
+
 static int export_message(void *context, const struct store_channel *channel,
                           const struct message *message)
 {
@@ -164,6 +203,8 @@ static int export_message(void *context, const struct store_channel *channel,
         Raftogram__V1__Mentioned mentioned = RAFTOGRAM__V1__MENTIONED__INIT;
         char *mentioned_ids[MESSAGE_MENTIONS_MAX];
         describe_attention(message, &mentioned, mentioned_ids, &row);
+        struct extras_memory extras;
+        describe_extras(message, &extras, &row);
         output_json(&row.base, buf_text(&exporting->before));
         rc = backup_files_export_objects(exporting->store, exporting->read, message_files(message),
                                          &exporting->bucket);

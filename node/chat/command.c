@@ -57,6 +57,7 @@ static uint8_t append_record(struct buf *out, const struct command_type *type,
     store_u32(out->data + begin, load_u32(out->data + begin) | COMMAND_HAS_OPTIONS);
     command_append_sized(out, (struct bytes){options, size});
     buf_append(out, command->file_ids.data, command->file_ids.size);
+    buf_append(out, command->extras.data, command->extras.size);
     buf_append(out, command->event.data, command->event.size);
     return format;
 }

@@ -44,7 +44,8 @@
  * `event`, which is the size of an admin event. That follows the options and the file ids. Sends,
  * topics and pins may have the option `claims`, and obey their channel's policy (policy/policy.h).
  * A join may have `is_indexed`, and the deletion of a channel `is_from_trash`. A FILE may have
- * `attempt`.
+ * `attempt`. A bot's message may have the options `extras`, which is the size of what follows its
+ * file ids, and `about_reach`.
  */
 #ifndef RAFTOGRAM_CHAT_COMMAND_H
 #define RAFTOGRAM_CHAT_COMMAND_H
@@ -212,6 +213,8 @@ struct command {
     /* REMOVE_MEMBER, SET_OWNER: a channel does not pass to a disabled member. ACCOUNT: a bot's
      * token names its creator. HOOK: it may be an adoption. */
     bool minds_leavers;
+    /* SEND_MESSAGE: enum command_reach, for reading the channel that a private answer is about */
+    uint8_t about_reach;
     bool is_import;    /* FILE: its channel takes imports, and the sender need not be a member */
     bool is_of_bucket; /* FILE: its operation is about an object in S3 */
     /* FILE, for an upload without a channel, whose id was given out beforehand: a random number
@@ -219,6 +222,8 @@ struct command {
     uint64_t attempt;
     bool has_retention; /* CREATE_CHANNEL, CREATE_PRIVATE, UPDATE_CHANNEL */
     struct store_retention retention;
+    /* SEND_MESSAGE: store/message_extras.h; of a decoded SEND_MESSAGES: its last ones */
+    struct bytes extras;
     /* An encoded struct admin_event, which the leader adds. It is stored if the command succeeds.
      */
     struct bytes event;
@@ -253,6 +258,7 @@ enum command_fault {
     COMMAND_FAULT_FILES,
     COMMAND_FAULT_PREFERENCE, /* its value */
     COMMAND_FAULT_THREAD,
+    COMMAND_FAULT_EXTRAS,
 };
 enum command_fault command_check(const struct command *command, uint32_t payload_bytes_max);
 
@@ -413,6 +419,9 @@ enum command_outcome {
     COMMAND_BOT_UNAVAILABLE,
     COMMAND_NO_INTERACTION,
     COMMAND_NOT_EDITABLE,
+    COMMAND_NOT_FROM_BOT,
+    COMMAND_NOT_WITH_ONE_PERSON,
+    COMMAND_BOT_NOT_IN_CHANNEL,
     /* SLACK only. */
     COMMAND_SLACK_LEASE_HELD,
     COMMAND_SLACK_TICKET_USED,

@@ -72,6 +72,10 @@ const struct command_option command_options[] = {
     OPTION(46, "is_indexed", is_indexed, 1, 11, .kinds = KIND(ATTEND)),
     OPTION(47, "is_from_trash", is_from_trash, 1, 11, .kinds = KIND(DELETE_CHANNEL)),
     OPTION(48, "attempt", attempt, UINT64_MAX, 11, .kinds = KIND(FILE)),
+    OPTION(49, "extras", extras.size, MESSAGE_EXTRAS_BYTES_MAX, 11, .kinds = KIND(SEND_MESSAGE),
+           .raises_batch = true),
+    OPTION(50, "about_reach", about_reach, (REACH_ACCESS << 1) - 1, 11, .kinds = KIND(SEND_MESSAGE),
+           .is_valid = is_reach, .raises_batch = true),
 };
 
 static inline uint64_t get(const struct command *command, const struct command_option *option)
@@ -152,6 +156,9 @@ int command_options_take(struct bytes_reader *reader, bool is_in_batch, struct c
     }
     if (command->file_ids.size > 0) {
         command->file_ids.data = bytes_reader_take(reader, command->file_ids.size);
+    }
+    if (command->extras.size > 0) {
+        command->extras.data = bytes_reader_take(reader, command->extras.size);
     }
     if (command->event.size > 0) {
         command->event.data = bytes_reader_take(reader, command->event.size);

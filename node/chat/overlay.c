@@ -284,6 +284,11 @@ static int reserve_message(struct generation *generation)
                          &generation->message_capacity);
 }
 
+static size_t listed_bytes(const struct overlay_channel *channel)
+{
+    return sizeof(*channel) + sizeof(*channel->id) + channel_id(channel).size + channel->name->size;
+}
+
 /* Lists the channel in the active generation. Must follow reserve_listing(). */
 static void list_channel(struct overlay *overlay, struct overlay_channel *channel)
 {
@@ -299,8 +304,7 @@ static void list_channel(struct overlay *overlay, struct overlay_channel *channe
                                 .state = channel->published,
                                 .name = name_ref(channel->published_name),
                                 .id = channel_published_id(channel)};
-    add_memory(overlay, sizeof(*channel) + sizeof(*channel->id) + channel_id(channel).size +
-                            channel->name->size);
+    add_memory(overlay, listed_bytes(channel));
 }
 
 int overlay_create_channel(struct overlay *overlay, const struct store_channel *row,
@@ -314,6 +318,20 @@ int overlay_create_channel(struct overlay *overlay, const struct store_channel *
         list_channel(overlay, *out);
     }
     return rc;
+}
+
+void overlay_take_back_channel(struct overlay *overlay, struct overlay_channel *channel)
+{
+    struct generation *active = overlay->active;
+    CHECK(!channel->is_published);
+    CHECK(channel->generation_slot + 1 == active->channel_count);
+    const size_t bytes = listed_bytes(channel);
+    active->memory_bytes -= bytes;
+    atomic_fetch_sub_explicit(&overlay->memory_bytes, bytes, memory_order_relaxed);
+    name_unref(active->channels[--active->channel_count].name);
+    channel->pins--;
+    remove_channel(overlay, channel);
+    free_channel(channel);
 }
 
 int overlay_change_channel(struct overlay *overlay, struct overlay_channel *channel,

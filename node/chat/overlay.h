@@ -186,6 +186,8 @@ int overlay_load_channel(struct overlay *overlay, const struct store_channel *ro
 
 int overlay_create_channel(struct overlay *overlay, const struct store_channel *row,
                            struct overlay_channel **out);
+/* Undoes that, while the channel has no message and no other one has changed since. */
+void overlay_take_back_channel(struct overlay *overlay, struct overlay_channel *channel);
 /* Changes a channel's state, and its name if `name` is not NULL. */
 int overlay_change_channel(struct overlay *overlay, struct overlay_channel *channel,
                            const struct store_channel_state *state, const struct bytes *name);

@@ -21,7 +21,7 @@ static bool is_bad_string(struct bytes text)
 }
 
 /* Finds the first bad string. protobuf-c does not check strings, and truncates them at NUL, so they
- * are checked in the encoded body. The requests have messages in lists only, one level deep. */
+ * are checked in the encoded body. It looks one level deep, and at the buttons there. */
 static bool find_bad_string(const ProtobufCMessageDescriptor *descriptor, struct bytes body,
                             bool is_item, struct bad_string *out)
 {
@@ -40,11 +40,12 @@ static bool find_bad_string(const ProtobufCMessageDescriptor *descriptor, struct
             out->name = field->name;
             return true;
         }
-        if (field->type != PROTOBUF_C_TYPE_MESSAGE || is_item) {
+        if (field->type != PROTOBUF_C_TYPE_MESSAGE ||
+            (is_item && field->descriptor != &raftogram__v1__button__descriptor)) {
             continue;
         }
         if (find_bad_string(field->descriptor, read.bytes, true, out)) {
-            out->has_item = true;
+            out->has_item = field->descriptor != &raftogram__v1__button__descriptor;
             out->item = items;
             return true;
         }

@@ -1,6 +1,7 @@
 /* Functions that handlers share: refusals, the end of a call, and the queues of the readers. */
 #include "base/check.h"
 #include "base/errors.h"
+#include "chat/apps/extras.h"
 #include "chat/attention/preferences.h"
 #include "chat/files/file_queries.h"
 #include "dispatch/access/moved.h"
@@ -198,9 +199,10 @@ bool work_refuse_command(struct work *work, const struct command *command)
         return refuse_text(work, "client_message_id", command->client_message_id,
                            COMMAND_ID_BYTES_MAX);
     case COMMAND_FAULT_PAYLOAD_TOO_LARGE: {
-        char text[96];
+        char text[128];
         snprintf(text, sizeof(text),
-                 "the payload is larger than %u bytes (limits.max_payload_bytes)",
+                 "the payload%s is larger than %u bytes (limits.max_payload_bytes)",
+                 command->extras.size > 0 ? " with its buttons" : "",
                  work->dispatch->options.max_payload_bytes);
         return work_refuse_field(work, "PAYLOAD_TOO_LARGE", text);
     }
@@ -228,6 +230,8 @@ bool work_refuse_command(struct work *work, const struct command *command)
     case COMMAND_FAULT_THREAD:
         return work_refuse_field(work, "INVALID_FIELD",
                                  "in_thread needs a MESSAGE with a target_sequence");
+    case COMMAND_FAULT_EXTRAS:
+        return work_refuse_field(work, "INVALID_FIELD", extras_find_error(command));
     case COMMAND_FAULT_READER_ID:
         return refuse_text(work, "reader_id", command->author_id, COMMAND_ID_BYTES_MAX);
     }

@@ -3,6 +3,7 @@
 
 #include "base/base64.h"
 #include "base/check.h"
+#include "raftogram/v1/messaging.pb-c.h"
 
 #include <string.h>
 
@@ -260,13 +261,20 @@ static bool is_other_oneof_member(const ProtobufCFieldDescriptor *field,
            *(const uint32_t *)json_member(message, field->quantifier_offset) != field->id;
 }
 
+/* A list cannot be in a oneof, and a message without buttons must keep its released shape. */
+static bool is_empty_buttons(const ProtobufCFieldDescriptor *field, const ProtobufCMessage *message)
+{
+    return field->descriptor == &raftogram__v1__button__descriptor &&
+           *(const size_t *)json_member(message, field->quantifier_offset) == 0;
+}
+
 static void encode_message(const struct encoder *encoder, const ProtobufCMessage *message)
 {
     const ProtobufCMessageDescriptor *descriptor = message->descriptor;
     bool is_first = true;
     for (unsigned i = 0; i < descriptor->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &descriptor->fields[i];
-        if (is_other_oneof_member(field, message)) {
+        if (is_other_oneof_member(field, message) || is_empty_buttons(field, message)) {
             continue;
         }
         append_name(encoder->out, field->name, encoder->names == JSON_NAMES_CAMEL, is_first);

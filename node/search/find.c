@@ -246,7 +246,8 @@ static int check(struct finding *finding, const struct candidate *candidate, str
         return rc;
     }
     finding->read_bytes +=
-        message_page_bytes(out->original) + (out->edit != NULL ? out->edit->payload_size : 0);
+        message_page_bytes(out->original) +
+        (out->edit != NULL ? (size_t)out->edit->payload_size + out->edit->extras_size : 0);
     if (out->original->timestamp_ms != candidate->place.timestamp_ms ||
         (author_id.size > 0 && !bytes_equal(author_id, message_author_id(out->original))) ||
         (finding->request->has_file && out->original->files_size == 0) ||

@@ -25,10 +25,11 @@ static void put_message(struct buf *out, const struct store_message *row)
     buf_append_u64(out, head.target_sequence);
     buf_append_u32(out, head.erased_bytes);
     bool has_more = head.thread_sequence != 0 || head.mentions_size > 0;
-    buf_append_u32(
-        out, head.kind | (uint32_t)head.is_deleted << 8 | (uint32_t)head.is_id_of_author << 9 |
-                 (uint32_t)head.is_from_hook << 10 | (uint32_t)(head.sender_size > 0) << 11 |
-                 (uint32_t)has_more << 12 | message_attention(message) << 13);
+    buf_append_u32(out,
+                   head.kind | (uint32_t)head.is_deleted << 8 |
+                       (uint32_t)head.is_id_of_author << 9 | (uint32_t)head.is_from_hook << 10 |
+                       (uint32_t)(head.sender_size > 0) << 11 | (uint32_t)has_more << 12 |
+                       message_attention(message) << 13 | (uint32_t)(head.extras_size > 0) << 17);
     put_bytes(out, message_author_id(message));
     put_bytes(out, message_stored_client_id(message));
     put_bytes(out, message_payload(message));
@@ -39,6 +40,9 @@ static void put_message(struct buf *out, const struct store_message *row)
     if (has_more) {
         buf_append_u64(out, head.thread_sequence);
         put_bytes(out, message_stored_mentions(message));
+    }
+    if (head.extras_size > 0) {
+        put_bytes(out, message_extras(message));
     }
 }
 
@@ -119,12 +123,15 @@ static int take_message(struct bytes_reader *reader, struct store_message *out)
     struct bytes sender_id = (flags >> 11 & 1) != 0 ? take_bytes(reader) : (struct bytes){0};
     uint64_t thread_sequence = (flags >> 12 & 1) != 0 ? take_u64(reader) : 0;
     struct bytes mentions = (flags >> 12 & 1) != 0 ? take_bytes(reader) : (struct bytes){0};
+    struct bytes extras = (flags >> 17 & 1) != 0 ? take_bytes(reader) : (struct bytes){0};
     if (reader->failed || !message_files_are_valid(files) ||
+        (extras.size > 0 && !message_extras_are_valid(extras)) ||
         !message_mentions_are_valid(mentions) || author_id.size > STORE_ID_BYTES_MAX ||
         client_id.size > STORE_ID_BYTES_MAX || sender_id.size > STORE_ID_BYTES_MAX) {
         return ERR_CORRUPT;
     }
-    const struct message_parts parts = {author_id, client_id, payload, files, sender_id, mentions};
+    const struct message_parts parts = {author_id, client_id, payload, files,
+                                        sender_id, mentions,  extras};
     struct message *message = message_create_from(sequence, timestamp_ms, &parts);
     if (message == NULL) {
         return ERR_NOMEM;

@@ -18,9 +18,11 @@ enum { FRAMING_BYTES = 56, SENDER_FRAMING_BYTES = 3, ATTENTION_FRAMING_BYTES = 2
 /* On the wire a file has its id and hash in hex, and more framing: at most three times its stored
  * size. */
 enum { FILE_GROWTH = 3 };
+/* On the wire a button has at most 10 bytes more than here, and so has an interaction's rest. */
+enum { EXTRAS_FRAMING_BYTES = 10 * (MESSAGE_BUTTONS_MAX + 1) };
 enum { BLOCK_BYTES = 64 };
 static_assert((STORE_PAYLOAD_BYTES_MAX + 3 * STORE_ID_BYTES_MAX + MESSAGE_FILES_BYTES_MAX +
-               MESSAGE_STORED_MENTIONS_BYTES_MAX) /
+               MESSAGE_STORED_MENTIONS_BYTES_MAX + MESSAGE_EXTRAS_BYTES_MAX) /
                       BLOCK_BYTES <
                   UINT16_MAX,
               "first_blocks holds every size");
@@ -50,9 +52,10 @@ struct message *message_create_from(uint64_t sequence, int64_t timestamp_ms,
     CHECK(parts->payload.size <= UINT32_MAX);
     CHECK(parts->sender_id.size <= UINT16_MAX);
     CHECK(parts->mentions.size <= MESSAGE_STORED_MENTIONS_BYTES_MAX);
+    CHECK(parts->extras.size <= MESSAGE_EXTRAS_BYTES_MAX);
     struct message *message = malloc(
         sizeof(*message) + parts->author_id.size + parts->client_id.size + parts->payload.size +
-        parts->files.size + parts->mentions.size + parts->sender_id.size);
+        parts->files.size + parts->mentions.size + parts->extras.size + parts->sender_id.size);
     if (message == NULL) {
         return NULL;
     }
@@ -65,13 +68,14 @@ struct message *message_create_from(uint64_t sequence, int64_t timestamp_ms,
         .files_size = (uint16_t)parts->files.size,
         .sender_size = (uint16_t)parts->sender_id.size,
         .mentions_size = (uint16_t)parts->mentions.size,
+        .extras_size = (uint32_t)parts->extras.size,
     };
     if (parts->files.size > 0 || parts->mentions.size > 0) {
         message->first_blocks = (uint16_t)(message_data_bytes(message) / BLOCK_BYTES + 1);
     }
     atomic_init(&message->references, 1);
     uint8_t *at = put(put(put(message->data, parts->author_id), parts->client_id), parts->payload);
-    put(put(put(at, parts->files), parts->mentions), parts->sender_id);
+    put(put(put(put(at, parts->files), parts->mentions), parts->extras), parts->sender_id);
     return message;
 }
 
@@ -83,7 +87,8 @@ struct message *message_erased(const struct message *message)
     struct message *erased = message_create_from(message->sequence, message->timestamp_ms, &parts);
     if (erased != NULL) {
         erased->target_sequence = message->target_sequence;
-        erased->erased_bytes = message->payload_size + message->erased_bytes +
+        erased->erased_bytes = message->payload_size + message->extras_size +
+                               message->erased_bytes +
                                message_files_content_bytes(message_files(message));
         erased->first_blocks = message->first_blocks;
         erased->kind = message->kind;
@@ -133,7 +138,8 @@ struct bytes message_payload(const struct message *message)
 size_t message_data_bytes(const struct message *message)
 {
     return (size_t)message->author_size + message->client_id_size + message->payload_size +
-           message->files_size + message->mentions_size + message->sender_size;
+           message->files_size + message->mentions_size + message->extras_size +
+           message->sender_size;
 }
 
 size_t message_first_bytes(const struct message *message)
@@ -159,6 +165,12 @@ struct bytes message_stored_mentions(const struct message *message)
 {
     const struct bytes files = message_files(message);
     return (struct bytes){(const uint8_t *)files.data + files.size, message->mentions_size};
+}
+
+struct bytes message_extras(const struct message *message)
+{
+    const struct bytes mentions = message_stored_mentions(message);
+    return (struct bytes){(const uint8_t *)mentions.data + mentions.size, message->extras_size};
 }
 
 static const char separator[] = "@";
@@ -220,13 +232,13 @@ void message_set_attention(struct message *message, unsigned flags)
 uint64_t message_stored_bytes(const struct message *message)
 {
     return (uint64_t)message->author_size + message->client_id_size + message->payload_size +
-           message->erased_bytes +
+           message->extras_size + message->erased_bytes +
            (message->files_size == 0 ? 0 : message_files_content_bytes(message_files(message)));
 }
 
 uint64_t message_hash(const struct message *message)
 {
-    uint8_t numbers[56];
+    uint8_t numbers[64];
     store_u64(numbers, message->sequence);
     store_u64(numbers + 8, (uint64_t)message->timestamp_ms);
     store_u64(numbers + 16, message->target_sequence);
@@ -238,8 +250,9 @@ uint64_t message_hash(const struct message *message)
                   (uint64_t)message->is_from_hook << 24 | (uint64_t)message->kind << 16 |
                   (uint64_t)message->is_deleted << 8 | (uint64_t)message->is_id_of_author);
     store_u64(numbers + 48, message->thread_sequence);
-    /* A message outside threads hashes as it does in older releases. */
-    size_t size = message->thread_sequence != 0 ? sizeof(numbers) : 48;
+    store_u64(numbers + 56, message->extras_size);
+    /* A message without the later fields hashes as it does in older releases. */
+    size_t size = message->extras_size != 0 ? 64 : message->thread_sequence != 0 ? 56 : 48;
     return checksum64_seed(checksum64(numbers, size), message->data, message_data_bytes(message));
 }
 
@@ -247,6 +260,7 @@ size_t message_page_bytes(const struct message *message)
 {
     return (size_t)message->author_size + message->client_id_size + message->payload_size +
            (size_t)message->files_size * FILE_GROWTH + FRAMING_BYTES +
+           (message->extras_size > 0 ? (size_t)message->extras_size + EXTRAS_FRAMING_BYTES : 0) +
            (message->sender_size > 0 ? (size_t)message->sender_size + SENDER_FRAMING_BYTES : 0) +
            (message_attention(message) != 0 || message->thread_sequence != 0
                 ? 2 * (size_t)message->mentions_size + ATTENTION_FRAMING_BYTES

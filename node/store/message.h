@@ -4,6 +4,7 @@
 
 #include "base/buf.h"
 #include "base/prefetch.h"
+#include "store/message_extras.h"
 #include "store/message_files.h"
 
 #include <stdatomic.h>
@@ -32,7 +33,8 @@ struct message {
     int64_t timestamp_ms;
     uint64_t target_sequence; /* the message that this one is about; 0: none */
     uint64_t thread_sequence; /* the root of its thread; 0: none */
-    uint32_t erased_bytes;    /* is_deleted: what the payload and the files had */
+    uint32_t erased_bytes;    /* is_deleted: what the payload, the files and the extras had */
+    uint32_t extras_size;
     uint16_t author_size;
     uint16_t client_id_size;
     uint16_t files_size;
@@ -48,7 +50,7 @@ struct message {
     bool has_mentioned : 1; /* whom it mentions was decided when it was sent */
     bool mentions_everyone : 1;
     bool mentions_here : 1; /* with mentions_everyone: that sends no push */
-    uint8_t data[]; /* author id, client message id, payload, list of files, mentions, sender id */
+    uint8_t data[]; /* author id, client message id, payload, files, mentions, extras, sender id */
 };
 
 /* Fetches the fields before `data`, which may lie in two cache lines. */
@@ -69,12 +71,13 @@ struct message_parts {
     struct bytes files; /* a valid list (message_files.h) */
     struct bytes sender_id;
     struct bytes mentions; /* as message_stored_mentions() */
+    struct bytes extras;   /* valid ones (message_extras.h) */
 };
-/* The same, with files, mentions or a sender. */
+/* The same, with files, mentions, extras or a sender. */
 struct message *message_create_from(uint64_t sequence, int64_t timestamp_ms,
                                     const struct message_parts *parts);
-/* Creates a copy without payload, files and mentions, as it is after its deletion. NULL: out of
- * memory. */
+/* Creates a copy without payload, files, mentions and extras, as it is after its deletion. NULL:
+ * out of memory. */
 struct message *message_erased(const struct message *message);
 struct message *message_ref(struct message *message);
 void message_unref(struct message *message); /* accepts NULL */
@@ -97,6 +100,12 @@ static inline bool message_is_imported(const struct message *message)
 struct bytes message_payload(const struct message *message);
 /* Returns the list for message_files_next(). */
 struct bytes message_files(const struct message *message);
+/* Returns what message_extras_decode() reads. */
+struct bytes message_extras(const struct message *message);
+static inline bool message_is_aside(const struct message *message)
+{
+    return message->extras_size > 0 && message_extras_are_of_aside(message_extras(message));
+}
 /* Returns who wrote it under another person's account; empty if nobody did. */
 struct bytes message_sender_id(const struct message *message);
 /* Lists of ids, each followed by a 0 byte. */
@@ -120,8 +129,8 @@ void message_set_attention(struct message *message, unsigned flags);
 size_t message_data_bytes(const struct message *message);
 /* Returns about what `data` had before a deletion in this process. */
 size_t message_first_bytes(const struct message *message);
-/* Returns what the message counts in its channel's total_bytes: payload, files, author and client
- * id, also what was erased of them. */
+/* Returns what the message counts in its channel's total_bytes: payload, files, extras, author and
+ * client id, also what was erased of them. */
 uint64_t message_stored_bytes(const struct message *message);
 /* Hashes all fields: for the channel's history_hash. */
 uint64_t message_hash(const struct message *message);

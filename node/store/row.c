@@ -248,14 +248,16 @@ enum {
     MESSAGE_ATTENTION = 9,
     MESSAGE_MENTIONS_SIZE = 10, /* of the list that follows the files */
     MESSAGE_THREAD_SEQUENCE = 11,
-    MESSAGE_FIELDS = 11,
+    MESSAGE_EXTRAS_SIZE = 12, /* of what follows the mentions */
+    MESSAGE_FIELDS = 12,
 };
 
 static bool has_fields(const struct message *message)
 {
     return message->kind != 0 || message->target_sequence != 0 || message->is_deleted ||
            message->is_id_of_author || message->files_size != 0 || message->is_from_hook ||
-           message->sender_size != 0 || message_attention(message) != 0;
+           message->sender_size != 0 || message_attention(message) != 0 ||
+           message->extras_size != 0;
 }
 
 static size_t put_message_fields(uint8_t *out, const struct message *message)
@@ -270,7 +272,8 @@ static size_t put_message_fields(uint8_t *out, const struct message *message)
     size += fields_put(out + size, MESSAGE_SENDER_SIZE, message->sender_size);
     size += fields_put(out + size, MESSAGE_ATTENTION, message_attention(message));
     size += fields_put(out + size, MESSAGE_MENTIONS_SIZE, message->mentions_size);
-    return size + fields_put(out + size, MESSAGE_THREAD_SEQUENCE, message->thread_sequence);
+    size += fields_put(out + size, MESSAGE_THREAD_SEQUENCE, message->thread_sequence);
+    return size + fields_put(out + size, MESSAGE_EXTRAS_SIZE, message->extras_size);
 }
 
 size_t row_message_body_size(uint64_t channel_number, const struct message *message)
@@ -335,6 +338,8 @@ static int take_message_fields(struct bytes_reader *reader, struct row_message *
             out->mentions.size = value;
         } else if (number == MESSAGE_THREAD_SEQUENCE) {
             out->thread_sequence = value;
+        } else if (number == MESSAGE_EXTRAS_SIZE && value <= MESSAGE_EXTRAS_BYTES_MAX) {
+            out->extras.size = value;
         } else {
             return ERR_VERSION;
         }
@@ -361,14 +366,18 @@ int row_message_decode(struct bytes body, struct row_message *out)
     message.author_id = take_bytes(&reader, author_size);
     message.client_id = take_bytes(&reader, client_id_size);
     size_t left = bytes_reader_left(&reader);
-    size_t tail = message.files.size + message.mentions.size + message.sender_id.size;
+    size_t tail =
+        message.files.size + message.mentions.size + message.extras.size + message.sender_id.size;
     message.payload = take_bytes(&reader, left < tail ? 0 : left - tail);
     message.files = take_bytes(&reader, message.files.size);
     message.mentions = take_bytes(&reader, message.mentions.size);
+    message.extras = take_bytes(&reader, message.extras.size);
     message.sender_id = take_bytes(&reader, message.sender_id.size);
     if (reader.failed || !message_files_are_valid(message.files) ||
-        !message_mentions_are_valid(message.mentions) || author_size > STORE_ID_BYTES_MAX ||
-        client_id_size > STORE_ID_BYTES_MAX || message.payload.size > STORE_PAYLOAD_BYTES_MAX) {
+        !message_mentions_are_valid(message.mentions) ||
+        (message.extras.size > 0 && !message_extras_are_valid(message.extras)) ||
+        author_size > STORE_ID_BYTES_MAX || client_id_size > STORE_ID_BYTES_MAX ||
+        message.payload.size > STORE_PAYLOAD_BYTES_MAX) {
         return ERR_CORRUPT;
     }
     *out = message;
@@ -377,8 +386,8 @@ int row_message_decode(struct bytes body, struct row_message *out)
 
 struct message *row_message_create(const struct row_message *row)
 {
-    const struct message_parts parts = {row->author_id, row->client_id, row->payload,
-                                        row->files,     row->sender_id, row->mentions};
+    const struct message_parts parts = {row->author_id, row->client_id, row->payload, row->files,
+                                        row->sender_id, row->mentions,  row->extras};
     struct message *message = message_create_from(row->sequence, row->timestamp_ms, &parts);
     if (message != NULL) {
         message->target_sequence = row->target_sequence;

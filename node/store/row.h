@@ -118,6 +118,7 @@ struct row_message {
     struct bytes files;
     struct bytes sender_id;
     struct bytes mentions;
+    struct bytes extras;
     uint64_t target_sequence;
     uint64_t thread_sequence;
     uint32_t erased_bytes;

@@ -4618,6 +4618,7 @@ type WatchChannelsRequest struct {
 	// Reactions, thread-only replies and the joins of others cause no response. `last_sequence` and `joined_count`
 	// are then those of the last one.
 	BadgesOnly    bool `protobuf:"varint,4,opt,name=badges_only,json=badgesOnly,proto3" json:"badges_only,omitempty"`
+	WithHidden    bool `protobuf:"varint,5,opt,name=with_hidden,json=withHidden,proto3" json:"with_hidden,omitempty"` // with joined_only: hidden direct channels are sent too, so that private answers are noticed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4680,6 +4681,13 @@ func (x *WatchChannelsRequest) GetBadgesOnly() bool {
 	return false
 }
 
+func (x *WatchChannelsRequest) GetWithHidden() bool {
+	if x != nil {
+		return x.WithHidden
+	}
+	return false
+}
+
 type ChannelChange struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Channel *Channel               `protobuf:"bytes,1,opt,name=channel,proto3" json:"channel,omitempty"`              // with is_gone, only its id
@@ -4690,7 +4698,13 @@ type ChannelChange struct {
 	// Types that are valid to be assigned to Move:
 	//
 	//	*ChannelChange_MovedTo
-	Move          isChannelChange_Move `protobuf_oneof:"move"`
+	Move isChannelChange_Move `protobuf_oneof:"move"`
+	// With with_hidden: true for a direct channel that is hidden. Absent otherwise.
+	//
+	// Types that are valid to be assigned to Visibility:
+	//
+	//	*ChannelChange_IsHidden
+	Visibility    isChannelChange_Visibility `protobuf_oneof:"visibility"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4762,6 +4776,22 @@ func (x *ChannelChange) GetMovedTo() string {
 	return ""
 }
 
+func (x *ChannelChange) GetVisibility() isChannelChange_Visibility {
+	if x != nil {
+		return x.Visibility
+	}
+	return nil
+}
+
+func (x *ChannelChange) GetIsHidden() bool {
+	if x != nil {
+		if x, ok := x.Visibility.(*ChannelChange_IsHidden); ok {
+			return x.IsHidden
+		}
+	}
+	return false
+}
+
 type isChannelChange_Move interface {
 	isChannelChange_Move()
 }
@@ -4771,6 +4801,16 @@ type ChannelChange_MovedTo struct {
 }
 
 func (*ChannelChange_MovedTo) isChannelChange_Move() {}
+
+type isChannelChange_Visibility interface {
+	isChannelChange_Visibility()
+}
+
+type ChannelChange_IsHidden struct {
+	IsHidden bool `protobuf:"varint,5,opt,name=is_hidden,json=isHidden,proto3,oneof"`
+}
+
+func (*ChannelChange_IsHidden) isChannelChange_Visibility() {}
 
 // Changes are merged into at most four responses a second. Each has the channel's current state.
 type WatchChannelsResponse struct {
@@ -8083,20 +8123,25 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x0fSetTopicRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x14\n" +
-	"\x05topic\x18\x02 \x01(\tR\x05topic\"\x8d\x01\n" +
+	"\x05topic\x18\x02 \x01(\tR\x05topic\"\xae\x01\n" +
 	"\x14WatchChannelsRequest\x12\x1b\n" +
 	"\treader_id\x18\x01 \x01(\tR\breaderId\x12\x16\n" +
 	"\x06prefix\x18\x02 \x01(\tR\x06prefix\x12\x1f\n" +
 	"\vjoined_only\x18\x03 \x01(\bR\n" +
 	"joinedOnly\x12\x1f\n" +
 	"\vbadges_only\x18\x04 \x01(\bR\n" +
-	"badgesOnly\"\xaf\x01\n" +
+	"badgesOnly\x12\x1f\n" +
+	"\vwith_hidden\x18\x05 \x01(\bR\n" +
+	"withHidden\"\xdc\x01\n" +
 	"\rChannelChange\x12/\n" +
 	"\achannel\x18\x01 \x01(\v2\x15.raftogram.v1.ChannelR\achannel\x12/\n" +
 	"\x06unread\x18\x02 \x01(\v2\x17.raftogram.v1.UnreadRowR\x06unread\x12\x17\n" +
 	"\ais_gone\x18\x03 \x01(\bR\x06isGone\x12\x1b\n" +
-	"\bmoved_to\x18\x04 \x01(\tH\x00R\amovedToB\x06\n" +
-	"\x04move\"\x92\x01\n" +
+	"\bmoved_to\x18\x04 \x01(\tH\x00R\amovedTo\x12\x1d\n" +
+	"\tis_hidden\x18\x05 \x01(\bH\x01R\bisHiddenB\x06\n" +
+	"\x04moveB\f\n" +
+	"\n" +
+	"visibility\"\x92\x01\n" +
 	"\x15WatchChannelsResponse\x125\n" +
 	"\achanges\x18\x01 \x03(\v2\x1b.raftogram.v1.ChannelChangeR\achanges\x12\x1f\n" +
 	"\vis_complete\x18\x02 \x01(\bR\n" +
@@ -8745,6 +8790,7 @@ func file_raftogram_v1_messaging_proto_init() {
 	}
 	file_raftogram_v1_messaging_proto_msgTypes[63].OneofWrappers = []any{
 		(*ChannelChange_MovedTo)(nil),
+		(*ChannelChange_IsHidden)(nil),
 	}
 	file_raftogram_v1_messaging_proto_msgTypes[84].OneofWrappers = []any{
 		(*UnreadRow_Mentions)(nil),

@@ -379,6 +379,12 @@ static void add_message(struct channel_reader *reader, struct message *message)
         reader_note(reader->source, "messages that no longer show that they were edited",
                     label(message, example));
     }
+    if (current->extras_size > 0 || message_is_aside(message)) {
+        reader_note(reader->source,
+                    "messages with buttons, interactions and private answers, of which only the "
+                    "text is kept",
+                    label(message, example));
+    }
     const struct source_person *mentions[SOURCE_MENTIONS_MAX];
     struct bytes list = message_mentions(current).user_ids;
     for (struct bytes id;

@@ -192,14 +192,16 @@ static void note_new(const struct attended *at, struct command *message,
     if (is_to_root) {
         threads_open(at, target);
     }
-    const bool is_imported = message_id_is_imported(message->client_message_id);
-    if (!is_imported) {
+    /* An aside is in no thread. */
+    const bool is_quiet = message_id_is_imported(message->client_message_id) ||
+                          message_extras_are_of_aside(message->extras);
+    if (!is_quiet) {
         add_mentions(at, &draft, message->mentions, draft.recipients.root);
     } else if (draft.recipients.root != 0) {
         draft.recipients.flags |= RECIPIENTS_IMPORTED;
     }
     /* The root's author gets its replies as a follower, and so can end that. */
-    if (target != NULL && !is_to_root && !is_imported && message->mentions.size > 0 &&
+    if (target != NULL && !is_to_root && !is_quiet && message->mentions.size > 0 &&
         target->author_size > 0 && !target->is_from_hook &&
         items_may_read(at, message_author_id(target))) {
         const struct reader_key reader = reader_key_of(message_author_id(target));
@@ -252,7 +254,8 @@ int attention_note_message(struct chat *chat, struct overlay_channel *channel,
     } else if (target != NULL) {
         message->is_thread_only = target->is_thread_only;
     }
-    if (message->message_kind == MESSAGE_EDIT && target != NULL && !message_is_imported(target)) {
+    if (message->message_kind == MESSAGE_EDIT && target != NULL && !message_is_imported(target) &&
+        !message_is_aside(target)) {
         note_edit(&at, message, target);
     }
     if (chat->applier.item_count > ATTENTION_ITEMS_MAX) {

@@ -34,6 +34,8 @@ enum attention_operation {
 };
 enum attention_notify { ATTENTION_MENTIONS = 0, ATTENTION_ALL = 1, ATTENTION_NONE = 2 };
 #define ATTENTION_HIDES 4
+/* So many edits, deletions and reactions also bring a hidden channel back. */
+#define ATTENTION_HIDDEN_MESSAGES_MAX 50
 
 struct reader_key {
     uint8_t bytes[CLIENT_ID_DIGEST_BYTES];

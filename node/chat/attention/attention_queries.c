@@ -57,10 +57,9 @@ int chat_find_reader_state(struct chat *chat, const struct channel_info *channel
 int chat_find_hidden(struct chat *chat, const struct channel_info *channel,
                      const struct reader_state *state, bool *out)
 {
-    enum { SCANNED_MAX = 50 };
     const struct channel_key key = channel_key_of(channel);
-    *out =
-        channel->last_sequence + 1 < state->hidden_until + SCANNED_MAX && state->hidden_until != 0;
+    *out = channel->last_sequence + 1 < state->hidden_until + ATTENTION_HIDDEN_MESSAGES_MAX &&
+           state->hidden_until != 0;
     for (uint64_t at = state->hidden_until; *out && at <= channel->last_sequence; at++) {
         struct message_page *page = NULL;
         int rc = chat_read_page(chat, &key, at - 1, 1, &page);

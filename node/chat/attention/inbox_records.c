@@ -105,7 +105,7 @@ static void require_recipients(struct checker *checker, const struct checked_cha
     }
     struct draft draft = {checker, channel, message,
                           .flags = message->is_thread_only ? RECIPIENTS_THREAD_ONLY : 0};
-    if (!message_is_imported(message)) {
+    if (!message_is_imported(message) && !message_is_aside(message)) {
         add_latest_mentions(&draft);
         add_replied_to(&draft);
         if (root != 0) {

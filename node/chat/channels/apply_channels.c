@@ -163,6 +163,15 @@ int apply_add_channel(struct chat *chat, uint64_t index, const struct command *c
     return 0;
 }
 
+void apply_take_back_channel(struct chat *chat, struct overlay_channel *channel)
+{
+    struct applier *applier = &chat->applier;
+    CHECK(applier->touched[applier->touched_count - 1].channel == channel);
+    applier->touched_count--;
+    applier->working.channel_count--;
+    overlay_take_back_channel(&chat->overlay, channel);
+}
+
 int apply_create_channel(struct chat *chat, uint64_t index, const struct command *command,
                          struct command_result *out)
 {

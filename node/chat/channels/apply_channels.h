@@ -20,6 +20,8 @@ int apply_trim_channels(struct chat *chat, const struct command *command);
 /* Creates a channel that never existed, with the command's name and retention. */
 int apply_add_channel(struct chat *chat, uint64_t index, const struct command *command,
                       struct bytes id, struct overlay_channel **out);
+/* Undoes that, for a command that fails before it has changed any other channel. */
+void apply_take_back_channel(struct chat *chat, struct overlay_channel *channel);
 /* Has watchers look at a channel whose records have changed. */
 int apply_touch_channel(struct chat *chat, struct overlay_channel *channel);
 /* Moves it into the trash, or out of it. */

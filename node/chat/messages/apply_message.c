@@ -22,6 +22,9 @@ static void hash_message(struct store_meta *working, uint64_t channel_number,
         apply_hash_numbers(working, message_attention(message), message->thread_sequence,
                            message->mentions_size, 0);
     }
+    if (message->extras_size != 0) {
+        apply_hash_numbers(working, message->extras_size, 0, 0, 0);
+    }
 }
 
 /* Sets `out` to the command's sender_id if its author is another person's account. */
@@ -98,7 +101,8 @@ int apply_append_message(struct chat *chat, struct overlay_channel *channel,
     struct message_parts parts = {.author_id = command->author_id,
                                   .client_id = command->client_message_id,
                                   .payload = command->payload,
-                                  .files = files};
+                                  .files = files,
+                                  .extras = command->extras};
     channel->pins++;
     int rc = find_sender(chat, command, &parts.sender_id);
     channel->pins--;

@@ -2,6 +2,7 @@
 #include "chat/messages/apply_send.h"
 
 #include "base/errors.h"
+#include "chat/apps/apply_extras.h"
 #include "chat/attention/apply_attention.h"
 #include "chat/attention/mention_list.h"
 #include "chat/channels/apply_reach.h"
@@ -92,6 +93,10 @@ static int store_message(struct chat *chat, struct overlay_channel *channel,
                  : 0;
     if (rc == 0 && *outcome == COMMAND_OK) {
         rc = apply_prepare_kind(chat, channel, command, outcome, &repeated, &target);
+    }
+    if ((command->extras.size > 0 || (target != NULL && target->extras_size > 0)) && rc == 0 &&
+        *outcome == COMMAND_OK && repeated == 0) {
+        rc = apply_check_extras(chat, channel, sender, command, target, outcome);
     }
     if (rc == 0 && *outcome == COMMAND_OK && repeated == 0) {
         rc = channel->rules == 0

@@ -1,6 +1,7 @@
 /* The messages of a batch, their checks, and their results. */
 #include "chat/messages/send.h"
 
+#include "chat/apps/extras.h"
 #include "chat/attention/mention_list.h"
 #include "chat/command_fields.h"
 #include "chat/command_options.h"
@@ -34,6 +35,8 @@ int command_take_messages(struct bytes_reader *reader, bool may_have_options, st
         command.has_options |= message.has_options;
         command.reach |= message.reach;
         command.claims |= message.claims;
+        command.about_reach |= message.about_reach;
+        command.extras = message.extras.size > 0 ? message.extras : command.extras;
         command.thread |= message.thread;
         command.file_ids = message.file_ids.size > 0 ? message.file_ids : command.file_ids;
         if (rc != 0 || command.message_count == COMMAND_MESSAGES_MAX) {
@@ -99,7 +102,7 @@ enum command_fault command_check_message(const struct command *command, uint32_t
     if (!command_is_text(command->client_message_id, COMMAND_ID_BYTES_MAX)) {
         return COMMAND_FAULT_CLIENT_MESSAGE_ID;
     }
-    if (command->payload.size > payload_bytes_max) {
+    if (command->payload.size + command->extras.size > payload_bytes_max) {
         return COMMAND_FAULT_PAYLOAD_TOO_LARGE;
     }
     if (command->message_kind > MESSAGE_REACTION) {
@@ -111,6 +114,9 @@ enum command_fault command_check_message(const struct command *command, uint32_t
     if (command->thread != THREAD_NONE &&
         (command->message_kind != MESSAGE_PLAIN || command->target_sequence == 0)) {
         return COMMAND_FAULT_THREAD;
+    }
+    if (command->extras.size > 0 && extras_find_error(command) != NULL) {
+        return COMMAND_FAULT_EXTRAS;
     }
     bool is_reaction = command->message_kind == MESSAGE_REACTION;
     return is_reaction && !command_is_required_text(command->payload, COMMAND_REACTION_BYTES_MAX)

@@ -135,10 +135,13 @@ struct names {
     bool is_dense; /* it has only the shortest tag of some names */
 };
 
+/* An interaction counts for its bot. */
 static bool counts(const struct message *message)
 {
     return message->kind == MESSAGE_PLAIN && !message->is_deleted && !message->is_thread_only &&
-           !message_is_imported(message);
+           !message_is_imported(message) &&
+           (message->extras_size == 0 ||
+            !message_extras_begin_with(message_extras(message), EXTRA_ABOUT));
 }
 
 #define TAGS_MAX (1 + MESSAGE_MENTIONS_MAX + MESSAGE_GROUP_MEMBERS_MAX) /* of one message */

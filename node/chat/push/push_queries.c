@@ -58,7 +58,7 @@ int chat_find_push_account(struct chat *chat, const struct reader_key *reader, s
 static bool is_news(const struct message *message, struct bytes user_id)
 {
     return message->kind == MESSAGE_PLAIN && !message->is_deleted && !message->is_thread_only &&
-           !message_is_imported(message) &&
+           !message_is_imported(message) && !message_is_aside(message) &&
            (user_id.size == 0 || message->is_from_hook ||
             (!bytes_equal(message_author_id(message), user_id) &&
              !bytes_equal(message_sender_id(message), user_id)));

@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/unconst.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/subscriptions/extras_rows.h"
 #include "dispatch/subscriptions/file_rows.h"
 #include "json/json.h"
 
@@ -85,11 +86,28 @@ static void add_attention(Raftogram__V1__StoredMessage *row, const struct messag
     *space = (void *)(mentioned->group_ids + mentioned->n_group_ids);
 }
 
+/* Returns the memory that add_extras() takes. */
+static size_t measure_extras(const struct message *message)
+{
+    struct message_extras extras;
+    (void)message_extras_decode(message_extras(message), &extras);
+    return extras_rows_size(&extras);
+}
+
+static void add_extras(Raftogram__V1__StoredMessage *row, const struct message *message,
+                       void **space)
+{
+    struct message_extras extras;
+    (void)message_extras_decode(message_extras(message), &extras);
+    extras_rows_fill(&extras, *space, row);
+    *space = (char *)*space + extras_rows_size(&extras);
+}
+
 struct stored_messages *stored_messages_create(const struct message_page *page)
 {
     size_t text = 0;
     size_t file_count = 0;
-    size_t mentions = 0;
+    size_t mentions = 0; /* and extras */
     for (size_t i = 0; i < page->count; i++) {
         text += page->messages[i]->author_size + page->messages[i]->client_id_size +
                 page->messages[i]->sender_size + 3;
@@ -97,6 +115,9 @@ struct stored_messages *stored_messages_create(const struct message_page *page)
         if (page->messages[i]->has_mentioned) {
             mentions += sizeof(Raftogram__V1__Mentioned) +
                         count_mentions(page->messages[i]) * sizeof(char *);
+        }
+        if (page->messages[i]->extras_size > 0) {
+            mentions += measure_extras(page->messages[i]);
         }
     }
     size_t head = sizeof(struct stored_messages);
@@ -152,6 +173,9 @@ struct stored_messages *stored_messages_create(const struct message_page *page)
             add_files(row, message, &space);
         }
         add_attention(row, message, &mention_space);
+        if (message->extras_size > 0) {
+            add_extras(row, message, &mention_space);
+        }
         messages->list[i] = row;
     }
     return messages;
@@ -167,6 +191,25 @@ static const char *kind_name(Raftogram__V1__MessageKind kind)
     const ProtobufCEnumValue *value =
         protobuf_c_enum_descriptor_get_value(&raftogram__v1__message_kind__descriptor, (int)kind);
     return value != NULL ? value->name : "MESSAGE";
+}
+
+static void append_extras(const Raftogram__V1__StoredMessage *message, struct buf *out)
+{
+    for (size_t i = 0; i < message->n_buttons; i++) {
+        buf_append_text(out, i > 0 ? "," : ",\"buttons\":[");
+        json_encode(&message->buttons[i]->base, JSON_NAMES_CAMEL, out);
+    }
+    if (message->n_buttons > 0) {
+        buf_append_byte(out, ']');
+    }
+    if (message->cause_case == RAFTOGRAM__V1__STORED_MESSAGE__CAUSE_INTERACTION) {
+        buf_append_text(out, ",\"interaction\":");
+        json_encode(&message->interaction->base, JSON_NAMES_CAMEL, out);
+    }
+    if (message->subject_case == RAFTOGRAM__V1__STORED_MESSAGE__SUBJECT_ABOUT_CHANNEL_ID) {
+        buf_append_text(out, ",\"aboutChannelId\":");
+        json_append_string(out, bytes_of_text(message->about_channel_id));
+    }
 }
 
 /* Writes a StoredMessage as the JSON codec does, but with `text` if the payload is UTF-8. */
@@ -208,6 +251,7 @@ static void append_text_message(const Raftogram__V1__StoredMessage *message, str
     }
     buf_append_text(out, message->is_thread_only ? ",\"isThreadOnly\":true" : "");
     buf_append_text(out, message->is_imported ? ",\"isImported\":true" : "");
+    append_extras(message, out);
     buf_append_byte(out, '}');
 }
 

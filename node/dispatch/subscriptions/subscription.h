@@ -31,6 +31,7 @@ struct dispatch_subscription {
         bool is_watcher : 1; /* `channel_id` is then the reader's id, and after it the prefix */
         bool is_joined_only : 1;
         bool is_badges_only : 1;
+        bool wants_hidden : 1;
     };
 
     /* The fields below belong to the reader's thread. */

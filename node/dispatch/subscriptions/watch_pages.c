@@ -166,8 +166,15 @@ static int add_joined(struct draft *draft, struct bytes stored_id)
     if (interest == NULL) {
         return ERR_NOMEM;
     }
-    rc = is_active ? add_channel(draft, &info) : add_gone(draft, stored_id, true);
-    interest->is_shown |= rc == 0 && is_active;
+    /* A direct channel is never archived or in the trash. */
+    const bool is_sent = is_active || (info.is_direct && draft->watch->subscription->wants_hidden);
+    rc = is_sent ? add_channel(draft, &info) : add_gone(draft, stored_id, true);
+    interest->is_shown |= rc == 0 && is_sent;
+    if (rc == 0 && is_sent && !is_active) {
+        Raftogram__V1__ChannelChange *change = draft->changes[draft->count - 1];
+        change->visibility_case = RAFTOGRAM__V1__CHANNEL_CHANGE__VISIBILITY_IS_HIDDEN;
+        change->is_hidden = true;
+    }
     return rc;
 }
 

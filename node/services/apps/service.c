@@ -4,23 +4,11 @@
 #include "services/apps/apps.h"
 
 extern const struct method_row apps_command_methods[];
-
-static bool refuse(struct work *work)
-{
-    dispatch_status_set(&work->call->status, DISPATCH_UNIMPLEMENTED, "UNIMPLEMENTED",
-                        "not built yet");
-    dispatch_finish_work(work, NULL);
-    return false;
-}
-
-static const struct method_row interaction_methods[] = {
-    METHOD(RUN_COMMAND, "RunCommand", AUTH_USERS, 0, refuse),
-    METHOD(PRESS_BUTTON, "PressButton", AUTH_USERS, 0, refuse),
-    {0},
-};
+extern const struct method_row apps_interaction_methods[];
 
 static const struct command_rule rules[] = {
     {COMMAND_APPS, .check = apps_check_change, .is_of_accounts = true},
+    {COMMAND_INTERACTION, .check = apps_check_interaction},
     {0},
 };
 
@@ -32,11 +20,28 @@ static const struct refusal_row refusals[] = {
      "there can be at most 100 apps: erase a bot that is no longer used"},
     {COMMAND_COMMAND_TAKEN, DISPATCH_ALREADY_EXISTS, "COMMAND_TAKEN",
      "another bot has a command of this name"},
+    {COMMAND_COMMAND_NOT_FOUND, DISPATCH_NOT_FOUND, "COMMAND_NOT_FOUND",
+     "no bot has a command of this name"},
+    {COMMAND_BUTTON_NOT_FOUND, DISPATCH_NOT_FOUND, "BUTTON_NOT_FOUND",
+     "the message has no button with this action_id, or an edit has removed it"},
+    {COMMAND_BOT_UNAVAILABLE, DISPATCH_FAILED_PRECONDITION, "BOT_UNAVAILABLE",
+     "the bot is disabled, or is the caller itself"},
+    {COMMAND_BOT_NOT_IN_CHANNEL, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
+     "a guest may run a command only in a channel that its bot has joined"},
+    {COMMAND_NOT_EDITABLE, DISPATCH_FAILED_PRECONDITION, "NOT_EDITABLE",
+     "a command or a press cannot be edited"},
+    {COMMAND_NOT_FROM_BOT, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
+     "only a bot's own message, sent with its own token, can have buttons or about_channel_id"},
+    {COMMAND_NOT_WITH_ONE_PERSON, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",
+     "about_channel_id needs a direct channel of the bot and one person"},
+    {COMMAND_NO_INTERACTION, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
+     "about_channel_id must be a channel that the bot may read, or where this person has used its "
+     "command or button within 30 minutes"},
     {0},
 };
 
 const struct service apps_service = {
-    .methods = {apps_command_methods, interaction_methods},
+    .methods = {apps_command_methods, apps_interaction_methods},
     .rules = rules,
     .refusals = refusals,
 };

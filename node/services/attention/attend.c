@@ -116,13 +116,21 @@ static void fill_current(const struct content *content, size_t text_bytes_max,
     if (content->edit != NULL) {
         message->decision_case = out->rows->list[1]->decision_case;
         message->mentioned = out->rows->list[1]->mentioned;
+        message->n_buttons = out->rows->list[1]->n_buttons;
+        message->buttons = out->rows->list[1]->buttons;
+    }
+    const struct message *latest = content->edit != NULL ? content->edit : content->original;
+    if (latest->extras_size > text_bytes_max) {
+        message->n_buttons = 0;
     }
     if (content->edit != NULL || message->payload.len > text_bytes_max) {
         message->payload.len = 0;
     }
-    out->bytes = message_page_bytes(content->original) - content->original->payload_size +
-                 message->payload.len + strlen(out->text) + 2 * (size_t)COMMAND_ID_BYTES_MAX +
-                 (content->edit != NULL ? 2 * (size_t)content->edit->mentions_size : 0);
+    out->bytes =
+        message_page_bytes(content->original) - content->original->payload_size +
+        message->payload.len + strlen(out->text) + 2 * (size_t)COMMAND_ID_BYTES_MAX +
+        (content->edit != NULL ? message_page_bytes(content->edit) - content->edit->payload_size
+                               : 0);
 }
 
 int current_message_load(struct chat *chat, const struct channel_info *channel, uint64_t sequence,

@@ -1,7 +1,23 @@
 /* The leader's checks of the commands of `messages`, and the statuses of their refusals. */
 #include "dispatch/command_rows.h"
+#include "services/messages/extras.h"
 
 #include <assert.h>
+
+static enum node_outcome check_message(const struct trial *trial, const struct command *message)
+{
+    const enum node_outcome outcome = trial_check_channel(trial, message);
+    return outcome == NODE_OK && message->extras.size > 0 && !extras_are_allowed(trial, message)
+               ? NODE_FORBIDDEN
+               : outcome;
+}
+
+/* Its method decides whether the permission is one on a key. */
+static enum node_outcome check_single(const struct trial *trial, const struct command *message)
+{
+    return message->extras.size > 0 ? check_message(trial, message)
+                                    : trial_check_target(trial, message);
+}
 
 static enum node_outcome check_batch(const struct trial *trial, const struct command *command)
 {
@@ -9,7 +25,7 @@ static enum node_outcome check_batch(const struct trial *trial, const struct com
     struct command message;
     enum node_outcome outcome = NODE_OK;
     while (outcome == NODE_OK && command_messages_next(&messages, &message)) {
-        outcome = trial_check_channel(trial, &message);
+        outcome = check_message(trial, &message);
     }
     return outcome;
 }
@@ -20,7 +36,7 @@ static_assert(COMMAND_REACTIONS_MAX == 4000 && COMMAND_REACTIONS_OPEN == 2000 &&
               "a text below says so");
 
 const struct command_rule messages_rules[] = {
-    {COMMAND_SEND_MESSAGE, .check = trial_check_target},
+    {COMMAND_SEND_MESSAGE, .check = check_single},
     {COMMAND_SEND_MESSAGES, .check = check_batch},
     {COMMAND_MARK_READ, .check = trial_check_target},
     {0},

@@ -9,6 +9,7 @@
 #include "dispatch/handler.h"
 #include "services/attention/attention.h"
 #include "services/messages/deletions.h"
+#include "services/messages/extras.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -69,15 +70,17 @@ struct file_ids {
     uint8_t list[MESSAGE_FILES_MAX][FILE_ID_BYTES];
 };
 
-/* Checks the message, and adds its files as a view of `ids`. False: the call has been ended. */
+/* Checks the message, and adds its files and extras as views of `ids` and `extras`. False: the call
+ * has been ended. */
 static bool complete_message(struct work *work, const Raftogram__V1__SendMessageRequest *request,
-                             struct file_ids *ids, struct command *command)
+                             struct file_ids *ids, struct buf *extras, struct command *command)
 {
     if (request->n_file_ids > MESSAGE_FILES_MAX) {
         return work_refuse_field(work, "INVALID_FIELD", "a message has at most 10 file_ids");
     }
     command->file_ids = (struct bytes){ids->list, request->n_file_ids * FILE_ID_BYTES};
-    if (!work_refuse_command(work, command)) {
+    if ((extras_are_given(request) && !extras_prepare(work, request, extras, command)) ||
+        !work_refuse_command(work, command)) {
         return false;
     }
     if (policy_is_post(command) || command->message_kind == MESSAGE_EDIT) {
@@ -122,10 +125,11 @@ static bool send_message_prepare(struct work *work)
     struct command command = command_of_message(work, request);
     struct attention_mentions mentions = {0};
     struct file_ids ids;
+    struct buf extras = {0};
     command.sender_id = sender_of(work, request);
     command.has_reaction_share = has_reaction_share(work, request);
     work->request.may_repeat = request->client_message_id[0] != '\0';
-    bool is_fine = complete_message(work, request, &ids, &command) &&
+    bool is_fine = complete_message(work, request, &ids, &extras, &command) &&
                    ((work->call->caller.principal == NULL && request->target_sequence == 0 &&
                      request->mentioned == NULL && !request->also_in_channel) ||
                     add_mentions(work, request, &mentions));
@@ -135,6 +139,7 @@ static bool send_message_prepare(struct work *work)
                               (uint32_t)deletions_count_edits(work, request);
         is_fine = work_prepare_command(work, &command);
     }
+    buf_finish(&extras);
     buf_finish(&mentions.list);
     return is_fine;
 }
@@ -207,20 +212,24 @@ static bool send_messages_prepare(struct work *work)
         return false;
     }
     work->request.may_repeat = true;
+    struct buf extras = {0};
     for (size_t i = 0; i < request->n_messages; i++) {
         struct command message = command_of_message(work, request->messages[i]);
         work->item = (uint32_t)i;
         struct file_ids ids;
-        if (!complete_message(work, request->messages[i], &ids, &message)) {
+        if (!complete_message(work, request->messages[i], &ids, &extras, &message)) {
+            buf_finish(&extras);
             return false;
         }
         reach_prepare(work, &message);
-        guard = message.reach != 0 || message.claims != 0 || message.file_ids.size > 0
+        guard = message.reach != 0 || message.claims != 0 || message.file_ids.size > 0 ||
+                        message.extras.size > 0
                     ? message.guard
                     : guard;
         command_batch_add(&batch, &message);
         work->request.may_repeat &= message.client_message_id.size > 0;
     }
+    buf_finish(&extras);
     command_batch_end(&batch, &guard);
     work->has_item = false;
     return deletions_check_batch(work, request) && work_prepare_encoded(work);

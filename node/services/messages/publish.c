@@ -21,6 +21,7 @@
 #include "chat/groups/group_queries.h"
 #include "chat/policy/policy_hints.h"
 #include "dispatch/handler.h"
+#include "services/messages/extras.h"
 #include "services/messages/messages.h"
 #include "services/messages/plain_frame.h"
 #include "services/messages/publishes.h"
@@ -331,6 +332,7 @@ static bool may_apply_refuse(struct dispatch_publish *publish, const struct fram
             i > 0 && strcmp(message->channel_id, batch->messages[i - 1]->channel_id) == 0;
         if (may_lack_access(publish, message, &is_asked) || message->target_sequence != 0 ||
             message->kind != RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE || message->n_file_ids > 0 ||
+            extras_are_given(message) ||
             !(is_checked || is_known(publish, message->channel_id) ||
               is_open_to_stream(publish, message->channel_id))) {
             return true;

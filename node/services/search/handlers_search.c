@@ -146,6 +146,8 @@ static int fill_rows(const struct search_result *result, struct hit_rows *out)
             row->message->payload.len = 0;
             row->message->decision_case = edit->decision_case;
             row->message->mentioned = edit->mentioned;
+            row->message->n_buttons = edit->n_buttons;
+            row->message->buttons = edit->buttons;
         }
         row->channel_id = text;
         row->text = text + strlen(text) + 1;

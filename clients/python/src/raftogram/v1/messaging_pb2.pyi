@@ -1948,6 +1948,7 @@ class WatchChannelsRequest(_message.Message):
     PREFIX_FIELD_NUMBER: _builtins.int
     JOINED_ONLY_FIELD_NUMBER: _builtins.int
     BADGES_ONLY_FIELD_NUMBER: _builtins.int
+    WITH_HIDDEN_FIELD_NUMBER: _builtins.int
     reader_id: _builtins.str
     """empty: the caller; without one, the changes have no `unread`"""
     prefix: _builtins.str
@@ -1958,6 +1959,8 @@ class WatchChannelsRequest(_message.Message):
     """Reactions, thread-only replies and the joins of others cause no response. `last_sequence` and `joined_count`
     are then those of the last one.
     """
+    with_hidden: _builtins.bool
+    """with joined_only: hidden direct channels are sent too, so that private answers are noticed"""
     def __init__(
         self,
         *,
@@ -1965,10 +1968,11 @@ class WatchChannelsRequest(_message.Message):
         prefix: _builtins.str = ...,
         joined_only: _builtins.bool = ...,
         badges_only: _builtins.bool = ...,
+        with_hidden: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["badges_only", b"badges_only", "joined_only", b"joined_only", "prefix", b"prefix", "reader_id", b"reader_id"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["badges_only", b"badges_only", "joined_only", b"joined_only", "prefix", b"prefix", "reader_id", b"reader_id", "with_hidden", b"with_hidden"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -1982,9 +1986,11 @@ class ChannelChange(_message.Message):
     UNREAD_FIELD_NUMBER: _builtins.int
     IS_GONE_FIELD_NUMBER: _builtins.int
     MOVED_TO_FIELD_NUMBER: _builtins.int
+    IS_HIDDEN_FIELD_NUMBER: _builtins.int
     is_gone: _builtins.bool
     """it was deleted or trashed, or the reader may no longer read it"""
     moved_to: _builtins.str
+    is_hidden: _builtins.bool
     @_builtins.property
     def channel(self) -> Global___Channel:
         """with is_gone, only its id"""
@@ -2000,14 +2006,20 @@ class ChannelChange(_message.Message):
         unread: Global___UnreadRow | None = ...,
         is_gone: _builtins.bool = ...,
         moved_to: _builtins.str = ...,
+        is_hidden: _builtins.bool = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel", "move", b"move", "moved_to", b"moved_to", "unread", b"unread"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel", "is_hidden", b"is_hidden", "move", b"move", "moved_to", b"moved_to", "unread", b"unread", "visibility", b"visibility"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel", "is_gone", b"is_gone", "move", b"move", "moved_to", b"moved_to", "unread", b"unread"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel", "is_gone", b"is_gone", "is_hidden", b"is_hidden", "move", b"move", "moved_to", b"moved_to", "unread", b"unread", "visibility", b"visibility"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType_move: _TypeAlias = _typing.Literal["moved_to"]  # noqa: Y015
     _WhichOneofArgType_move: _TypeAlias = _typing.Literal["move", b"move"]  # noqa: Y015
+    _WhichOneofReturnType_visibility: _TypeAlias = _typing.Literal["is_hidden"]  # noqa: Y015
+    _WhichOneofArgType_visibility: _TypeAlias = _typing.Literal["visibility", b"visibility"]  # noqa: Y015
+    @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_move) -> _WhichOneofReturnType_move | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_visibility) -> _WhichOneofReturnType_visibility | None: ...
 
 Global___ChannelChange: _TypeAlias = ChannelChange  # noqa: Y015
 

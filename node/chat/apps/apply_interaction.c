@@ -1,0 +1,345 @@
+/* Turns a command or a press into a message. Every refusal comes before the direct channel is
+ * opened. */
+#include "chat/apps/apply_interaction.h"
+
+#include "base/check.h"
+#include "base/errors.h"
+#include "chat/apps/app.h"
+#include "chat/apps/apply_extras.h"
+#include "chat/apps/interaction.h"
+#include "chat/attention/mention_list.h"
+#include "chat/channels/apply_channels.h"
+#include "chat/channels/apply_members.h"
+#include "chat/messages/apply_kinds.h"
+#include "chat/messages/apply_message.h"
+#include "chat/messages/apply_send.h"
+
+#include <string.h>
+
+/* One command in progress. Its channels are pinned. */
+struct step {
+    struct record_access records;
+    const struct command *command;
+    struct interaction interaction;
+    struct attended origin; /* where it happened */
+    struct bytes bot_id;
+    struct buf people;              /* the person and the bot, as their direct channel lists them */
+    struct overlay_channel *direct; /* NULL: they have none yet */
+    /* Of a press: */
+    struct message *original;
+    struct message *edit; /* the latest one; may be NULL */
+    struct message_button button;
+};
+
+/* ---- the bot and the direct channel ---- */
+
+static struct message *find_message(struct step *step, uint64_t sequence)
+{
+    struct message *message = NULL;
+    const int rc = apply_find_target(step->records.chat, step->origin.channel, sequence, &message);
+    records_fail(&step->records, rc == ERR_NOT_FOUND ? 0 : rc);
+    return message;
+}
+
+static enum command_outcome find_bot(struct step *step, uint64_t floor)
+{
+    const struct interaction *interaction = &step->interaction;
+    if (interaction->command.size > 0) {
+        step->bot_id = records_find_command(&step->records, interaction->command);
+        return step->bot_id.size > 0 ? COMMAND_OK : COMMAND_COMMAND_NOT_FOUND;
+    }
+    step->original =
+        interaction->sequence >= floor ? find_message(step, interaction->sequence) : NULL;
+    if (step->original == NULL || step->original->kind != MESSAGE_PLAIN) {
+        return COMMAND_TARGET_NOT_FOUND;
+    }
+    step->bot_id = message_author_id(step->original);
+    return COMMAND_OK;
+}
+
+static void find_direct(struct step *step)
+{
+    const struct bytes user_id = step->interaction.user_id;
+    const bool is_first = bytes_compare(user_id, step->bot_id) < 0;
+    buf_reset(&step->people);
+    account_list_add(&step->people, is_first ? user_id : step->bot_id);
+    account_list_add(&step->people, is_first ? step->bot_id : user_id);
+    records_fail(&step->records, buf_failed(&step->people) ? ERR_NOMEM : 0);
+    const struct bytes id =
+        records_get(&step->records, conversation_key_of_direct(buf_bytes(&step->people)));
+    if (id.size != PRIVATE_ID_BYTES) {
+        return;
+    }
+    struct private_id memory;
+    struct overlay_channel *channel = NULL;
+    const int rc =
+        apply_find_live_channel(step->records.chat, conversation_mark_id(id, &memory), &channel);
+    records_fail(&step->records, rc == ERR_NOT_FOUND ? ERR_CORRUPT : rc);
+    if (rc == 0) {
+        step->direct = channel;
+        channel->pins++;
+    }
+}
+
+/* A repeat succeeds also when the bot has removed the button in response to the first. */
+static bool find_repeated(struct step *step, uint64_t *sequence)
+{
+    struct chat *chat = step->records.chat;
+    const struct interaction *interaction = &step->interaction;
+    if (step->direct == NULL || interaction->client_message_id.size == 0) {
+        return false;
+    }
+    struct client_id_digest digest;
+    uint64_t found = 0;
+    client_id_digest(&chat->applier.working.secret, interaction->client_message_id,
+                     interaction->user_id, &digest);
+    const int rc = apply_find_repeated(chat, step->direct, &digest,
+                                       apply_time_in(step->direct, step->command), &found);
+    records_fail(&step->records, rc == ERR_NOT_FOUND ? 0 : rc);
+    if (rc == 0) {
+        *sequence = found;
+        chat_count(&chat->dedupe_hits);
+    }
+    return rc == 0;
+}
+
+/* ---- checks ---- */
+
+static enum command_outcome find_button(struct step *step)
+{
+    if (step->original->is_deleted) {
+        return COMMAND_TARGET_NOT_FOUND;
+    }
+    const struct bytes edits = records_get(
+        &step->records, RECORD_KEY(edit_list_record, step->origin.life, step->original->sequence));
+    if (edits.size >= sizeof(uint64_t)) {
+        step->edit = find_message(
+            step, load_u64((const uint8_t *)edits.data + edits.size - sizeof(uint64_t)));
+        records_fail(&step->records, step->edit == NULL ? ERR_CORRUPT : 0);
+    }
+    struct message_extras extras;
+    (void)message_extras_decode(message_extras(step->edit != NULL ? step->edit : step->original),
+                                &extras);
+    for (size_t i = 0; i < extras.button_count; i++) {
+        if (bytes_equal(bytes_of_text(extras.buttons[i].action_id), step->interaction.action_id)) {
+            step->button = extras.buttons[i];
+            return COMMAND_OK;
+        }
+    }
+    return COMMAND_BUTTON_NOT_FOUND;
+}
+
+/* A guest finds only those who share a channel with them. */
+static bool is_bot_out_of_reach(struct step *step)
+{
+    const struct bytes user_id = step->interaction.user_id;
+    struct account account;
+    if (!account_is_id(user_id) || !records_get_account(&step->records, user_id, &account) ||
+        !account_is_guest(&account)) {
+        return false;
+    }
+    const struct reader_key bot = reader_key_of(step->bot_id);
+    return conversation_is_marked(step->origin.stored_id)
+               ? !items_may_read(&step->origin, step->bot_id)
+               : joins_get(&step->origin, &bot, false).state != JOIN_CURRENT;
+}
+
+static enum command_outcome check(struct step *step)
+{
+    enum command_outcome outcome = COMMAND_OK;
+    records_fail(&step->records,
+                 attention_refuse_archived(step->records.chat, step->origin.channel, &outcome));
+    if (outcome == COMMAND_OK && step->original != NULL) {
+        outcome = find_button(step);
+    } else if (outcome == COMMAND_OK && is_bot_out_of_reach(step)) {
+        outcome = COMMAND_BOT_NOT_IN_CHANNEL;
+    }
+    struct account bot;
+    if (outcome == COMMAND_OK &&
+        (!records_get_account(&step->records, step->bot_id, &bot) ||
+         (bot.flags & (ACCOUNT_IS_BOT | ACCOUNT_IS_DISABLED)) != ACCOUNT_IS_BOT ||
+         bytes_equal(step->bot_id, step->interaction.user_id))) {
+        outcome = COMMAND_BOT_UNAVAILABLE;
+    }
+    return outcome;
+}
+
+/* ---- the message ---- */
+
+static void write_content(const struct step *step, struct buf *text, struct buf *encoded)
+{
+    const struct interaction *given = &step->interaction;
+    struct buf texts = {0};
+    account_list_add(&texts, given->command);
+    account_list_add(&texts, given->text);
+    account_list_add(&texts, given->channel_id);
+    if (buf_failed(&texts)) {
+        encoded->failed = true;
+        buf_finish(&texts);
+        return;
+    }
+    const char *command = (const char *)texts.data;
+    const char *words = command + given->command.size + 1;
+    const bool is_press = step->original != NULL;
+    const struct message_extras extras = {
+        .has_interaction = true,
+        .interaction = {.command = command,
+                        .text = words,
+                        .action_id = is_press ? step->button.action_id : "",
+                        .value = is_press ? step->button.value : "",
+                        .channel_id = words + given->text.size + 1,
+                        .sequence = given->sequence},
+    };
+    message_extras_encode(&extras, encoded);
+    if (is_press) {
+        buf_printf(text, "Pressed \"%s\"", step->button.label);
+    } else {
+        buf_printf(text, "/%s%s%s", command, words[0] != '\0' ? " " : "", words);
+    }
+    buf_finish(&texts);
+}
+
+static void note_channels(struct step *step, const struct attended *direct)
+{
+    const struct interaction *interaction = &step->interaction;
+    struct message_extras extras;
+    extras_allow_answers(direct, interaction->user_id, interaction->channel_id);
+    /* The person sees a private answer, and presses its buttons, in the channel that it is about.
+     */
+    if (step->original != NULL && step->origin.channel == direct->channel &&
+        message_extras_decode(message_extras(step->original), &extras) &&
+        extras.about_channel_id != NULL) {
+        extras_allow_answers(direct, interaction->user_id, bytes_of_text(extras.about_channel_id));
+    }
+}
+
+static void send_message(struct step *step, bool is_new, struct command_result *out)
+{
+    struct record_access *records = &step->records;
+    const struct attended direct = attended_of(records, step->direct);
+    struct buf text = {0};
+    struct buf extras = {0};
+    struct buf mentions = {0};
+    write_content(step, &text, &extras);
+    mention_list_add(&mentions, &(struct mention_entry){.is_decided = true});
+    records_fail(records,
+                 buf_failed(&text) || buf_failed(&extras) || buf_failed(&mentions) ? ERR_NOMEM : 0);
+    note_channels(step, &direct);
+    if (is_new) {
+        extras_hide_channel(&direct, step->interaction.user_id);
+    }
+    const struct command message = {
+        .kind = COMMAND_SEND_MESSAGE,
+        .timestamp_ms = step->command->timestamp_ms,
+        .author_id = step->interaction.user_id,
+        .client_message_id = step->interaction.client_message_id,
+        .is_id_of_author = true,
+        .payload = buf_bytes(&text),
+        .mentions = buf_bytes(&mentions),
+        .extras = buf_bytes(&extras),
+        .guard = step->command->guard,
+    };
+    if (records->rc == 0) {
+        records_fail(records, apply_send_to(records->chat, step->direct, &message, out));
+    }
+    buf_finish(&mentions);
+    buf_finish(&extras);
+    buf_finish(&text);
+}
+
+static void open_and_send(struct step *step, struct command_result *out)
+{
+    struct chat *chat = step->records.chat;
+    const struct command creation = {
+        .kind = COMMAND_CREATE_PRIVATE,
+        .timestamp_ms = step->command->timestamp_ms,
+        .channel_id = step->interaction.new_id,
+        .payload = buf_bytes(&step->people),
+        .flags = CONVERSATION_IS_DIRECT,
+        .has_retention = step->command->has_retention,
+        .retention = step->command->retention,
+        .guard = step->command->guard,
+    };
+    struct command_result opened = {0};
+    const uint64_t count = chat->applier.working.channel_count;
+    records_fail(&step->records, apply_create_private(chat, apply_index(chat), &creation, &opened));
+    if (chat->applier.working.channel_count == count) {
+        out->outcome = COMMAND_REFUSED; /* the random id is taken */
+        return;
+    }
+    struct overlay_channel *channel = step->direct =
+        overlay_find_number(&chat->overlay, apply_index(chat));
+    CHECK(channel != NULL);
+    channel->pins++;
+    send_message(step, true, out);
+    out->created = true;
+    if (step->records.rc != 0) {
+        channel->pins--;
+        step->direct = NULL;
+        apply_take_back_channel(chat, channel);
+    }
+}
+
+static void interact(struct step *step, uint64_t floor, struct command_result *out)
+{
+    const bool is_shut_out = !conversation_is_marked(step->origin.stored_id) &&
+                             items_is_shut_out(&step->origin, step->interaction.user_id);
+    out->outcome = is_shut_out ? COMMAND_CHANNEL_NOT_FOUND : find_bot(step, floor);
+    if (out->outcome != COMMAND_OK) {
+        return;
+    }
+    find_direct(step);
+    out->deduplicated = find_repeated(step, &out->sequence);
+    if (out->deduplicated) {
+        return;
+    }
+    out->outcome = check(step);
+    if (out->outcome != COMMAND_OK || step->records.rc != 0) {
+        return;
+    }
+    if (step->direct != NULL) {
+        send_message(step, false, out);
+    } else {
+        open_and_send(step, out);
+    }
+}
+
+static bool is_sender(const struct command *command, struct bytes user_id)
+{
+    uint8_t subject[ACCOUNT_KEY_BYTES];
+    account_subject_key(user_id, subject);
+    return memcmp(subject, command->guard.subject, sizeof(subject)) == 0;
+}
+
+int apply_interaction(struct chat *chat, const struct command *command, struct command_result *out)
+{
+    struct step step = {.records = {.chat = chat, .now_ms = (uint64_t)command->timestamp_ms},
+                        .command = command};
+    if (interaction_decode(command->value, &step.interaction) != 0 ||
+        !is_sender(command, step.interaction.user_id)) {
+        out->outcome = COMMAND_REFUSED;
+        return 0;
+    }
+    const struct command place = {.channel_id = step.interaction.channel_id,
+                                  .reach = (uint8_t)step.interaction.reach};
+    struct reached reached;
+    const int rc = apply_reach(chat, command->guard.subject, &place, REACH_FOR_MEMBER, &reached,
+                               &out->outcome);
+    if (reached.channel == NULL) {
+        return rc;
+    }
+    reached.channel->pins++;
+    step.origin = attended_of(&step.records, reached.channel);
+    interact(&step, reached.floor, out);
+    if (step.direct != NULL) {
+        if (out->outcome == COMMAND_OK) {
+            apply_answer_channel(chat, &(struct reached){.channel = step.direct}, out);
+        }
+        step.direct->pins--;
+    }
+    reached.channel->pins--;
+    message_unref(step.edit);
+    message_unref(step.original);
+    buf_finish(&step.people);
+    return records_finish(&step.records);
+}

@@ -1,0 +1,44 @@
+/* Buttons, subjects and interactions as protobuf-c messages. */
+#include "dispatch/subscriptions/extras_rows.h"
+
+#include "base/unconst.h"
+
+size_t extras_rows_size(const struct message_extras *extras)
+{
+    return extras->has_interaction ? sizeof(Raftogram__V1__Interaction)
+                                   : extras->button_count * (sizeof(Raftogram__V1__Button) +
+                                                             sizeof(Raftogram__V1__Button *));
+}
+
+void extras_rows_fill(const struct message_extras *extras, void *space,
+                      Raftogram__V1__StoredMessage *row)
+{
+    if (extras->has_interaction) {
+        Raftogram__V1__Interaction *interaction = space;
+        raftogram__v1__interaction__init(interaction);
+        interaction->command = unconst(extras->interaction.command);
+        interaction->text = unconst(extras->interaction.text);
+        interaction->action_id = unconst(extras->interaction.action_id);
+        interaction->value = unconst(extras->interaction.value);
+        interaction->channel_id = unconst(extras->interaction.channel_id);
+        interaction->sequence = extras->interaction.sequence;
+        row->cause_case = RAFTOGRAM__V1__STORED_MESSAGE__CAUSE_INTERACTION;
+        row->interaction = interaction;
+        return;
+    }
+    if (extras->about_channel_id != NULL) {
+        row->subject_case = RAFTOGRAM__V1__STORED_MESSAGE__SUBJECT_ABOUT_CHANNEL_ID;
+        row->about_channel_id = unconst(extras->about_channel_id);
+    }
+    Raftogram__V1__Button *buttons = space;
+    row->n_buttons = extras->button_count;
+    row->buttons = (Raftogram__V1__Button **)(void *)(buttons + extras->button_count);
+    for (size_t i = 0; i < extras->button_count; i++) {
+        Raftogram__V1__Button *button = row->buttons[i] = &buttons[i];
+        raftogram__v1__button__init(button);
+        button->action_id = unconst(extras->buttons[i].action_id);
+        button->label = unconst(extras->buttons[i].label);
+        button->value = unconst(extras->buttons[i].value);
+        button->style = (Raftogram__V1__Button__Style)extras->buttons[i].style;
+    }
+}

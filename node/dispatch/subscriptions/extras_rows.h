@@ -1,0 +1,13 @@
+/* A message's extras as the fields of a StoredMessage. */
+#ifndef RAFTOGRAM_DISPATCH_EXTRAS_ROWS_H
+#define RAFTOGRAM_DISPATCH_EXTRAS_ROWS_H
+
+#include "raftogram/v1/messaging.pb-c.h"
+#include "store/message_extras.h"
+
+size_t extras_rows_size(const struct message_extras *extras);
+/* `space` has extras_rows_size() bytes. The texts stay views. */
+void extras_rows_fill(const struct message_extras *extras, void *space,
+                      Raftogram__V1__StoredMessage *row);
+
+#endif

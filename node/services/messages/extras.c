@@ -1,0 +1,77 @@
+/* Dispatch's part of the rules for buttons and private answers. Apply has the rest
+ * (chat/apps/apply_extras.h). */
+#include "services/messages/extras.h"
+
+#include "base/errors.h"
+
+#include <string.h>
+
+static uint8_t reach_of(const struct auth_rules *rules, const struct principal *bot,
+                        struct bytes channel_id)
+{
+    const bool may_read = auth_authorize(rules, bot, AUTH_READ, channel_id) == AUTH_ALLOWED;
+    const bool has_access = (auth_cluster_rights(rules, bot) & AUTH_PRIVATE_ACCESS) != 0;
+    return REACH_PRIVATE | (may_read ? 0 : REACH_NOT_PUBLIC) | (has_access ? REACH_ACCESS : 0);
+}
+
+static uint8_t find_reach(const struct work *work, struct bytes channel_id)
+{
+    struct access_view view;
+    (void)access_open_view(work->dispatch, &work->call->caller, AUTH_READ, &view);
+    const uint8_t reach =
+        view.principal != NULL ? reach_of(view.rules, view.principal, channel_id) : 0;
+    access_close_view(&view);
+    return reach;
+}
+
+bool extras_prepare(struct work *work, const Raftogram__V1__SendMessageRequest *request,
+                    struct buf *memory, struct command *command)
+{
+    if (request->n_buttons > MESSAGE_BUTTONS_MAX) {
+        return work_refuse_field(work, "INVALID_FIELD", "a message has at most 25 buttons");
+    }
+    struct message_extras extras = {.button_count = request->n_buttons};
+    for (size_t i = 0; i < request->n_buttons; i++) {
+        const Raftogram__V1__Button *button = request->buttons[i];
+        if ((unsigned)button->style > BUTTON_DANGER) {
+            return work_refuse_field(work, "INVALID_FIELD",
+                                     "buttons: style must be PLAIN, PRIMARY or DANGER");
+        }
+        extras.buttons[i] = (struct message_button){button->action_id, button->label, button->value,
+                                                    (uint8_t)button->style};
+    }
+    const struct principal *caller = work->call->caller.principal;
+    if (caller == NULL || !caller->standing.has_account ||
+        strcmp(caller->subject, request->author_id) != 0) {
+        return work_refuse(work, COMMAND_NOT_FROM_BOT);
+    }
+    if (request->about_channel_id[0] != '\0') {
+        extras.about_channel_id = request->about_channel_id;
+        command->about_reach = find_reach(work, bytes_of_text(request->about_channel_id));
+    }
+    buf_reset(memory);
+    message_extras_encode(&extras, memory);
+    if (buf_failed(memory)) {
+        work_finish_with_error(work, ERR_NOMEM);
+        return false;
+    }
+    command->extras = buf_bytes(memory);
+    work_name_sender(work, command);
+    return true;
+}
+
+bool extras_are_allowed(const struct trial *trial, const struct command *message)
+{
+    struct message_extras extras;
+    if (!message_extras_decode(message->extras, &extras) ||
+        !trial_is_caller(trial, message->author_id)) {
+        return false;
+    }
+    if (extras.about_channel_id == NULL || message->about_reach == 0) {
+        return true;
+    }
+    const unsigned granted =
+        reach_of(trial->rules, trial->principal, bytes_of_text(extras.about_channel_id));
+    /* One of the bits takes a permission away, and the others give one. */
+    return ((message->about_reach ^ REACH_NOT_PUBLIC) & ~(granted ^ REACH_NOT_PUBLIC)) == 0;
+}

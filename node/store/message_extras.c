@@ -1,0 +1,100 @@
+/* Encodes and decodes the buttons, subject and interaction of a message. */
+#include "store/message_extras.h"
+
+#include "base/bytes_reader.h"
+
+#include <string.h>
+
+static void put_text(struct buf *out, const char *text)
+{
+    buf_append(out, text, strlen(text) + 1);
+}
+
+void message_extras_encode(const struct message_extras *extras, struct buf *out)
+{
+    if (extras->has_interaction) {
+        const struct message_interaction *interaction = &extras->interaction;
+        buf_append_byte(out, EXTRA_INTERACTION);
+        buf_append_u64(out, interaction->sequence);
+        put_text(out, interaction->command);
+        put_text(out, interaction->text);
+        put_text(out, interaction->action_id);
+        put_text(out, interaction->value);
+        put_text(out, interaction->channel_id);
+    }
+    if (extras->about_channel_id != NULL) {
+        buf_append_byte(out, EXTRA_ABOUT);
+        put_text(out, extras->about_channel_id);
+    }
+    for (size_t i = 0; i < extras->button_count; i++) {
+        const struct message_button *button = &extras->buttons[i];
+        buf_append_byte(out, EXTRA_BUTTON);
+        buf_append_byte(out, button->style);
+        put_text(out, button->action_id);
+        put_text(out, button->label);
+        put_text(out, button->value);
+    }
+}
+
+static const char *take_text(struct bytes_reader *reader)
+{
+    const size_t left = reader->failed ? 0 : bytes_reader_left(reader);
+    const uint8_t *end = left > 0 ? memchr(reader->at, 0, left) : NULL;
+    if (end == NULL) {
+        reader->failed = true;
+        return "";
+    }
+    return (const char *)bytes_reader_take(reader, (size_t)(end - reader->at) + 1);
+}
+
+static bool take_tag(struct bytes_reader *reader, enum message_extra_tag tag)
+{
+    return !reader->failed && bytes_reader_left(reader) > 0 && *reader->at == tag &&
+           bytes_reader_take(reader, 1) != NULL;
+}
+
+static void take_interaction(struct bytes_reader *reader, struct message_interaction *out)
+{
+    const uint8_t *sequence = bytes_reader_take(reader, sizeof(uint64_t));
+    out->sequence = sequence != NULL ? load_u64(sequence) : 0;
+    out->command = take_text(reader);
+    out->text = take_text(reader);
+    out->action_id = take_text(reader);
+    out->value = take_text(reader);
+    out->channel_id = take_text(reader);
+}
+
+static void take_button(struct bytes_reader *reader, struct message_button *out)
+{
+    const uint8_t *style = bytes_reader_take(reader, 1);
+    out->style = style != NULL ? *style : 0;
+    reader->failed |= out->style > BUTTON_DANGER;
+    out->action_id = take_text(reader);
+    out->label = take_text(reader);
+    out->value = take_text(reader);
+}
+
+bool message_extras_decode(struct bytes data, struct message_extras *out)
+{
+    struct bytes_reader reader = bytes_reader_of(data);
+    out->about_channel_id = NULL;
+    out->button_count = 0;
+    out->has_interaction = take_tag(&reader, EXTRA_INTERACTION);
+    if (out->has_interaction) {
+        take_interaction(&reader, &out->interaction);
+    } else if (take_tag(&reader, EXTRA_ABOUT)) {
+        out->about_channel_id = take_text(&reader);
+    }
+    while (!out->has_interaction && out->button_count < MESSAGE_BUTTONS_MAX &&
+           take_tag(&reader, EXTRA_BUTTON)) {
+        take_button(&reader, &out->buttons[out->button_count++]);
+    }
+    return !reader.failed && bytes_reader_left(&reader) == 0 &&
+           data.size <= MESSAGE_EXTRAS_BYTES_MAX;
+}
+
+bool message_extras_are_valid(struct bytes data)
+{
+    struct message_extras extras;
+    return message_extras_decode(data, &extras);
+}
