@@ -61,6 +61,9 @@ void ws_append_hello(const struct client_host *host, struct buf *out)
     if (options->tls != NULL) {
         buf_append_text(out, ",\"hasTls\":true");
     }
+    if (options->has_slack) {
+        buf_append_text(out, ",\"hasSlack\":true");
+    }
     if (options->public_url != NULL && options->public_url[0] != '\0') {
         buf_append_byte(out, ',');
         append_member(out, "publicUrl", options->public_url);
