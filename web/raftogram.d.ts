@@ -301,7 +301,7 @@ export interface UnreadRow {
 
 /** `unread` is absent if there is no reader. `movedTo` is the new id of a channel that was made private, for its members. */
 export type ChannelChange =
-  { channel: Channel; unread?: UnreadRow; isGone: false } |
+  { channel: Channel; unread?: UnreadRow; isGone: false; isHidden?: boolean } |
   { channel: { channelId: string }; unread?: undefined; isGone: true; movedTo?: string };
 
 export interface ChannelWatchHandlers {
@@ -498,8 +498,9 @@ export class Client {
    * what is missing from it is reported as gone. A node of a release without WatchChannels ends it with the code -32601.
    * With `joinedOnly`, a channel that is left, archived or hidden is gone.
    * With `badgesOnly`, reactions, thread-only replies and the joins of others are not reported.
+   * With `withHidden`, the changes of hidden direct channels come with `isHidden`. `channels` still leaves them out.
    */
-  watchChannels(options?: { readerId?: string; prefix?: string; joinedOnly?: boolean; badgesOnly?: boolean },
+  watchChannels(options?: { readerId?: string; prefix?: string; joinedOnly?: boolean; badgesOnly?: boolean; withHidden?: boolean },
     handlers?: ChannelWatchHandlers): ChannelWatch;
   unsubscribe(subscription: Subscription | ChannelWatch): void;
   wake(): void;

@@ -691,9 +691,9 @@ export class Client {
 
   watchChannels(options = {}, handlers = {}) {
     for (const each of [options, handlers]) requireObject(each, 'watchChannels({prefix}, {onChanges})');
-    const { readerId = '', prefix = '', joinedOnly, badgesOnly } = options;
+    const { readerId = '', prefix = '', joinedOnly, badgesOnly, withHidden } = options;
     if (this.#state === 'closed') throw this.#closedError();
-    return this.#start(new ChannelWatch(this, { readerId, prefix, joinedOnly, badgesOnly }, handlers));
+    return this.#start(new ChannelWatch(this, { readerId, prefix, joinedOnly, badgesOnly, withHidden }, handlers));
   }
 
   #start(subscription) {
@@ -1540,8 +1540,8 @@ export class Client {
     for (const { channel } of changes) watch.unconfirmed.delete(channel.channelId);
     const missing = isComplete ? [...watch.unconfirmed] : [];
     const all = [...changes, ...missing.map((channelId) => ({ channel: { channelId }, isGone: true }))];
-    for (const { channel, unread, isGone } of all) {
-      if (isGone) watch.channels.delete(channel.channelId);
+    for (const { channel, unread, isGone, isHidden } of all) {
+      if (isGone || isHidden) watch.channels.delete(channel.channelId);
       else watch.channels.set(channel.channelId, { channel, unread });
     }
     if (isComplete) watch.unconfirmed.clear();
