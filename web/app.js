@@ -3,6 +3,7 @@
 import { Status, connect } from './raftogram.js';
 import { AccountControls } from './accounts/account_controls.js';
 import { AdminControls } from './admin/admin_controls.js';
+import { Apps } from './apps/apps.js';
 import { Attention } from './attention/attention.js';
 import { forgetHiddenFiles, openFile, startAttachments } from './files/attachments.js';
 import { labelOf } from './people/channel_names.js';
@@ -148,7 +149,9 @@ const channels = new Channels({
   onLost: forget,
   onGone: withdraw,
   onMoved: moved,
+  onWatched: (changes) => apps.watched(changes),
 });
+const apps = new Apps({ client, channels, timeline });
 const conversations = new Conversations({
   client,
   login,
@@ -186,7 +189,7 @@ const details = new Details({
   client, login, channels, conversations, attention, noticeSettings, people, timeline, sidebar, trash, goTo, onMoved: moved, onChange: () => channelsChanged(),
 });
 const search = new SearchControls({ client, channels, timeline, person, ask: openSearchBox });
-const commands = new CommandRunner({ client, login, channels, details, search, send, goTo, onProfileChange: () => people.renamed() });
+const commands = new CommandRunner({ client, login, channels, details, search, bots: apps.commands, send, goTo, onProfileChange: () => people.renamed() });
 const composer = new Composer({
   client,
   memory,
@@ -201,7 +204,7 @@ const composer = new Composer({
 });
 const withSuggestions = onDemand(() => import('./compose/suggestions.js'), { isOptional: true });
 let suggestions = null;
-const commandsOf = (begun) => commands.choices(begun, composer.place.thread !== 0);
+const commandsOf = (begun, onMore) => commands.choices(begun, composer.place.thread !== 0, onMore);
 byId('composer-text').addEventListener('input', () => withSuggestions(({ Suggestions }) => {
   suggestions ??= new Suggestions({ client, channels, conversations, timeline, person, commandsOf });
 }));
@@ -277,6 +280,7 @@ export function lock() {
   clearAlerts();
   search.panel?.clear();
   attention.clear();
+  apps.forget(() => true);
   queueMicrotask(forgetHiddenFiles);
   showLockedTitle();
 }
@@ -308,6 +312,7 @@ function withdraw(isGone) {
   sidebar.forget(isGone);
   queueMicrotask(forgetHiddenFiles); // after the caller has taken the messages away
   attention.forget(isGone);
+  apps.forget(isGone);
   switcher?.refreshSwitcher();
 }
 
@@ -459,6 +464,7 @@ function channelsChanged() {
     });
   }
   linkChannels();
+  apps.channelsChanged();
   byId('read-all-button').hidden = !channels.hasUnread && channels.inbox.unread === 0;
   showTitle(isOpen ? `${label} · ` : '');
   if (threadPanel) threadPanel.follow();

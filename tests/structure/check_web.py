@@ -24,7 +24,7 @@ LAYERS = [
     {"messages"},
     {"compose", "search"},
     {"accounts"},
-    {"channels"},
+    {"apps", "channels"},
     {"admin", "attention"},
 ]
 LEVELS = {part: level for level, parts in enumerate(LAYERS) for part in parts}

@@ -1,5 +1,6 @@
 // What an admin can do with one account: roles, guest access, password reset, single sign-on, tokens and webhooks.
 import { newRoleChoice, roleChoice } from '../accounts/account_fields.js';
+import { appSections } from '../apps/app_sections.js';
 import { backHead } from '../lib/back_head.js';
 import { confirmed } from '../lib/confirm.js';
 import { directory } from '../people/directory.js';
@@ -154,6 +155,7 @@ export function showAccount(admin, listed, show, onBack) {
   const chooseRoles = () => (roles.length > 0 ? roleChoice(admin.allRoles, roles) : newRoleChoice(admin.allRoles, 'member'));
   showWithHead(user, [
     isUnclaimed && !isDisabled ? passwordSection(admin, user) : null,
+    ...(isBot && !isDisabled ? appSections(client, userId) : []),
     ...(isBot ? apiTokenSections(client, 'A token is a password for a program. Whoever has it can act as this bot.', { userId }) : []),
     isGuest ? null : rolesSection(admin, user),
     ...guestSections(admin, user, chooseRoles, redraw),

@@ -2,7 +2,7 @@
 import { onDemand } from '../lib/on_demand.js';
 
 const withAdminDialog = onDemand(() => import('./admin_dialog.js'),
-  { sheet: [new URL('../lib/dialogs.css', import.meta.url), new URL('./admin.css', import.meta.url)] });
+  { sheet: [new URL('../lib/dialogs.css', import.meta.url), new URL('./admin.css', import.meta.url), new URL('../apps/app_sections.css', import.meta.url)] });
 
 const INVITE_BUTTONS = ['invite-button', 'welcome-invite-button', 'invite-hint-button'];
 

@@ -1,6 +1,7 @@
 // The admin's area. A new section is a row of SECTIONS.
 import { USERNAME_RULE, newRoleChoice, newUsernameInput, roleNote } from '../accounts/account_fields.js';
 import { showAccount } from './admin_account.js';
+import { appsSection } from '../apps/app_sections.js';
 import { channelsTab, trashTab } from './channels_tab.js';
 import { directory } from '../people/directory.js';
 import { make } from '../lib/dom.js';
@@ -37,7 +38,12 @@ function botTab(admin, show) {
       document.getElementById('bot-name')?.focus();
     });
   };
+  const onBack = () => {
+    show(botTab(admin, show));
+    document.getElementById('add-app-button')?.focus();
+  };
   return [
+    appsSection(admin, show, { onBack, onChoose: (bot) => showAccount(admin, bot, show, onBack) }),
     section('Create a bot', 'A bot is an account for a program. In place of a password it has tokens, which you create next. Your bots are listed under “People”.',
       form({ id: 'bot-form', submit: 'Create bot', action }, field('Display name', name), field('Username', userId, USERNAME_RULE), roles.element)),
     section('Your webhooks', 'A webhook connects one channel to another program. Create one in that channel’s details, under “Settings”. Other people’s are listed with their accounts.',

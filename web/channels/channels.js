@@ -2,7 +2,7 @@
 // lacks that method: its list is read again every few seconds, a limited number of pages in a round.
 // Public channels beyond CHANNELS_MAX are loaded when they are searched for or opened.
 // With an account the list has only the joined channels. Others are known by name, and the open one is watched too.
-import { isPassing } from '../raftogram.js';
+import { Status, isPassing } from '../raftogram.js';
 import { isPrivateId, titleOf } from '../people/channel_names.js';
 import { directory } from '../people/directory.js';
 import { perFrame } from '../lib/dom.js';
@@ -28,6 +28,7 @@ const OTHERS_MAX = 1000;
 const MENTIONED_MAX = 100; // look-ups of #names in texts, in IDLE_MS
 const MISSES_MAX = 1000; // the oldest are forgotten
 const MISS_MS = 15 * 60_000;
+const INVALID_PARAMS = -32602;
 
 const collator = new Intl.Collator(undefined, { numeric: true, sensitivity: 'base' });
 
@@ -67,6 +68,7 @@ export class Channels {
   #readerId = ''; // of the watch
   #isListed = false; // the watch has listed every channel since it last connected
   #isJoinedOnly = false; // of the watch
+  #lacksHidden = false; // the same
   #others = new Map(); // channelId -> the record of a channel that is not listed
   #preview = null; // {channelId, watch}: the open channel, if it is not listed
   #slugs = { of: null, ids: new Map() }; // channel ids by name, for one state of #sorted
@@ -78,9 +80,10 @@ export class Channels {
 
   // onUpdate(channelId): the cluster reported a change of it. onLost(isLost): the private channels for whose id
   // isLost() is true can no longer be read. onGone(isGone): the same for public ones. onMoved(oldId, newId): one was
-  // made private.
+  // made private. onWatched(changes): as the watch reports them.
   // wantsJoined(): whether to list only the joined ones. hasUnsentIn(channelId): whether the outbox has something for it.
-  constructor({ client, memory, marks, person, wantsJoined, hasUnsentIn, isSendingIn, onChange, onUpdate, onLost, onGone, onMoved }) {
+  constructor({ client, memory, marks, person, wantsJoined, hasUnsentIn, isSendingIn, onChange, onUpdate, onLost, onGone, onMoved, onWatched }) {
+    this.onWatched = onWatched;
     this.onMoved = onMoved;
     this.wantsJoined = wantsJoined;
     this.hasUnsentIn = hasUnsentIn;
@@ -113,7 +116,7 @@ export class Channels {
     }
     // Follows what was read and sent in another tab.
     window.addEventListener('storage', perFrame(() => this.#recountAll()));
-    client.on('hello', () => { if (!this.#watch) this.#startWatch(); }); // this may be a newer node
+    client.on('hello', () => { if (!this.#watch || this.#lacksHidden) this.#startWatch(); }); // this may be a newer node
     client.on('identity', () => { if (!this.#watch && client.state === 'open') this.#startWatch(); }); // or new roles
     directory.onChange(perFrame(() => this.#renameDirects()));
     client.on('leader', ({ hasQuorum }) => { if (hasQuorum) this.refresh(); });
@@ -364,8 +367,10 @@ export class Channels {
     this.refresh();
   }
 
-  #startWatch() {
+  // Private answers come through hidden channels. A node of an older release rejects that option.
+  #startWatch(withHidden = true) {
     this.#watch?.close();
+    this.#lacksHidden = !withHidden;
     this.#readerId = this.#person.name;
     this.#isJoinedOnly = this.wantsJoined();
     this.#isListed = false;
@@ -373,10 +378,14 @@ export class Channels {
     this.#watchPreview();
     this.#memory.accountLevels = this.#isJoinedOnly ? new Map() : null;
     const hasAccount = this.#isJoinedOnly || undefined; // without one, replies in threads count in the channel's badge
-    this.#watch = this.#client.watchChannels({ readerId: this.#readerId, joinedOnly: hasAccount, badgesOnly: hasAccount }, {
+    this.#watch = this.#client.watchChannels({ readerId: this.#readerId, joinedOnly: hasAccount, badgesOnly: hasAccount, withHidden: (withHidden && hasAccount) || undefined }, {
       onState: () => { this.#isListed = false; },
       onChanges: (changes, watch) => this.#takeChanges(changes, watch),
-      onEnd: () => {
+      onEnd: ({ code }) => {
+        if (withHidden && hasAccount && [Status.INVALID_ARGUMENT, INVALID_PARAMS].includes(code)) {
+          this.#startWatch(false);
+          return;
+        }
         this.#watch = null;
         this.#isJoinedOnly = false;
         this.refresh();
@@ -385,6 +394,7 @@ export class Channels {
   }
 
   #takeChanges(changes, watch) {
+    this.onWatched(changes);
     const ids = [...new Set(changes.map(({ channel }) => channel.channelId))];
     let room = CHANNELS_MAX - this.#byId.size;
     const kept = ids.map((channelId) => watch.channels.get(channelId)).filter((row) => row &&

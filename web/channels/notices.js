@@ -181,7 +181,7 @@ export class Notices {
   async #tell(channel, progress, messages, checked) {
     const { channelId, isDirect } = channel;
     const me = this.#person.name;
-    const news = messages.filter((message) => !staysInThread(message) && !message.isImported &&
+    const news = messages.filter((message) => !staysInThread(message) && !message.isImported && !message.aboutChannelId &&
       authorOf(message) !== me && !this.#memory.isOwn(message) && Number(message.timestampUnixMs) >= (progress.notBeforeMs ?? 0));
     await groups.loadMentioned(news);
     const mention = news.find((message) => isDirect || isAddressed(directory.asReadBy(message, me), me));

@@ -1,5 +1,5 @@
 // Stands between the message box and the outbox: a text that looks like a command gets past only if the user says so.
-import { COMMANDS, commandIn, misuseOf, obstacleOf } from './commands.js';
+import { COMMANDS, botCommands, commandIn, mayBeOfBot, misuseOf, obstacleOf } from './commands.js';
 import { explain } from '../lib/format.js';
 import { begunCommand } from './mention_choices.js';
 
@@ -7,6 +7,7 @@ import { begunCommand } from './mention_choices.js';
  * The box in which a text was entered.
  * @typedef {object} Box
  * @property {string} channelId
+ * @property {string} written the text before its short codes became emoji
  * @property {boolean} isInThread
  * @property {boolean} hasFiles
  * @property {() => boolean} isStillOpen
@@ -15,6 +16,8 @@ import { begunCommand } from './mention_choices.js';
  * @property {(text: string, ...actions: import('./compose_status.js').Action[]) => void} ask lasts while the draft stays
  * @property {(text: string) => void} tell reaches the user wherever they are
  */
+
+const CHOICES_MAX = 50;
 
 export class CommandRunner {
   #parts;
@@ -28,11 +31,15 @@ export class CommandRunner {
    * The commands to suggest. A whole name gets none, so that Enter runs it.
    * @param {string} begun what follows the slash
    * @param {boolean} isInThread
+   * @param {() => void} onMore is called if the bots' commands have loaded since
    */
-  choices(begun, isInThread) {
+  choices(begun, isInThread, onMore) {
+    const { bots } = this.#parts;
+    if (bots?.isDue) bots.load().then(onMore, () => {}); // entering a command reports the error
     const place = { isLoggedIn: this.#parts.login.subject !== '', isInThread, hasFiles: false };
     const word = begun.toLowerCase();
-    return COMMANDS.filter((command) => command.name.startsWith(word) && command.name !== word && !obstacleOf(command, place));
+    const found = [...COMMANDS, ...botCommands.values()].filter((command) => command.name.startsWith(word) && !obstacleOf(command, place));
+    return found.some(({ name }) => name === word) ? [] : found.slice(0, CHOICES_MAX);
   }
 
   /**
@@ -60,15 +67,19 @@ export class CommandRunner {
    * @param {Box} box
    */
   async enter(text, box) {
+    const { bots } = this.#parts;
+    const failure = bots?.isOn && mayBeOfBot(text) ? await bots.load().then(() => '', explain) : '';
     const found = commandIn(text);
-    if (!found) {
+    if (failure) {
+      box.ask(`The commands could not be loaded: ${failure}. Nothing was sent.`, ['Send as a message', () => box.post(text)]);
+    } else if (!found) {
       box.post(text);
     } else if (!found.command) {
       box.ask(`${found.typed} is not a command, so nothing was sent.`, ['Send as a message', () => box.post(text)]);
     } else if (!this.#running.has(text)) {
       this.#running.add(text);
       try {
-        await this.#run(found.command, found.rest, box);
+        await this.#run(found.command, (found.command.botId ? commandIn(box.written) ?? found : found).rest, box);
       } catch (/** @type {any} */ error) {
         box.tell(`/${found.command.name} did not work: ${explain(error)}. Nothing was posted.`);
       }

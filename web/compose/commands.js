@@ -16,6 +16,7 @@ import { mentionAt, typedMentions } from './typed_mentions.js';
  * @property {import('../channels/channels.js').Channels} channels
  * @property {import('../channels/details.js').Details} details
  * @property {import('../search/search_controls.js').SearchControls} search
+ * @property {import('../apps/bot_commands.js').BotCommands} [bots]
  * @property {(message: {channelId: string, text: string}) => boolean} send
  * @property {(channelId: string) => void} goTo
  * @property {() => void} onProfileChange
@@ -27,6 +28,7 @@ import { mentionAt, typedMentions } from './typed_mentions.js';
  * @property {string} name
  * @property {string} takes what must follow the name; empty if nothing may
  * @property {string} about
+ * @property {string} [botId] of a bot's command, whose `takes` is only a hint
  * @property {boolean} [mayBeBare] `takes` is optional
  * @property {boolean} [needsLogin]
  * @property {boolean} [isNotForGuests]
@@ -37,7 +39,7 @@ import { mentionAt, typedMentions } from './typed_mentions.js';
  */
 
 // A slash and a word, unless they begin a path or a file name. The slash may be mistyped, as in "/ dm", "//dm" and "\dm".
-const COMMAND = /^[\s\p{Cf}]*([/／]+ *|\\)(\p{L}[\p{L}\p{N}_-]*)(?![\p{L}\p{N}_/-]|\.[\p{L}\p{N}]):?/u;
+const COMMAND = /^[\s\p{Cf}]*([/／]+ *|\\)([\p{L}\d][\p{L}\p{N}_-]*)(?![\p{L}\p{N}_/-]|\.[\p{L}\p{N}]):?/u;
 const NEXT_RECIPIENT = /^[ \t,&]*(?:and +)?(?=[@＠][\p{L}\p{N}])/u;
 const RECIPIENTS_MAX = 8; // as in OpenDirect
 const QUOTED_MAX = 200; // characters
@@ -163,6 +165,24 @@ export const COMMANDS = [
   { name: 'shrug', takes: 'message', about: 'Add ¯\\_(ツ)_/¯', mayBeBare: true, write: (rest) => `${rest} ¯\\_(ツ)_/¯`.trimStart() },
 ];
 
+/** @type {Map<string, Command>} by name, as far as they are loaded */
+export const botCommands = new Map();
+
+/**
+ * Whether it takes the list of bots' commands to know what a text is. Theirs may begin with a digit.
+ * @param {string} text
+ */
+export function mayBeOfBot(text) {
+  const [, slash, name] = COMMAND.exec(text) ?? [];
+  return /^[/／]$/.test(slash ?? '') && !commandNamed(name);
+}
+
+/** @param {string} typed */
+function commandNamed(typed) {
+  const name = typed.normalize('NFKC').toLowerCase();
+  return COMMANDS.find((row) => row.name === name) ?? botCommands.get(name);
+}
+
 /**
  * Returns null for a message. `command` is undefined if there is none of that name.
  * @param {string} text
@@ -172,8 +192,8 @@ export function commandIn(text) {
   if (!found) return null;
   const [begin, slash, name] = found;
   const isMistyped = !/^[/／]$/.test(slash);
-  const command = COMMANDS.find((row) => row.name === name.normalize('NFKC').toLowerCase());
-  if (isMistyped && !command) return null;
+  const command = commandNamed(name);
+  if (!command && (isMistyped || /^\d/.test(name))) return null;
   return { typed: slash + name, command: isMistyped ? undefined : command, rest: text.slice(begin.length).trim() };
 }
 
@@ -194,7 +214,8 @@ export function obstacleOf({ needsLogin, isNotForGuests, isOfChannel, run }, { i
  * @param {Command} command
  * @param {string} rest
  */
-export function misuseOf({ name, takes, mayBeBare }, rest) {
+export function misuseOf({ name, takes, botId, mayBeBare }, rest) {
+  if (botId) return '';
   if (!takes) return rest ? 'nothing may follow it' : '';
   return rest || mayBeBare ? '' : `type it as “/${name} ${takes}”`;
 }

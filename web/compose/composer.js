@@ -224,6 +224,7 @@ export class Composer {
     }
     this.#commands.enter(withEmoji(written), {
       channelId: place.channelId,
+      written,
       isInThread: place.thread !== 0,
       hasFiles: this.#uploads.at(place).count > 0,
       isStillOpen: () => this.#isAt(place),

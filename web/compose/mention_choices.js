@@ -11,7 +11,7 @@ export const EVERYONE_NOTES = { here: 'Notifies members who have the chat open',
  * As begunReference(), for the name of a command.
  * @param {string} text
  */
-export const begunCommand = (text) => (/^\s*\/[a-z]*$/i.test(text) ? { sign: '/', text: text.trim().slice(1), at: text.indexOf('/') } : null);
+export const begunCommand = (text) => (/^\s*\/[\w-]*$/.test(text) ? { sign: '/', text: text.trim().slice(1), at: text.indexOf('/') } : null);
 
 /** @param {string} text */
 export const wordsOf = (text) => ` ${Array.from(text, foldCharacter).join('').replace(/[\s._-]+/gu, ' ')}`;

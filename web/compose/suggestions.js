@@ -101,7 +101,7 @@ export class Suggestions {
   }
 
   #find({ sign, text }) {
-    if (sign === '/') return this.#commandsOf(text).map(({ name, takes, about }) => ({ text: name, takes, note: about }));
+    if (sign === '/') return this.#commandsOf(text, () => this.#refresh()).map(({ name, takes, about, botId }) => ({ text: name, takes, note: about, botId }));
     if (sign === ':') {
       return catalog.search(text).slice(0, SHOWN_MAX)
         .map(({ text: emoji, codes }) => ({ text: `:${codes.find((code) => code.startsWith(text)) ?? codes[0]}:`, note: '', emoji }));
@@ -151,11 +151,12 @@ export class Suggestions {
     const sign = this.#begun?.sign;
     const isPerson = (text) => sign === '@' && !EVERYONE.includes(text) && !groups.get(text);
     this.#list.hidden = this.#items.length === 0;
-    this.#list.replaceChildren(...this.#items.map(({ text, takes, note, emoji }, i) =>
+    this.#list.replaceChildren(...this.#items.map(({ text, takes, note, emoji, botId }, i) =>
       make('li', { id: `suggestion-${i}`, role: 'option', 'aria-selected': String(i === this.#chosen) },
         isPerson(text) ? avatar(text) : make('span', { class: 'suggestion-sign', 'aria-hidden': 'true' }, emoji ?? sign),
         isPerson(text) ? nameElement(text) : make('bdi', {}, text, takes ? make('i', {}, ` ${takes}`) : null),
-        note ? make('bdi', { class: 'suggestion-note' }, note) : null)));
+        note ? make('bdi', { class: 'suggestion-note' }, note) : null,
+        botId ? make('span', { class: 'suggestion-bot' }, nameElement(botId)) : null)));
     if (this.#list.hidden) this.#field.removeAttribute('aria-activedescendant');
     else this.#field.setAttribute('aria-activedescendant', `suggestion-${this.#chosen}`);
     this.#list.children[this.#chosen]?.scrollIntoView({ block: 'nearest' });

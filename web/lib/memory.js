@@ -10,10 +10,11 @@ const PREFIX = 'raftogram.';
 const POSITIONS_MAX = 2000; // channels that were read last; the others have a baseline
 const BASELINES_UNITS_MAX = 1000000; // UTF-16 units of JSON: over 20,000 ids as long as a UUID
 const OWN_MAX = 100; // messages of a channel
+const DISMISSED_MAX = 500; // private answers of a channel: as many as can be shown
 const NODES_MAX = 16;
 const STORAGES = ['localStorage', 'sessionStorage'];
-const OF_CLUSTER = ['read', 'baselines', 'own', 'places', 'unreadMarks', 'seenReplies', 'channel']; // keys that are meaningless in another one
-const BY_CHANNEL = ['read', 'baselines', 'own', 'places', 'unreadMarks', 'seenReplies', 'muted']; // keys of maps
+const OF_CLUSTER = ['read', 'baselines', 'own', 'places', 'unreadMarks', 'seenReplies', 'dismissed', 'channel']; // keys that are meaningless in another one
+const BY_CHANNEL = ['read', 'baselines', 'own', 'places', 'unreadMarks', 'seenReplies', 'dismissed', 'muted']; // keys of maps
 
 // Keys that say nothing about a user, and those of session.js.
 const IMPERSONAL = /^(theme|nodes|clusterId|clusterChanged|hasAccounts|organization|session(\/.*)?|note\..*)$/;
@@ -340,6 +341,14 @@ export const memory = {
     const seen = freshMap('seenReplies');
     const all = [...new Set([...seen[keyOf(channelId)] ?? [], ...sequences])].filter((sequence) => sequence > this.markIn(channelId));
     writeMap('seenReplies', put(seen, channelId, all.length > 0 ? all.slice(-OWN_MAX) : undefined));
+  },
+
+  // The private answers that the user has dismissed in a channel.
+  dismissedIn(channelId) { return /** @type {string[]} */ (mapOf('dismissed')[keyOf(channelId)] ?? []); },
+
+  dismissIn(channelId, key) {
+    const dismissed = freshMap('dismissed');
+    writeMap('dismissed', put(dismissed, channelId, [...dismissed[keyOf(channelId)] ?? [], key].slice(-DISMISSED_MAX)));
   },
 
   // The levels that the cluster keeps for an account, by channel id. They replace those of this browser. null: none.

@@ -132,7 +132,8 @@ export class Story {
       reactions.get(text).push({ authorId, senderId, sequence });
     }
     const last = edits.at(-1);
-    const changes = isDeleted ? { text: '', payload: undefined, files: [] } : last && { text: last.text, payload: last.payload, mentioned: last.mentioned };
+    const changes = isDeleted ? { text: '', payload: undefined, files: [], buttons: [] }
+      : last && { text: last.text, payload: last.payload, mentioned: last.mentioned, buttons: last.buttons };
     return {
       message: changes ? { ...message, ...changes } : message,
       versions: edits.length > 0 ? [message, ...edits] : [],

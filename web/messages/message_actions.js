@@ -125,15 +125,15 @@ export class MessageActions {
 
   #pressed(event) {
     const row = this.#rows.rowOf(event.target);
-    if (!row || !isPlainKey(event)) return;
-    const { element } = row;
+    const element = row?.element ?? event.target.closest('.message.is-private');
+    if (!element || !isPlainKey(event)) return;
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step) {
       event.preventDefault();
       const next = step > 0 ? element.nextElementSibling : element.previousElementSibling;
       if (next) next.focus();
       else if (step > 0) this.#composer.focus();
-    } else if (event.target === element && KEYS[event.key] && isShortcutAllowed(event)) {
+    } else if (row && event.target === element && KEYS[event.key] && isShortcutAllowed(event)) {
       event.preventDefault();
       const action = actionOfKey(event.key);
       const button = element.querySelector(`.actions [data-action="${action}"]`);

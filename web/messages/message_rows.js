@@ -1,4 +1,5 @@
 // Creates the rows of stored messages and keeps them current, for the timeline and for a thread.
+import { isPrivateId, labelOf } from '../people/channel_names.js';
 import { forgetFiles } from '../files/attachments.js';
 import { fillMessage, memberChangeElement, messageElement } from './message_view.js';
 import { references } from '../references.js';
@@ -62,6 +63,7 @@ export class MessageRows {
   #memory;
   #person;
   #allows;
+  #channelOf;
   /** @type {(sequence: number) => {isPinned: boolean, isSaved: boolean} | null} null: neither is offered */
   flagsOf = () => null;
   /** @type {WeakMap<Element, Row>} */
@@ -76,8 +78,10 @@ export class MessageRows {
    * @param {{isOwn(message: any): boolean}} options.memory
    * @param {{name: string}} options.person
    * @param {(permission: string) => boolean} options.allows in the open channel
+   * @param {(channelId: string) => {name: string, isPrivate: boolean} | undefined} options.channelOf
    */
-  constructor({ memory, person, allows }) {
+  constructor({ memory, person, allows, channelOf }) {
+    this.#channelOf = channelOf;
     this.#memory = memory;
     this.#person = person;
     this.#allows = allows;
@@ -120,7 +124,7 @@ export class MessageRows {
     const view = transcript.viewOf(message);
     const target = Number(message.targetSequence ?? 0);
     const canSend = this.#allows('send');
-    const canEdit = canSend && this.isByUser(row);
+    const canEdit = canSend && this.isByUser(row) && !message.interaction;
     const canDelete = (this.#allows('retract') && this.isByUser(row)) || this.#allows('moderate');
     const isQuoting = target > 0 && target !== thread && !view.isDeleted;
     const flags = this.flagsOf(sequence);
@@ -129,15 +133,29 @@ export class MessageRows {
     if (view.isDeleted) this.discard(row);
     const previews = fillMessage(element, {
       view,
+      place: { channelId: transcript.channelId },
       isOwn: this.#memory.isOwn(message),
       may: { answer: canSend, post: this.#allows('post'), edit: canEdit, delete: canDelete, isInThread: thread > 0, hasThreads: threads.areApart(), ...keeping },
-      flags: [flags?.isPinned && 'Pinned', flags?.isSaved && 'Saved for later'].filter(Boolean).join(' · '),
+      flags: [this.#originOf(row), flags?.isPinned && 'Pinned', flags?.isSaved && 'Saved for later'].filter(Boolean).join(' · '),
       me: this.#person.name,
       quote: isQuoting ? { ...transcript.quoteOf(target), link: (root ? threadHash : messageHash)(transcript.channelId, root || target), isThread: root > 0 } : null,
       threadLink: sequence === thread || message.threadSequence ? '' : threadHash(transcript.channelId, sequence),
       isErased: this.erasedText(row) !== '',
     });
     if (previews) queueMicrotask(() => this.preview(previews)); // a new row is in the document by then
+  }
+
+  /**
+   * In a direct conversation with a bot: where a command, a press or a private answer belongs.
+   * @param {Row} row
+   */
+  #originOf({ message: { interaction, aboutChannelId }, transcript }) {
+    const channelId = interaction?.channelId ?? aboutChannelId;
+    if (!channelId) return '';
+    const what = !interaction ? 'Private answer' : interaction.command ? 'Command' : 'Button pressed';
+    if (channelId === transcript.channelId) return what;
+    const { name, isPrivate = isPrivateId(channelId) } = this.#channelOf(channelId) ?? {};
+    return `${what} in ${labelOf({ name: name || (isPrivate ? 'a private conversation' : channelId), isPrivate })}`;
   }
 
   /**

@@ -26,6 +26,9 @@ const SIGN_PART = String.raw`[\p{Emoji_Modifier}\u200d\ufe0f\p{Extended_Pictogra
 // The lookahead keeps a run of signs whole. Without it, a text that does not match is tried in every division.
 const ONLY_SIGNS = new RegExp(String.raw`^(?:(?:\p{Extended_Pictographic}${SIGN_PART}*(?!${SIGN_PART})|\p{Regional_Indicator}{2})\s?){1,6}$`, 'u');
 
+// apps/apps.js draws them.
+export const botButtons = { elementOf: /** @type {(place: any, message: any) => HTMLElement | null} */ (() => null) };
+
 function textOf(message) {
   if (typeof message.text === 'string') return message.text;
   if (!message.payload) return '';
@@ -153,7 +156,7 @@ export const editorNote = (editorId) => [' by ', nameElement(editorId)];
 
 // The current text. An edit by somebody else is not presented as the author's words.
 function editedContent({ message, versions, editorId }, me) {
-  const content = message.files?.length > 0 && textOf(message) === '' ? make('div', { class: 'text' }) : contentOf(message, me);
+  const content = (message.files?.length > 0 || message.buttons?.length > 0) && textOf(message) === '' ? make('div', { class: 'text' }) : contentOf(message, me);
   if (versions.length === 0) return content.hasChildNodes() ? content : null;
   const note = make('span', { class: 'edited', title: fullTime(new Date(Number(versions.at(-1).timestampUnixMs))) }, 'edited');
   if (editorId) note.append(...editorNote(editorId));
@@ -250,8 +253,9 @@ function setParts(first, wanted) {
 }
 
 // Shows how a stored message reads now. `view` and `quote` are described in transcript.js; `quote` also has a `link` and
-// `isThread`. Returns the box for previews of links, if it is a new one.
-export function fillMessage(element, { view, isOwn, may, me, quote, threadLink, isErased, flags }) {
+// `isThread`. `place` is described in apps/buttons.js. Without `may` it has no actions. Returns the box for previews of
+// links, if it is a new one.
+export function fillMessage(element, { view, place, isOwn, may, me, quote, threadLink, isErased, flags }) {
   const { message, isDeleted, versions, reactions, replies } = view;
   const body = element.querySelector('.message-body');
   const hadFocus = element.contains(document.activeElement);
@@ -267,12 +271,13 @@ export function fillMessage(element, { view, isOwn, may, me, quote, threadLink, 
     ['text', isDeleted ? `deleted ${isErased}` : version, () => (isDeleted ? tombstone(isErased) : editedContent(view, me))],
     ['files', message.files?.length > 0, () => attachmentsElement(message.files)],
     ['previews', LINK_WITH_PLACE.test(message.text ?? '') && version, () => { previews = make('div'); return previews; }],
+    ['buttons', message.buttons?.length > 0 && JSON.stringify(message.buttons), () => botButtons.elementOf(place, message)],
     ['flags', !isDeleted && flags !== '' && flags, () => make('div', { class: 'edited is-apart flags' }, flags)],
     ['reactions', reactions.length > 0, () => make('div', { class: 'reactions' })],
     ['thread', threadLink !== '' && replies.count > 0 && JSON.stringify(replies), () => threadLinkOf(replies, threadLink)],
   ]);
   if (reactions.length > 0) showReactions(shown.get('reactions').node, reactions, { me, mayReact: may.answer });
-  const actionsKey = `${Object.values(may)} ${versions.length > 0}`;
+  const actionsKey = may !== null && `${Object.values(may)} ${versions.length > 0}`;
   setParts(body, [['actions', !isDeleted && actionsKey, () => actionsOf(actionsKey, may, versions.length > 0)]]);
   if (hadFocus && !element.contains(document.activeElement)) placeFocus(element);
   return previews;

@@ -184,7 +184,8 @@ export class ThreadPanel {
     this.#thread = new Thread({ client: this.#client, timeline: this.#timeline, sequence, seek, onChange: () => this.#draw() });
     this.#isAtBottom = false;
     for (const bar of [this.#notice, this.#unreadBar]) bar.show('');
-    this.#content.replaceChildren(this.#gone, this.#earlier, this.#thread.list, this.#note, this.#more, this.#outbox);
+    this.#content.replaceChildren(this.#gone, this.#earlier, this.#thread.list, this.#note, this.#more, this.#timeline.asides.threadList, this.#outbox);
+    this.#timeline.scheduleSettle();
     this.#draw();
   }
 
@@ -292,6 +293,7 @@ export class ThreadPanel {
     this.#panel.close();
     part('timeline').append(this.#outbox);
     this.#content.replaceChildren();
+    this.#timeline.scheduleSettle(); // it takes its asides back
     for (const element of [this.#channel, this.#subject]) setText(element, '');
     this.#composer.leaveThread();
     if (hadFocus) placeFocus(first instanceof HTMLElement ? first : part('timeline'));

@@ -4,6 +4,7 @@
 // the channel; otherwise they are only counted. Failed reads are reported at the edge where the messages
 // are missing, and repeated on request.
 import { Status } from '../raftogram.js';
+import { Asides } from './asides.js';
 import { isGuest } from '../guests/guests.js';
 import { isPrivateId } from '../people/channel_names.js';
 import { byId, make, perFrame, setText } from '../lib/dom.js';
@@ -28,6 +29,7 @@ const UNREAD_OFFSET_PX = 120; // position of the first unread message
 const SAVE_MS = 250;
 const ANNOUNCED_MAX = 5;
 const ANNOUNCED_MS = 1000;
+const FRESH_MS = 10000; // an older aside is not announced
 // By the reason for which the cluster refuses a channel. Another attempt would change nothing.
 const ABSENCES = {
   CHANNEL_NOT_FOUND: 'There is no such channel. The link may be wrong, or the channel was deleted.',
@@ -42,6 +44,8 @@ const NO_PERMISSION = 'You do not have permission to read this channel.';
 export class Timeline extends EventTarget {
   rows; // creates and fills them, also for a thread
   threadRows = () => []; // those of the open thread
+  asides = new Asides(byId('messages'));
+  asidesOf = /** @type {() => import('./asides.js').Aside[]} */ (() => []); // of the open channel
   #client;
   #memory;
   #onRead;
@@ -95,7 +99,7 @@ export class Timeline extends EventTarget {
     super();
     this.#onMoved = onMoved;
     this.#firstChannelId = firstChannelId;
-    this.rows = new MessageRows({ memory, person, allows });
+    this.rows = new MessageRows({ memory, person, allows, channelOf });
     this.#marks = marks;
     this.#visibleFrom = visibleFrom;
     this.#channelOf = channelOf;
@@ -207,6 +211,7 @@ export class Timeline extends EventTarget {
     this.#isAtBottom = true;
     this.#leaveWindow();
     this.#clear();
+    this.#placeAsides();
     this.#edge.textContent = '';
     this.#region.setAttribute('aria-busy', 'false');
     this.#jump.hidden = true;
@@ -301,7 +306,7 @@ export class Timeline extends EventTarget {
   get lastOwn() {
     const thread = threadInAddress();
     const item = (thread ? this.threadRows() : this.#items).findLast((row) => isPlain(row.message) && this.rows.isByUser(row) &&
-      !row.transcript.isDeleted(row.message) && row.sequence !== thread);
+      !row.message.interaction && !row.transcript.isDeleted(row.message) && row.sequence !== thread);
     if (!item || !(thread || this.#reachesEnd)) return null;
     const { text = '', files } = item.transcript.viewOf(item.message).message;
     return { sequence: item.sequence, text, hasFiles: files?.length > 0 };
@@ -402,6 +407,7 @@ export class Timeline extends EventTarget {
     this.#append(messages);
     this.#divide();
     this.#isReady = true;
+    this.#placeAsides();
     if (target) this.#reading.mayMiss();
     this.#place(target);
     this.#region.setAttribute('aria-busy', 'false');
@@ -498,10 +504,14 @@ export class Timeline extends EventTarget {
 
   #announce(messages) {
     for (const message of messages.filter(({ isImported }) => !isImported).slice(-ANNOUNCED_MAX)) {
-      const line = make('p', {}, make('bdi', {}, nameText(authorOf(message))), ': ', make('bdi', {}, attributedWords({ message }, Infinity)));
-      this.#announcer.append(line);
-      setTimeout(() => line.remove(), ANNOUNCED_MS); // a screen reader has it by then
+      this.#say(make('bdi', {}, nameText(authorOf(message))), ': ', make('bdi', {}, attributedWords({ message }, Infinity)));
     }
+  }
+
+  #say(...words) {
+    const line = make('p', {}, ...words);
+    this.#announcer.append(line);
+    setTimeout(() => line.remove(), ANNOUNCED_MS); // a screen reader has it by then
   }
 
   // ---- the window -------------------------------------------------------------------------------
@@ -517,7 +527,19 @@ export class Timeline extends EventTarget {
 
   #arrange(index) {
     const item = this.#items[index];
-    if (item) arrange(item.element, item.message, this.#items[index - 1]?.message, { isUnreadStart: item === this.#divided });
+    if (!item) return;
+    arrange(item.element, item.message, this.#items[index - 1]?.message, { isUnreadStart: item === this.#divided });
+    if (this.asides.has(item.element.previousElementSibling)) item.element.classList.remove('is-continued');
+  }
+
+  #placeAsides() {
+    const asides = this.#isReady ? this.asidesOf() : [];
+    if (asides.length === 0 && this.asides.isEmpty) return;
+    this.keepingPlace(() => {
+      const { added, isChanged } = this.asides.place(asides, { rows: this.#items, hasFirst: this.#range.first <= this.firstKept, hasLast: this.#reachesEnd });
+      if (isChanged) this.#items.forEach((_, i) => this.#arrange(i));
+      for (const { words, unixMs } of added.slice(0, ANNOUNCED_MAX)) if (words && Date.now() - unixMs < FRESH_MS) this.#say(words);
+    });
   }
 
   // Moves the line "New", and renames the days after midnight.
@@ -666,6 +688,7 @@ export class Timeline extends EventTarget {
     this.dispatchEvent(new Event('change'));
     if (!this.#isReady) return;
     this.#divide();
+    this.#placeAsides();
     this.#isAtBottom ||= this.#reachesEnd && this.#region.clientHeight > 0 && this.#distanceToBottom < 1; // rows may have gone
     this.#jump.hidden = this.#isAtBottom && this.#reachesEnd;
     setText(this.#edge, this.#edgeText());

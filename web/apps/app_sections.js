@@ -1,0 +1,156 @@
+// The admin's area: the list of apps, "Add an app", and the commands on a bot's page.
+import { USERNAME_RULE, newUsernameInput, roleChoice } from '../accounts/account_fields.js';
+import { backHead } from '../lib/back_head.js';
+import { commandEditor } from './command_editor.js';
+import { confirmed } from '../lib/confirm.js';
+import { directory } from '../people/directory.js';
+import { make, setText } from '../lib/dom.js';
+import { CALL_OPTIONS, button, copyButton, describe, field, form, input } from '../lib/forms.js';
+import { avatar, nameElement, nameText } from '../people/names.js';
+import { section } from '../lib/tabbed_dialog.js';
+
+/** @typedef {import('../raftogram.js').Client} Client */
+/** @typedef {import('../raftogram.js').User} User */
+/** @typedef {import('../admin/admin_account.js').Admin} Admin */
+/** @typedef {import('../admin/admin_account.js').Show} Show */
+
+const SLACK_OFF = 'Slack’s API is turned off on this server, so a Slack bot cannot connect yet. Ask whoever runs your servers to set slack.enabled to true.';
+
+/** @param {Client} client */
+const slackWarning = (client) => (client.hello?.hasSlack ? null : make('p', { class: 'app-warning' }, SLACK_OFF));
+
+/**
+ * `bot` if it exists. Otherwise the role with the fewest permissions among those that read and write, and manage nothing.
+ * @param {Admin['allRoles']} all
+ */
+function fittingRoles(all) {
+  if (all.has('bot')) return ['bot'];
+  const fitting = [...all].map(([role, { channels = {}, cluster = [], conversations = [] } = {}]) =>
+    ({ role, granted: [...Object.values(channels).flat(), ...cluster, ...conversations] }))
+    .filter(({ granted }) => granted.includes('read') && granted.includes('send') && granted.every((permission) => ['read', 'send', 'create'].includes(permission)));
+  return fitting.sort((a, b) => a.granted.length - b.granted.length).slice(0, 1).map(({ role }) => role);
+}
+
+/**
+ * Creates a token, and shows it as Bolt reads it.
+ * @param {Client} client
+ * @param {string} userId
+ * @returns {Promise<HTMLElement>}
+ */
+async function newVariables(client, userId) {
+  const { token } = await client.call('CreateToken', { name: 'App', ttlMs: 0, userId }, CALL_OPTIONS);
+  const publicUrl = client.hello?.publicUrl;
+  const root = publicUrl ? new URL('.', String(publicUrl)) : new URL('../', import.meta.url);
+  const text = `SLACK_API_URL=${new URL('slack/api/', root)}\nSLACK_BOT_TOKEN=xoxb-${token}\nSLACK_APP_TOKEN=xapp-${token}\n`;
+  const variables = make('pre', { id: 'app-variables' }, text);
+  return make('div', { class: 'secret' },
+    make('p', {}, 'Start the app with these environment variables. Copy them now: they are not shown again.'),
+    variables, copyButton(text, () => window.getSelection()?.selectAllChildren(variables)), slackWarning(client));
+}
+
+/**
+ * Creates the bot. One that exists is taken if the admin agrees, so that an interrupted attempt can be finished.
+ * @param {Client} client
+ * @param {{userId: string, displayName: string, roles: string[]}} bot
+ * @returns {Promise<User | null>}
+ */
+async function createBot(client, bot) {
+  try {
+    const { user } = await client.call('CreateBot', bot, CALL_OPTIONS);
+    directory.learn([user]);
+    return user;
+  } catch (/** @type {any} */ error) {
+    if (error.reason === 'USER_EXISTS') await directory.load(bot.userId, 0);
+    const user = directory.account(bot.userId);
+    if (error.reason !== 'USER_EXISTS' || !user?.isBot || user.isDisabled) throw error;
+    return await confirmed({
+      title: `Continue with ${nameText(user.userId)}?`,
+      text: 'This bot exists already. It gets a new token, and these commands replace any that it has. Its name and roles stay.',
+      action: 'Continue',
+    }) ? user : null;
+  }
+}
+
+/**
+ * @param {Admin} admin
+ * @param {Show} show
+ * @param {() => void} onBack
+ */
+function showNewApp({ client, allRoles }, show, onBack) {
+  const head = backHead(onBack, null, 'Add an app');
+  const name = input('app-name', { autocomplete: 'off', dir: 'auto', placeholder: 'Deploy bot' });
+  const userId = newUsernameInput('app-username', 'off');
+  userId.placeholder = 'deploy';
+  const roles = roleChoice(allRoles, fittingRoles(allRoles));
+  const account = make('fieldset', { class: 'app-account' },
+    make('div', { class: 'field-pair' }, field('Display name', name), field('Username', userId, USERNAME_RULE)),
+    make('details', { open: roles.read().length === 0 ? '' : null }, make('summary', {}, 'Choose roles'), roles.element));
+  const commands = commandEditor([]);
+  /** @type {User | null} */
+  let bot = null;
+  const action = async () => {
+    const listed = commands.read();
+    if (!bot && roles.read().length === 0) throw new Error('Choose a role. Without one, the app cannot read or write in public channels.');
+    bot ??= await createBot(client, { userId: userId.value, displayName: name.value.trim(), roles: roles.read() });
+    if (!bot) return;
+    account.disabled = true;
+    const botId = bot.userId;
+    /** @type {(what: string) => (error: unknown) => never} */
+    const unfinished = (what) => (error) => { throw new Error(`The bot exists, but ${what}. ${describe(error)} Choose “Add app” again to finish.`); };
+    await client.call('SetCommands', { botId, commands: listed }, CALL_OPTIONS).catch(unfinished('its commands are not saved'));
+    const variables = await newVariables(client, botId).catch(unfinished('it has no token yet'));
+    const added = backHead(onBack, avatar(botId), nameElement(botId, { withId: true }));
+    show([added.element, section('The app is ready', '', variables)]);
+    variables.querySelector('button')?.focus();
+  };
+  show([head.element, make('section', { class: 'part' }, slackWarning(client), form({ id: 'app-form', submit: 'Add app', action }, account, commands.element))]);
+  head.focus();
+}
+
+/**
+ * @param {Admin} admin
+ * @param {Show} show
+ * @param {{onBack: () => void, onChoose: (bot: User) => void}} callbacks
+ */
+export function appsSection(admin, show, { onBack, onChoose }) {
+  const list = make('ul', { class: 'rows', id: 'app-list' });
+  const status = make('p', { class: 'part-note', role: 'status' }, 'Loading…');
+  /** @param {string} botId */
+  const choose = async (botId) => {
+    await directory.load(botId);
+    const bot = directory.account(botId);
+    if (bot) onChoose(bot);
+    else setText(status, 'That account could not be loaded. Try again.');
+  };
+  admin.client.call('ListCommands', {}, CALL_OPTIONS).then(({ commands }) => {
+    for (const botId of [...new Set(commands.map((command) => command.botId))].sort()) {
+      const choice = button('', () => choose(botId), 'row-button');
+      const names = commands.filter((command) => command.botId === botId).map(({ name }) => `/${name}`);
+      choice.append(avatar(botId), make('span', { class: 'row-text' }, nameElement(botId), ' ', make('small', {}, names.join(' '))));
+      list.append(make('li', {}, choice));
+    }
+    setText(status, `${commands.length === 0 ? 'No app has commands yet. ' : ''}An app without commands is listed under “People”.`);
+  }, (error) => setText(status, `The list could not be loaded. ${describe(error)}`));
+  const add = button('Add an app', () => showNewApp(admin, show, onBack), 'button primary');
+  add.id = 'add-app-button';
+  return make('div', {}, make('div', { class: 'list-head' }, section('Apps', 'An app is a bot with commands and buttons, such as one that was written for Slack.'), add), list, status);
+}
+
+/**
+ * For the page of a bot that is enabled: ListCommands leaves out those of a disabled one.
+ * @param {Client} client
+ * @param {string} botId
+ */
+export function appSections(client, botId) {
+  const content = make('div', {}, make('p', { class: 'part-note', role: 'status' }, 'Loading…'));
+  client.call('ListCommands', {}, CALL_OPTIONS).then(({ commands }) => {
+    const editor = commandEditor(commands.filter((command) => command.botId === botId));
+    const action = () => client.call('SetCommands', { botId, commands: editor.read() }, CALL_OPTIONS).then(() => 'Saved.');
+    content.replaceChildren(form({ id: 'commands-form', submit: 'Save commands', action, look: '' }, editor.element));
+  }, (error) => setText(content.firstChild, `The commands could not be loaded. ${describe(error)}`));
+  return [
+    section('App', 'Saving commands, even none, makes this bot an app, which can find people and write to them directly. A bot that was written for Slack cannot list its commands itself.', content),
+    section('Environment variables', 'For a bot that was written for Slack. This creates a token that never expires.',
+      form({ id: 'variables-form', submit: 'Create variables', action: () => newVariables(client, botId), look: '' })),
+  ];
+}

@@ -1,0 +1,51 @@
+// Connects bots' commands, buttons and private answers to the rest of the web UI.
+import { AnswerRows } from './answer_rows.js';
+import { Answers } from './answers.js';
+import { BotCommands } from './bot_commands.js';
+import { Buttons } from './buttons.js';
+import { perFrame } from '../lib/dom.js';
+import { Interactions } from './interactions.js';
+import { botButtons } from '../messages/message_view.js';
+
+/**
+ * @typedef {object} Parts
+ * @property {import('../raftogram.js').Client} client
+ * @property {import('../channels/channels.js').Channels} channels
+ * @property {import('../messages/timeline.js').Timeline} timeline
+ */
+
+export class Apps {
+  commands;
+  #answers;
+  #interactions;
+  #buttons;
+
+  /** @param {Parts} parts */
+  constructor(parts) {
+    const { client, timeline } = parts;
+    const onChange = perFrame(() => {
+      timeline.keepingPlace(() => this.#buttons.refresh());
+      timeline.scheduleSettle();
+    });
+    const interactions = new Interactions(parts, onChange);
+    this.#interactions = interactions;
+    this.#answers = new Answers(client, (channelId, messages) => {
+      interactions.sawDirect(channelId, messages);
+      onChange();
+    });
+    this.#buttons = new Buttons(parts, interactions);
+    this.commands = new BotCommands(client, interactions);
+    const rows = new AnswerRows(timeline, this.#answers, interactions);
+    timeline.asidesOf = () => rows.list();
+    botButtons.elementOf = (place, message) => this.#buttons.elementOf(place, message);
+  }
+
+  /** @param {import('../raftogram.js').ChannelChange[]} changes of the sidebar's watch */
+  watched(changes) { this.#answers.watched(changes); }
+
+  /** A channel may have been archived. */
+  channelsChanged() { this.#buttons.refresh(); }
+
+  /** @param {(channelId: string) => boolean} isGone */
+  forget(isGone) { this.#interactions.forget(isGone); }
+}

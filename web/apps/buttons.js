@@ -1,0 +1,77 @@
+// Draws the buttons of a bot's message, with the state of the user's presses.
+import { withVisibleControls } from '../lib/bidi.js';
+import { make, setText } from '../lib/dom.js';
+import { explain } from '../lib/format.js';
+import { messageKey } from './interactions.js';
+import { nameText } from '../people/names.js';
+
+/** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */
+/** @typedef {import('./interactions.js').Interaction} Interaction */
+/** @typedef {{channelId: string, shownIn?: string}} Place a private answer is shown in another channel than its own */
+
+/** @type {Record<string, string>} */
+const LOOKS = { PRIMARY: 'button primary', DANGER: 'button danger' };
+
+/** @param {Interaction} [interaction] */
+const isPending = (interaction) => interaction?.state === 'sending' || interaction?.state === 'waiting';
+
+/**
+ * What to say about a command or a press; empty once the bot has responded.
+ * @param {Interaction} interaction
+ */
+export function progressOf({ state, botId, error }) {
+  if (state === 'failed') return `That did not work: ${explain(error)}.`;
+  if (state === 'silent') return `${nameText(botId)} has not responded yet. It may not be running.`;
+  return state === 'answered' ? '' : `Waiting for ${nameText(botId)}…`;
+}
+
+export class Buttons {
+  #channels;
+  #interactions;
+  /** @type {WeakMap<Element, () => void>} */
+  #refreshes = new WeakMap();
+
+  /**
+   * @param {import('./apps.js').Parts} parts
+   * @param {import('./interactions.js').Interactions} interactions
+   */
+  constructor({ channels }, interactions) {
+    this.#channels = channels;
+    this.#interactions = interactions;
+  }
+
+  refresh() { for (const element of document.getElementsByClassName('bot-buttons')) this.#refreshes.get(element)?.(); }
+
+  /**
+   * @param {Place} place
+   * @param {StoredMessage} message with the buttons of its latest edit
+   * @returns {HTMLElement}
+   */
+  elementOf(place, message) {
+    const key = messageKey(place.channelId, message.sequence);
+    const pressOf = (/** @type {string} */ actionId) => this.#interactions.all.findLast((other) => other.key === key + actionId);
+    const status = make('p', { class: 'bot-progress', role: 'status' });
+    const buttons = (message.buttons ?? []).map(({ actionId, label, style }) => {
+      const text = withVisibleControls(label);
+      /** @type {HTMLButtonElement} */
+      const button = make('button', { type: 'button', class: LOOKS[style ?? ''] ?? 'button' }, make('bdi', {}, text));
+      button.addEventListener('click', () => { if (!isPending(pressOf(actionId))) this.#interactions.press(place, message, actionId); });
+      return { actionId, button };
+    });
+    const element = make('div', { class: 'bot-buttons' }, make('div', { role: 'group', 'aria-label': 'Buttons' }, ...buttons.map(({ button }) => button)), status);
+    const refresh = () => {
+      const isArchived = Boolean(this.#channels.get(place.shownIn ?? place.channelId)?.isArchived);
+      for (const { actionId, button } of buttons) {
+        button.disabled = isArchived;
+        button.title = isArchived ? 'This channel is archived.' : '';
+        button.ariaDisabled = isPending(pressOf(actionId)) ? 'true' : null; // `disabled` would drop the focus
+      }
+      const last = this.#interactions.all.findLast((other) => other.key.startsWith(key));
+      status.dataset.state = last?.state ?? '';
+      setText(status, last ? progressOf(last) : '');
+    };
+    this.#refreshes.set(element, refresh);
+    refresh();
+    return element;
+  }
+}
