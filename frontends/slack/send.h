@@ -13,6 +13,8 @@ struct slack_send {
     bool is_broadcast;        /* the reply also appears in the channel */
     /* Not NULL: the message goes to the direct channel with this user, and is about channel_id. */
     const char *only_for;
+    char **file_ids; /* uploads to attach; with any, the message needs no text */
+    size_t file_count;
     const char *client_message_id; /* NULL: a random one */
     bool may_fail; /* as with slack_try(); content that is refused ends the call in any case */
 };
@@ -20,5 +22,11 @@ struct slack_send {
 /* `next` finds a SendMessageResponse in call->exchange.response. The content is converted once, so
  * `next` may send it elsewhere after a failure. Its warnings go into the call's result. */
 void slack_send(struct slack_call *call, const struct slack_send *send, slack_step *next);
+/* After it has succeeded: the channel that has the message. */
+const char *slack_sent_channel_id(struct slack_call *call);
+
+#define SLACK_MESSAGE_ID_BYTES (sizeof("slack-") + 32)
+/* The exchange repeats a send after a change of leader, which is safe only with such an id. */
+void slack_new_message_id(char out[SLACK_MESSAGE_ID_BYTES]);
 
 #endif

@@ -1,0 +1,133 @@
+#include "slack/send.h"
+
+#include "base/hex.h"
+#include "base/random.h"
+#include "base/unconst.h"
+#include "slack/content.h"
+
+struct sending {
+    struct slack_send send;
+    slack_step *next;
+    const char *channel_id; /* of the latest attempt */
+    bool is_read;
+    const char *error; /* of the content */
+    struct slack_content content;
+};
+
+static void finish_sending(void *state)
+{
+    slack_content_finish(&((struct sending *)state)->content);
+}
+
+static const struct slack_state_kind sending_kind = {sizeof(struct sending), finish_sending};
+
+void slack_new_message_id(char out[SLACK_MESSAGE_ID_BYTES])
+{
+    uint8_t unique[(SLACK_MESSAGE_ID_BYTES - sizeof("slack-")) / 2];
+    random_bytes(unique, sizeof(unique));
+    memcpy(out, "slack-", sizeof("slack-"));
+    (void)hex_write(unique, sizeof(unique), out + strlen(out));
+    out[SLACK_MESSAGE_ID_BYTES - 1] = '\0';
+}
+
+const char *slack_sent_channel_id(struct slack_call *call)
+{
+    const struct sending *sending = slack_state(call, &sending_kind);
+    return sending->channel_id;
+}
+
+static void submit(struct slack_call *call, const char *channel_id, const char *about_channel_id)
+{
+    struct sending *sending = slack_state(call, &sending_kind);
+    const struct slack_send *send = &sending->send;
+    char id[SLACK_MESSAGE_ID_BYTES];
+    slack_new_message_id(id);
+    sending->channel_id = channel_id;
+
+    Raftogram__V1__SendMessageRequest request = RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;
+    if (send->kind != RAFTOGRAM__V1__MESSAGE_KIND__DELETE) {
+        slack_content_fill(&sending->content, &request);
+    }
+    request.channel_id = unconst(channel_id);
+    request.about_channel_id = unconst(about_channel_id);
+    request.client_message_id =
+        send->client_message_id != NULL ? unconst(send->client_message_id) : id;
+    request.kind = send->kind;
+    request.file_ids = send->file_ids;
+    request.n_file_ids = send->file_count;
+    if (send->only_for == NULL) {
+        request.target_sequence = send->target_sequence;
+        request.in_thread =
+            send->kind == RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE && send->target_sequence != 0;
+        request.also_in_channel = request.in_thread && send->is_broadcast;
+    }
+    call->may_fail = send->may_fail;
+    slack_request(call, DISPATCH_SEND_MESSAGE, &request.base, sending->next);
+}
+
+/* In the direct channel itself, an ordinary message is as private. */
+static void on_direct(struct slack_call *call)
+{
+    const struct sending *sending = slack_state(call, &sending_kind);
+    const Raftogram__V1__OpenDirectResponse *opened = call->exchange.response;
+    if (opened == NULL) {
+        sending->next(call);
+        return;
+    }
+    const char *direct_id = slack_copy(call, bytes_of_text(opened->channel->channel_id));
+    const char *about_id = sending->send.channel_id;
+    submit(call, direct_id, strcmp(direct_id, about_id) != 0 ? about_id : "");
+}
+
+static void address(struct slack_call *call)
+{
+    const struct sending *sending = slack_state(call, &sending_kind);
+    if (sending->send.only_for == NULL) {
+        submit(call, sending->send.channel_id, "");
+        return;
+    }
+    Raftogram__V1__OpenDirectRequest request = RAFTOGRAM__V1__OPEN_DIRECT_REQUEST__INIT;
+    char *user_id = unconst(sending->send.only_for);
+    request.user_ids = &user_id;
+    request.n_user_ids = 1;
+    call->may_fail = sending->send.may_fail;
+    slack_request(call, DISPATCH_OPEN_DIRECT, &request.base, on_direct);
+}
+
+static void read_content(struct slack_call *call)
+{
+    struct sending *sending = slack_state(call, &sending_kind);
+    sending->error = slack_content_read(&sending->content, call->arguments);
+}
+
+static void on_content(struct slack_call *call)
+{
+    struct sending *sending = slack_state(call, &sending_kind);
+    if (sending->error != NULL &&
+        (sending->send.file_count == 0 || strcmp(sending->error, "no_text") != 0)) {
+        slack_fail(call, sending->error, NULL);
+        return;
+    }
+    sending->is_read = true;
+    slack_charge(call, 2 * sending->content.text.capacity); /* the exchange keeps a copy */
+    for (size_t i = 0; i < json_array_size(sending->content.warnings); i++) {
+        slack_warn(call, json_string_value(json_array_get(sending->content.warnings, i)));
+    }
+    address(call);
+}
+
+void slack_send(struct slack_call *call, const struct slack_send *send, slack_step *next)
+{
+    struct sending *sending = slack_state(call, &sending_kind);
+    if (sending == NULL) {
+        slack_ok(call);
+        return;
+    }
+    sending->send = *send;
+    sending->next = next;
+    if (sending->is_read || send->kind == RAFTOGRAM__V1__MESSAGE_KIND__DELETE) {
+        address(call);
+    } else {
+        slack_work(call, read_content, on_content);
+    }
+}

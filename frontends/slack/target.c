@@ -1,0 +1,77 @@
+#include "slack/target.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+
+struct target {
+    struct slack_place place;
+    const char *ts;
+    slack_step *next;
+};
+
+static void finish_target(void *state)
+{
+    slack_place_finish(&((struct target *)state)->place);
+}
+
+static const struct slack_state_kind target_kind = {sizeof(struct target), finish_target};
+
+struct slack_place *slack_target(struct slack_call *call)
+{
+    struct target *target = slack_state(call, &target_kind);
+    return target != NULL ? &target->place : NULL;
+}
+
+static void on_channel(struct slack_call *call)
+{
+    struct target *target = slack_state(call, &target_kind);
+    call->next = target->next;
+    slack_find_message(&call->exchange, &target->place, target->ts);
+}
+
+void slack_find_target(struct slack_call *call, const char *ts_name, slack_step *next)
+{
+    struct target *target = slack_state(call, &target_kind);
+    if (target == NULL) {
+        slack_ok(call);
+        return;
+    }
+    target->ts = slack_text(call, ts_name);
+    target->next = next;
+    call->next = on_channel;
+    slack_find_channel(&call->exchange, &target->place, slack_text(call, "channel"));
+}
+
+void slack_find_item(struct slack_call *call, slack_step *next)
+{
+    const char *ts = slack_text(call, "timestamp");
+    struct slack_moment moment;
+    if (ts[0] == '\0' || slack_text(call, "channel")[0] == '\0') {
+        slack_fail(call, "no_item_specified", "name a message by channel and timestamp");
+    } else if (!slack_read_ts(ts, &moment)) {
+        slack_fail(call, "bad_timestamp", NULL);
+    } else {
+        slack_find_target(call, "timestamp", next);
+    }
+}
+
+void slack_put_permalink(struct slack_call *call, json_t *object)
+{
+    const struct slack_place *place = slack_target(call);
+    struct buf url = {0};
+    buf_printf(&url, "%s#", call->base_url);
+    for (const char *at = place->channel->channel_id; *at != '\0'; at++) {
+        if (isalnum((uint8_t)*at) || strchr("-_.~", *at) != NULL) {
+            buf_append_byte(&url, (uint8_t)*at);
+        } else {
+            buf_printf(&url, "%%%02X", (uint8_t)*at);
+        }
+    }
+    if (place->message->place_case == RAFTOGRAM__V1__STORED_MESSAGE__PLACE_IS_THREAD_ONLY) {
+        buf_printf(&url, "/%" PRIu64 "/thread", place->message->thread_sequence);
+    }
+    buf_printf(&url, "/%" PRIu64, place->sequence);
+    slack_put_text(call, object, "permalink", buf_text(&url));
+    call->lacks_memory |= buf_failed(&url);
+    buf_finish(&url);
+}
