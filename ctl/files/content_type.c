@@ -2,6 +2,7 @@
  * broken image. The tables are built in, so that the result is the same on every machine. */
 #include "files/content_type.h"
 
+#include "base/media_type.h"
 #include "chat/files/file.h"
 
 #include <string.h>
@@ -20,62 +21,6 @@ static const struct {
     {"GIF89a", "image/gif"},
     {"RIFF????WEBP", "image/webp"},
     {"%PDF-", "application/pdf"},
-};
-
-static const struct {
-    const char *extension;
-    const char *type;
-} extensions[] = {
-    {"7z", "application/x-7z-compressed"},
-    {"aac", "audio/aac"},
-    {"avi", "video/x-msvideo"},
-    {"avif", "image/avif"},
-    {"bmp", "image/bmp"},
-    {"css", "text/css"},
-    {"csv", "text/csv"},
-    {"doc", "application/msword"},
-    {"docx", "application/vnd.openxmlformats-officedocument.wordprocessingml.document"},
-    {"eml", "message/rfc822"},
-    {"flac", "audio/flac"},
-    {"gz", "application/gzip"},
-    {"heic", "image/heic"},
-    {"htm", "text/html"},
-    {"html", "text/html"},
-    {"ics", "text/calendar"},
-    {"js", "text/javascript"},
-    {"json", "application/json"},
-    {"log", "text/plain"},
-    {"m4a", "audio/mp4"},
-    {"m4v", "video/mp4"},
-    {"md", "text/markdown"},
-    {"mkv", "video/x-matroska"},
-    {"mov", "video/quicktime"},
-    {"mp3", "audio/mpeg"},
-    {"mp4", "video/mp4"},
-    {"odp", "application/vnd.oasis.opendocument.presentation"},
-    {"ods", "application/vnd.oasis.opendocument.spreadsheet"},
-    {"odt", "application/vnd.oasis.opendocument.text"},
-    {"ogg", "audio/ogg"},
-    {"opus", "audio/ogg"},
-    {"ppt", "application/vnd.ms-powerpoint"},
-    {"pptx", "application/vnd.openxmlformats-officedocument.presentationml.presentation"},
-    {"rtf", "application/rtf"},
-    {"svg", "image/svg+xml"},
-    {"tar", "application/x-tar"},
-    {"tgz", "application/gzip"},
-    {"tif", "image/tiff"},
-    {"tiff", "image/tiff"},
-    {"txt", "text/plain"},
-    {"wav", "audio/wav"},
-    {"webm", "video/webm"},
-    {"xls", "application/vnd.ms-excel"},
-    {"xlsx", "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"},
-    {"xml", "application/xml"},
-    {"xz", "application/x-xz"},
-    {"yaml", "application/yaml"},
-    {"yml", "application/yaml"},
-    {"zip", "application/zip"},
-    {"zst", "application/zstd"},
 };
 
 static bool has_signature(struct bytes start, const char *pattern)
@@ -128,11 +73,9 @@ const char *content_type_of(const char *name, const char *claim, struct bytes st
     if (claim != NULL && is_informative(claim)) {
         return claim;
     }
-    const char *dot = strrchr(name, '.');
-    for (size_t i = 0; dot != NULL && i < sizeof(extensions) / sizeof(extensions[0]); i++) {
-        if (strcasecmp(dot + 1, extensions[i].extension) == 0) {
-            return extensions[i].type;
-        }
+    const char *type = media_type_of_name(name);
+    if (type != NULL) {
+        return type;
     }
     return is_text(start) || (claim != NULL && strcasecmp(claim, "text/plain") == 0)
                ? "text/plain"
