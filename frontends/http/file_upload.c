@@ -7,6 +7,7 @@
 #include "raftogram/v1/messaging.pb-c.h"
 #include "json/json.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <strings.h>
 
@@ -26,7 +27,9 @@ struct file_upload {
     struct http1_responder responder;
     struct upload upload;
     struct session *session;
-    struct form *form; /* NULL: the body is the file */
+    struct form *form;                            /* NULL: the body is the file */
+    const struct dispatch_upload_head *announced; /* NULL: the request describes the file */
+    void (*done)(const struct dispatch_upload_head *announced);
     bool was_opened;
 };
 
@@ -64,6 +67,9 @@ static void destroy(struct file_upload *self)
         buf_finish(&self->form->name);
         free(self->form);
     }
+    if (self->announced != NULL) {
+        self->done(self->announced);
+    }
     free(self);
 }
 
@@ -82,7 +88,10 @@ static void on_ended(struct upload *upload, const Raftogram__V1__File *file,
 {
     struct file_upload *self = CONTAINER_OF(upload, struct file_upload, upload);
     struct answer answer = {.status = 200, .content_type = "application/json"};
-    if (file != NULL) {
+    if (file != NULL && self->announced != NULL) {
+        answer.content_type = "text/plain; charset=utf-8";
+        buf_printf(&answer.body, "OK - %" PRIu64, file->size);
+    } else if (file != NULL) {
         json_encode(&file->base, JSON_NAMES_CAMEL, &answer.body);
     } else {
         refuse(status, &answer);
@@ -105,6 +114,7 @@ static bool open_upload(struct file_upload *self, const struct dispatch_upload_h
     static const struct upload_events events = {
         .writable = on_writable, .ended = on_ended, .closed = on_closed};
     struct session *session = self->session;
+    head = self->announced != NULL ? self->announced : head;
     self->upload = (struct upload){
         .events = &events, .port = session->frontend->port, .loop = session->client.loop};
     self->was_opened = upload_open(&self->upload, session->frontend->dispatch,
@@ -245,8 +255,8 @@ static bool begin_plain(struct file_upload *self, const struct http_head *head,
 {
     struct buf channel_id = {0};
     struct buf name = {0};
-    if (read_argument(head, "channel", &channel_id, status) &&
-        read_argument(head, "name", &name, status)) {
+    if (self->announced != NULL || (read_argument(head, "channel", &channel_id, status) &&
+                                    read_argument(head, "name", &name, status))) {
         const struct dispatch_upload_head file = {.channel_id = buf_bytes(&channel_id),
                                                   .name = buf_bytes(&name),
                                                   .content_type = head->content_type,
@@ -270,9 +280,9 @@ static bool begin_form(struct file_upload *self, const struct http_head *head,
         client_set_overloaded(status, "out of memory");
         return false;
     }
-    if (!read_argument(head, "channel", &form->channel_id, status) ||
-        (http_find_argument(head->query, "name", &name) &&
-         !read_argument(head, "name", &form->name, status))) {
+    if (self->announced == NULL && (!read_argument(head, "channel", &form->channel_id, status) ||
+                                    (http_find_argument(head->query, "name", &name) &&
+                                     !read_argument(head, "name", &form->name, status)))) {
         return false;
     }
     http_form_init(&form->parser, head->content_type);
@@ -285,23 +295,31 @@ static bool begin_form(struct file_upload *self, const struct http_head *head,
     return true;
 }
 
-bool file_upload_serve(const struct request *request, struct answer *answer)
+bool file_upload_serve_announced(struct session *session, const struct dispatch_upload_head *file,
+                                 void (*done)(const struct dispatch_upload_head *file),
+                                 struct answer *answer)
 {
-    const struct http_head *head = request->head;
-    if (!connect_accept_origin(request, answer) || !accept_encoding(head, answer)) {
-        return false;
-    }
+    const struct http_head *head = &session->http.filter.head;
     struct dispatch_status status;
     struct file_upload *self = malloc(sizeof(*self));
     if (self == NULL) {
         client_set_overloaded(&status, "out of memory");
         refuse(&status, answer);
+        if (file != NULL) {
+            done(file);
+        }
         return false;
     }
     *self = (struct file_upload){
         .responder = {.body = on_body, .body_end = on_body_end, .late = on_late, .gone = on_gone},
-        .session = request->session,
+        .session = session,
+        .announced = file,
+        .done = done,
     };
+    if (!accept_encoding(head, answer)) {
+        destroy(self);
+        return false;
+    }
     bool has_begun = http_form_is_type(head->content_type) ? begin_form(self, head, &status)
                                                            : begin_plain(self, head, &status);
     if (!has_begun) {
@@ -309,4 +327,10 @@ bool file_upload_serve(const struct request *request, struct answer *answer)
         refuse(&status, answer);
     }
     return has_begun;
+}
+
+bool file_upload_serve(const struct request *request, struct answer *answer)
+{
+    return connect_accept_origin(request, answer) &&
+           file_upload_serve_announced(request->session, NULL, NULL, answer);
 }

@@ -18,6 +18,12 @@ bool files_serve(const struct request *request, struct answer *answer);
 bool avatar_serve(const struct request *request, const char *rest, struct answer *answer);
 bool logo_serve(const struct request *request, const char *version, struct answer *answer);
 bool file_upload_serve(const struct request *request, struct answer *answer);
+struct dispatch_upload_head;
+/* For an upload that was announced: `file` describes it, whatever the request says, and must last
+ * until `done`. That always runs, also if this returns false. The response is plain text. */
+bool file_upload_serve_announced(struct session *session, const struct dispatch_upload_head *file,
+                                 void (*done)(const struct dispatch_upload_head *file),
+                                 struct answer *answer);
 bool file_download_serve(const struct request *request, const char *file_id, struct answer *answer);
 
 #endif

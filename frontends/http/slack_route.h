@@ -21,4 +21,12 @@ void slack_route_respond(struct client_session *client, struct slack_response re
 /* Makes the answer a refusal in Slack's form. `message` may be NULL. */
 void slack_route_refuse(struct answer *answer, int status, const char *error, const char *message);
 
+/* ---- slack_files.c, slack_response_url.c ---- */
+
+size_t slack_route_accept_upload(const struct request *request);
+bool slack_route_serve_upload(const struct request *request, struct answer *answer);
+bool slack_route_serve_download(const struct request *request, struct answer *answer);
+size_t slack_route_accept_response(const struct request *request);
+bool slack_route_serve_response(const struct request *request, struct answer *answer);
+
 #endif

@@ -103,7 +103,7 @@ void slack_fail_status(struct slack_call *call)
 /* The stock clients log a message that begins with "[ERROR]". */
 struct slack_response slack_refusal(int http_status, const char *error, const char *message)
 {
-    struct slack_response response = {.http_status = http_status};
+    struct slack_response response = {.http_status = http_status, .is_error = true};
     response.retry_after_s = http_status == 429 || http_status == 503;
     buf_append_text(&response.body, "{\"ok\":false,\"error\":");
     json_append_string(&response.body, bytes_of_text(error));

@@ -25,7 +25,8 @@ struct slack_response {
     int http_status;
     uint32_t retry_after_s; /* 0: no such header */
     bool is_last;           /* the connection must end */
-    struct buf body;        /* JSON */
+    bool is_error;
+    struct buf body; /* JSON */
 };
 
 /* Takes ownership of the body. */

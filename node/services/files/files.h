@@ -62,6 +62,9 @@ struct dispatch_upload_events {
     void *context;
 };
 
+/* Checks the name, type and size of a file as dispatch_upload_open() will. */
+bool dispatch_upload_check(const struct dispatch *dispatch, const struct dispatch_upload_head *head,
+                           struct dispatch_status *status);
 /* Copies `caller` and `head`. `*out` is valid until dispatch_upload_close().
  * Errors: ERR_CLOSED (refused: `status` says why). */
 int dispatch_upload_open(struct dispatch *dispatch, const struct dispatch_caller *caller,

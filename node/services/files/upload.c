@@ -41,12 +41,9 @@ bool upload_may_be_unbound(struct dispatch *dispatch, struct principal *caller)
            !reach_is_stranger(dispatch, caller, &to_private_channel);
 }
 
-static bool check_head(struct dispatch *dispatch, const struct dispatch_caller *caller,
-                       const struct dispatch_upload_head *head, struct dispatch_status *status)
+bool dispatch_upload_check(const struct dispatch *dispatch, const struct dispatch_upload_head *head,
+                           struct dispatch_status *status)
 {
-    if (!access_identify(dispatch, caller, dispatch_method(DISPATCH_UPLOAD_FILE), status)) {
-        return false;
-    }
     const char *invalid = find_invalid_field(head);
     if (dispatch->options.file_quota_bytes == 0) {
         dispatch_status_of_refusal(COMMAND_FILES_DISABLED, status);
@@ -98,7 +95,8 @@ int dispatch_upload_open(struct dispatch *dispatch, const struct dispatch_caller
 {
     struct client *client = NULL;
     struct client *uploader = NULL;
-    if (!check_head(dispatch, caller, head, status) ||
+    if (!access_identify(dispatch, caller, dispatch_method(DISPATCH_UPLOAD_FILE), status) ||
+        !dispatch_upload_check(dispatch, head, status) ||
         !clients_enter(dispatch->clients, caller, CLIENT_CALL, &client, status)) {
         goto refuse;
     }

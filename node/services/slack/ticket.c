@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#define TICKET_BYTES_MAX 640
+#define TICKET_BYTES_MAX 896
 
 struct wire {
     struct bytes token_id;
@@ -17,6 +17,7 @@ struct wire {
     uint64_t first_number;
     struct bytes second; /* a channel, or a file's name */
     uint64_t second_number;
+    struct bytes about;
 };
 
 static const struct record_field fields[] = {
@@ -27,6 +28,7 @@ static const struct record_field fields[] = {
     RECORD_NUMBER(wire, first_number),
     RECORD_BYTES(wire, second, TICKET_CHANNEL_ID_BYTES_MAX),
     RECORD_NUMBER(wire, second_number),
+    RECORD_BYTES(wire, about, TICKET_CHANNEL_ID_BYTES_MAX),
 };
 
 static bool sign(const struct ticket_signer *signer, struct bytes content,
@@ -45,6 +47,7 @@ void ticket_append(const struct ticket_signer *signer, const struct ticket *tick
         wire.first_number = ticket->response.direct_sequence;
         wire.second = bytes_of_text(ticket->response.channel_id);
         wire.second_number = ticket->response.sequence;
+        wire.about = bytes_of_text(ticket->response.about_channel_id);
     } else if (ticket->purpose == TICKET_UPLOAD) {
         wire.first = (struct bytes){ticket->upload.file_id, sizeof(ticket->upload.file_id)};
         wire.first_number = ticket->upload.size;
@@ -98,7 +101,8 @@ bool ticket_parse(struct bytes text, struct ticket *ticket, uint8_t token_id[TIC
     ticket->response.direct_sequence = wire.first_number;
     ticket->response.sequence = wire.second_number;
     return copy(ticket->response.direct_channel_id, TICKET_CHANNEL_ID_BYTES_MAX, wire.first) &&
-           copy(ticket->response.channel_id, TICKET_CHANNEL_ID_BYTES_MAX, wire.second);
+           copy(ticket->response.channel_id, TICKET_CHANNEL_ID_BYTES_MAX, wire.second) &&
+           copy(ticket->response.about_channel_id, TICKET_CHANNEL_ID_BYTES_MAX, wire.about);
 }
 
 bool ticket_is_signed(const struct ticket_signer *signer, struct bytes text)

@@ -24,6 +24,8 @@ struct ticket_response {
     uint64_t direct_sequence;
     char channel_id[TICKET_CHANNEL_ID_BYTES_MAX + 1]; /* interaction.channel_id */
     uint64_t sequence;                                /* interaction.sequence; 0: a command */
+    /* Of a press on a private answer: that answer's about_channel_id. Else empty. */
+    char about_channel_id[TICKET_CHANNEL_ID_BYTES_MAX + 1];
 };
 
 struct ticket_upload {

@@ -14,13 +14,14 @@ struct upload {
     int64_t now_ms;
     uint8_t tag[FILE_TAG_BYTES];
     const char *bucket;
+    uint64_t attempt;
 };
 
 static const uint8_t hash[FILE_HASH_BYTES] = {7};
 
 static struct upload upload_of(const char *sender, uint8_t id, uint64_t size)
 {
-    return (struct upload){sender, "c", {id}, size, NOW_MS, {1}, "bucket/"};
+    return (struct upload){sender, "c", {id}, size, NOW_MS, {1}, "bucket/", 0};
 }
 
 static enum command_outcome step(struct fixture *f, const struct upload *upload,
@@ -45,6 +46,7 @@ static enum command_outcome step(struct fixture *f, const struct upload *upload,
     command.is_of_bucket = file_operation_is_of_bucket(operation);
     command.channel_id = bytes_of_text(upload->channel);
     command.timestamp_ms = upload->now_ms;
+    command.attempt = upload->attempt;
     enum command_outcome outcome = apply(f, command).outcome;
     buf_finish(&value);
     return outcome;
@@ -200,6 +202,34 @@ static void test_only_the_uploader_attaches_once_in_its_channel(void **state)
     assert_int_equal(apply(f, attaching(&upload)).outcome, COMMAND_FILE_NOT_FOUND);
     assert_int_equal(step(f, &upload, FILE_ABORT, 0, 0), COMMAND_OK);
     assert_usage(f, 1, 10);
+}
+
+static void test_an_upload_without_a_channel_gets_that_of_its_message(void **state)
+{
+    struct fixture *f = *state;
+    struct upload upload = upload_of("ann", 1, 10);
+    const struct command message = attaching(&upload);
+    upload.channel = "";
+    upload.attempt = 3;
+    struct upload again = upload, unused = upload;
+    again.attempt = 5;
+    unused.id[0] = 2;
+    assert_int_equal(step(f, &upload, FILE_BEGIN, 0, 0), COMMAND_OK);
+    assert_int_equal(step(f, &again, FILE_BEGIN, 0, 0), COMMAND_UPLOAD_LOST);
+    assert_int_equal(step(f, &again, FILE_WRITE, 0, 10), COMMAND_UPLOAD_LOST);
+    assert_int_equal(step(f, &again, FILE_ABORT, 0, 0), COMMAND_UPLOAD_LOST);
+    assert_int_equal(store(f, upload), COMMAND_OK);
+    assert_int_equal(store(f, unused), COMMAND_OK);
+    assert_int_equal(sweep(f, NOW_MS + FILE_UNATTACHED_MS - 1), 0);
+    assert_usage(f, 2, 20);
+
+    DONE(f, message);
+    assert_int_equal(store(f, again), COMMAND_UPLOAD_LOST);
+    assert_int_equal(sweep(f, NOW_MS + FILE_UNATTACHED_MS), 1);
+    assert_usage(f, 1, 10);
+    DONE(f, in_c(plain("ann", COMMAND_DELETE_CHANNEL)));
+    assert_int_equal(sweep(f, NOW_MS), 1);
+    assert_nothing_left(f);
 }
 
 static void test_a_refused_batch_attaches_nothing(void **state)
@@ -628,6 +658,7 @@ int main(void)
         WITH_CHAT(test_a_file_is_stored_whole_and_counts_in_its_channel),
         WITH_CHAT(test_a_file_with_a_gap_is_never_complete),
         WITH_CHAT(test_only_the_uploader_attaches_once_in_its_channel),
+        WITH_CHAT(test_an_upload_without_a_channel_gets_that_of_its_message),
         WITH_CHAT(test_a_refused_batch_attaches_nothing),
         WITH_CHAT(test_only_members_upload_to_a_private_channel),
         WITH_CHAT(test_the_quota_holds_for_known_and_unknown_sizes),

@@ -1,0 +1,251 @@
+/* The steps of a response: delete or replace the original, then send in the channel or privately.
+ */
+#include "slack/respond.h"
+
+#include "slack/place.h"
+#include "slack/send.h"
+#include "slack/tickets.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+struct response {
+    struct slack_call *call;
+    struct slack_tickets tickets;
+    struct ticket_response interaction;
+    struct slack_place place;
+    char client_message_id[TICKET_CHANNEL_ID_BYTES_MAX + 32]; /* empty: a random one */
+};
+
+static void finish(void *state)
+{
+    slack_place_finish(&((struct response *)state)->place);
+}
+
+static const struct slack_state_kind response_kind = {sizeof(struct response), finish};
+
+/* Where the person has seen the button, or typed the command. */
+static const char *shown_in(const struct ticket_response *interaction)
+{
+    return interaction->about_channel_id[0] != '\0' ? interaction->about_channel_id
+                                                    : interaction->channel_id;
+}
+
+static struct slack_send new_message(const struct response *response)
+{
+    const char *id = response->client_message_id;
+    return (struct slack_send){.kind = RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE,
+                               .channel_id = shown_in(&response->interaction),
+                               .client_message_id = id[0] != '\0' ? id : NULL};
+}
+
+/* ---- privately ---- */
+
+static void on_interaction(struct slack_call *call)
+{
+    const struct response *response = slack_state(call, &response_kind);
+    const Raftogram__V1__StoredMessage *message = lookup_found_target(&call->exchange);
+    if (message == NULL) {
+        slack_fail(call, "expired_url", "the interaction was deleted");
+        return;
+    }
+    struct slack_send send = new_message(response);
+    if (strcmp(send.channel_id, response->interaction.direct_channel_id) != 0) {
+        send.only_for = slack_copy(call, bytes_of_text(message->author_id));
+    }
+    slack_send(call, &send, slack_ok);
+}
+
+static void send_privately(struct slack_call *call)
+{
+    const struct response *response = slack_state(call, &response_kind);
+    call->next = on_interaction;
+    lookup_target(&call->exchange, response->interaction.direct_channel_id,
+                  response->interaction.direct_sequence);
+}
+
+/* After a failed step: the bot may not read or write there, or the message is gone. */
+static void fall_back(struct slack_call *call)
+{
+    const struct dispatch_status *status = &call->exchange.status;
+    if (status->code == DISPATCH_PERMISSION_DENIED || status->code == DISPATCH_NOT_FOUND ||
+        client_has_reason(status, "CHANNEL_ARCHIVED")) {
+        send_privately(call);
+    } else {
+        slack_fail_status(call);
+    }
+}
+
+static void on_sent(struct slack_call *call)
+{
+    if (call->exchange.status.code == DISPATCH_OK) {
+        slack_ok(call);
+    } else {
+        fall_back(call);
+    }
+}
+
+/* ---- in the channel ---- */
+
+static void send_in_channel(struct slack_call *call)
+{
+    const struct response *response = slack_state(call, &response_kind);
+    struct slack_send send = new_message(response);
+    if (call->exchange.status.code != DISPATCH_OK) {
+        fall_back(call);
+        return;
+    }
+    if (response->place.message != NULL) {
+        send.target_sequence = response->place.message->sequence;
+        send.is_broadcast = slack_flag(call, "reply_broadcast", false);
+    }
+    send.may_fail = true;
+    slack_send(call, &send, on_sent);
+}
+
+static void find_thread(struct slack_call *call)
+{
+    struct response *response = slack_state(call, &response_kind);
+    if (call->exchange.status.code != DISPATCH_OK) {
+        fall_back(call);
+        return;
+    }
+    call->next = send_in_channel;
+    call->may_fail = true;
+    slack_find_root(&call->exchange, &response->place, slack_text(call, "thread_ts"));
+}
+
+static void send_new(struct slack_call *call)
+{
+    struct response *response = slack_state(call, &response_kind);
+    if (strcmp(slack_text(call, "response_type"), "in_channel") != 0) {
+        send_privately(call);
+    } else if (slack_text(call, "thread_ts")[0] == '\0') {
+        send_in_channel(call);
+    } else {
+        call->next = find_thread;
+        call->may_fail = true;
+        slack_find_channel(&call->exchange, &response->place, shown_in(&response->interaction));
+    }
+}
+
+/* ---- the original ---- */
+
+static bool has_content(const struct slack_call *call)
+{
+    return slack_text(call, "text")[0] != '\0' || slack_text(call, "markdown_text")[0] != '\0' ||
+           json_array_size(slack_json(call, "blocks")) > 0 ||
+           json_array_size(slack_json(call, "attachments")) > 0;
+}
+
+static void send_any_content(struct slack_call *call)
+{
+    if (has_content(call)) {
+        send_new(call);
+    } else {
+        slack_ok(call);
+    }
+}
+
+/* A command has no original: its text is no message of the bot. */
+static void start(struct slack_call *call)
+{
+    const struct response *response = slack_state(call, &response_kind);
+    const bool deletes = slack_flag(call, "delete_original", false);
+    struct slack_send send = {.channel_id = response->interaction.channel_id,
+                              .target_sequence = response->interaction.sequence};
+    if (deletes && send.target_sequence == 0) {
+        send_any_content(call);
+    } else if (deletes) {
+        send.kind = RAFTOGRAM__V1__MESSAGE_KIND__DELETE;
+        slack_send(call, &send, send_any_content);
+    } else if (send.target_sequence != 0 && slack_flag(call, "replace_original", false)) {
+        send.kind = RAFTOGRAM__V1__MESSAGE_KIND__EDIT;
+        send.may_fail = true;
+        slack_send(call, &send, on_sent);
+    } else {
+        send_new(call);
+    }
+}
+
+void slack_respond(struct slack_call *call, const struct ticket_response *interaction)
+{
+    struct response *response = slack_state(call, &response_kind);
+    if (response == NULL) {
+        slack_ok(call);
+        return;
+    }
+    response->interaction = *interaction;
+    (void)snprintf(response->client_message_id, sizeof(response->client_message_id),
+                   "ack-%s-%" PRIu64, interaction->direct_channel_id, interaction->direct_sequence);
+    start(call);
+}
+
+/* ---- a response_url ---- */
+
+/* NULL: the call has ended. */
+static struct slack_call *call_after(struct slack_tickets *tickets)
+{
+    static const struct slack_error errors[] = {{"TICKET_USED", "used_url"},
+                                                {"TOKEN_EXPIRED", "expired_url"},
+                                                {"TOKEN_INVALID", "invalid_token"},
+                                                {0}};
+    struct slack_call *call = CONTAINER_OF(tickets, struct response, tickets)->call;
+    call->exchange.status = tickets->status;
+    if (call->is_abandoned) {
+        slack_fail(call, "request_timeout", NULL);
+    } else if (tickets->status.code != DISPATCH_OK) {
+        slack_fail(call, slack_error_name(errors, &tickets->status), tickets->status.message);
+    } else {
+        return call;
+    }
+    return NULL;
+}
+
+static void on_counted(struct slack_tickets *tickets)
+{
+    struct slack_call *call = call_after(tickets);
+    if (call != NULL) {
+        start(call);
+    }
+}
+
+static void count_use(struct slack_call *call)
+{
+    struct response *response = slack_state(call, &response_kind);
+    if (!has_content(call) && !slack_flag(call, "delete_original", false)) {
+        slack_fail(call, "no_text", NULL);
+        return;
+    }
+    response->tickets.done = on_counted;
+    slack_tickets_count_use(&response->tickets, call->session, &response->interaction);
+}
+
+static void on_redeemed(struct slack_tickets *tickets)
+{
+    struct slack_call *call = call_after(tickets);
+    if (call == NULL) {
+        return;
+    }
+    struct client_session *session = call->session;
+    if (!dispatch_take_seat(session->host->dispatch, &session->caller, &session->seat,
+                            &call->exchange.status)) {
+        slack_fail_status(call);
+        return;
+    }
+    net_set_owner(call->http->net, client_owner(session));
+    CONTAINER_OF(tickets, struct response, tickets)->interaction = tickets->ticket.response;
+    slack_read_arguments(call, count_use);
+}
+
+void slack_respond_to_url(struct slack_call *call, const char *ticket)
+{
+    struct response *response = slack_state(call, &response_kind);
+    if (response == NULL) {
+        slack_ok(call);
+        return;
+    }
+    response->call = call;
+    response->tickets.done = on_redeemed;
+    slack_tickets_redeem(&response->tickets, call->session, TICKET_RESPONSE, bytes_of_text(ticket));
+}
