@@ -29,6 +29,7 @@ extern const struct record_type *const notification_records[];
 extern const struct record_type *const second_factor_records[];
 extern const struct record_type *const app_records[];
 extern const struct record_type *const interaction_records[];
+extern const struct record_type *const slack_records[];
 extern const struct record_type *const ticket_records[];
 
 static const struct record_type *const *const features[] = {
@@ -38,7 +39,8 @@ static const struct record_type *const *const features[] = {
     share_records,         push_records,        import_records, erasure_records,
     group_records,         guest_records,       trash_records,  move_records,
     organization_records,  admin_event_records, mail_records,   notification_records,
-    second_factor_records, app_records,         ticket_records, interaction_records,
+    second_factor_records, app_records,         slack_records,  ticket_records,
+    interaction_records,
 };
 
 const struct record_type *record_type_at(size_t index)

@@ -25,7 +25,7 @@ void ticket_command_encode(const struct ticket_change *change, struct buf *out)
     buf_finish(&value);
 }
 
-static bool decode(struct bytes value, struct ticket_change *out)
+bool ticket_change_decode(struct bytes value, struct ticket_change *out)
 {
     return record_decode(fields, RECORD_COUNT(fields), value, out) == 0 &&
            (out->secret.size == TICKET_SECRET_BYTES
@@ -70,7 +70,7 @@ static int apply(struct chat *chat, const struct command *command, struct comman
 {
     struct record_access records = {.chat = chat};
     struct ticket_change change;
-    if (!decode(command->value, &change)) {
+    if (!ticket_change_decode(command->value, &change)) {
         out->outcome = COMMAND_REFUSED;
     } else if (change.secret.size == 0) {
         struct private_id id;
@@ -89,7 +89,7 @@ static int apply(struct chat *chat, const struct command *command, struct comman
 static void describe(const struct command *command, struct buf *out)
 {
     struct ticket_change change;
-    if (decode(command->value, &change) && change.secret.size == 0) {
+    if (ticket_change_decode(command->value, &change) && change.secret.size == 0) {
         buf_append_text(out, " channel_id=");
         command_describe_text(change.channel_id, out);
         buf_printf(out, " sequence=%" PRIu64, change.sequence);

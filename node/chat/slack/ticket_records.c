@@ -5,7 +5,7 @@
 const struct record_type ticket_secret_record = {
     .name = "secret of Slack tickets",
     .format = 11,
-    .key = {KEY_TAG("Tk")},
+    .key = {KEY_TAG("cs")},
     .value = {VALUE_FIXED("secret", MEANS_SECRET, TICKET_SECRET_BYTES)},
     .on_export = NOT_EXPORTED,
     .if_lost = "left out; the URLs that Slack apps were given stop working",
