@@ -242,9 +242,12 @@ static json_t *normal_value(const char *name, json_t *value)
         if (text.size == 0) {
             return json_null();
         }
-        if (json_parse(text, &parsed, NULL) != ERR_INVALID) {
+        const int rc = json_parse(text, &parsed, NULL);
+        if (rc == ERR_NOMEM || json_is_array(parsed) || json_is_object(parsed) ||
+            json_is_null(parsed)) {
             return parsed;
         }
+        json_decref(parsed);
     }
     return json_incref(value);
 }
