@@ -17,6 +17,7 @@ make_team() {
         {
             sed "s|^\( *data_dir:\).*|\1 ./$folder/$node|" "conf/local/$node.yaml"
             cat <<END
+slack: {enabled: true}
 auth:
   mode: required
   accounts: {enabled: true, setup_code_file: ./$code, session_max: 365d}

@@ -193,6 +193,7 @@ void init_config_append(const struct init_cluster *cluster, const struct init_no
     }
     buf_append_text(out, "webhooks:\n  max_incoming_per_user: 500\n  max_outgoing_per_user: 100\n");
     buf_append_text(out, "search:\n  enabled: true\nmcp:\n  enabled: true\n");
+    buf_append_text(out, "slack:\n  enabled: true\n");
     if (cluster->acme.is_on) {
         buf_printf(out, "push:\n  contact: \"mailto:%s\"\n", cluster->acme.contact);
     }

@@ -374,6 +374,12 @@ static int start_frontends(struct daemon *daemon, char *error, size_t error_size
                  LOG_STR("event", "frontend_not_built"));
     }
 #endif
+#ifndef RAFTOGRAM_FRONTEND_SLACK
+    if (config->slack_enabled) {
+        log_warn("daemon", "slack.enabled is ignored: this program was built without Slack's API",
+                 LOG_STR("event", "frontend_not_built"));
+    }
+#endif
 #ifndef RAFTOGRAM_FRONTEND_IRC
     if (config->irc.bind_addr[0] != '\0') {
         log_warn("daemon", "irc.bind_addr is ignored: this program was built without IRC",

@@ -77,6 +77,7 @@ config:
   files: {quota: 5GiB, quota_per_user: 1GiB} # a quarter of storage.size: backups and snapshots copy the store
   webhooks: {max_incoming_per_user: 500, max_outgoing_per_user: 100}
   search: {enabled: true}
+  slack: {enabled: true} # for bots' API tokens, so it needs auth.accounts.enabled
   limits:
     per_client: {channels_per_day: 200, bytes_per_day: 512MiB} # with logins
 #    memory: 1GiB

@@ -99,6 +99,7 @@ static void test_values_are_compared_and_not_their_spelling(void **state)
                    "search.channels");
     expect_between(CLUSTER, CLUSTER "limits: {store_size: 252GiB}\nmcp: {enabled: true}\n",
                    "limits.store_size, mcp.enabled");
+    expect_between(CLUSTER, CLUSTER "slack: {enabled: true}\n", "slack.enabled");
     expect_between(CLUSTER, CLUSTER "raft: {snapshot_interval: 2m}\nsearch: {channels: ['*']}\n",
                    "");
 }
