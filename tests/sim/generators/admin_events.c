@@ -111,6 +111,7 @@ static void compare(const void *context, const struct team_replica *replica)
 
 const struct generator admin_events_generator = {
     .model_bytes = sizeof(struct model),
+    .knows_bots = true,
     .generate = generate,
     .follow = follow,
     .compare = compare,

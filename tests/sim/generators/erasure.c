@@ -158,6 +158,7 @@ static const char *find_open(const void *model, const struct team_state *state)
 const struct generator erasure_generator = {
     .weight = 3,
     .model_bytes = sizeof(struct model),
+    .knows_bots = true,
     .generate = generate,
     .follow = follow,
     .compare = compare,

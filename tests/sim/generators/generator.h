@@ -13,6 +13,7 @@
 
 #define TEAM_PEOPLE 6
 #define TEAM_STAYERS 3 /* the first people, who are never erased */
+#define TEAM_BOTS 2    /* beside the people; they are never disabled */
 #define TEAM_CHANNELS 7
 #define TEAM_PUBLIC_CHANNELS 3 /* the first ones */
 #define TEAM_MOVED_CHANNEL 5   /* begins when one of those is made private */
@@ -28,6 +29,7 @@ struct team_person {
  * in the trash is there. */
 struct team_state {
     struct team_person people[TEAM_PEOPLE];
+    bool has_bot[TEAM_BOTS];
     struct channel_info channels[TEAM_CHANNELS];
 };
 
@@ -71,6 +73,7 @@ struct generator {
     size_t model_bytes; /* the model starts zeroed */
     bool knows_trash;   /* otherwise `follow` does not see what the trash has refused */
     bool knows_policy;  /* the same for what a policy has refused */
+    bool knows_bots;    /* the same for the creation of a bot, and for its messages */
     /* Completes the draft. False: no command fits now. */
     bool (*generate)(void *model, struct team_draft *draft);
     /* The rest may be NULL. This one sees the commands of all generators. */
@@ -86,10 +89,12 @@ extern const struct generator *const team_generators[];
 /* ---- team.c ---- */
 
 struct bytes team_person_id(int person);
+struct bytes team_bot_id(int bot);
 /* The id as clients know it. */
 struct bytes team_channel_id(int channel);
 /* These return TEAM_NONE for any other id. */
 int team_find_person(struct bytes id);
+int team_find_bot(struct bytes id);
 int team_find_channel(struct bytes id);
 
 /* Fails the run unless the entry has this outcome. */

@@ -1,4 +1,5 @@
 /* The team's clients, which submit what the generators make, and the reference. */
+#include "chat/accounts/account_command.h"
 #include "chat/accounts/account_queries.h"
 #include "generators/admin_events.h"
 #include "generators/generator.h"
@@ -26,6 +27,7 @@ struct sim_team {
 /* ---- names ---- */
 
 static const char *const person_ids[TEAM_PEOPLE] = {"ann", "bob", "cat", "dan", "eve", "fay"};
+static const char *const bot_ids[TEAM_BOTS] = {"bot0", "bot1"};
 
 static const char *const stored_ids[TEAM_CHANNELS] = {
     "t0",
@@ -42,6 +44,11 @@ struct bytes team_person_id(int person)
     return bytes_of_text(person_ids[person]);
 }
 
+struct bytes team_bot_id(int bot)
+{
+    return bytes_of_text(bot_ids[bot]);
+}
+
 struct bytes team_channel_id(int channel)
 {
     return conversation_plain_id(bytes_of_text(stored_ids[channel]));
@@ -51,6 +58,16 @@ int team_find_person(struct bytes id)
 {
     for (int i = 0; i < TEAM_PEOPLE; i++) {
         if (bytes_equal(id, team_person_id(i))) {
+            return i;
+        }
+    }
+    return TEAM_NONE;
+}
+
+int team_find_bot(struct bytes id)
+{
+    for (int i = 0; i < TEAM_BOTS; i++) {
+        if (bytes_equal(id, team_bot_id(i))) {
             return i;
         }
     }
@@ -115,6 +132,10 @@ static void read_state(struct chat *chat, struct team_state *out)
             out->people[i] = (struct team_person){.exists = true, .flags = account.flags};
         }
     }
+    for (int i = 0; i < TEAM_BOTS; i++) {
+        struct account account;
+        out->has_bot[i] = team_is_found(chat_find_account(chat, team_bot_id(i), &memory, &account));
+    }
     for (int i = 0; i < TEAM_CHANNELS; i++) {
         struct channel_info info;
         if (team_is_found(chat_find_kept_channel(chat, bytes_of_text(stored_ids[i]), &info))) {
@@ -151,6 +172,14 @@ static void apply_to_reference(struct chat *reference, raft_index index, struct 
     }
     CHECK(chat_apply(reference, index, 1, data, out) == 0);
     chat_apply_end(reference);
+}
+
+static bool is_of_bot(const struct command *command)
+{
+    struct account_change change;
+    const bool is_account =
+        command->kind == COMMAND_ACCOUNT && command_read_account(command, &change) == 0;
+    return team_find_bot(is_account ? change.user_id : command->author_id) != TEAM_NONE;
 }
 
 /* The other clients have the keys, and the channels "c0" and so on. They alone send batches. */
@@ -204,7 +233,8 @@ bool sim_team_apply(struct sim *sim, raft_index index, struct bytes data, uint64
     if (entry.result.outcome == COMMAND_REFUSED) {
         return true; /* a job has only marked the log */
     }
-    if (is_of_other_clients(&entry.command)) {
+    const bool is_bot = is_of_bot(&entry.command);
+    if (!is_bot && is_of_other_clients(&entry.command)) {
         return false;
     }
     const struct team_state before = team->state;
@@ -217,7 +247,7 @@ bool sim_team_apply(struct sim *sim, raft_index index, struct bytes data, uint64
         trace_entry(&entry, data);
     }
     for (size_t i = 0; team_generators[i] != NULL; i++) {
-        if (team_generators[i]->follow != NULL &&
+        if (team_generators[i]->follow != NULL && (team_generators[i]->knows_bots || !is_bot) &&
             (team_generators[i]->knows_policy ||
              entry.result.outcome != COMMAND_CHANNEL_RESTRICTED) &&
             (team_generators[i]->knows_trash || !is_refused_by_trash(&entry))) {
