@@ -124,6 +124,10 @@ static struct command example(enum command_kind kind)
     case COMMAND_SECOND_FACTOR:
     case COMMAND_MAIL:
     case COMMAND_NOTIFICATIONS:
+    case COMMAND_APPS:
+    case COMMAND_INTERACTION:
+    case COMMAND_SLACK:
+    case COMMAND_TICKET:
     case COMMAND_ACCOUNT_EXTENDED:
     case COMMAND_FINALIZE_UPGRADE:
         break; /* see private_format_test.c, guard_test.c, files_test.c and hooks_test.c */

@@ -41,6 +41,10 @@ static bool names(const struct sample *sample, const struct owner *owner)
     const struct key_parts parts = sample_parts(sample);
     const struct bytes value = buf_bytes(&sample->value);
     const struct person *person = &owner->person;
+    /* Like the interactions themselves, it keeps the ids of the channels where they happened. */
+    if (owner->life != 0 && sample->type == &interaction_list_record) {
+        return parts.life == owner->life;
+    }
     if (owner->life != 0) {
         return parts.life == owner->life || contains_word(value, owner->id) ||
                bytes_equal(parts.text, bytes_of_text(owner->id));
@@ -256,8 +260,8 @@ static void disable(struct samples *samples, const char *id, struct coverage *co
 
 static void test_an_erasure_leaves_what_the_rows_say(void **state)
 {
-    static const char *const ids[] = {"ann",      "bob",     "olga2", "careful",
-                                      "hesitant", "visitor", "mailed"};
+    static const char *const ids[] = {"ann",      "bob",     "olga2",  "careful",
+                                      "hesitant", "visitor", "mailed", "shipper"};
     struct coverage coverage = {0};
     for (size_t i = 0; i < 2 * RECORD_COUNT(ids); i++) {
         const char *id = ids[i / 2];

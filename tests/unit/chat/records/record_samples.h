@@ -7,6 +7,8 @@
 #include "base/errors.h"
 #include "chat/accounts/account_command.h"
 #include "chat/admin_events/admin_event.h"
+#include "chat/apps/app.h"
+#include "chat/apps/interaction.h"
 #include "chat/attention/join_change.h"
 #include "chat/attention/upkeep.h"
 #include "chat/channels/managers.h"
@@ -24,6 +26,8 @@
 #include "chat/records/record_queries.h"
 #include "chat/records/record_types.h"
 #include "chat/second_factor/second_factor.h"
+#include "chat/slack/slack.h"
+#include "chat/slack/ticket.h"
 #include "chat/trash/trash.h"
 #include "unit/chat/recorded_log.h"
 
@@ -287,6 +291,77 @@ static inline void samples_send_mail(struct chat *chat)
     }
 }
 
+/* Empties `entry`. */
+static inline void samples_take(struct chat *chat, struct buf *entry, int64_t now_ms)
+{
+    assert_int_equal(command_stamp(entry->data, entry->size, now_ms), 0);
+    assert_int_equal(recorded_apply(chat, buf_bytes(entry)).outcome, COMMAND_OK);
+    buf_finish(entry);
+}
+
+/* The app "shipper" is connected to Slack's API. In "visited", "careful" runs its command, and
+ * takes back a reaction. */
+static inline void samples_use_app(struct chat *chat, int64_t now_ms)
+{
+    static const uint8_t secret[TICKET_SECRET_BYTES] = {1};
+    const struct bytes bot = bytes_of_text("shipper");
+    const struct interaction interaction = {
+        .user_id = bytes_of_text("careful"),
+        .channel_id = bytes_of_text("visited"),
+        .command = bytes_of_text("deploy"),
+        .new_id = bytes_of_text("pv0000000000000000000000000000a995"),
+    };
+    struct channel_info channel;
+    struct buf values[3] = {0};
+    struct buf entry = {0};
+    assert_int_equal(chat_find_channel(chat, interaction.channel_id, &channel), 0);
+    account_change_append_command(
+        &(struct account_change){.operation = ACCOUNT_CREATE_BOT, .user_id = bot}, &entry);
+    samples_take(chat, &entry, now_ms);
+    app_change_encode(&(struct app_change){bot, 1, {"deploy\0SERVICE\0", 16}}, &values[0]);
+    interaction_encode(&interaction, &values[1]);
+    struct slack_item item = {SLACK_ACQUIRE, bot, .holder = 1, .node_id = {"node1", 5}};
+    slack_items_add(&values[2], &item);
+    item = (struct slack_item){SLACK_ADVANCE,
+                               bot,
+                               .holder = 1,
+                               .stored_id = interaction.channel_id,
+                               .life = channel_info_life(&channel),
+                               .sequence = channel.last_sequence + 1};
+    slack_items_add(&values[2], &item);
+    struct command message = {.kind = COMMAND_SEND_MESSAGE,
+                              .channel_id = interaction.channel_id,
+                              .author_id = interaction.user_id,
+                              .payload = {"+1", 2}};
+    struct command commands[] = {
+        {.kind = COMMAND_APPS, .value = buf_bytes(&values[0])},
+        {.kind = COMMAND_INTERACTION, .value = buf_bytes(&values[1])},
+        message,
+        {.kind = COMMAND_SLACK, .value = buf_bytes(&values[2])},
+        message,
+        message,
+    };
+    account_subject_key(interaction.user_id, commands[1].guard.subject);
+    commands[4].message_kind = MESSAGE_REACTION;
+    commands[4].target_sequence = channel.last_sequence + 1;
+    commands[5].message_kind = MESSAGE_DELETE;
+    commands[5].target_sequence = channel.last_sequence + 2;
+    commands[5].payload.size = 0;
+    for (size_t i = 0; i < RECORD_COUNT(commands); i++) {
+        command_encode(&commands[i], &entry);
+        samples_take(chat, &entry, now_ms);
+    }
+    const struct ticket_change tickets[] = {{.secret = {secret, sizeof(secret)}},
+                                            {.channel_id = interaction.new_id, .sequence = 1}};
+    for (size_t i = 0; i < RECORD_COUNT(tickets); i++) {
+        ticket_command_encode(&tickets[i], &entry);
+        samples_take(chat, &entry, now_ms);
+    }
+    for (size_t i = 0; i < RECORD_COUNT(values); i++) {
+        buf_finish(&values[i]);
+    }
+}
+
 static inline void samples_apply(struct samples *samples, struct store *store,
                                  const char *tests_dir, enum samples_extent extent)
 {
@@ -315,6 +390,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     }
     samples_set_up_factors(samples->chat);
     samples_set_group(samples->chat);
+    samples_use_app(samples->chat, samples->now_ms);
     samples_trash_channel(samples->chat, samples->now_ms);
     samples_move_channel(samples->chat, samples->now_ms);
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
