@@ -110,7 +110,9 @@ static void keep_hidden(const struct attended *at, struct bytes extras, struct b
 {
     const bool is_answer = message_extras_begin_with(extras, EXTRA_ABOUT);
     const struct bytes person = is_answer ? find_partner(at, author_id) : author_id;
-    if (person.size > 0 && ((is_answer && at->last_sequence == 0) || is_hidden(at, person))) {
+    const struct reader_key reader = reader_key_of(person);
+    if (person.size > 0 && ((is_answer && at->last_sequence == 0) || is_hidden(at, person)) &&
+        !items_is_erased(at->records, &reader)) {
         extras_hide_channel(at, person);
     }
 }

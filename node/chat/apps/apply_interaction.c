@@ -261,6 +261,7 @@ static void open_and_send(struct step *step, struct command_result *out)
         .guard = step->command->guard,
     };
     struct command_result opened = {0};
+    const bool had_conversations = atomic_load(&chat->has_conversations);
     const uint64_t count = chat->applier.working.channel_count;
     records_fail(&step->records, apply_create_private(chat, apply_index(chat), &creation, &opened));
     if (chat->applier.working.channel_count == count) {
@@ -277,6 +278,7 @@ static void open_and_send(struct step *step, struct command_result *out)
         channel->pins--;
         step->direct = NULL;
         apply_take_back_channel(chat, channel);
+        atomic_store(&chat->has_conversations, had_conversations);
     }
 }
 

@@ -42,9 +42,9 @@ int chat_walk_push_audience(struct chat *chat, const struct channel_info *channe
 
 #define PUSH_SCANNED_MAX 1000 /* for one person */
 
-/* Finds the newest message after `after`, up to `end`, that is plain, not deleted, not thread-only
- * and not by `user_id`, which may be empty. Gives up after about `scanned_max`. `*out` is 0 if
- * there is none. */
+/* Finds the newest message after `after`, up to `end`, that is plain, not deleted, not thread-only,
+ * no aside and not by `user_id`, which may be empty. Gives up after about `scanned_max`. `*out` is
+ * 0 if there is none. */
 int chat_find_push_message(struct chat *chat, const struct channel_info *channel, uint64_t after,
                            uint64_t end, struct bytes user_id, size_t scanned_max, uint64_t *out);
 

@@ -96,7 +96,8 @@ test('buttons have the limits of Slack, and need the credential of the bot', asy
   assert.equal(await send([GO], { kind: 'REACTION', targetSequence: 1 }), INVALID);
   assert.equal(await send([GO], {}, 'ann'), FORBIDDEN);
   assert.equal(await send([GO], { authorId: 'bot' }, 'mod'), FORBIDDEN);
-  assert.equal(await outcomeOf(team.call(bearer(team.issuer.token('bot', ['person'])), 'SendMessage', { channelId, buttons: [GO] })).then((text) => text === 'OK'), false);
+  users.namesake = bearer(team.issuer.token('bot', ['person']));
+  assert.notEqual(await send([GO], {}, 'namesake'), 'OK');
 });
 
 test('a command becomes one message in the direct channel, and gives the bot no access', async () => {
@@ -230,9 +231,11 @@ test('a direct channel that a bot opens for a private answer stays hidden', asyn
 test('an erasure removes interactions, and the rest survives a restart and is exported', async () => {
   const who = await addPerson('hal');
   const erased = await run(who, 'a', { text: 'regretted words' });
+  const { channel: empty } = await call('mod', 'OpenDirect', { userIds: [who] });
   await call('root', 'SetDisabled', { userId: who, isDisabled: true });
   await call('root', 'EraseUser', { userId: who, eraseMessages: true });
   await until('the erasure', async () => (await history('bot', erased.channelId))[0].isDeleted);
+  await say('mod', empty.channelId, 'too late', { aboutChannelId: 'a' }); // it must leave no record of the person
   const { channelId, sequence } = await run('ann', 'a', { text: 'kept words' });
   await say('bot', channelId, 'done', { aboutChannelId: 'a', buttons: [GO] });
   const stored = await history('ann', channelId);

@@ -24,6 +24,8 @@ const OK = 'OK';
 const FORBIDDEN = 'PERMISSION_DENIED FORBIDDEN';
 const MISMATCH = 'PERMISSION_DENIED AUTHOR_MISMATCH';
 const NO_TARGET = 'NOT_FOUND TARGET_NOT_FOUND';
+const NO_COMMAND = 'NOT_FOUND COMMAND_NOT_FOUND';
+const NO_BUTTON = 'NOT_FOUND BUTTON_NOT_FOUND';
 const NOT_PUBLIC = 'FAILED_PRECONDITION NOT_PUBLIC';
 const NO_ACCOUNTS = 'FAILED_PRECONDITION ACCOUNTS_DISABLED';
 const TRIMMED = 'OUT_OF_RANGE CURSOR_TRIMMED';
@@ -81,6 +83,8 @@ const ON_CHANNEL = {
   ],
   SetPinned: [[on({ sequence: 1, isPinned: true }), NO_TARGET, FORBIDDEN, OK], [on({ sequence: 5, isPinned: true }), OK, FORBIDDEN, OK]],
   ListPins: [[on(), OK, FORBIDDEN, OK]],
+  RunCommand: [[on({ name: 'x' }), NO_COMMAND, FORBIDDEN, NO_COMMAND]],
+  PressButton: [[on({ sequence: 1, actionId: 'x' }), NO_TARGET, FORBIDDEN, NO_BUTTON], [on({ sequence: 5, actionId: 'x' }), NO_BUTTON, FORBIDDEN, NO_BUTTON]],
   GetPresence: [[on(), OK, FORBIDDEN, OK]],
   SendSignal: [[on({ kind: 'typing' }), OK, FORBIDDEN, OK], [on({ kind: 'typing', userId: 'ann' }), MISMATCH, FORBIDDEN, OK]],
   UpdateChannel: [[on({ name: 'New' }), FORBIDDEN, FORBIDDEN, OK]],

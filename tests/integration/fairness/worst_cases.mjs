@@ -7,7 +7,7 @@ import {
   largeGroups, largeMessages, listeners, longId, longThread, longUrl, mention, ownMentions, people, privateChannels, publicChannel, quotes,
   send, times, tokens, upload, words,
 } from './states.mjs';
-import { MIB } from './workspace.mjs';
+import { MIB, Person } from './workspace.mjs';
 
 /**
  * @typedef {object} WorstCase
@@ -55,6 +55,13 @@ const inEachChannel = (fields) => async (member) => {
   const ids = await largeChannels(member);
   return { request: (i) => ({ channelId: ids[i], ...fields }) };
 };
+
+/** @type {(member: Person, botId: string) => Promise<Person>} An app whose command is its id. */
+async function newBot({ workspace }, botId) {
+  await workspace.admin.call('CreateBot', { userId: botId, roles: ['member'] });
+  await workspace.admin.call('SetCommands', { botId, commands: [{ name: botId }] });
+  return new Person(workspace, botId, (await workspace.admin.call('CreateToken', { userId: botId, name: 'test' })).token);
+}
 
 /** @type {Cases} */
 const accounts = {
@@ -360,6 +367,19 @@ const writes = {
     return { request: (i) => ({ channelId, rootSequence: i + 1, isFollowed: true }) };
   },
   UploadFile: async (member) => ({ request: upload(await publicChannel(member), MIB), calls: 20 }),
+  async RunCommand(member) {
+    await newBot(member, 'runner');
+    return { request: { channelId: await publicChannel(member, longId()), name: 'runner', text: controls(16384) } };
+  },
+  async PressButton(member) { // it reads the list of edits and the largest buttons, and stores the largest value
+    const bot = await newBot(member, 'presser');
+    const channelId = await publicChannel(member, longId());
+    const buttons = times(25, (i) => ({ actionId: String(i), label: controls(75), value: (i === 24 ? '😀' : 'x').repeat(2000) }));
+    const edit = { kind: 'EDIT', targetSequence: 1 };
+    await send(bot, channelId, [{}, ...Array(999).fill(edit)]);
+    await bot.call('SendMessage', { channelId, ...edit, buttons });
+    return { request: { channelId, sequence: 1, actionId: '24' } };
+  },
   async 'SendMessage to 114 inboxes'(member) {
     const reply = await followedThread(member, await publicChannel(member, longId()));
     return { request: { ...reply, ...await mention(member, 64) } };

@@ -1,6 +1,6 @@
 /* Every allocation of the module fails once: each call then answers ERR_NOMEM and has changed
  * nothing, or does without. */
-#include "private_fixture.h"
+#include "apps/interaction_fixture.h"
 
 #include "base/random.h"
 #include "lib/failing_malloc.h"
@@ -155,6 +155,24 @@ static void test_an_invited_guest_without_memory_ends_up_the_same(void **state)
     apply_to_both(both, account_command(invite));
     apply_to_both(both, account_command(registration(10, "gus", 11)));
     assert_int_equal(seen_by(&both[0], "gus").last_sequence, 1);
+    fixture_close(&both[0]);
+    fixture_close(&both[1]);
+    assert_int_equal(outstanding, before);
+}
+
+/* The first one opens a channel and appends to it. */
+static void test_interactions_without_memory_end_up_the_same(void **state)
+{
+    long before = begin();
+    struct fixture both[2];
+    open_with_contents(&both[0]);
+    open_with_contents(&both[1]);
+    add_app(&both[0]);
+    add_app(&both[1]);
+    apply_to_both(both, running("a"));
+    apply_to_both(both, answer("a"));
+    apply_to_both(both, pressing(ROOM, 2));
+    assert_int_equal(seen_by(&both[0], "bot").last_sequence, 3);
     fixture_close(&both[0]);
     fixture_close(&both[1]);
     assert_int_equal(outstanding, before);
@@ -319,6 +337,7 @@ int main(void)
         cmocka_unit_test(test_create_without_memory_leaves_nothing_behind),
         cmocka_unit_test(test_apply_without_memory_changes_nothing),
         cmocka_unit_test(test_an_invited_guest_without_memory_ends_up_the_same),
+        cmocka_unit_test(test_interactions_without_memory_end_up_the_same),
         cmocka_unit_test(test_members_without_memory_end_up_the_same),
         cmocka_unit_test(test_flush_without_memory_keeps_the_generation),
         cmocka_unit_test(test_queries_without_memory_say_so),

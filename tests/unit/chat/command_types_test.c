@@ -168,11 +168,11 @@ static bool has_bit(uint64_t bits, unsigned position)
     return position < 64 && (bits >> position & 1) != 0;
 }
 
-/* Decodes one option, which is followed by enough bytes for file ids. */
+/* Decodes one option, which is followed by enough bytes for file ids and extras. */
 static int take_option(enum command_kind kind, uint64_t number, uint64_t value, struct command *out,
                        uint8_t *format)
 {
-    static uint8_t data[1024];
+    static uint8_t data[1024 + MESSAGE_EXTRAS_BYTES_MAX];
     store_u32(data, (uint32_t)fields_put(data + sizeof(uint32_t), number, value));
     struct bytes_reader reader = bytes_reader_of((struct bytes){data, sizeof(data)});
     *out = (struct command){.kind = kind};

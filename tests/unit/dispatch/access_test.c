@@ -184,6 +184,8 @@ static const struct method_case {
     {DISPATCH_RENEW_SESSION, "", 0}, /* tests/integration/renewal/ */
     {DISPATCH_SET_COMMANDS, "{\"botId\":\"robot\"}", AUTH_USERS},
     {DISPATCH_LIST_COMMANDS, "{}", 0},
+    {DISPATCH_RUN_COMMAND, "{\"channelId\":\"a\",\"name\":\"x\"}", AUTH_SEND},
+    {DISPATCH_PRESS_BUTTON, "{\"channelId\":\"a\",\"sequence\":1,\"actionId\":\"x\"}", AUTH_READ},
 };
 
 /* ---- the fixture: roles by name, and callers who have one ---- */
