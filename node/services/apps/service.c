@@ -7,7 +7,7 @@ extern const struct method_row apps_command_methods[];
 extern const struct method_row apps_interaction_methods[];
 
 static const struct command_rule rules[] = {
-    {COMMAND_APPS, .check = apps_check_change, .is_of_accounts = true},
+    {COMMAND_APPS, .check = apps_check_change},
     {COMMAND_INTERACTION, .check = apps_check_interaction},
     {0},
 };

@@ -121,6 +121,10 @@ async function populate() {
   people.fay = await team.join('fay');
   ids.factor = await enableTotp((method, request) => call('fay', method, request));
   await call('root', 'SetOrganization', { name: 'the lost organization' });
+  for (const name of ['lost', 'kept']) {
+    await call('root', 'CreateBot', { userId: `${name}-app` });
+    await call('root', 'SetCommands', { botId: `${name}-app`, commands: [{ name, description: `the ${name} command` }] });
+  }
   await runImport();
   ids.hook = await call('ann', 'CreateIncomingHook', { channelId: 'general', name: 'ci' });
   for (const [key, value] of [['lost', 'first value'], ['kept', 'second value']]) {
@@ -327,6 +331,14 @@ test('a damaged name of the organization is left out, and admin events go on aft
   await call('root', 'SetDisabled', { userId: 'bob', isDisabled: true });
   const { events } = await call('root', 'ListAdminEvents');
   assert.deepEqual([events[0].target, events.at(-1).method, events.some(({ target }) => target === 'eve')], ['bob', 'SetDisabled', true]);
+});
+
+test('a damaged app is left out, and the names of its commands are free again', async () => {
+  damage('the lost command', { width: 2 });
+  assert.match(await salvage(), /app.*: left out; an admin sets the bot's commands again/);
+  await restore();
+  assert.deepEqual((await call('root', 'ListCommands')).commands.map(({ name }) => name), ['kept']);
+  await call('root', 'SetCommands', { botId: 'kept-app', commands: [{ name: 'lost' }] });
 });
 
 test('a blank page costs the messages on it', async () => {
