@@ -1,7 +1,6 @@
 /* The subcommand app. */
 #include "accounts/accounts.h"
 #include "accounts/roles.h"
-#include "chat/apps/app.h"
 #include "cli/action.h"
 #include "cli/complain.h"
 #include "cli/field.h"
@@ -12,6 +11,7 @@
 
 #define MESSENGER_PATH(method) "/raftogram.v1.Messenger/" method
 #define DEFAULT_ROLE "bot"
+#define COMMANDS_MAX (ARGUMENTS_OPERANDS_MAX - 2)
 
 /* Makes a call about the bot that the command line names. `out` may be NULL. */
 static int call_for_bot(struct cluster *cluster, const struct arguments *arguments,
@@ -86,8 +86,8 @@ static char *cut_at_colon(char *text)
 /* The operands after the bot's id are NAME[:HINT[:DESCRIPTION]]. */
 static int set_commands(struct cluster *cluster, const struct arguments *arguments)
 {
-    Raftogram__V1__Command commands[APP_COMMANDS_MAX];
-    Raftogram__V1__Command *list[APP_COMMANDS_MAX];
+    Raftogram__V1__Command commands[COMMANDS_MAX];
+    Raftogram__V1__Command *list[COMMANDS_MAX];
     Raftogram__V1__SetCommandsRequest request = RAFTOGRAM__V1__SET_COMMANDS_REQUEST__INIT;
     request.bot_id = arguments->operands[1];
     request.commands = list;
@@ -188,9 +188,9 @@ static int run_add(struct cluster *cluster, const struct arguments *arguments)
 }
 
 static const struct action actions[] = {
-    {"add", "BOT [COMMAND]...", 1, 1 + APP_COMMANDS_MAX, OPTION(NAME) | OPTION(ROLES) | OPTION(TTL),
+    {"add", "BOT [COMMAND]...", 1, 1 + COMMANDS_MAX, OPTION(NAME) | OPTION(ROLES) | OPTION(TTL),
      run_add},
-    {"set", "BOT [COMMAND]...", 1, 1 + APP_COMMANDS_MAX, 0, run_set},
+    {"set", "BOT [COMMAND]...", 1, 1 + COMMANDS_MAX, 0, run_set},
     {"list", "", 0, 0, 0, run_list},
     {"token", "BOT", 1, 1, OPTION(TTL), create_token},
 };
