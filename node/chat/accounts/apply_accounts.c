@@ -194,6 +194,14 @@ static void replace_roles(struct step *step, struct account *after)
 
 /* ---- logins ---- */
 
+/* Neither of two accounts with one address could log in by it. */
+static bool is_invited_email_taken(struct step *step, struct bytes email)
+{
+    return email.size > 0 && !account_has_email(&step->account, email) &&
+           account_is_email_taken(records_get(&step->records, account_key_of_email(email)),
+                                  &step->account, email);
+}
+
 /* An admin who mails an invite vouches for the address. */
 static void take_invited_email(const struct account_token *invite, struct account *account)
 {
@@ -216,6 +224,9 @@ static enum command_outcome reset_password(struct step *step, const struct accou
     }
     if (records_lacks_second_factor(&step->records, &step->account)) {
         return COMMAND_SECOND_FACTOR_REQUIRED;
+    }
+    if (is_invited_email_taken(step, invite->email)) {
+        return COMMAND_EMAIL_TAKEN;
     }
     struct account after = step->account;
     if (change->name.size > 0) {
@@ -270,6 +281,9 @@ static enum command_outcome apply_register(struct step *step)
     }
     if (records_is_id_taken(&step->records, id)) {
         return COMMAND_USER_EXISTS;
+    }
+    if (is_invited_email_taken(step, invite.email)) {
+        return COMMAND_EMAIL_TAKEN;
     }
     step->guest_until_ms = invite.guest_until_ms;
     create_account(step, id, invite.roles, invite.is_guest != 0 ? ACCOUNT_IS_GUEST : 0);
@@ -784,6 +798,9 @@ static enum command_outcome apply_create_invite(struct step *step)
     }
     if (invite.mailing == ACCOUNT_MAILED && invite.email.size + step->account.email.size == 0) {
         return COMMAND_NO_EMAIL;
+    }
+    if (is_invited_email_taken(step, invite.email)) {
+        return COMMAND_EMAIL_TAKEN;
     }
     if (is_reset && invite.email.size > 0) {
         records_replace_addressed_invite(&step->records, change->user_id,

@@ -224,4 +224,22 @@ describe('accounts and mail', needsRelay(), () => {
     await until('the erasure', async () => !await hasFailure());
     assert.equal(await outcome(team.root, 'RevokeToken', { tokenId }), 'NOT_FOUND TOKEN_NOT_FOUND');
   });
+
+  test('an invite or a reset link cannot give an account the address of another', async () => {
+    const TAKEN = 'ALREADY_EXISTS EMAIL_TAKEN';
+    const invite = (fields) => call(team.root, 'CreateInvite', { ...fields.userId ? {} : { roles: ['member'] }, ...fields });
+    await enter('holder');
+    assert.equal(await outcomeOf(invite({ email: 'Holder@example.com' })), TAKEN);
+    await invite({ userId: 'holder', email: at('holder') });
+
+    // These links are all made while the address is free.
+    const [first, second, reset] = [await invite({ email: at('rival') }), await invite({ email: at('rival') }), await invite({ userId: 'holder', email: at('rival') })];
+    await register(first.code, 'rival');
+    assert.deepEqual([await outcomeOf(register(second.code, 'rival2')), await outcomeOf(register(reset.code))], [TAKEN, TAKEN]);
+    assert.equal(await outcomeOf(invite({ userId: 'rival', email: at('holder') })), TAKEN);
+    assert.equal((await call({}, 'Login', { userId: at('rival'), password: PASSWORD })).user.userId, 'rival');
+
+    await call(team.root, 'SetDisabled', { userId: 'rival', isDisabled: true });
+    await register(second.code, 'rival2');
+  });
 });
