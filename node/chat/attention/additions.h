@@ -1,6 +1,6 @@
-/* The public channels that one member has created and added another person to, and which that
- * person has not opened yet. Bounding them keeps a member from filling a colleague's sidebar with
- * channels made for the purpose. */
+/* The channels that one member has added another person to, and which that person has not opened
+ * yet: private ones, and public ones that the member has created. Bounding them keeps a member from
+ * filling a colleague's sidebar with channels made for the purpose. */
 #ifndef RAFTOGRAM_CHAT_ADDITIONS_H
 #define RAFTOGRAM_CHAT_ADDITIONS_H
 
@@ -19,7 +19,13 @@ RECORD_TYPE(addition_list_record, struct bytes, const struct reader_key *reader,
 
 struct attended;
 /* For apply, after the reader was added. False: the adder has too many unopened additions. */
-bool additions_note(const struct attended *at, const struct reader_key *reader,
+bool additions_note(const struct attended *at, struct bytes reader_id,
                     const uint8_t adder[ACCOUNT_KEY_BYTES]);
+
+struct record_access;
+/* The same for a private channel. Only a person's account counts as an adder: the back end of an
+ * application opens rooms for users who may never store a read mark. */
+bool additions_note_private(struct record_access *records, uint64_t life, struct bytes reader_id,
+                            struct bytes adder_id);
 
 #endif

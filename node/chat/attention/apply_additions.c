@@ -3,16 +3,22 @@
 #include "chat/attention/apply_shared.h"
 
 static bool is_unopened(struct record_access *records, const struct reader_key *reader,
-                        const struct addition *addition)
+                        struct bytes reader_id, const struct addition *addition)
 {
     const struct attended at = {.records = records, .life = load_u64(addition->life)};
-    return joins_get(&at, reader, false).state == JOIN_CURRENT &&
+    uint8_t key[ACCOUNT_KEY_BYTES];
+    struct channel_member member;
+    account_subject_key(reader_id, key);
+    return (joins_get(&at, reader, false).state == JOIN_CURRENT ||
+            records_get_member(records, at.life, key, &member)) &&
            items_get_mark(&at, reader) <= load_u64(addition->mark);
 }
 
-bool additions_note(const struct attended *at, const struct reader_key *reader,
+bool additions_note(const struct attended *at, struct bytes reader_id,
                     const uint8_t adder[ACCOUNT_KEY_BYTES])
 {
+    const struct reader_key reader_key = reader_key_of(reader_id);
+    const struct reader_key *reader = &reader_key;
     const struct record_key key = RECORD_KEY(addition_list_record, reader, adder);
     const struct bytes stored = records_get(at->records, key);
     const struct addition *before = stored.data;
@@ -23,7 +29,7 @@ bool additions_note(const struct attended *at, const struct reader_key *reader,
     }
     if (replaced == count && count >= ADDITIONS_UNOPENED_MAX) {
         for (replaced = 0;
-             replaced < count && is_unopened(at->records, reader, &before[replaced]);) {
+             replaced < count && is_unopened(at->records, reader, reader_id, &before[replaced]);) {
             replaced++;
         }
         if (replaced == count) {
@@ -42,4 +48,18 @@ bool additions_note(const struct attended *at, const struct reader_key *reader,
     buf_append(&list, &added, sizeof(added));
     records_put_buf(at->records, key, &list);
     return true;
+}
+
+bool additions_note_private(struct record_access *records, uint64_t life, struct bytes reader_id,
+                            struct bytes adder_id)
+{
+    struct account account;
+    uint8_t adder[ACCOUNT_KEY_BYTES];
+    if (!attention_has_upkeep(records) || bytes_equal(reader_id, adder_id) ||
+        !records_get_account(records, adder_id, &account) ||
+        (account.flags & ACCOUNT_IS_BOT) != 0) {
+        return true;
+    }
+    account_subject_key(adder_id, adder);
+    return additions_note(&(struct attended){.records = records, .life = life}, reader_id, adder);
 }

@@ -49,7 +49,7 @@ static enum command_outcome add(const struct attended *at, const struct command 
                                 !is_sender(command, id) &&
                                 joins_get(at, &reader, is_migrating).state != JOIN_CURRENT;
         joins_add(at, id, is_migrating);
-        if (is_counted && !additions_note(at, &reader, command->guard.subject)) {
+        if (is_counted && !additions_note(at, id, command->guard.subject)) {
             return COMMAND_TOO_MANY_ADDITIONS;
         }
     }

@@ -3,6 +3,7 @@
 #include "chat/channels/apply_members.h"
 
 #include "base/errors.h"
+#include "chat/attention/additions.h"
 #include "chat/attention/apply_attention.h"
 #include "chat/channels/apply_channels.h"
 #include "chat/channels/apply_member_list.h"
@@ -78,12 +79,28 @@ static enum command_outcome list_newcomers(struct step *step)
                : COMMAND_OK;
 }
 
+/* `adder_id` is that of the command's sender. */
+static enum command_outcome count_additions(struct step *step, struct bytes adder_id)
+{
+    if (has_flag(step, CONVERSATION_IS_DIRECT) || (step->command->reach & REACH_MANAGE) != 0) {
+        return COMMAND_OK;
+    }
+    for (size_t i = 0; i < step->entry_count; i++) {
+        if (!additions_note_private(&step->members.records, step->members.life,
+                                    step->entries[i].member.subject, adder_id)) {
+            return COMMAND_TOO_MANY_ADDITIONS;
+        }
+    }
+    return COMMAND_OK;
+}
+
 /* Nobody can show a newcomer more than they see themselves. */
 static enum command_outcome add_members(struct step *step)
 {
     const struct reached *adder = &step->reached;
     const struct store_channel_state *state = &adder->channel->state;
     enum command_outcome outcome = list_newcomers(step);
+    outcome = outcome == COMMAND_OK ? count_additions(step, step->command->author_id) : outcome;
     bool sees_all = (adder->is_member || adder->is_owner) && adder->floor == 0;
     if (outcome != COMMAND_OK) {
         return outcome;
@@ -359,6 +376,9 @@ static int create(struct chat *chat, struct step *step, enum command_outcome *ou
     const struct command *command = step->command;
     struct member_list *members = &step->members;
     *outcome = list_newcomers(step);
+    if (*outcome == COMMAND_OK && step->entry_count > 0) { /* the owner comes first */
+        *outcome = count_additions(step, step->entries[0].member.subject);
+    }
     if (*outcome != COMMAND_OK || members->records.rc != 0) {
         return members->records.rc;
     }

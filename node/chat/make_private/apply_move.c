@@ -3,6 +3,7 @@
 #include "chat/make_private/apply_move.h"
 
 #include "base/errors.h"
+#include "chat/attention/additions.h"
 #include "chat/attention/apply_shared.h"
 #include "chat/channels/apply_channels.h"
 #include "chat/channels/apply_managers.h"
@@ -98,6 +99,21 @@ static enum command_outcome list_members(struct step *step)
     return COMMAND_OK;
 }
 
+/* Those who have not joined the public channel are added by this command. */
+static enum command_outcome count_additions(struct step *step)
+{
+    const struct attended at = attended_of(&step->members.records, step->managed.reached.channel);
+    for (size_t i = 1; i < step->entry_count && step->managed.role == MANAGER_CREATOR; i++) {
+        const struct bytes id = step->entries[i].member.subject;
+        const struct reader_key reader = reader_key_of(id);
+        if (joins_get(&at, &reader, false).state != JOIN_CURRENT &&
+            !additions_note_private(at.records, at.life, id, step->entries[0].member.subject)) {
+            return COMMAND_TOO_MANY_ADDITIONS;
+        }
+    }
+    return COMMAND_OK;
+}
+
 static enum command_outcome decide(struct step *step)
 {
     struct record_access *records = &step->members.records;
@@ -123,7 +139,8 @@ static enum command_outcome decide(struct step *step)
         return COMMAND_FORBIDDEN;
     }
     outcome = apply_check_sole_writer(records, managed);
-    return outcome == COMMAND_OK ? list_members(step) : outcome;
+    outcome = outcome == COMMAND_OK ? list_members(step) : outcome;
+    return outcome == COMMAND_OK ? count_additions(step) : outcome;
 }
 
 /* ---- records ---- */

@@ -17,6 +17,8 @@ let follower;
 before(async () => {
   team = await (await Team.create({ irc: true, extra: 'mcp: {enabled: true}', auth: `    maker: {channels: {"*": [read, send, create]}}
     sender: {channels: {"*": [send, manage], "elsewhere": [read]}}
+    host: {channels: {"*": [read, send, create]}, conversations: [create]}
+    warden: {channels: {"*": [read, send]}, conversations: [create, manage]}
     keeper: {channels: {"*": [read, manage]}}
     outsider: {channels: {"elsewhere": [read]}}` })).start();
   for (const [who, role] of Object.entries(ROLES)) users[who] = await team.join(who, [role]);
@@ -209,4 +211,26 @@ test('a member adds one person to at most 50 channels of their own that the pers
     await call('lee', 'CreateChannel', { channelId });
     await add('lee', channelId, 'rita');
   }
+});
+
+test('private channels count toward those 50, whether the person is added at creation, later, or by making one private', async () => {
+  const FULL = 'RESOURCE_EXHAUSTED TOO_MANY_ADDITIONS';
+  for (const [who, role] of Object.entries({ hal: 'host', wes: 'warden', una: 'member' })) users[who] = await team.join(who, [role]);
+  const open = async (who, ...memberIds) => (await call(who, 'CreatePrivateChannel', { name: 'room', memberIds })).channel.channelId;
+  const [later, spare] = [await open('hal', 'wes'), await open('hal')];
+  await call('hal', 'CreateChannel', { channelId: 'hals' });
+  await add('hal', 'hals', 'una');
+  const ids = await Promise.all(Array.from({ length: 49 }, () => open('hal', 'una')));
+  await call('hal', 'CreateChannel', { channelId: 'hals-next' });
+  const makePrivate = (channelId) => outcomeOf(call('hal', 'MakeChannelPrivate', { channelId, memberIds: ['una'] }));
+  assert.deepEqual([await outcomeOf(open('hal', 'cy', 'una')), await outcomeOf(add('hal', later, 'una')), await makePrivate('hals-next')], [FULL, FULL, FULL]);
+  assert.equal(await makePrivate('hals'), 'OK', 'she is a member already');
+  await call('hal', 'OpenDirect', { userIds: ['una'] });
+  await open('hal', 'cy');
+  await add('wes', later, 'una');
+
+  const { sequence } = await call('hal', 'SendMessage', { channelId: ids[0], payload: base64('welcome') });
+  await call('una', 'MarkRead', { channelId: ids[0], sequence });
+  await call('una', 'RemoveChannelMember', { channelId: ids[1] });
+  assert.deepEqual([await outcomeOf(open('hal', 'una')), await outcomeOf(add('hal', spare, 'una')), await outcomeOf(open('hal', 'una'))], ['OK', 'OK', FULL]);
 });
