@@ -8,12 +8,14 @@
 #include "driver/snapshots/backup_source.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #define POLL_NS_MIN (500 * NS_PER_MS)
 #define POLL_NS_MAX_DIR (2 * NS_PER_S)
 #define POLL_NS_MAX_BUCKET (10 * NS_PER_S) /* a store charges for each request */
+#define LIST_NS_BUCKET (60 * NS_PER_S)     /* and more for a listing */
 #define LEASE_NS_MIN (4 * NS_PER_S)
 #define LEASE_NS_MAX (30 * NS_PER_S)
 #define LEASE_RENEWALS 4 /* in its length */
@@ -71,10 +73,17 @@ void keeper_set_waiting(struct keeper *keeper, bool is_waiting)
 void keeper_publish(struct keeper *keeper)
 {
     struct board *board = keeper->board;
+    const bool is_damaged =
+        keeper->damaged_id[0] != '\0' && strcmp(keeper->damaged_id, keeper->memory.success.id) == 0;
     pthread_mutex_lock(&board->lock);
-    board->success = keeper->memory.success;
+    board->success = is_damaged ? keeper->intact : keeper->memory.success;
     memcpy(board->error, keeper->poll_error[0] != '\0' ? keeper->poll_error : keeper->run_error,
            sizeof(board->error));
+    if (is_damaged && board->error[0] == '\0') {
+        (void)snprintf(board->error, sizeof(board->error),
+                       "backup %s is damaged, and does not count; run raftogramctl backup now",
+                       keeper->damaged_id);
+    }
     pthread_mutex_unlock(&board->lock);
 }
 
@@ -271,6 +280,46 @@ bool keeper_poll(struct keeper *keeper, bool takes_ownership)
         rc = poll_lease(keeper);
     }
     return conclude(keeper, rc);
+}
+
+static void note_damage(struct keeper *keeper, const struct backups_entry *entries, size_t count)
+{
+    keeper->intact = (struct backup_success){0};
+    for (size_t i = 0; i < count; i++) {
+        const struct backups_entry *entry = &entries[i];
+        if (strcmp(entry->id, keeper->memory.success.id) == 0) {
+            (void)snprintf(keeper->damaged_id, sizeof(keeper->damaged_id), "%s",
+                           entry->is_damaged ? entry->id : "");
+            return;
+        }
+        if (!entry->is_damaged &&
+            (!entry->is_foreign || keeper->ownership.state == OWNERSHIP_DENIED)) {
+            keeper->intact.unix_ms = entry->unix_ms;
+            memcpy(keeper->intact.id, entry->id, sizeof(entry->id));
+        }
+    }
+}
+
+void keeper_look_for_damage(struct keeper *keeper, bool is_watched)
+{
+    const bool is_rare = keeper->board->is_shared && !is_watched;
+    const uint64_t now_ns = board_now_ns();
+    struct backups_entry *entries = NULL;
+    size_t count = 0;
+    if (keeper->memory.success.unix_ms == 0 ||
+        (keeper->listed_ns != 0 &&
+         now_ns < keeper->listed_ns + (is_rare ? LIST_NS_BUCKET : keeper->poll_ns))) {
+        return;
+    }
+    keeper->listed_ns = now_ns;
+    keeper_set_waiting(keeper, true);
+    /* A catalog that cannot be read fails the next backup, which reports why. */
+    if (backups_list(keeper->notes, &entries, &count) == 0) {
+        note_damage(keeper, entries, count);
+        keeper_publish(keeper);
+    }
+    keeper_set_waiting(keeper, false);
+    free(entries);
 }
 
 bool keeper_acquire(struct keeper *keeper)

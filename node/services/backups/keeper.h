@@ -21,6 +21,10 @@ struct keeper {
     char poll_error[BACKUPS_PROBLEM_BYTES];
     char run_error[BACKUPS_PROBLEM_BYTES];
     uint64_t logged_ns;
+    /* The last success, if the catalog marks it as damaged, and what the board shows instead. */
+    char damaged_id[BACKUPS_ID_BYTES];
+    struct backup_success intact;
+    uint64_t listed_ns;
 };
 
 void keeper_init(struct keeper *keeper, struct board *board, const uint8_t *cluster_id);
@@ -33,6 +37,9 @@ uint64_t keeper_series_of(const struct board *board, const uint8_t *cluster_id);
 bool keeper_poll(struct keeper *keeper, bool takes_ownership);
 /* True if it is time for that. */
 bool keeper_is_poll_due(const struct keeper *keeper);
+/* After a good poll: finds out, now and then, whether a verification has marked the last backup.
+ * `is_watched`: somebody has asked for the status. */
+void keeper_look_for_damage(struct keeper *keeper, bool is_watched);
 /* These three do nothing for a folder. False: another node has the lease, or `poll_error` is set.
  */
 bool keeper_acquire(struct keeper *keeper);

@@ -219,7 +219,9 @@ static void step(struct schedule *schedule, const struct node_status *node)
 {
     struct keeper *keeper = &schedule->keeper;
     const struct requests requests = find_requests(schedule->board);
+    const bool is_watched = atomic_load(&schedule->board->wants_poll);
     if (!requests.has_any && keeper_is_poll_due(keeper) && keeper_poll(keeper, false)) {
+        keeper_look_for_damage(keeper, is_watched);
         prune(schedule);
     }
     if (!requests.has_any && !has_turn(schedule, node)) {

@@ -79,6 +79,24 @@ test('the schedule stores changes, prunes, and counts a run without a change as 
   assert.match(await statusText(node), /node1: last backup \ds ago.*\n.*do not survive/);
 });
 
+test('status does not count a backup that verify has marked as damaged', async (t) => {
+  const [cluster, node] = await create(t);
+  const intact = await change(cluster, node);
+  const damaged = await change(cluster, node);
+  const { lastSuccessUnixMs } = await statusOf(cluster, node);
+  rmSync(join(node.backups, readdirSync(node.backups, { recursive: true }).find((name) => name.endsWith(`${damaged}-index`))));
+  await ctl(['backup', 'verify', '-config', node.configPath], { code: 1 });
+  const status = await untilStatus('the damage', cluster, node, ({ error }) => error);
+  assert.equal(status.lastBackupId, intact);
+  assert.ok(Number(status.lastSuccessUnixMs) < Number(lastSuccessUnixMs));
+  assert.match(await statusText(node), new RegExp(`BACKUPS FAIL: backup ${damaged} is damaged.*backup now`));
+  assert.equal(await metric(node, 'raftogram_backup_failing'), 1);
+
+  const { backupId } = await take(cluster, node);
+  const { lastBackupId, error } = await statusOf(cluster, node);
+  assert.deepEqual([lastBackupId, error], [backupId, '']);
+});
+
 test('backup now fills every node\'s series with all that was acknowledged, beside a manual backup', async (t) => {
   const [cluster, node] = await create(t, {}, { size: 3 });
   await say(cluster, 'the last word');
