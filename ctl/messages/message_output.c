@@ -63,6 +63,9 @@ static void add_text_and_files(struct table *table, const Raftogram__V1__StoredM
         buf_printf(&cell, "%s[file %s: %s, %s]", cell.size == 0 ? "" : " ", file->file_id,
                    file->name, size);
     }
+    for (size_t i = 0; i < message->n_buttons; i++) {
+        buf_printf(&cell, "%s[button: %s]", cell.size == 0 ? "" : " ", message->buttons[i]->label);
+    }
     table_add(table, buf_bytes(&cell));
     buf_finish(&cell);
 }

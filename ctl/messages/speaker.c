@@ -134,6 +134,14 @@ void speaker_describe(const Raftogram__V1__StoredMessage *message, const char *e
     if (message->kind == RAFTOGRAM__V1__MESSAGE_KIND__EDIT) {
         buf_printf(out, "[edit of %" PRIu64 "] ", message->target_sequence);
     }
+    if (message->cause_case == RAFTOGRAM__V1__STORED_MESSAGE__CAUSE_INTERACTION) {
+        const Raftogram__V1__Interaction *interaction = message->interaction;
+        append_label(out, interaction->command[0] != '\0' ? "command in" : "pressed in",
+                     interaction->channel_id);
+    }
+    if (message->subject_case == RAFTOGRAM__V1__STORED_MESSAGE__SUBJECT_ABOUT_CHANNEL_ID) {
+        append_label(out, "private answer in", message->about_channel_id);
+    }
     if (message->is_from_hook) {
         buf_append_text(out, "[webhook] ");
         size_t prefix = strlen(HOOK_AUTHOR_PREFIX);

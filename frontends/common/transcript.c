@@ -6,6 +6,7 @@
 
 #include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -200,6 +201,31 @@ static void select_entries(struct transcript *transcript,
     transcript->is_at_end = !page->has_more;
 }
 
+static void drop_buttons(struct transcript *transcript)
+{
+    raftogram__v1__stored_message__free_unpacked(transcript->edit_buttons, NULL);
+    transcript->edit_buttons = NULL;
+}
+
+/* The edit's response may be gone before the next one shows that it was the latest. */
+static void keep_buttons(struct transcript *transcript, const Raftogram__V1__StoredMessage *edit)
+{
+    drop_buttons(transcript);
+    if (edit->n_buttons == 0) {
+        return;
+    }
+    Raftogram__V1__StoredMessage holder = RAFTOGRAM__V1__STORED_MESSAGE__INIT;
+    holder.buttons = edit->buttons;
+    holder.n_buttons = edit->n_buttons;
+    uint8_t *packed = malloc(raftogram__v1__stored_message__get_packed_size(&holder));
+    if (packed != NULL) {
+        const size_t size = raftogram__v1__stored_message__pack(&holder, packed);
+        transcript->edit_buttons = raftogram__v1__stored_message__unpack(NULL, size, packed);
+    }
+    transcript->edit.failed |= transcript->edit_buttons == NULL;
+    free(packed);
+}
+
 /* They come in the order of the targets. Returns false if the next response may have more. */
 static bool take_edits(struct transcript *transcript,
                        const Raftogram__V1__ReadRelatedResponse *related,
@@ -215,6 +241,7 @@ static bool take_edits(struct transcript *transcript,
             buf_append(&transcript->edit, entry->payload.data, entry->payload.len);
             (void)snprintf(transcript->editor, sizeof(transcript->editor), "%s",
                            transcript_writer(entry));
+            keep_buttons(transcript, entry);
             transcript->is_edited = true;
             message->is_deleted = entry->is_deleted; /* since the page was read */
         }
@@ -241,6 +268,9 @@ static enum transcript_state take_entry(struct transcript *transcript)
         if (transcript->is_edited) {
             transcript->entry.payload =
                 (ProtobufCBinaryData){transcript->edit.size, transcript->edit.data};
+            const Raftogram__V1__StoredMessage *holder = transcript->edit_buttons;
+            transcript->entry.buttons = holder != NULL ? holder->buttons : NULL;
+            transcript->entry.n_buttons = holder != NULL ? holder->n_buttons : 0;
         }
         transcript->is_edited = false;
         transcript->target_at += is_target;
@@ -296,6 +326,7 @@ void transcript_begin_before(struct transcript *transcript, uint64_t sequence, s
 void transcript_finish(struct transcript *transcript)
 {
     buf_finish(&transcript->edit);
+    drop_buttons(transcript);
 }
 
 /* ---- the latest message: exchange->sequence counts the reads ---- */

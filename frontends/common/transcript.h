@@ -49,6 +49,8 @@ struct transcript {
     size_t target_at;
     size_t related_at;
     struct buf edit; /* the latest text so far of the current target */
+    /* Its buttons, in a copy that has nothing else. NULL: it has none. */
+    Raftogram__V1__StoredMessage *edit_buttons;
     char editor[LOOKUP_ID_BYTES_MAX + 1];
     bool is_edited;
 };

@@ -3,6 +3,7 @@
 #include "text.h"
 
 #include "base/text.h"
+#include "common/namesakes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,6 +12,7 @@
 
 #define QUOTE_BYTES_MAX 40
 #define REACTION_BYTES_MAX 64
+#define LABEL_BYTES_MAX 300       /* 75 characters */
 #define FILE_LINE_SPARE_BYTES 128 /* for "#file=", the id and a mark */
 
 /* The web UI knows the first kind, and ignores the others. */
@@ -308,6 +310,50 @@ static bool is_notice(const Raftogram__V1__StoredMessage *message)
            strcmp(suffix, IRC_NOTICE_SUFFIX) == 0;
 }
 
+/* IRC cannot press them, so they are only named. No label can end its brackets or its line. */
+static void append_buttons(struct lines *lines, const char *command)
+{
+    const Raftogram__V1__StoredMessage *message = lines->message;
+    struct buf text = {0};
+    if (message->n_buttons == 0) {
+        return;
+    }
+    buf_append_text(&text, "[buttons]");
+    for (size_t i = 0; i < message->n_buttons; i++) {
+        buf_append_text(&text, i == 0 ? " \"" : ", \"");
+        irc_text_append_quoted(&text, bytes_of_text(message->buttons[i]->label), LABEL_BYTES_MAX);
+        buf_append_byte(&text, '"');
+    }
+    append_text(lines, command, buf_bytes(&text));
+    lines->out->failed |= buf_failed(&text);
+    buf_finish(&text);
+}
+
+/* Says where a command, a press or a private answer belongs, since IRC shows it in a query. */
+static void note_origin(struct buf *note, const struct lines *lines)
+{
+    const Raftogram__V1__StoredMessage *message = lines->message;
+    const char *channel_id;
+    if (message->cause_case == RAFTOGRAM__V1__STORED_MESSAGE__CAUSE_INTERACTION) {
+        buf_append_text(note,
+                        message->interaction->command[0] != '\0' ? "[command in " : "[pressed in ");
+        channel_id = message->interaction->channel_id;
+    } else if (message->subject_case == RAFTOGRAM__V1__STORED_MESSAGE__SUBJECT_ABOUT_CHANNEL_ID) {
+        buf_append_text(note, "[private answer in ");
+        channel_id = message->about_channel_id;
+    } else {
+        return;
+    }
+    if (strcmp(channel_id, lines->view->channel_id) == 0) {
+        buf_append_text(note, "this conversation");
+    } else if (namesake_looks_private(channel_id)) {
+        buf_append_text(note, "a private channel"); /* whose name the reader may not know */
+    } else {
+        irc_text_append_quoted(note, bytes_of_text(IRC_CHANNEL(channel_id)), IRC_NAME_SIZE);
+    }
+    buf_append_text(note, "] ");
+}
+
 static void append_message(struct lines *lines, struct bytes payload)
 {
     const Raftogram__V1__StoredMessage *message = lines->message;
@@ -317,7 +363,7 @@ static void append_message(struct lines *lines, struct bytes payload)
     if (!view->is_shared && irc_is_channel(view->target) && irc_highlights(view->client, message)) {
         payload = address(lines, payload);
     }
-    if (payload.size > 0 || message->n_files == 0) {
+    if (payload.size > 0 || message->n_files + message->n_buttons == 0) {
         append_text(lines, command, payload);
     }
     for (size_t i = 0; i < message->n_files; i++) {
@@ -332,6 +378,7 @@ static void append_message(struct lines *lines, struct bytes payload)
         append_text(lines, command, buf_bytes(&text));
         buf_finish(&text);
     }
+    append_buttons(lines, command);
 }
 
 static void append_redaction(struct lines *lines)
@@ -362,12 +409,16 @@ static void append_entry(struct lines *lines, const char *quote)
     if (is_edit || message->kind == RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE) {
         if (is_edit || quote[0] != '\0') {
             buf_printf(&note, "[%s%s] ", is_edit ? "edited" : "reply to", quote);
-            lines->note = buf_text(&note);
         }
+        note_origin(&note, lines);
+        lines->note = note.size > 0 ? buf_text(&note) : "";
         if (!is_edit) {
             append_message(lines, payload);
-        } else if (payload.size > 0) { /* else the reader may not see its target */
-            append_text(lines, "NOTICE", payload);
+        } else {
+            if (payload.size > 0) { /* else the reader may not see its target */
+                append_text(lines, "NOTICE", payload);
+            }
+            append_buttons(lines, "NOTICE");
         }
         buf_finish(&note);
     } else if (message->kind == RAFTOGRAM__V1__MESSAGE_KIND__DELETE) {

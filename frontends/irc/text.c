@@ -174,7 +174,8 @@ bool irc_text_imitates_mark(struct bytes payload)
             word[size] = '\0';
             if (strcmp(word, "sentby") == 0 || strcmp(word, "edited") == 0 ||
                 strcmp(word, "replyto") == 0 || strcmp(word, "reactedwith") == 0 ||
-                strcmp(word, "deleted") == 0) {
+                strcmp(word, "deleted") == 0 || strcmp(word, "commandin") == 0 ||
+                strcmp(word, "pressedin") == 0) {
                 return true;
             }
         }

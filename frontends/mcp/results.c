@@ -6,6 +6,7 @@
 
 #define ESCAPE_BYTES 6  /* of a control character */
 #define ITEM_BYTES 2048 /* the charge for a message, without its text */
+#define LABEL_BYTES 256 /* the charge for a button, without its label */
 #define NAMES_MAX 900   /* with the authors, as many as GetUsers takes */
 #define NAME_BYTES 512  /* the charge for each */
 
@@ -210,6 +211,34 @@ static json_t *describe_files(struct mcp_call *call, const Raftogram__V1__Stored
     return files;
 }
 
+/* Only their labels: pressing one is left to people. */
+static void show_buttons(struct mcp_call *call, json_t *item,
+                         const Raftogram__V1__StoredMessage *message)
+{
+    if (message->n_buttons == 0) {
+        return;
+    }
+    json_t *labels = json_array();
+    for (size_t i = 0; i < message->n_buttons; i++) {
+        (void)mcp_append(call, labels, json_string(message->buttons[i]->label));
+        mcp_charge(call, LABEL_BYTES + strlen(message->buttons[i]->label));
+    }
+    mcp_put(call, item, "buttons", labels);
+}
+
+/* A command's arguments are in the message's text. */
+static json_t *describe_interaction(struct mcp_call *call, const Raftogram__V1__Interaction *stored)
+{
+    json_t *item = json_object();
+    mcp_show_string(call, item, "command", stored->command);
+    mcp_show_string(call, item, "actionId", stored->action_id);
+    mcp_show_string(call, item, "value", stored->value);
+    mcp_show_string(call, item, "channelId", stored->channel_id);
+    mcp_show_number(call, item, "sequence", stored->sequence);
+    mcp_charge(call, ITEM_BYTES + strlen(stored->value));
+    return item;
+}
+
 void mcp_show_origin(struct mcp_call *call, json_t *item,
                      const Raftogram__V1__StoredMessage *message)
 {
@@ -233,6 +262,13 @@ json_t *mcp_add_message(struct mcp_call *call, const char *channel_id,
     mcp_show_number(call, item, "targetSequence", message->target_sequence);
     mcp_show_number(call, item, "threadSequence", message->thread_sequence);
     mcp_show_flag(call, item, "isImported", message->is_imported);
+    show_buttons(call, item, message);
+    if (message->cause_case == RAFTOGRAM__V1__STORED_MESSAGE__CAUSE_INTERACTION) {
+        mcp_put(call, item, "interaction", describe_interaction(call, message->interaction));
+    }
+    if (message->subject_case == RAFTOGRAM__V1__STORED_MESSAGE__SUBJECT_ABOUT_CHANNEL_ID) {
+        mcp_show_string(call, item, "aboutChannelId", message->about_channel_id);
+    }
     for (size_t i = 0; message->mentioned != NULL && i < message->mentioned->n_user_ids; i++) {
         mcp_note_user(call, message->mentioned->user_ids[i]);
     }
