@@ -54,9 +54,9 @@ test('buttons are labels, and the latest edit decides', async (t) => {
   ]);
   assert.deepEqual(said(await client.ask('CHATHISTORY LATEST #ops * 10')), ['PRIVMSG sure?', `PRIVMSG ${edited}`, 'PRIVMSG done']);
 
-  const buttons = async (tool, args) => (await callTool(node, ann, tool, { channelId, ...args })).messages.map((each) => each.buttons);
-  assert.deepEqual(await buttons('read_messages'), [['Undo', HOSTILE], undefined]);
-  assert.deepEqual(await buttons('read_versions', { targetSequence: Number(first) }), [['Yes', 'Нет'], ['Undo', HOSTILE]]);
+  const buttons = async (tool, list, args) => (await callTool(node, ann, tool, { channelId, ...args }))[list].map((each) => each.buttons);
+  assert.deepEqual(await buttons('read_messages', 'messages'), [['Undo', HOSTILE], undefined]);
+  assert.deepEqual(await buttons('read_versions', 'versions', { targetSequence: Number(first) }), [['Yes', 'Нет'], ['Undo', HOSTILE]]);
 
   const table = await history(channelId);
   assert.match(table, /ready\? \[button: Yes\] \[button: Нет\]\n.*\n.*sure\? \[button: Undo\] \[button: .*\\u202e\]\n.*done\n$/);
