@@ -37,6 +37,10 @@ func policyOf(request any) policy {
 		p.isIdempotent = !lacksID(request)
 	case *pb.SendMessagesRequest:
 		p.isIdempotent = !slices.ContainsFunc(request.GetMessages(), lacksID)
+	case *pb.RunCommandRequest:
+		p.isIdempotent = request.GetClientMessageId() != ""
+	case *pb.PressButtonRequest:
+		p.isIdempotent = request.GetClientMessageId() != ""
 	case *pb.PostToHookRequest:
 		p.isIdempotent = request.GetIdempotencyKey() != ""
 	case *pb.SearchMessagesRequest, *pb.ListUnreadRequest, *pb.ReadRepliesRequest, *pb.VerifyRequest:

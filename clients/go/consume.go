@@ -53,10 +53,10 @@ type Delivery struct {
 }
 
 // Mentions reports whether this is someone else's message of the kind [KindMessage] that mentions the consumer's name.
-// "@here" and "@channel" do not count, and an imported message mentions nobody.
+// "@here" and "@channel" do not count, and an imported message, a command or a press mentions nobody.
 func (d *Delivery) Mentions() bool {
 	name := d.consumer.Name
-	if d.Kind != KindMessage || d.Deleted || d.Imported || d.Author == name {
+	if d.Kind != KindMessage || d.Deleted || d.Imported || d.Interaction != nil || d.Author == name {
 		return false
 	}
 	if d.Mentioned != nil && d.consumer.hasAccount {
@@ -81,12 +81,12 @@ func (d *Delivery) ReplyInThread(ctx context.Context, payload []byte) (uint64, e
 	return d.ReplyWith(ctx, Outgoing{Payload: payload, InThread: true})
 }
 
-// ReplyWith is like [Delivery.Reply], for a reply with FileIDs, Mentioned, InThread or AlsoInChannel. It sets Channel,
-// Author, ID and Target itself.
+// ReplyWith is like [Delivery.Reply], for a reply with FileIDs, Mentioned, Buttons, InThread or AlsoInChannel. It sets
+// Channel, Author, ID and Target itself.
 func (d *Delivery) ReplyWith(ctx context.Context, reply Outgoing) (uint64, error) {
 	name := d.consumer.Name
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s\n%s\n%d\n%d", name, d.firstID, d.Sequence, d.replies.Add(1)))
-	reply.Channel, reply.Author, reply.ID, reply.Target = d.Channel, name, fmt.Sprintf("re-%x", sum[:16]), d.Sequence
+	reply.Channel, reply.Author, reply.Target = d.Channel, name, d.Sequence
+	reply.ID = replyID(name, d.firstID, d.Sequence, fmt.Sprint(d.replies.Add(1)))
 	if d.Kind != KindMessage { // No other kind can be the target of a reply.
 		reply.Target, reply.InThread, reply.AlsoInChannel = 0, false, false
 	}
@@ -103,6 +103,11 @@ func (d *Delivery) ReplyWith(ctx context.Context, reply Outgoing) (uint64, error
 	return 0, err
 }
 
+func replyID(name, channel string, sequence uint64, step string) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s\n%s\n%d\n%s", name, channel, sequence, step))
+	return fmt.Sprintf("re-%x", sum[:16])
+}
+
 type consumer struct {
 	Consumer
 	client     *Client
@@ -111,6 +116,7 @@ type consumer struct {
 	marks      *marks
 	hasAccount bool
 	firstIDs   map[string]string // by the IDs of private channels
+	app        *App              // if it is set, lanes handle the direct channels
 }
 
 // Consume calls handler for each message after the consumer's read mark on the server, one at a time and in each
@@ -120,6 +126,11 @@ type consumer struct {
 // Consume runs until the context ends, handler returns an error, or a subscription would fail. It then stores the marks,
 // for at most 10 seconds, and returns that error. Run one consumer of a name at a time.
 func (c *Client) Consume(ctx context.Context, settings Consumer, handler func(context.Context, *Delivery) error) error {
+	return c.consume(ctx, settings, handler, nil)
+}
+
+func (c *Client) consume(ctx context.Context, settings Consumer, handler func(context.Context, *Delivery) error,
+	app *App) error {
 	if settings.Inbox && settings.Channel != "" {
 		return invalid("a consumer reads the Inbox or a Channel, not both").because("INVALID_FIELD")
 	}
@@ -136,7 +147,7 @@ func (c *Client) Consume(ctx context.Context, settings Consumer, handler func(co
 	if settings.Name == "" {
 		return invalid("a consumer needs a Name, because the cluster does not authenticate").because("INVALID_FIELD")
 	}
-	k := &consumer{Consumer: settings, client: c, handler: handler, firstIDs: map[string]string{}}
+	k := &consumer{Consumer: settings, client: c, handler: handler, firstIDs: map[string]string{}, app: app}
 	k.marks = newMarks(k)
 	ctx, release := c.bind(ctx)
 	defer release(nil)

@@ -3,6 +3,7 @@ package raftogram
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"example.com/raftogram/clients/go/pb"
 	"google.golang.org/grpc/codes"
@@ -12,7 +13,27 @@ import (
 type directs struct {
 	consumer *consumer
 	due      changes
+	mu       sync.Mutex // guards cursors, for an app's lanes
 	cursors  map[string]uint64
+}
+
+func (s *directs) cursor(channel string) (uint64, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	cursor, isKnown := s.cursors[channel]
+	return cursor, isKnown
+}
+
+func (s *directs) setCursor(channel string, cursor uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.cursors[channel] = cursor
+}
+
+func (s *directs) forget(channel string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.cursors, channel)
 }
 
 func (s *directs) schedule(channel string) {
@@ -22,7 +43,9 @@ func (s *directs) schedule(channel string) {
 // note may be called from the watcher's goroutine.
 func (s *directs) note(changes []*pb.ChannelChange) {
 	for _, change := range changes {
-		if s.consumer.Direct && change.Channel.GetIsDirect() && (change.Unread == nil || change.Unread.Unread > 0) {
+		row := change.Unread
+		isBehind := row == nil || row.Unread > 0 || s.consumer.app != nil && row.ReadSequence < row.LastSequence
+		if s.consumer.Direct && change.Channel.GetIsDirect() && isBehind {
 			s.schedule(change.Channel.ChannelId)
 		}
 	}
@@ -54,19 +77,27 @@ func (s *directs) deliveriesOf(ctx context.Context, items []*pb.InboxItem) ([]*D
 
 // next returns what is new in a page of the next channel that is due.
 func (s *directs) next(ctx context.Context) ([]*Delivery, error) {
+	if s.consumer.app != nil {
+		return nil, nil
+	}
 	change := s.due.take()
 	if change == nil {
 		return nil, nil
 	}
 	defer s.due.added.notify() // Others may be due too.
-	channel := change.Channel.ChannelId
-	deliveries, hasMore, err := s.read(ctx, channel)
+	return s.turn(ctx, change.Channel.ChannelId, consumerPageSize)
+}
+
+// turn returns what is new in the channel's next page, and schedules the channel if it has more.
+func (s *directs) turn(ctx context.Context, channel string, limit uint32) ([]*Delivery, error) {
+	deliveries, hasMore, err := s.read(ctx, channel, limit)
 	switch failure := err.(type) {
 	case *TrimmedError:
-		s.cursors[channel], hasMore, err = failure.First-1, true, nil
+		s.setCursor(channel, failure.First-1)
+		hasMore, err = true, nil
 	case *AccessLostError:
 		if failure.Err.Code != codes.Unauthenticated {
-			delete(s.cursors, channel)
+			s.forget(channel)
 			err = nil
 		}
 	}
@@ -76,27 +107,28 @@ func (s *directs) next(ctx context.Context) ([]*Delivery, error) {
 	return deliveries, err
 }
 
-func (s *directs) read(ctx context.Context, channel string) (deliveries []*Delivery, hasMore bool, err error) {
+func (s *directs) read(ctx context.Context, channel string,
+	limit uint32) (deliveries []*Delivery, hasMore bool, err error) {
 	k := s.consumer
-	cursor, isKnown := s.cursors[channel]
+	cursor, isKnown := s.cursor(channel)
 	if !isKnown {
 		if cursor, err = k.readMark(ctx, channel); err != nil {
 			return nil, false, readError(asError(err), channel, true)
 		}
 	}
-	request := &pb.ReadHistoryRequest{ChannelId: channel, AfterSequence: cursor, Limit: consumerPageSize}
+	request := &pb.ReadHistoryRequest{ChannelId: channel, AfterSequence: cursor, Limit: limit}
 	page, err := k.client.messenger.ReadHistory(inCluster(ctx, k.clusterID), request)
 	if err != nil {
 		return nil, false, readError(asError(err), channel, true)
 	}
 	messages := slices.DeleteFunc(messagesOf(channel, page.Messages), func(m Message) bool {
 		cursor = max(cursor, m.Sequence)
-		return m.Author == k.Name || m.ThreadOnly || m.Imported
+		return m.Author == k.Name || m.ThreadOnly || m.Imported || m.Interaction != nil && k.app == nil
 	})
 	if err := k.client.applyEdits(ctx, messages); err != nil {
 		return nil, false, readError(asError(err), channel, true)
 	}
-	s.cursors[channel] = cursor
+	s.setCursor(channel, cursor)
 	for _, message := range messages {
 		delivery := &Delivery{Message: message, Editor: message.Editor, Direct: true, place: place{channel: channel}}
 		if slices.Contains(message.Mentioned.GetUserIds(), k.Name) {

@@ -1,6 +1,7 @@
 package raftogram
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -78,7 +79,7 @@ func (b *inbox) oldest(ctx context.Context) ([]*pb.InboxItem, error) {
 }
 
 // readInbox lists the unread items whenever WatchChannels says that there are some.
-func (k *consumer) readInbox(ctx context.Context) error {
+func (k *consumer) readInbox(ctx context.Context) (err error) {
 	// The end of the watch interrupts the reading, but not a handler that is running.
 	reading, stop := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
@@ -88,6 +89,9 @@ func (k *consumer) readInbox(ctx context.Context) error {
 	changed := newSignal()
 	direct := &directs{consumer: k, cursors: map[string]uint64{}}
 	direct.due.added, direct.due.latest = changed, map[string]*pb.ChannelChange{}
+	if k.app != nil {
+		direct.due.added = newSignal()
+	}
 	watch := feed[pb.WatchChannelsResponse]{ctx: reading, retry: retry{client: k.client, limit: k.client.timeout}}
 	watch.dial = func(ctx context.Context, conn *grpc.ClientConn) (pb.Messenger_WatchChannelsClient, error) {
 		return pb.NewMessengerClient(conn).WatchChannels(ctx, &pb.WatchChannelsRequest{ReaderId: k.Name, JoinedOnly: true})
@@ -100,6 +104,13 @@ func (k *consumer) readInbox(ctx context.Context) error {
 		return readError(e, "", false)
 	}
 	k.clusterID = watch.clusterID
+	if k.app != nil {
+		wait := startLanes(ctx, reading, stop, direct)
+		defer func() {
+			stop()
+			err = cmp.Or(wait(), err)
+		}()
+	}
 	var ended error
 	watcher.Go(func() {
 		defer stop()
@@ -118,6 +129,9 @@ func (k *consumer) readInbox(ctx context.Context) error {
 
 	b := &inbox{consumer: k, handled: map[place]uint64{}}
 	for changed.wait(reading) {
+		if k.app != nil && k.app.OnMessage == nil {
+			continue
+		}
 		isPartial := len(b.tokens) > 0
 		items, err := b.oldest(reading)
 		var deliveries, more []*Delivery

@@ -32,11 +32,11 @@ func standing(all iter.Seq2[Message, error]) iter.Seq2[Message, error] {
 	}
 }
 
-// applyEdits gives the messages of one page the payloads and mentions of their latest edits.
+// applyEdits gives the messages of one page the payloads, mentions and buttons of their latest edits.
 func (c *Client) applyEdits(ctx context.Context, messages []Message) error {
 	request := &pb.ReadRelatedRequest{}
 	for _, message := range messages {
-		if message.stands() {
+		if message.stands() && message.Interaction == nil {
 			request.ChannelId = message.Channel
 			request.TargetSequences = append(request.TargetSequences, message.Sequence)
 		}
@@ -60,6 +60,7 @@ func (c *Client) applyEdits(ctx context.Context, messages []Message) error {
 
 func (m *Message) apply(edit *pb.StoredMessage) {
 	m.Payload, m.Mentioned, m.Editor = edit.Payload, edit.GetMentioned(), cmp.Or(edit.GetSenderId(), edit.AuthorId)
+	m.Buttons = edit.Buttons
 	if m.Editor == m.Author && !m.FromHook {
 		m.Editor = ""
 	}

@@ -22,6 +22,19 @@ const (
 // Mentioned says whom a message mentions.
 type Mentioned = pb.Mentioned
 
+// Button is a button of a bot's message.
+type Button = pb.Button
+
+// The styles of buttons.
+const (
+	ButtonPlain   = pb.Button_PLAIN
+	ButtonPrimary = pb.Button_PRIMARY
+	ButtonDanger  = pb.Button_DANGER
+)
+
+// Interaction is a command or a press, as it is stored. [Client.Serve] handles them.
+type Interaction = pb.Interaction
+
 // Outgoing is a message to be sent. Only Channel is required.
 type Outgoing struct {
 	Channel string
@@ -36,6 +49,9 @@ type Outgoing struct {
 	Mentioned     *Mentioned
 	InThread      bool // a reply in the thread of Target
 	AlsoInChannel bool // with InThread
+
+	Buttons      []*Button // of a bot's message or edit; an edit without any removes them
+	AboutChannel string    // of a bot's message in a direct channel: it is shown in that channel, to the person alone
 }
 
 // Message is a stored message.
@@ -61,6 +77,10 @@ type Message struct {
 
 	// Editor has written Payload, if that is the current text and the author has not.
 	Editor string
+
+	Buttons      []*Button    // where Payload is the current text, those of the latest edit
+	Interaction  *Interaction // nil unless it is a command or a press
+	AboutChannel string       // of a bot's private answer: the channel in which to show it
 }
 
 // Text returns the payload as a string.
@@ -72,7 +92,8 @@ func messageOf(channel string, m *pb.StoredMessage) Message {
 		ID: m.GetClientMessageId(), Time: time.UnixMilli(m.GetTimestampUnixMs()), Kind: m.GetKind(),
 		Target: m.GetTargetSequence(), Files: m.GetFiles(), Deleted: m.GetIsDeleted(), FromHook: m.GetIsFromHook(),
 		Sender: m.GetSenderId(), Mentioned: m.GetMentioned(), Thread: m.GetThreadSequence(),
-		ThreadOnly: m.GetIsThreadOnly(), Imported: m.GetIsImported(),
+		ThreadOnly: m.GetIsThreadOnly(), Imported: m.GetIsImported(), Buttons: m.GetButtons(),
+		Interaction: m.GetInteraction(), AboutChannel: m.GetAboutChannelId(),
 	}
 }
 

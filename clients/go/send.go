@@ -2,6 +2,7 @@ package raftogram
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"slices"
@@ -45,13 +46,21 @@ func (c *Client) send(ctx context.Context, message Outgoing, clusterID string) *
 		ChannelId: message.Channel, AuthorId: message.Author, Payload: bytes.Clone(message.Payload),
 		ClientMessageId: message.ID, Kind: message.Kind, TargetSequence: message.Target,
 		FileIds: slices.Clone(message.FileIDs), Mentioned: proto.CloneOf(message.Mentioned),
-		InThread: message.InThread, AlsoInChannel: message.AlsoInChannel,
+		InThread: message.InThread, AlsoInChannel: message.AlsoInChannel, AboutChannelId: message.AboutChannel,
+	}
+	for _, button := range message.Buttons {
+		p.request.Buttons = append(p.request.Buttons, cmp.Or(proto.CloneOf(button), &Button{}))
 	}
 	p.size = proto.Size(p.request)
 	// Either mistake would break the stream, and leave the outcome of other messages unknown.
 	isMalformed := func(text string) bool { return !utf8.ValidString(text) }
+	isMalformedButton := func(b *Button) bool {
+		return isMalformed(b.ActionId) || isMalformed(b.Label) || isMalformed(b.Value)
+	}
 	switch {
-	case isMalformed(message.Channel), isMalformed(message.Author), isMalformed(message.ID),
+	case slices.ContainsFunc(p.request.Buttons, isMalformedButton):
+		p.fail(invalid("the action id, the label and the value of a button must be UTF-8").because("INVALID_FIELD"))
+	case isMalformed(message.AboutChannel), isMalformed(message.Channel), isMalformed(message.Author), isMalformed(message.ID),
 		slices.ContainsFunc(message.FileIDs, isMalformed),
 		slices.ContainsFunc(message.Mentioned.GetUserIds(), isMalformed),
 		slices.ContainsFunc(message.Mentioned.GetGroupIds(), isMalformed):

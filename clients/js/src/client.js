@@ -1,6 +1,7 @@
 // The package's client: web/raftogram.js, plus what programs need and the web UI does not.
-import { Client as Core } from '../../../web/raftogram.js';
+import { Client as Core, newClientMessageId } from '../../../web/raftogram.js';
 import { AddressPolicy, urlOf } from './addresses.js';
+import { serve } from './app.js';
 import { checked, listOf } from './arguments.js';
 import { Consumer } from './consumer.js';
 import { stands, withEdits } from './current.js';
@@ -151,7 +152,25 @@ export class Client extends Core {
     // Without a channel it reads all, so a misspelt option would mark messages as read that it was never meant to see.
     const unknown = options.channelId === undefined && Object.keys(options).find((key) => /^channel/i.test(key) && key !== 'channelId');
     if (unknown) throw new TypeError(`consume() has no option ${unknown}: it is called channelId`);
-    return new Consumer({ client: this, subject: () => this.#subject, sha256: this.#platform.sha256, consumers: this.#consumers }, options);
+    return new Consumer(this.#host, options);
+  }
+
+  /** @returns {import('./consumer.js').Host} */
+  get #host() { return { client: this, subject: () => this.#subject, sha256: this.#platform.sha256, consumers: this.#consumers }; }
+
+  /** @type {import('./index.js').Client['serve']} */
+  async serve(app) { await serve(this.#host, checked(app, 'serve({commands, onPress})')); }
+
+  /** @type {import('./index.js').Client['runCommand']} */
+  async runCommand(channelId, name, text = '', given = {}) {
+    const { clientMessageId, ...options } = checked(given, 'runCommand(channelId, name, text, {timeoutMs})');
+    return this.call('RunCommand', { channelId, name, text, clientMessageId: clientMessageId || newClientMessageId() }, options);
+  }
+
+  /** @type {import('./index.js').Client['pressButton']} */
+  async pressButton(channelId, sequence, actionId, given = {}) {
+    const { clientMessageId, ...options } = checked(given, 'pressButton(channelId, sequence, actionId, {timeoutMs})');
+    return this.call('PressButton', { channelId, sequence: String(sequence), actionId, clientMessageId: clientMessageId || newClientMessageId() }, options);
   }
 
   /** @type {import('./index.js').Client['history']} */

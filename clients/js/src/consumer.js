@@ -15,6 +15,10 @@ import { persist } from './waiting.js';
  * @property {() => string} subject
  * @property {import('./client.js').Platform['sha256']} sha256
  * @property {Set<Consumer>} consumers those that the client must flush before it closes
+ *
+ * @typedef {object} AppParts
+ * @property {import('./lanes.js').Lanes} lanes handle the direct channels, whose messages the consumer then does not yield
+ * @property {boolean} readsInbox
  */
 
 const REPLY_ID_BYTES = 16;
@@ -27,7 +31,7 @@ const NO_ACCOUNTS = [Status.FAILED_PRECONDITION, Status.INVALID_ARGUMENT, Status
 const invalidError = (message) => new ConnectionError(message, Status.INVALID_ARGUMENT, 'INVALID_FIELD');
 
 /** What is not an object counts as text, so that send() rejects it unless it is a string. @param {any} content */
-function fieldsOf(content) {
+export function fieldsOf(content) {
   if (content instanceof Uint8Array) return { payload: content };
   return typeof content === 'object' && content !== null ? content : { text: content };
 }
@@ -41,10 +45,18 @@ export class Consumer {
   #firstIds = new Map();
   #controller = new AbortController();
   #marks;
+  #openApp;
+  /** @type {{error: unknown} | null} */
+  #failure = null;
   #iterator = this.#iterate();
 
-  /** @param {Host} host @param {import('./index.js').ConsumeOptions} options */
-  constructor(host, options) {
+  /**
+   * @param {Host} host
+   * @param {import('./index.js').ConsumeOptions} options
+   * @param {(reader: import('./sources.js').Reader) => Promise<AppParts>} [openApp]
+   */
+  constructor(host, options, openApp) {
+    this.#openApp = openApp;
     this.#host = host;
     this.#options = options;
     const readerId = options.name ?? '';
@@ -56,6 +68,12 @@ export class Consumer {
   close() {
     this.#controller.abort();
     return this.#marks.flush();
+  }
+
+  /** Throws what has ended it, unless that was close(). */
+  throwIfEnded() {
+    if (this.#failure) throw this.#failure.error;
+    if (this.#options.signal?.aborted) throw cancelledError();
   }
 
   get #name() { return this.#options.name || this.#host.subject(); }
@@ -102,7 +120,7 @@ export class Consumer {
     if (channels[0]?.channelId === channelId) this.#firstIds.set(channelId, channels[0].formerId ?? channelId);
   }
 
-  #source() {
+  async #source() {
     const { name = '', channelId, encoding = 'text', fromNow = false, direct = false, onGap } = this.#options;
     const { signal } = this.#controller;
     /** @type {import('./sources.js').Reader} */
@@ -117,6 +135,13 @@ export class Consumer {
       call: (method, params) => this.#call(method, params, signal),
       clusterId: () => this.#checkCluster(),
       drop: async (error) => { await onGap?.(error); },
+      delivery: (place, message) => this.#delivery(place, message),
+      finish: (place, sequence) => this.#marks.advance(place, sequence),
+      fail: (error) => {
+        if (!signal.aborted) this.#failure = { error };
+        this.#controller.abort();
+      },
+      replyId: (text) => this.#replyId(text),
       skip: async (error) => {
         if (!onGap) throw error;
         await onGap(error);
@@ -125,7 +150,7 @@ export class Consumer {
         return cursor;
       },
     };
-    if (this.#options.inbox) return inbox(reader);
+    if (this.#options.inbox) return inbox(reader, await this.#openApp?.(reader));
     return channelId === undefined ? allChannels(reader) : oneChannel(reader, channelId);
   }
 
@@ -143,7 +168,7 @@ export class Consumer {
       // Only this has a deadline. Once a node has responded, the consumer outlasts any outage.
       await this.#host.client.call('Discover', {}, { timeoutMs, signal: this.#controller.signal });
       await this.#findAccount();
-      for await (const [place, message] of this.#source()) {
+      for await (const [place, message] of await this.#source()) {
         if (PRIVATE_ID.test(place.channelId) && !this.#firstIds.has(place.channelId)) await this.#findFirstId(place.channelId);
         if (isStopped()) break;
         // A loop that ends with break or an exception does not return here, so its message comes again.
@@ -159,7 +184,7 @@ export class Consumer {
       const isQuiet = hasFailed || isStopped();
       await this.close().catch((error) => { if (!isQuiet) throw error; }).finally(() => this.#host.consumers.delete(this));
     }
-    if (signal?.aborted) throw cancelledError();
+    this.throwIfEnded();
   }
 
   /**
@@ -172,7 +197,7 @@ export class Consumer {
     const firstId = this.#firstIds.get(channelId) ?? channelId;
     const name = this.#name;
     const { kind, isDeleted, isImported, authorId, sequence, mentioned } = message;
-    const mentions = kind === 'MESSAGE' && !isDeleted && !isImported && authorId !== name && (mentioned && this.#hasAccount
+    const mentions = kind === 'MESSAGE' && !isDeleted && !isImported && !message.interaction && authorId !== name && (mentioned && this.#hasAccount
       ? mentioned.userIds.includes(name) : isMentioned(message.text ?? new TextDecoder().decode(payloadBytes(message)), name));
     let replies = 0;
     let previous = Promise.resolve('');

@@ -7,7 +7,7 @@ import { encoded } from './encoding.js';
 export const stands = ({ kind, isDeleted }) => kind === 'MESSAGE' && !isDeleted;
 
 /**
- * Returns the messages of one page with the payloads and mentions of their latest edits.
+ * Returns the messages of one page with the payloads, mentions and buttons of their latest edits.
  * @param {(method: string, params: object) => Promise<any>} call
  * @param {string} channelId
  * @param {CurrentMessage[]} messages with `payload`
@@ -15,7 +15,7 @@ export const stands = ({ kind, isDeleted }) => kind === 'MESSAGE' && !isDeleted;
  * @returns {Promise<CurrentMessage[]>}
  */
 export async function withEdits(call, channelId, messages, encoding) {
-  const targetSequences = messages.filter(stands).map(({ sequence }) => sequence);
+  const targetSequences = messages.filter((message) => stands(message) && !message.interaction).map(({ sequence }) => sequence);
   /** @type {Map<string, CurrentMessage>} */
   const edits = new Map();
   for (let page = { hasMore: targetSequences.length > 0, nextPageToken: '', messages: messages.slice(0, 0) }; page.hasMore;) {
@@ -29,6 +29,8 @@ export async function withEdits(call, channelId, messages, encoding) {
 function edited(message, edit) {
   if (!edit) return message;
   const current = { ...message, payload: edit.payload, mentioned: edit.mentioned };
+  if (edit.buttons) current.buttons = edit.buttons;
+  else delete current.buttons;
   const editorId = edit.senderId ?? edit.authorId;
   if (editorId !== message.authorId || message.isFromHook) current.editorId = editorId;
   // The message may have been deleted after its page was read.

@@ -15,9 +15,25 @@ export class Directs {
   /** @type {Map<string, string>} */
   #cursors = new Map();
   #reader;
+  #pageMessages;
 
   /** @param {import('./sources.js').Reader} reader */
-  constructor(reader) { this.#reader = reader; }
+  constructor(reader, pageMessages = PAGE_MESSAGES) {
+    this.#reader = reader;
+    this.#pageMessages = pageMessages;
+  }
+
+  /** @param {import('./index.js').UnreadRow | null | undefined} row */
+  isBehind(row) { return row?.unread !== '0'; }
+
+  /** Commands and presses are not chat. @param {import('./index.js').StoredMessage} message */
+  wants(message) { return !message.interaction; }
+
+  /** @param {string} channelId */
+  schedule(channelId) { this.due.add(channelId); }
+
+  /** @param {string} channelId */
+  cursorOf(channelId) { return this.#cursors.get(channelId); }
 
   /** @type {import('./sources.js').Reader['call']} */
   #call = (method, params) => persist(() => this.#reader.call(method, params));
@@ -37,7 +53,7 @@ export class Directs {
   /** @param {ReadonlyArray<import('./index.js').ChannelChange>} changes */
   note(changes) {
     for (const { channel, unread } of changes) {
-      if ('isDirect' in channel && channel.isDirect && unread?.unread !== '0') this.due.add(channel.channelId);
+      if ('isDirect' in channel && channel.isDirect && this.isBehind(unread)) this.schedule(channel.channelId);
     }
   }
 
@@ -61,11 +77,19 @@ export class Directs {
   async* next() {
     const [channelId] = this.due;
     if (!this.due.delete(channelId)) return;
-    const messages = await this.#read(channelId).catch((cause) => {
+    for (const message of await this.read(channelId)) yield [{ channelId }, message];
+  }
+
+  /**
+   * Returns what is new in the channel's next page, and schedules the channel if it has more.
+   * @param {string} channelId
+   */
+  read(channelId) {
+    return this.#read(channelId).catch((cause) => {
       const error = typed(cause, channelId, true);
       if (error instanceof CursorTrimmedError) {
         this.#cursors.set(channelId, String(BigInt(error.firstSequence) - 1n));
-        this.due.add(channelId);
+        this.schedule(channelId);
       } else if (error instanceof AccessLostError && error.code !== Status.UNAUTHENTICATED) {
         this.#cursors.delete(channelId);
       } else {
@@ -73,7 +97,6 @@ export class Directs {
       }
       return [];
     });
-    for (const message of messages) yield [{ channelId }, message];
   }
 
   /** @param {string} channelId */
@@ -81,11 +104,11 @@ export class Directs {
     const { name, encoding } = this.#reader;
     const afterSequence = this.#cursors.get(channelId) ?? await readMark(this.#reader, channelId);
     /** @type {{messages: import('./index.js').StoredMessage[], hasMore: boolean}} */
-    const page = await this.#call('ReadHistory', { channelId, afterSequence, limit: PAGE_MESSAGES });
-    const news = page.messages.filter(({ authorId, isThreadOnly, isImported }) => authorId !== name && !isThreadOnly && !isImported);
+    const page = await this.#call('ReadHistory', { channelId, afterSequence, limit: this.#pageMessages });
+    const news = page.messages.filter((each) => each.authorId !== name && !each.isThreadOnly && !each.isImported && this.wants(each));
     const messages = await withEdits(this.#call, channelId, news, encoding);
     this.#cursors.set(channelId, page.messages.at(-1)?.sequence ?? afterSequence);
-    if (page.hasMore) this.due.add(channelId);
+    if (page.hasMore) this.schedule(channelId);
     return messages.filter(stands)
       .map((message) => ({ ...message, isDirect: true, reason: message.mentioned?.userIds.includes(name) ? 'MENTION' : undefined }));
   }

@@ -79,11 +79,12 @@ class Backlog {
 /**
  * Lists the unread items whenever the watch says that there are some.
  * @param {Reader} reader
+ * @param {import('./consumer.js').AppParts} [app]
  * @returns {import('./sources.js').Source}
  */
-export async function* inbox(reader) {
+export async function* inbox(reader, app) {
   const { client, readerId, encoding, signal } = reader;
-  const directs = reader.direct ? new Directs(reader) : null;
+  const directs = app?.lanes ?? (reader.direct ? new Directs(reader) : null);
   if (reader.fromNow) await Promise.all([skipInbox(reader), directs?.skip()]);
   const backlog = new Backlog();
   const wakeup = new Wakeup();
@@ -94,7 +95,7 @@ export async function* inbox(reader) {
   const watch = client.watchChannels({ readerId, joinedOnly: true }, {
     onChanges(changes, { inboxUnread }) {
       directs?.note(changes);
-      isDue ||= inboxUnread > 0 || !wasOpen;
+      if (app?.readsInbox ?? true) isDue ||= inboxUnread > 0 || !wasOpen;
       wasOpen = true;
       wake();
     },
@@ -117,7 +118,7 @@ export async function* inbox(reader) {
       for (const item of items) {
         const isDirect = directIds?.has(item.channelId);
         // The mark of such an item would pass the direct messages before it.
-        if (isDirect && !item.message.isThreadOnly) directs?.due.add(item.channelId);
+        if (isDirect && !item.message.isThreadOnly) directs?.schedule(item.channelId);
         else yield [placeOf(item), { ...messageOf(item, encoding), ...isDirect ? { isDirect } : {} }];
       }
     }
@@ -125,5 +126,6 @@ export async function* inbox(reader) {
   } finally {
     signal.removeEventListener('abort', wake);
     watch.close();
+    await app?.lanes.stop();
   }
 }

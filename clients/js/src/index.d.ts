@@ -5,10 +5,10 @@ export {
   ConnectionError, RaftogramError, RpcError, Status, base64FromBytes, isPassing, newClientMessageId, payloadBytes, socketUrl,
 } from '../../../web/raftogram.js';
 export type {
-  AccountMethods, Address, CallOptions, Channel, ChannelChange, ChannelMember, ChannelWatch, ChannelWatchHandlers,
-  ConversationMethods, Events, Hook, HookMethods, LoginResult, MessageKind, Methods, NewFile, NewMessage, PagedMethods,
-  Presence, Retention, SearchHit, SearchPage, SearchParams, Sent, Signal, StoredFile, StoredMessage, SubscribeOptions,
-  Subscription, SubscriptionHandlers, Token, TransferOptions, UnreadRow, User,
+  AccountMethods, Address, Button, CallOptions, Channel, ChannelChange, ChannelMember, ChannelWatch,
+  ChannelWatchHandlers, ConversationMethods, Events, Hook, HookMethods, Interaction, LoginResult, MessageKind, Methods,
+  NewFile, NewMessage, PagedMethods, Presence, Retention, SearchHit, SearchPage, SearchParams, Sent, Signal, StoredFile,
+  StoredMessage, SubscribeOptions, Subscription, SubscriptionHandlers, Token, TransferOptions, UnreadRow, User,
 } from '../../../web/raftogram.js';
 
 /** Messages were removed before they were read. To continue, start after `firstSequence` minus 1. */
@@ -126,6 +126,50 @@ export interface Consumer extends AsyncIterable<Delivery> {
   close(): Promise<void>;
 }
 
+export type Content = string | Uint8Array | Omit<core.NewMessage, 'channelId' | 'clientMessageId' | 'aboutChannelId'>;
+
+/** A command or a press. If it is handled again, the nth call of each of its methods stores nothing new. */
+export interface Invocation {
+  /** Unique, and the same if it is handled again. */
+  id: string;
+  userId: string;
+  /** Where the person was. The app may have no access there. */
+  channelId: string;
+  /** Without a slash. This and `text` are empty for a press. */
+  command: string;
+  text: string;
+  /** This and `value` are empty for a command. */
+  actionId: string;
+  value: string;
+  /** Of a press: where its message is stored. It differs from `channelId` for a private answer. */
+  pressedChannelId: string;
+  sequence: string;
+  /** Only the person sees it. */
+  answer(content: Content, options?: Omit<core.CallOptions, 'retry'>): Promise<core.Sent>;
+  /** Sends to the channel, if the app may. */
+  say(content: Content, options?: Omit<core.CallOptions, 'retry'>): Promise<core.Sent>;
+  /** Replaces the text and the buttons of the pressed message. Without `buttons`, it then has none. */
+  update(content: Content, options?: Omit<core.CallOptions, 'retry'>): Promise<core.Sent>;
+}
+
+export interface App {
+  /** By name, without a slash. If it is given, it replaces the bot's registered commands. */
+  commands?: Record<string, { hint?: string; description?: string; run(command: Invocation): unknown }>;
+  onPress?(press: Invocation): unknown;
+  /** Gets what a consumer with `inbox` and `direct` would. Do not run one of those beside the app. */
+  onMessage?(message: Delivery): unknown;
+  /** Is told when a handler has thrown. If it throws too, the app ends. Default: console.error(). */
+  onError?(error: unknown, about: Invocation | Delivery): unknown;
+  /** Limits only the opening. Default: `callTimeoutMs`. */
+  timeoutMs?: number;
+  signal?: AbortSignal;
+}
+
+export interface InteractionOptions extends core.CallOptions {
+  /** A repeat with the same id is stored once. Default: a random one. */
+  clientMessageId?: string;
+}
+
 export interface KeyValue {
   get(key: string, options?: core.CallOptions): Promise<string | undefined>;
   set(key: string, value: string, options?: core.CallOptions): Promise<void>;
@@ -147,6 +191,12 @@ export interface Client extends core.Client {
   subscribe(channelId: string, options?: StreamOptions): MessageStream;
   subscribe(channelId: string, options?: core.SubscribeOptions, handlers?: core.SubscriptionHandlers): core.Subscription;
   consume(options?: ConsumeOptions): Consumer;
+  /** Handles the bot's commands and presses, at least once each, until the client is closed or `signal` aborts. */
+  serve(app: App): Promise<void>;
+  /** These two resolve to where the interaction is stored: in the caller's direct channel with the bot. */
+  runCommand(channelId: string, name: string, text?: string, options?: InteractionOptions): Promise<{ channelId: string; sequence: string }>;
+  pressButton(channelId: string, sequence: string | number | bigint, actionId: string, options?: InteractionOptions):
+    Promise<{ channelId: string; sequence: string }>;
   /** Oldest first, up to the end of the channel. */
   history(channelId: string, options?: HistoryOptions): AsyncGenerator<CurrentMessage, void>;
   /** Newest first, by default from the end of the channel. */

@@ -20,6 +20,10 @@ import { Wakeup, persist } from './waiting.js';
  * @property {() => string} clusterId of the first response
  * @property {(error: CursorTrimmedError) => Promise<string>} skip returns the cursor after the gap, or throws
  * @property {(error: AccessLostError) => Promise<void>} drop
+ * @property {(place: import('./marks.js').Place, message: import('./index.js').StoredMessage) => import('./index.js').Delivery} delivery
+ * @property {(place: import('./marks.js').Place, sequence: string) => void} finish for a message that the source does not yield
+ * @property {(error: unknown) => void} fail ends the consumer
+ * @property {(text: string) => Promise<string>} replyId
  */
 
 const PAGE_MESSAGES = 500;

@@ -17,6 +17,8 @@ const [READS, IDEMPOTENT] = [marked('NO_SIDE_EFFECTS'), marked('IDEMPOTENT')];
 const CONDITIONAL = {
   CreateChannel: { channelId: 'c' },
   PostToHook: { idempotencyKey: 'k' },
+  PressButton: { clientMessageId: 'i' },
+  RunCommand: { clientMessageId: 'i' },
   SendMessage: { clientMessageId: 'i' },
   SendMessages: { messages: [{ clientMessageId: 'i' }] },
 };
@@ -41,6 +43,7 @@ test('the server proposes a command again only for these writes', () => {
     'handlers_import.c import_prepare': ['ImportUser'],
     'handlers_import_channel.c prepare_command': ['ImportChannel'],
     'handlers_import_messages.c messages_prepare': ['ImportMessages'],
+    'handlers_interactions.c prepare': ['PressButton', 'RunCommand'],
     'handlers_joins.c join_prepare': ['JoinChannel'],
     'handlers_joins.c leave_prepare': ['LeaveChannel'],
     'handlers_joins.c settings_prepare': ['SetChannelSettings'],

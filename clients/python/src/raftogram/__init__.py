@@ -1,7 +1,8 @@
 """Client for raftogram. Use `Client` in threads, and `AsyncClient` with asyncio."""
 
+from raftogram._app import AsyncApp, AsyncInvocation
 from raftogram._async_client import AsyncClient
-from raftogram._client import Client, Consumer, Delivery, Subscription
+from raftogram._client import App, Client, Consumer, Delivery, Invocation, Subscription
 from raftogram._consumer import AsyncConsumer, AsyncDelivery
 from raftogram._errors import (
     AccessLostError,
@@ -19,16 +20,20 @@ from raftogram._feed import AsyncFeed
 from raftogram._messages import Kind, Message, Reason, SearchHit, SearchPage
 from raftogram._subscription import AsyncSubscription
 from raftogram._tls import TLS
-from raftogram.v1.messaging_pb2 import Channel, ChannelMember, File, Mentioned, Retention
+from raftogram.v1.messaging_pb2 import Button, Channel, ChannelMember, File, Interaction, Mentioned, Retention
 
 __all__ = [
     "TLS",
     "AccessLostError",
+    "App",
+    "AsyncApp",
     "AsyncClient",
     "AsyncConsumer",
     "AsyncDelivery",
     "AsyncFeed",
+    "AsyncInvocation",
     "AsyncSubscription",
+    "Button",
     "Channel",
     "ChannelMember",
     "Client",
@@ -40,7 +45,9 @@ __all__ = [
     "Delivery",
     "Error",
     "File",
+    "Interaction",
     "InvalidArgumentError",
+    "Invocation",
     "Kind",
     "Mentioned",
     "Message",

@@ -8,6 +8,7 @@ import json
 import mimetypes
 import os
 import pathlib
+import secrets
 import weakref
 from collections.abc import AsyncGenerator, Callable, Iterable
 from typing import IO, Any, Self, cast
@@ -16,9 +17,10 @@ import grpc
 from google.protobuf.message import Message as Proto
 
 from raftogram import _files, _process
+from raftogram._app import AppServer, AsyncApp, AsyncInvocation
 from raftogram._calls import MESSENGER, call
 from raftogram._cluster import Cluster, P, Settings
-from raftogram._consumer import AsyncConsumer, Intake, close_timeout
+from raftogram._consumer import AsyncConsumer, AsyncDelivery, Intake, close_timeout
 from raftogram._consumer_sources import Gap
 from raftogram._current import apply_edits, stands
 from raftogram._errors import Error, of_reader
@@ -102,6 +104,8 @@ class AsyncClient:
         mentioned: Mentions = None,
         in_thread: bool = False,
         also_in_channel: bool = False,
+        buttons: Iterable[pb.Button] = (),
+        about_channel_id: str = "",
         timeout: float | None = None,
     ) -> int:
         """Stores a message once, and returns its sequence. Concurrent sends are batched, and keep their order."""
@@ -111,7 +115,7 @@ class AsyncClient:
         future: asyncio.Future[int] = loop.create_future()
         request = session.sender.request(
             channel_id, payload, author_id, client_message_id, kind, target_sequence, files,
-            mentioned, in_thread, also_in_channel,
+            mentioned, in_thread, also_in_channel, buttons, about_channel_id,
         )  # fmt: skip
         session.sender.add(loop, future, request, timeout)
         return await future
@@ -129,6 +133,8 @@ class AsyncClient:
         mentioned: Mentions = None,
         in_thread: bool = False,
         also_in_channel: bool = False,
+        buttons: Iterable[pb.Button] = (),
+        about_channel_id: str = "",
         timeout: float | None = None,
     ) -> asyncio.Future[int]:
         """Queues a message, and returns a future of its sequence. It waits only if the queue is full."""
@@ -138,7 +144,7 @@ class AsyncClient:
         future: asyncio.Future[int] = loop.create_future()
         request = session.sender.request(
             channel_id, payload, author_id, client_message_id, kind, target_sequence, files,
-            mentioned, in_thread, also_in_channel,
+            mentioned, in_thread, also_in_channel, buttons, about_channel_id,
         )  # fmt: skip
         if not session.sender.add(loop, future, request, timeout):
             try:
@@ -264,6 +270,38 @@ class AsyncClient:
                 request.page_token = page.next_page_token
 
         return AsyncFeed(self._cluster, pages())
+
+    # Commands and buttons
+
+    async def serve(self, app: AsyncApp, *, timeout: float | None = None) -> None:
+        """Registers the app's commands, and handles them and its presses at least once each, until the client closes.
+
+        `timeout` applies only to opening and closing.
+        """
+        server = AppServer(app, AsyncInvocation, AsyncDelivery, lambda run, it: run(it))
+        await server.run(self._session, self._timeout_or_default(timeout))
+
+    async def run_command(
+        self, channel_id: str, name: str, text: str = "", *, client_message_id: str = "", timeout: float | None = None
+    ) -> pb.InteractionResponse:
+        """Runs a bot's command once. Returns where it is stored: in the caller's direct channel with the bot."""
+        request = pb.RunCommandRequest(channel_id=channel_id, name=name, text=text)
+        request.client_message_id = client_message_id or secrets.token_urlsafe(16)
+        return await self._call("RunCommand", request, pb.InteractionResponse, timeout)
+
+    async def press_button(
+        self,
+        channel_id: str,
+        sequence: int,
+        action_id: str,
+        *,
+        client_message_id: str = "",
+        timeout: float | None = None,
+    ) -> pb.InteractionResponse:
+        """Presses a button of a bot's message once. Returns what `run_command` does."""
+        request = pb.PressButtonRequest(channel_id=channel_id, sequence=sequence, action_id=action_id)
+        request.client_message_id = client_message_id or secrets.token_urlsafe(16)
+        return await self._call("PressButton", request, pb.InteractionResponse, timeout)
 
     # Channels
 

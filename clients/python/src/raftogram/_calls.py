@@ -21,6 +21,7 @@ _QUICK = {
     *(MESSENGER + name for name in ("CreateChannel", "ListChannelMembers", "ListChannels", "ReadHistory")),
     *(MESSENGER + name for name in ("CreatePrivateChannel", "RemoveChannelMember", "SendMessage", "SendMessages")),
     *(MESSENGER + name for name in ("ArchiveChannel", "JoinChannel", "LeaveChannel", "ListInbox", "ReadThread")),
+    *(MESSENGER + name for name in ("PressButton", "RunCommand")),
     "/phalanx.KV/Propose",
     "/phalanx.KV/Read",
     "/raftogram.v1.Accounts/GetUsers",
@@ -38,7 +39,7 @@ def _idempotency_level(path: str) -> int:
 def _is_idempotent(path: str, request: Proto) -> bool:
     if isinstance(request, pb.CreateChannelRequest):
         return bool(request.channel_id)
-    if isinstance(request, pb.SendMessageRequest):
+    if isinstance(request, pb.SendMessageRequest | pb.RunCommandRequest | pb.PressButtonRequest):
         return bool(request.client_message_id)
     if isinstance(request, pb.SendMessagesRequest):
         return all(message.client_message_id for message in request.messages)

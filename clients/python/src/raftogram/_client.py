@@ -10,6 +10,7 @@ from typing import Any, Concatenate, Generic, ParamSpec, Self, TypeVar, cast
 import grpc
 
 from raftogram import _process
+from raftogram._app import AppServer, BaseApp, BaseInvocation
 from raftogram._async_client import AsyncClient
 from raftogram._background import Background, in_thread
 from raftogram._consumer import BaseDelivery, Intake, close_timeout
@@ -21,7 +22,7 @@ from raftogram._sender import Mentions, Sender
 from raftogram._stubs import StubChannel
 from raftogram._subscription import AsyncSubscription
 from raftogram._tls import TLS
-from raftogram.v1.messaging_pb2 import File
+from raftogram.v1.messaging_pb2 import Button, File
 
 T = TypeVar("T")
 A = ParamSpec("A")
@@ -105,11 +106,12 @@ class Delivery(BaseDelivery):
         *,
         files: Iterable[File | str] = (),
         in_thread: bool = False,
+        buttons: Iterable[Button] = (),
         timeout: float | None = None,
     ) -> int:
         """Sends a reply. If this message is delivered again, its nth reply is still stored only once."""
         with _awaited() as future:
-            self._queue_reply(_background().loop, future, payload, files, in_thread, timeout)
+            self._queue_reply(_background().loop, future, payload, files, in_thread, buttons, timeout)
             try:
                 return future.result()
             except Error as error:
@@ -156,6 +158,26 @@ class Consumer:
     def close(self, timeout: float | None = None) -> None:
         """Ends the iteration and writes the read marks. The current message stays unfinished."""
         _run(self._intake.close(timeout))
+
+
+class Invocation(BaseInvocation):
+    """A command or a press. If it is handled again, the nth call of each of its methods stores nothing new."""
+
+    def answer(self, text: str, *, buttons: Iterable[Button] = (), timeout: float | None = None) -> int:
+        """Sends a message that only the person sees."""
+        return _run(self._answer(self._step("answer"), text, buttons, timeout))
+
+    def say(self, text: str, *, buttons: Iterable[Button] = (), timeout: float | None = None) -> int:
+        """Sends to the channel, if the app may."""
+        return _run(self._say(text, buttons, timeout))
+
+    def update(self, text: str, *, buttons: Iterable[Button] = (), timeout: float | None = None) -> int:
+        """Replaces the text and the buttons of the pressed message."""
+        return _run(self._update(text, buttons, timeout))
+
+
+class App(BaseApp[Invocation, Delivery, object]):
+    """The handlers for `Client.serve`. Each call runs in a thread of its own."""
 
 
 class _SendFuture(concurrent.futures.Future[int]):
@@ -263,13 +285,15 @@ class Client:
         mentioned: Mentions = None,
         in_thread: bool = False,
         also_in_channel: bool = False,
+        buttons: Iterable[Button] = (),
+        about_channel_id: str = "",
         timeout: float | None = None,
     ) -> int:
         """Stores a message once, and returns its sequence. Concurrent sends are batched, and keep their order."""
         loop, sender = _background().loop, self._core._session.sender
         request = sender.request(
             channel_id, payload, author_id, client_message_id, kind, target_sequence, files,
-            mentioned, in_thread, also_in_channel,
+            mentioned, in_thread, also_in_channel, buttons, about_channel_id,
         )  # fmt: skip
         with _awaited() as future:
             sender.add(loop, future, request, timeout)
@@ -288,13 +312,15 @@ class Client:
         mentioned: Mentions = None,
         in_thread: bool = False,
         also_in_channel: bool = False,
+        buttons: Iterable[Button] = (),
+        about_channel_id: str = "",
         timeout: float | None = None,
     ) -> concurrent.futures.Future[int]:
         """Queues a message, and returns a future of its sequence. It waits only if the queue is full."""
         loop, future, sender = _background().loop, _SendFuture(), self._core._session.sender
         request = sender.request(
             channel_id, payload, author_id, client_message_id, kind, target_sequence, files,
-            mentioned, in_thread, also_in_channel,
+            mentioned, in_thread, also_in_channel, buttons, about_channel_id,
         )  # fmt: skip
         try:
             if not sender.add(loop, future, request, timeout):
@@ -342,6 +368,20 @@ class Client:
         intake = _run(self._core._intake(channel_id, name, inbox, direct, from_now, timeout).__aenter__())
         return Consumer(self._core._session.sender, intake, on_gap)
 
+    def serve(self, app: App, *, timeout: float | None = None) -> None:
+        """Registers the app's commands, and handles them and its presses at least once each, until the client closes.
+
+        `timeout` applies only to opening and closing.
+        """
+
+        async def serve() -> None:
+            server = AppServer(app, Invocation, Delivery, lambda run, it: in_thread(functools.partial(run, it)))
+            await server.run(self._core._session, self._core._timeout_or_default(timeout))
+
+        _run(serve())
+
+    run_command = _blocking(AsyncClient.run_command)
+    press_button = _blocking(AsyncClient.press_button)
     flush = _blocking(AsyncClient.flush)
     history = _iterating(AsyncClient.history)
     history_before = _iterating(AsyncClient.history_before)

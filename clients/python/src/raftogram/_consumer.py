@@ -12,6 +12,7 @@ from grpc import StatusCode
 
 from raftogram._calls import call
 from raftogram._cluster import DISCOVER, Cluster
+from raftogram._consumer_direct import Directs
 from raftogram._consumer_inbox import Inbox
 from raftogram._consumer_sources import AllChannels, Batches, Gap, one_channel
 from raftogram._errors import CursorTrimmedError, Error, InvalidArgumentError
@@ -24,7 +25,7 @@ from raftogram._retry import log
 from raftogram._sender import Future, Sender
 from raftogram.v1.accounts_pb2 import GetUsersRequest, GetUsersResponse
 from raftogram.v1.cluster_pb2 import DiscoverRequest, DiscoverResponse
-from raftogram.v1.messaging_pb2 import File
+from raftogram.v1.messaging_pb2 import Button, File
 
 # What GetUsers responds where there are no accounts, or none for this caller.
 _NO_ACCOUNTS = (
@@ -48,6 +49,10 @@ async def _has_account(cluster: Cluster, name: str, timeout: float) -> bool:
         if error.code in _NO_ACCOUNTS:
             return False
         raise
+
+
+def reply_id(name: str, channel_id: str, sequence: int, step: int | str) -> str:
+    return "re-" + hashlib.sha256(f"{name}\n{channel_id}\n{sequence}\n{step}".encode()).hexdigest()[:32]
 
 
 class BaseDelivery(Message):
@@ -83,15 +88,16 @@ class BaseDelivery(Message):
         payload: str | bytes,
         files: Iterable[File | str],
         in_thread: bool,
+        buttons: Iterable[Button],
         timeout: float | None,
     ) -> None:
         name, cluster_id = self._marks.reader_id, self._marks.cluster_id
-        key = f"{name}\n{self._first_id}\n{self.sequence}\n{next(self._reply_numbers)}"
-        reply_id = "re-" + hashlib.sha256(key.encode()).hexdigest()[:32]
+        message_id = reply_id(name, self._first_id, self.sequence, next(self._reply_numbers))
         target = self.sequence if self.kind is Kind.MESSAGE else 0
         request = self._sender.request(
-            self.channel_id, payload, name, reply_id, Kind.MESSAGE, target, files, None, in_thread and target > 0, False
-        )
+            self.channel_id, payload, name, message_id, Kind.MESSAGE, target, files,
+            None, in_thread and target > 0, False, buttons,
+        )  # fmt: skip
         self._sender.add(loop, future, request, timeout, cluster_id)
 
 
@@ -104,12 +110,13 @@ class AsyncDelivery(BaseDelivery):
         *,
         files: Iterable[File | str] = (),
         in_thread: bool = False,
+        buttons: Iterable[Button] = (),
         timeout: float | None = None,
     ) -> int:
         """Sends a reply. If this message is delivered again, its nth reply is still stored only once."""
         loop = asyncio.get_running_loop()
         future: asyncio.Future[int] = loop.create_future()
-        self._queue_reply(loop, future, payload, files, in_thread, timeout)
+        self._queue_reply(loop, future, payload, files, in_thread, buttons, timeout)
         try:
             return await future
         except Error as error:
@@ -132,6 +139,7 @@ class Intake(AsyncFeed[Message | Gap]):
         direct: bool,
         from_now: bool,
         timeout: float,
+        lanes: Callable[[Marks], Directs] | None = None,
     ) -> None:
         if inbox and channel_id is not None:
             raise InvalidArgumentError(
@@ -141,6 +149,7 @@ class Intake(AsyncFeed[Message | Gap]):
             raise InvalidArgumentError("direct is an option of the inbox", StatusCode.INVALID_ARGUMENT, "INVALID_FIELD")
         super().__init__(cluster, self._read(channel_id, name, inbox, direct, from_now))
         self.first_ids = FirstIds(cluster)
+        self._lanes = lanes
         self._opened = opened
         self._timeout = timeout
         self._held: tuple[Place, int] | None = None
@@ -186,7 +195,8 @@ class Intake(AsyncFeed[Message | Gap]):
         self._opened.add(self)
         if channel_id is None:
             marks = self.marks
-            watched = Inbox(cluster, marks, direct, timeout) if inbox else AllChannels(cluster, marks, timeout)
+            directs = self._lanes(marks) if self._lanes else Directs(cluster, marks) if direct else None
+            watched = Inbox(cluster, marks, directs, timeout) if inbox else AllChannels(cluster, marks, timeout)
             if from_now:
                 await watched.skip(timeout)
             source = watched.batches()

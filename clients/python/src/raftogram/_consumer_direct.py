@@ -13,10 +13,11 @@ from raftogram._marks import Marks
 from raftogram._messages import InboxItem, Reason, fields_of, to_message
 from raftogram.v1 import messaging_pb2 as pb
 
-_PAGE_MESSAGES = 100
-
 
 class Directs:
+    has_inbox = True
+    _page_messages = 100
+
     def __init__(self, cluster: Cluster, marks: Marks) -> None:
         self.due: dict[str, None] = {}  # in the order of their turns
         self._cluster = cluster
@@ -35,8 +36,8 @@ class Directs:
 
     def note(self, changes: Iterable[pb.ChannelChange]) -> None:
         for change in changes:
-            if change.channel.is_direct and (change.unread.unread or not change.HasField("unread")):
-                self.due[change.channel.channel_id] = None
+            if change.channel.is_direct and (not change.HasField("unread") or self._is_behind(change.unread)):
+                self._schedule(change.channel.channel_id)
 
     async def merge(self, items: list[InboxItem]) -> list[InboxItem]:
         """Adds a page of the next channel that is due to the inbox's items.
@@ -51,22 +52,35 @@ class Directs:
         for item in items:
             item.is_direct = item.channel_id in direct_ids
             if item.is_direct and not item.is_thread_only:
-                self.due[item.channel_id] = None
+                self._schedule(item.channel_id)
             else:
                 kept.append(item)
-        return kept + await self._take_turn(next(iter(self.due))) if self.due else kept
+        if not self.due:
+            return kept
+        del self.due[channel_id := next(iter(self.due))]
+        return kept + await self._take_turn(channel_id)
+
+    def _is_behind(self, row: pb.UnreadRow) -> bool:
+        return row.unread > 0
+
+    def _wants(self, stored: pb.StoredMessage) -> bool:
+        """Commands and presses are not chat."""
+        return not stored.HasField("interaction")
+
+    def _schedule(self, channel_id: str) -> None:
+        self.due[channel_id] = None
 
     async def _list(self, request: pb.ListChannelsRequest, timeout: float | None) -> pb.ListChannelsResponse:
         return await call(self._cluster, MESSENGER + "ListChannels", request, pb.ListChannelsResponse, timeout)
 
     async def _take_turn(self, channel_id: str) -> list[InboxItem]:
-        del self.due[channel_id]
         try:
             return await self._read(channel_id)
         except Error as raised:
             error = of_reader(raised, channel_id, was_open=True)
             if isinstance(error, CursorTrimmedError):
-                self._cursors[channel_id], self.due[channel_id] = error.first_sequence - 1, None
+                self._cursors[channel_id] = error.first_sequence - 1
+                self._schedule(channel_id)
             elif isinstance(error, AccessLostError) and error.code is not StatusCode.UNAUTHENTICATED:
                 self._cursors.pop(channel_id, None)
             else:
@@ -76,17 +90,18 @@ class Directs:
     async def _read(self, channel_id: str) -> list[InboxItem]:
         cluster, marks = self._cluster, self._marks
         cursor = self._cursors.get(channel_id) or await read_mark(cluster, marks, channel_id, None)
-        request = pb.ReadHistoryRequest(channel_id=channel_id, after_sequence=cursor, limit=_PAGE_MESSAGES)
+        request = pb.ReadHistoryRequest(channel_id=channel_id, after_sequence=cursor, limit=self._page_messages)
         page = await call(cluster, MESSENGER + "ReadHistory", request, pb.ReadHistoryResponse, None, marks.cluster_id)
         messages = [
             to_message(channel_id, stored)
             for stored in page.messages
             if stored.author_id != marks.reader_id and not stored.is_thread_only and not stored.is_imported
+            if self._wants(stored)
         ]
         await apply_edits(cluster, messages, None)
         self._cursors[channel_id] = page.messages[-1].sequence if page.messages else cursor
         if page.has_more:
-            self.due[channel_id] = None
+            self._schedule(channel_id)
         items = [InboxItem(**fields_of(message), is_direct=True) for message in messages if stands(message)]
         for item in items:
             if item.mentioned is not None and marks.reader_id in item.mentioned.user_ids:

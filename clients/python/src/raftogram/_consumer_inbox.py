@@ -17,8 +17,8 @@ from raftogram.v1 import messaging_pb2 as pb
 class Inbox:
     """Lists the unread items whenever WatchChannels says that there are some."""
 
-    def __init__(self, cluster: Cluster, marks: Marks, direct: bool, timeout: float) -> None:
-        self._directs = Directs(cluster, marks) if direct else None
+    def __init__(self, cluster: Cluster, marks: Marks, directs: Directs | None, timeout: float) -> None:
+        self._directs = directs
         self._cluster = cluster
         self._marks = marks
         self._stream = Stream(cluster, None, timeout)
@@ -52,6 +52,8 @@ class Inbox:
                     continue
                 if not self._tokens:  # Only a whole listing shows that nothing is left.
                     self._changed.clear()
+                if self._directs is not None and not self._directs.has_inbox:
+                    continue
                 try:
                     items = await self._oldest()
                     for item in items:

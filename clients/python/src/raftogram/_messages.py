@@ -73,6 +73,12 @@ class Message:
     is_imported: bool = dataclasses.field(default=False, kw_only=True)
     # Who has written `payload`, if that is the current text and the author has not.
     editor_id: str = dataclasses.field(default="", kw_only=True)
+    # Of a bot's message or edit. Where `payload` is the current text, those of the latest edit.
+    buttons: tuple[pb.Button, ...] = dataclasses.field(default=(), kw_only=True)
+    # None unless it is a command or a press.
+    interaction: pb.Interaction | None = dataclasses.field(default=None, kw_only=True)
+    # Of a bot's private answer: the channel in which to show it.
+    about_channel_id: str = dataclasses.field(default="", kw_only=True)
 
     @property
     def text(self) -> str:
@@ -127,6 +133,9 @@ def to_message(channel_id: str, stored: pb.StoredMessage) -> Message:
         stored.thread_sequence,
         stored.is_thread_only,
         is_imported=stored.is_imported,
+        buttons=tuple(stored.buttons),
+        interaction=stored.interaction if stored.HasField("interaction") else None,
+        about_channel_id=stored.about_channel_id,
     )
 
 
@@ -150,6 +159,8 @@ _WORD = (
 
 def mentions(message: Message, name: str, has_account: bool) -> bool:
     if message.kind is not Kind.MESSAGE or message.is_deleted or message.is_imported or message.author_id == name:
+        return False
+    if message.interaction is not None:
         return False
     if message.mentioned is not None and has_account:
         return name in message.mentioned.user_ids

@@ -51,6 +51,8 @@ class _Pending:
     @property
     def is_plain(self) -> bool:
         request = self.request
+        if request.buttons or request.about_channel_id:
+            return False
         return not (request.kind or request.target_sequence or request.file_ids or request.HasField("mentioned"))
 
     def fail(self, error: Error) -> None:
@@ -95,6 +97,8 @@ class Sender:
         mentioned: Mentions,
         in_thread: bool,
         also_in_channel: bool,
+        buttons: Iterable[pb.Button] = (),
+        about_channel_id: str = "",
     ) -> pb.SendMessageRequest:
         kind = by_name(Kind, kind) if isinstance(kind, str) else kind
         if payload is None and kind != Kind.DELETE and not files:  # protobuf would take it for an empty payload.
@@ -112,6 +116,9 @@ class Sender:
             request.file_ids.extend(file.file_id if isinstance(file, pb.File) else file for file in files)
         if in_thread or also_in_channel:
             request.in_thread, request.also_in_channel = in_thread, also_in_channel
+        if buttons or about_channel_id:
+            request.buttons.extend(buttons)
+            request.about_channel_id = about_channel_id
         if isinstance(mentioned, pb.Mentioned):
             request.mentioned.CopyFrom(mentioned)
         elif mentioned is not None:

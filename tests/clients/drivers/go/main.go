@@ -12,6 +12,7 @@ import (
 	"time"
 
 	raftogram "example.com/raftogram/clients/go"
+	"example.com/raftogram/clients/go/pb"
 	"google.golang.org/genproto/googleapis/rpc/code"
 )
 
@@ -34,6 +35,12 @@ type request struct {
 	Step, OnGap                                              bool
 	Messages                                                 []outgoing
 
+	Text, ActionID, MessageID string
+	Sequence                  uint64
+	Commands                  []raftogram.Command
+	Scripts                   map[string][]outgoing
+	WithMessages              bool
+
 	cancel       context.CancelFunc
 	steps        chan struct{}
 	subscription *raftogram.Subscription // guarded by mu
@@ -45,6 +52,16 @@ type outgoing struct {
 	Files                           []string
 	InThread, AlsoInChannel         bool
 	Mentioned                       *[]string
+	About, Step                     string
+	Buttons                         []struct{ ActionID, Label, Value, Style string }
+}
+
+func (m outgoing) buttons() (buttons []*raftogram.Button) {
+	for _, b := range m.Buttons {
+		style := pb.Button_Style(pb.Button_Style_value[b.Style])
+		buttons = append(buttons, &raftogram.Button{ActionId: b.ActionID, Label: b.Label, Value: b.Value, Style: style})
+	}
+	return buttons
 }
 
 const stepsAheadMax = 1 << 16
@@ -103,7 +120,19 @@ func describeMessage(m raftogram.Message) object {
 	for _, file := range m.Files {
 		files = append(files, file.FileId)
 	}
+	buttons := []object{}
+	for _, b := range m.Buttons {
+		buttons = append(buttons, object{"actionId": b.ActionId, "label": b.Label, "value": b.Value, "style": b.Style.String()})
+	}
+	var interaction object
+	if i := m.Interaction; i != nil {
+		interaction = object{
+			"command": i.Command, "text": i.Text, "actionId": i.ActionId, "value": i.Value, "channelId": i.ChannelId,
+			"sequence": i.Sequence,
+		}
+	}
 	return object{
+		"buttons": buttons, "interaction": interaction, "about": m.AboutChannel,
 		"channel": m.Channel, "sequence": m.Sequence, "author": m.Author, "text": m.Text(), "id": m.ID,
 		"kind": m.Kind.String(), "target": m.Target, "isDeleted": m.Deleted, "files": files, "sender": m.Sender, "editor": m.Editor,
 		"isImported": m.Imported, "thread": m.Thread, "isThreadOnly": m.ThreadOnly, "mentioned": append([]string{}, m.Mentioned.GetUserIds()...),

@@ -26,6 +26,14 @@ func (r *request) run(ctx context.Context, c *raftogram.Client) (any, error) {
 		return nil, unlessCancelled(r.subscribe(ctx, c))
 	case "consume":
 		return nil, unlessCancelled(r.consume(ctx, c))
+	case "serve":
+		return nil, unlessCancelled(r.serve(ctx, c))
+	case "runCommand":
+		at, err := c.RunCommand(ctx, raftogram.Run{Channel: r.Channel, Command: r.Name, Text: r.Text, ID: r.MessageID})
+		return object{"channel": at.Channel, "sequence": at.Sequence}, err
+	case "pressButton":
+		at, err := c.PressButton(ctx, raftogram.Press{Channel: r.Channel, Sequence: r.Sequence, ActionID: r.ActionID, ID: r.MessageID})
+		return object{"channel": at.Channel, "sequence": at.Sequence}, err
 	case "position", "continue", "cancel":
 		return r.control(), nil
 	case "history":
@@ -157,6 +165,7 @@ func (r *request) send(ctx context.Context, c *raftogram.Client) []object {
 			Channel: m.Channel, Payload: []byte(m.Text), ID: m.ID, Author: m.Author,
 			Kind: raftogram.Kind(pb.MessageKind_value[m.Kind]), Target: m.Target, FileIDs: m.Files,
 			Mentioned: mentioned, InThread: m.InThread, AlsoInChannel: m.AlsoInChannel,
+			Buttons: m.buttons(), AboutChannel: m.About,
 		}))
 	}
 	results := []object{}
@@ -224,6 +233,46 @@ func (r *request) consume(ctx context.Context, c *raftogram.Client) error {
 			"reason": reason, "editor": d.Editor, "isDirect": d.Direct,
 		})
 	})
+}
+
+func (r *request) serve(ctx context.Context, c *raftogram.Client) error {
+	run := func(ctx context.Context, i *raftogram.Invocation) (err error) {
+		r.emit("event", object{"invocation": object{
+			"id": i.ID, "user": i.User, "channel": i.Channel, "command": i.Command, "text": i.Text,
+			"actionId": i.ActionID, "value": i.Value, "sequence": i.Sequence,
+		}})
+		for _, m := range r.Scripts[i.Command+i.ActionID] {
+			switch m.Step {
+			case "answer":
+				_, err = i.Answer(ctx, m.Text, m.buttons()...)
+			case "say":
+				_, err = i.Say(ctx, m.Text, m.buttons()...)
+			case "update":
+				_, err = i.Update(ctx, m.Text, m.buttons()...)
+			case "hang":
+				<-ctx.Done()
+				err = ctx.Err()
+			default:
+				panic("scripted")
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	app := raftogram.App{Commands: r.Commands, OnPress: run}
+	app.OnError = func(err error) { r.emit("event", object{"failure": describeError(err)}) }
+	for i := range app.Commands {
+		app.Commands[i].Run = run
+	}
+	if r.WithMessages {
+		app.OnMessage = func(_ context.Context, d *raftogram.Delivery) error {
+			r.emit("event", object{"message": describeMessage(d.Message)})
+			return nil
+		}
+	}
+	return c.Serve(ctx, app)
 }
 
 // report emits the event of a message, and waits for "continue" if the request has asked for that.

@@ -42,6 +42,9 @@ const messageOf = (channel, message) => ({
   isThreadOnly: message.isThreadOnly,
   isImported: message.isImported,
   mentioned: message.mentioned?.userIds ?? [],
+  buttons: message.buttons ?? [],
+  interaction: message.interaction && { ...message.interaction, sequence: Number(message.interaction.sequence) },
+  about: message.aboutChannelId,
 });
 
 /** @template T, U @param {AsyncIterable<T>} items @param {(item: T) => U} convert */
@@ -82,10 +85,10 @@ const OPS = {
     }));
   },
   close: (client) => client.close(),
-  send: (client, { messages }, options) => Promise.all(messages.map((/** @type {any} */ { channel, text, id, author, target, files, mentioned, ...same }) =>
+  send: (client, { messages }, options) => Promise.all(messages.map((/** @type {any} */ { channel, text, id, author, target, files, mentioned, about, ...same }) =>
     client.send({
       ...same, channelId: channel, text, clientMessageId: id, authorId: author, targetSequence: target, fileIds: files,
-      mentioned: mentioned && { userIds: mentioned },
+      mentioned: mentioned && { userIds: mentioned }, aboutChannelId: about,
     }, options).then(({ sequence }) => ({ sequence: Number(sequence) }), (error) => ({ error: errorOf(error) })))),
   subscribe(client, request, options) {
     const { channel, after, clusterId } = request;
@@ -102,6 +105,36 @@ const OPS = {
       const { channelId, mentions, reason, editorId, isDirect } = message;
       return { message: messageOf(channelId, message), mentions, replies: sequences, reason, editor: editorId, isDirect };
     });
+  },
+  async serve(client, { id, commands, scripts, withMessages }) {
+    const stopping = new AbortController();
+    const stopped = new Promise((resolve) => { stopping.signal.addEventListener('abort', resolve); });
+    readers.set(id, { wake() {}, source: { close: () => stopping.abort() } });
+    /** @param {import('raftogram').Invocation} invocation */
+    const run = async (invocation) => {
+      const { userId: user, channelId: channel, command, text, actionId, value, sequence } = invocation;
+      write({ id, event: { invocation: { id: invocation.id, user, channel, command, text, actionId, value, sequence: Number(sequence) } } });
+      for (const { step, ...content } of scripts[command || actionId] ?? []) {
+        if (step === 'hang') await stopped;
+        if (step === 'hang' || step === 'fail') throw new Error('scripted');
+        await invocation[/** @type {'answer' | 'say' | 'update'} */ (step)](content);
+      }
+    };
+    await client.serve({
+      commands: commands && Object.fromEntries(commands.map((/** @type {any} */ { name, ...fields }) => [name, { ...fields, run }])),
+      onPress: run,
+      onMessage: withMessages ? (message) => write({ id, event: { message: messageOf(message.channelId, message) } }) : undefined,
+      onError: (error) => write({ id, event: { failure: errorOf(error) } }),
+      signal: stopping.signal,
+    }).catch((error) => { if (error.status !== 'CANCELLED') throw error; });
+  },
+  async runCommand(client, { channel, name, text, messageId }, options) {
+    const { channelId, sequence } = await client.runCommand(channel, name, text, { clientMessageId: messageId, ...options });
+    return { channel: channelId, sequence: Number(sequence) };
+  },
+  async pressButton(client, { channel, sequence: pressed, actionId, messageId }, options) {
+    const { channelId, sequence } = await client.pressButton(channel, pressed, actionId, { clientMessageId: messageId, ...options });
+    return { channel: channelId, sequence: Number(sequence) };
   },
   position(_, { target }) {
     const { lastSequence, clusterId } = readers.get(target).source;

@@ -9,6 +9,7 @@ import contextlib
 import inspect
 import json
 import sys
+import threading
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 from typing import Any
@@ -32,11 +33,13 @@ Client = raftogram.Client | raftogram.AsyncClient
 
 clients: dict[str, Client] = {}
 readers: dict[int, "Reader"] = {}
+output_lock = threading.Lock()
 
 
 def emit(line: Json) -> None:
-    sys.stdout.write(json.dumps(line) + "\n")
-    sys.stdout.flush()
+    with output_lock:
+        sys.stdout.write(json.dumps(line) + "\n")
+        sys.stdout.flush()
 
 
 async def run(function: Callable[..., Any], *args: Any, **kwargs: Any) -> Any:
@@ -83,7 +86,27 @@ def describe(message: raftogram.Message) -> Json:
         "isThreadOnly": message.is_thread_only,
         "isImported": message.is_imported,
         "mentioned": list(message.mentioned.user_ids) if message.mentioned else [],
+        "buttons": [
+            {"actionId": b.action_id, "label": b.label, "value": b.value, "style": b.Style.Name(b.style)}
+            for b in message.buttons
+        ],
+        "interaction": message.interaction and describe_interaction(message.interaction),
+        "about": message.about_channel_id,
     }
+
+
+def describe_interaction(it: raftogram.Interaction | raftogram.Invocation | raftogram.AsyncInvocation) -> Json:
+    fields = {"command": it.command, "text": it.text, "actionId": it.action_id, "value": it.value}
+    if isinstance(it, raftogram.Interaction):
+        return {**fields, "channelId": it.channel_id, "sequence": it.sequence}
+    return {**fields, "id": it.id, "user": it.user_id, "channel": it.channel_id, "sequence": it.sequence}
+
+
+def buttons_of(message: Json) -> list[raftogram.Button]:
+    return [
+        raftogram.Button(action_id=b["actionId"], label=b["label"], value=b.get("value", ""), style=b.get("style"))
+        for b in message.get("buttons", [])
+    ]
 
 
 def connect(request: Json) -> None:
@@ -113,6 +136,8 @@ async def send(client: Client, messages: list[Json], timeout: float | None) -> l
             "mentioned": message.get("mentioned"),
             "in_thread": message.get("inThread", False),
             "also_in_channel": message.get("alsoInChannel", False),
+            "buttons": buttons_of(message),
+            "about_channel_id": message.get("about", ""),
             "timeout": timeout,
         }
         for message in messages
@@ -189,6 +214,43 @@ async def consume(client: Client, request: Json, timeout: float | None) -> None:
     await Reader(request).read(to_event, client.consume, request.get("channel"), **options)
 
 
+async def serve(client: Any, request: Json) -> None:
+    def report(**event: object) -> None:
+        emit({"id": request["id"], "event": event})
+
+    def script_of(invocation: Any) -> list[Json]:
+        report(invocation=describe_interaction(invocation))
+        return list(request["scripts"].get(invocation.command or invocation.action_id, []))
+
+    def take(invocation: Any, step: Json) -> Any:
+        if step["step"] == "fail":
+            raise ValueError("scripted")
+        if step["step"] == "hang":
+            return threading.Event().wait() if IS_SYNC else asyncio.Event().wait()
+        return getattr(invocation, step["step"])(step["text"], buttons=buttons_of(step))
+
+    def handle(invocation: Any) -> None:
+        for step in script_of(invocation):
+            take(invocation, step)
+
+    async def handle_async(invocation: Any) -> None:
+        for step in script_of(invocation):
+            await take(invocation, step)
+
+    async def on_message_async(message: raftogram.Message) -> None:
+        report(message=describe(message))
+
+    app: Any = (raftogram.App if IS_SYNC else raftogram.AsyncApp)()
+    for command in request.get("commands", []):
+        app.command(**command)(handle if IS_SYNC else handle_async)
+    app.on_press(handle if IS_SYNC else handle_async)
+    app.on_error(lambda error: report(failure=describe_error(error)))
+    if request.get("withMessages"):
+        app.on_message((lambda message: report(message=describe(message))) if IS_SYNC else on_message_async)
+    Reader(request).source = client
+    await run(client.serve, app)
+
+
 async def perform(request: Json) -> object:
     if request["op"] == "connect":
         connect(request)
@@ -208,6 +270,15 @@ async def perform(request: Json) -> object:
             await subscribe(client, request, timeout)
         case "consume":
             await consume(client, request, timeout)
+        case "serve":
+            await serve(client, request)
+        case "runCommand" | "pressButton" as op:
+            once = {"client_message_id": request.get("messageId", "")}
+            if op == "runCommand":
+                stored = await call(client.run_command, channel, request["name"], request.get("text", ""), **once)
+            else:
+                stored = await call(client.press_button, channel, request["sequence"], request["actionId"], **once)
+            return {"channel": stored.channel_id, "sequence": stored.sequence}
         case "position":
             source = readers[request["target"]].source
             return {"cursor": source.cursor, "clusterId": source.cluster_id} if source else {}

@@ -1,0 +1,152 @@
+package raftogram
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"sync/atomic"
+
+	"example.com/raftogram/clients/go/pb"
+	"google.golang.org/grpc/codes"
+)
+
+// Run is a command to be run.
+type Run struct {
+	Channel string
+	Command string // without a slash
+	Text    string
+	ID      string // a repeat with the same ID is stored once; random by default
+}
+
+// Press names a button to be pressed.
+type Press struct {
+	Channel  string
+	Sequence uint64
+	ActionID string
+	ID       string // as in Run
+}
+
+// Receipt says where a command or a press is stored: in the caller's direct channel with the bot.
+type Receipt struct {
+	Channel  string
+	Sequence uint64
+}
+
+// RunCommand runs a bot's command once.
+func (c *Client) RunCommand(ctx context.Context, run Run) (Receipt, error) {
+	id := cmp.Or(run.ID, rand.Text())
+	response, err := c.messenger.RunCommand(ctx,
+		&pb.RunCommandRequest{ChannelId: run.Channel, Name: run.Command, Text: run.Text, ClientMessageId: id})
+	return receiptOf(id, response, err)
+}
+
+// PressButton presses a button of a bot's message once.
+func (c *Client) PressButton(ctx context.Context, press Press) (Receipt, error) {
+	id := cmp.Or(press.ID, rand.Text())
+	response, err := c.messenger.PressButton(ctx, &pb.PressButtonRequest{
+		ChannelId: press.Channel, Sequence: press.Sequence, ActionId: press.ActionID, ClientMessageId: id,
+	})
+	return receiptOf(id, response, err)
+}
+
+func receiptOf(id string, response *pb.InteractionResponse, err error) (Receipt, error) {
+	if err != nil {
+		own := *asError(err)
+		own.MessageID = id
+		return Receipt{}, &own
+	}
+	return Receipt{response.ChannelId, response.Sequence}, nil
+}
+
+// Invocation is a command or a press that an [App] handles. If it is handled again, the nth call of each of its methods
+// stores nothing new.
+type Invocation struct {
+	ID      string // unique, and the same if it is handled again
+	User    string
+	Channel string // where the person was; the app may have no access there
+
+	Command string // without a slash; this and Text are empty for a press
+	Text    string
+
+	ActionID       string // this and the rest are empty for a command
+	Value          string
+	PressedChannel string // where the pressed message is stored; it differs from Channel for a private answer
+	Sequence       uint64
+
+	delivery               *Delivery
+	answers, says, updates atomic.Uint64
+}
+
+func invocationOf(ctx context.Context, d *Delivery) (*Invocation, error) {
+	stored := d.Interaction
+	i := &Invocation{
+		ID: fmt.Sprintf("%s/%d", d.Channel, d.Sequence), User: d.Author, Channel: stored.ChannelId,
+		Command: stored.Command, Text: stored.Text, ActionID: stored.ActionId, Value: stored.Value,
+		Sequence: stored.Sequence, delivery: d,
+	}
+	if i.Command != "" {
+		return i, nil
+	}
+	i.PressedChannel = stored.ChannelId
+	if stored.ChannelId != d.Channel {
+		return i, nil
+	}
+	// A private answer is stored in the direct channel, but its buttons are pressed where it is shown.
+	request := &pb.ReadHistoryRequest{ChannelId: d.Channel, BeforeSequence: stored.Sequence + 1, Limit: 1}
+	return i, persist(ctx, func() error {
+		page, err := d.consumer.client.messenger.ReadHistory(inCluster(ctx, d.consumer.clusterID), request)
+		if found := page.GetMessages(); len(found) > 0 && found[0].Sequence == stored.Sequence {
+			i.Channel = cmp.Or(found[0].GetAboutChannelId(), i.Channel)
+		}
+		if err != nil && asError(err).Code == codes.NotFound { // The channel has just gone.
+			return nil
+		}
+		return err
+	})
+}
+
+// Answer sends a message that only the person sees.
+func (i *Invocation) Answer(ctx context.Context, text string, buttons ...*Button) (uint64, error) {
+	return i.answer(ctx, fmt.Sprint("answer ", i.answers.Add(1)), text, buttons)
+}
+
+func (i *Invocation) answer(ctx context.Context, step, text string, buttons []*Button) (uint64, error) {
+	message := Outgoing{Channel: i.delivery.Channel, Payload: []byte(text), Buttons: buttons}
+	if i.Channel != message.Channel {
+		about := message
+		about.AboutChannel = i.Channel
+		sequence, err := i.send(ctx, step, about)
+		if err == nil || asError(err).Code != codes.PermissionDenied && asError(err).Code != codes.NotFound {
+			return sequence, err
+		}
+		// The app is too late for that channel, and the person still gets the answer.
+	}
+	return i.send(ctx, step, message)
+}
+
+// Say sends to the channel, if the app may.
+func (i *Invocation) Say(ctx context.Context, text string, buttons ...*Button) (uint64, error) {
+	message := Outgoing{Channel: i.Channel, Payload: []byte(text), Buttons: buttons}
+	return i.send(ctx, fmt.Sprint("say ", i.says.Add(1)), message)
+}
+
+// Update replaces the text and the buttons of the pressed message.
+func (i *Invocation) Update(ctx context.Context, text string, buttons ...*Button) (uint64, error) {
+	if i.Command != "" {
+		return 0, invalid("Update is for presses: a command has no message").because("INVALID_FIELD")
+	}
+	edit := Outgoing{Channel: i.PressedChannel, Payload: []byte(text), Buttons: buttons}
+	edit.Kind, edit.Target = KindEdit, i.Sequence
+	return i.send(ctx, fmt.Sprint("update ", i.updates.Add(1)), edit)
+}
+
+func (i *Invocation) send(ctx context.Context, step string, message Outgoing) (uint64, error) {
+	k := i.delivery.consumer
+	message.ID = replyID(k.Name, i.delivery.Channel, i.delivery.Sequence, step)
+	sequence, err := k.client.send(ctx, message, k.clusterID).Wait()
+	if err != nil && asError(err).Reason == "CLUSTER_CHANGED" {
+		return 0, &ClusterChangedError{asError(err)}
+	}
+	return sequence, err
+}

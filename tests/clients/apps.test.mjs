@@ -1,0 +1,130 @@
+// Buttons, commands, presses and an app's handlers.
+// Long: it waits for apps that restart.
+import assert from 'node:assert/strict';
+import { describe } from 'node:test';
+import { until } from '../integration/lib/cluster.mjs';
+import { Driver, assertError } from './lib/drivers.mjs';
+import { Scene, numbered } from './lib/scene.mjs';
+
+const YES = { actionId: 'yes', label: 'Ja, gewiß', value: 'v1', style: 'PRIMARY' };
+const UNDO = { actionId: 'undo', label: 'Undo', value: 'v2', style: 'DANGER' };
+const PAGE_MESSAGES = 16;
+
+describe('apps', () => {
+  const scene = new Scene({ size: 1, extra: '  accounts: {enabled: true}' });
+
+  async function account(driver, prefix) {
+    const subject = scene.name(prefix);
+    const { code } = await scene.call('CreateInvite', { roles: ['author'] });
+    const { token } = await scene.call('Register', { code, userId: subject, password: 'a long enough password' });
+    return Object.assign(await scene.connect(driver, { subject, token }), { token });
+  }
+
+  async function createApp(driver) {
+    const subject = scene.name('app');
+    await scene.call('CreateBot', { userId: subject, roles: ['member'] });
+    await scene.call('SetCommands', { botId: subject });
+    const { token } = await scene.call('CreateToken', { userId: subject, name: 'test' });
+    return Object.assign(await scene.connect(driver, { subject, token }), { token });
+  }
+
+  // Serves `commands` and `presses`, which map names to scripts. A command's real name begins with the bot's id.
+  async function serve(bot, client, commands, presses = {}, options = {}) {
+    const named = Object.entries(commands).map(([name, script]) => [`${bot.subject}-${name}`, script]);
+    const app = client.start('serve', { commands: named.map(([name]) => ({ name, hint: 'WHAT', description: 'Does it' })), scripts: { ...Object.fromEntries(named), ...presses }, ...options });
+    await app.until('the commands', async () => (await scene.call('ListCommands')).commands
+      .filter(({ botId, hint, description }) => botId === bot.subject && hint === 'WHAT' && description === 'Does it').length === named.length);
+    return app;
+  }
+
+  const invocations = (app) => app.events.flatMap(({ invocation }) => invocation ?? []);
+  const from = async (bot, client, channel, fields) => (await client.call('history', { channel, ...fields })).filter(({ author }) => author === bot.subject);
+  const said = (app, bot, client, channel, text) => app.until(`"${text}"`, async () => (await from(bot, client, channel)).find((each) => each.text?.startsWith(text)));
+
+  // All its parts share their accounts, whose passwords are slow to hash.
+  scene.test('an app handles commands and presses, through failures, floods and a crash', async (driver) => {
+    const [ann, bob, bot] = [await account(driver, 'ann'), await account(driver, 'bob'), await createApp(driver)];
+    const channel = await scene.channel();
+    const run = (who, name, fields) => who.call('runCommand', { channel, name: `${bot.subject}-${name}`, ...fields });
+
+    // Buttons: the latest edit decides.
+    const [kept, bare] = [await bot.send({ channel, text: 'a', buttons: [YES] }), await bot.send({ channel, text: 'b', buttons: [YES, UNDO] })];
+    await bot.send({ channel, text: 'a2', kind: 'EDIT', target: kept, buttons: [UNDO] });
+    await bot.send({ channel, text: 'b2', kind: 'EDIT', target: bare });
+    const buttonsOf = async (fields) => (await from(bot, ann, channel, fields)).map(({ buttons }) => buttons);
+    assert.deepEqual([await buttonsOf(), await buttonsOf({ current: true })], [[[YES], [YES, UNDO], [UNDO], []], [[UNDO], []]]);
+    assertError(await ann.sendError({ channel, text: 'no bot', buttons: [YES] }), { reason: 'FORBIDDEN' });
+    assertError(await ann.start('pressButton', { channel, sequence: kept, actionId: 'yes' }).error(), { reason: 'BUTTON_NOT_FOUND' });
+
+    // A consumer of direct messages passes over a press, and any other sees it as such.
+    const { channel: direct } = await ann.call('pressButton', { channel, sequence: kept, actionId: 'undo' });
+    await ann.send({ channel: direct, text: 'chat' });
+    const consumer = bot.start('consume', { inbox: true, direct: true });
+    await consumer.received('chat');
+    await until('the mark', async () => await scene.mark(direct, bot.subject) === 2);
+    await consumer.cancel();
+    assert.deepEqual(consumer.texts, ['chat']);
+    assert.deepEqual((await bot.call('history', { channel: direct }))[0].interaction, { actionId: 'undo', value: 'v2', channelId: channel, sequence: kept });
+
+    const doomed = new Driver(driver.name);
+    try {
+      const commands = {
+        ask: [{ step: 'answer', text: 'asked' }, { step: 'say', text: 'ready?', buttons: [YES] }],
+        confirm: [{ step: 'answer', text: 'sure?', buttons: [UNDO] }],
+        fail: [{ step: 'fail' }],
+        hang: [{ step: 'answer', text: 'begun' }, { step: 'hang' }],
+        idle: [],
+      };
+      const presses = { yes: [{ step: 'update', text: 'done' }], undo: [{ step: 'update', text: 'gone' }, { step: 'say', text: 'undone' }] };
+      const app = await serve(bot, await doomed.connect(scene.cluster.running, { token: bot.token }), commands, presses, { withMessages: true });
+
+      const receipt = await run(ann, 'ask', { text: 'søren 张伟', messageId: 'once' });
+      assert.deepEqual(await run(ann, 'ask', { text: 'søren 张伟', messageId: 'once' }), receipt);
+      const question = await said(app, bot, ann, channel, 'ready?');
+      assert.deepEqual([(await said(app, bot, ann, direct, 'asked')).about, question.buttons], [channel, [YES]]);
+      const pressed = await bob.call('pressButton', { channel, sequence: question.sequence, actionId: 'yes' }); // in a new direct channel
+      assert.equal((await said(app, bot, ann, channel, 'done')).target, question.sequence);
+      assert.deepEqual(invocations(app), [
+        { id: `${direct}/${receipt.sequence}`, user: ann.subject, channel, command: `${bot.subject}-ask`, text: 'søren 张伟' },
+        { id: `${pressed.channel}/${pressed.sequence}`, user: bob.subject, channel, actionId: 'yes', value: 'v1', sequence: question.sequence },
+      ]);
+
+      // The press of a private answer's button happens where that is shown.
+      await run(ann, 'confirm');
+      const { sequence } = await said(app, bot, ann, direct, 'sure?');
+      await ann.call('pressButton', { channel: direct, sequence, actionId: 'undo' });
+      await said(app, bot, ann, channel, 'undone');
+      assert.equal((await said(app, bot, ann, direct, 'gone')).target, sequence);
+
+      // A handler that hangs holds up only its own person, and one that fails nobody.
+      await run(bob, 'hang');
+      await said(app, bot, bob, pressed.channel, 'begun');
+      const flood = numbered(2 * PAGE_MESSAGES + 1);
+      for (const text of flood) await run(bob, 'idle', { text });
+      await run(ann, 'fail');
+      assert.equal((await said(app, bot, ann, direct, 'That did not work')).about, channel);
+      await ann.send({ channel: direct, text: `@${bot.subject} direct` });
+      await ann.send({ channel, text: `@${bot.subject} public` });
+      await Promise.all(['direct', 'public'].map((word) => app.received(`@${bot.subject} ${word}`)));
+      await until('the mark', async () => (await scene.unread(direct, bot.subject)).unread === '0');
+      assert.deepEqual([app.messages.length, app.events.filter(({ failure }) => failure).length], [2, 1]);
+      assert.equal(invocations(app).some(({ text }) => flood.includes(text)), false);
+
+      // After a crash, the unfinished command comes again, and its answer is not stored twice.
+      await doomed.kill();
+      const next = await serve(bot, bot, { hang: [{ step: 'answer', text: 'begun' }, { step: 'answer', text: 'ended' }], idle: [] });
+      await next.until('the flood', () => invocations(next).at(-1)?.text === flood.at(-1));
+      assert.deepEqual(invocations(next).flatMap(({ text }) => text ?? []), flood);
+      assert.deepEqual((await from(bot, bob, pressed.channel)).map(({ text }) => text), ['begun', 'ended']);
+
+      // Without a handler of messages, the inbox is left alone.
+      await ann.send({ channel, text: `@${bot.subject} unread` });
+      const last = await run(ann, 'idle', { text: 'last' });
+      await until('the mark', async () => await scene.mark(direct, bot.subject) === last.sequence);
+      await next.cancel();
+      assert.equal((await scene.call('ListInbox', { readerId: bot.subject, unreadOnly: true })).items[0].text, `@${bot.subject} unread`);
+    } finally {
+      await doomed.kill();
+    }
+  });
+});
