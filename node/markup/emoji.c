@@ -60,6 +60,33 @@ struct bytes markup_find_emoji(struct bytes name)
     return row != NULL ? form_of(*row, tone) : (struct bytes){0};
 }
 
+static const char *find_name(struct bytes emoji)
+{
+    const char *const *row =
+        (const char *const *)bsearch(&emoji, (const void *)emoji_names, emoji_name_count,
+                                     sizeof(emoji_names[0]), compare_with_row);
+    return row != NULL ? strchr(*row, ' ') + 1 : NULL;
+}
+
+/* Keyboards differ in whether they end an emoji with a variation selector. */
+bool markup_name_emoji(struct bytes emoji, struct buf *out)
+{
+    static const uint8_t selector[] = {0xef, 0xb8, 0x8f};
+    uint8_t other[64];
+    const char *name = find_name(emoji);
+    if (name == NULL && emoji.size > 0 && emoji.size <= sizeof(other) - sizeof(selector)) {
+        memcpy(other, emoji.data, emoji.size);
+        memcpy(other + emoji.size, selector, sizeof(selector));
+        const bool has_selector =
+            emoji.size > sizeof(selector) &&
+            memcmp(other + emoji.size - sizeof(selector), selector, sizeof(selector)) == 0;
+        name = find_name((struct bytes){other, has_selector ? emoji.size - sizeof(selector)
+                                                            : emoji.size + sizeof(selector)});
+    }
+    buf_append_text(out, name != NULL ? name : "");
+    return name != NULL;
+}
+
 /* Skips separators and variation selectors. The minus of "-1" is no separator. */
 static size_t skip_filler(struct bytes text, size_t at)
 {

@@ -1,9 +1,10 @@
-# Writes the table of markup_internal.h to OUTPUT, from the web UI's emoji in INPUT.
+# Writes the tables of markup_internal.h to OUTPUT, from the web UI's emoji in INPUT.
 file(READ ${INPUT} data)
 # Brackets and semicolons have a meaning in CMake's lists.
 string(REGEX REPLACE "[][;]" "|" data "${data}")
 string(REPLACE "\n" ";" lines "${data}")
 set(rows "")
+set(names "")
 foreach(line IN LISTS lines)
   if(NOT line MATCHES "^\\|\"([^\"]+)\",\"[^\"]*\",\"([^\"]+)\",.*\",[0-9.]+(,\\|\"([^|]+)\"\\|)?\\|")
     continue()
@@ -12,6 +13,15 @@ foreach(line IN LISTS lines)
   string(REPLACE " " ";" codes "${CMAKE_MATCH_2}")
   string(REPLACE "\",\"" " " forms "${forms}")
   string(STRIP "${forms}" forms)
+  list(GET codes 0 name)
+  string(REPLACE " " ";" tones "${forms}")
+  list(POP_FRONT tones form)
+  list(APPEND names "${form} ${name}")
+  set(tone 2)
+  foreach(form IN LISTS tones)
+    list(APPEND names "${form} ${name}::skin-tone-${tone}")
+    math(EXPR tone "${tone} + 1")
+  endforeach()
   foreach(code IN LISTS codes)
     # As in the web UI, the first emoji with a code keeps it.
     if(NOT DEFINED "seen_${code}")
@@ -23,5 +33,9 @@ endforeach()
 list(SORT rows)
 list(LENGTH rows count)
 list(JOIN rows "\",\n\"" rows)
+list(SORT names)
+list(LENGTH names name_count)
+list(JOIN names "\",\n\"" names)
 file(WRITE ${OUTPUT} "#include \"markup/markup_internal.h\"\n"
-     "const char *const emoji_rows[] = {\n\"${rows}\"};\nconst size_t emoji_row_count = ${count};\n")
+     "const char *const emoji_rows[] = {\n\"${rows}\"};\nconst size_t emoji_row_count = ${count};\n"
+     "const char *const emoji_names[] = {\n\"${names}\"};\nconst size_t emoji_name_count = ${name_count};\n")

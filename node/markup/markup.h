@@ -79,6 +79,8 @@ struct bytes markup_find_emoji(struct bytes name);
 /* The same for a whole text that can only mean one emoji: a short code with or without its colons,
  * in any case and with any separators, or the emoji with other variation selectors. */
 struct bytes markup_guess_emoji(struct bytes text);
+/* Appends Slack's name of an emoji, such as "wave::skin-tone-2". False: it is unknown. */
+bool markup_name_emoji(struct bytes emoji, struct buf *out);
 
 /* ---- mrkdwn.c, slack.c: these leave no draft ---- */
 
@@ -88,7 +90,12 @@ struct markup_dialect {
     /* Slack makes links of addresses in code too, but a hook's sender writes code as it is meant.
      * It may also write Markdown outside blocks, as it would for Mattermost. */
     bool is_from_hook;
-    bool *has_broadcast; /* set by <!channel> and its like; may be NULL */
+    /* The sender also reads our messages, so this undoes mrkdwn_from_markup(): lists, headings and
+     * tables outside blocks stay markup, and its word joiners count. A group is a reference too,
+     * and a plain_text has only quoted ones. */
+    bool is_from_app;
+    bool *has_broadcast;      /* set by <!channel> and its like; may be NULL */
+    bool *has_loud_broadcast; /* set with it, but not by <!here>; may be NULL */
     /* Writes a reference to a person ('@') or a channel ('#'). `name` is its label, or else its id,
      * with the sign. If this is NULL, `name` is written. */
     void (*append_reference)(void *context, char sign, struct bytes id, struct bytes name,
@@ -103,8 +110,24 @@ struct markup_dialect {
 void mrkdwn_append(const json_t *value, bool has_marks, const struct markup_dialect *dialect,
                    struct buf *out);
 /* These append nothing if the value is not of their format. */
-void slack_append(const json_t *root, const struct markup_dialect *dialect, struct buf *out);
+void slack_append_message(const json_t *root, const struct markup_dialect *dialect,
+                          struct buf *out);
 void slack_append_attachments(const json_t *attachments, const struct markup_dialect *dialect,
                               struct buf *out);
+
+/* ---- to_mrkdwn.c ---- */
+
+struct mrkdwn_references {
+    /* Gets what follows an "@" or a "#", as it is written. If that refers to something, it appends
+     * what stands between Slack's angle brackets, such as "@U123", and returns true. */
+    bool (*append)(void *context, char sign, struct bytes name, struct buf *out);
+    void *context;
+};
+
+/* Appends a text in the web UI's markup, which is UTF-8, in Slack's. Nothing but `references` can
+ * make a mention. Slack has no backslash, so a word joiner (U+2060) stands before a sign that would
+ * otherwise become markup, and also after it if it is "*", "_" or "~". */
+void mrkdwn_from_markup(struct bytes text, const struct mrkdwn_references *references,
+                        struct buf *out);
 
 #endif

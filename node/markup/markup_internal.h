@@ -37,9 +37,16 @@ struct slack_writer {
 /* As mrkdwn_append(), as a draft. */
 void mrkdwn_write(const struct slack_writer *writer, const json_t *value, bool has_marks);
 
+/* The same for a text in Markdown, in which only Slack's references and escapes are converted. */
+void mrkdwn_write_markdown(const struct slack_writer *writer, const json_t *value);
+/* As mrkdwn_append() for a text of an app, without its references. */
+void mrkdwn_append_text(const char *text, struct buf *out);
+
 /* Appends a reference to a person ('@') or a channel ('#'). `label` may be empty. */
 void mrkdwn_append_reference(const struct markup_dialect *dialect, char sign, struct bytes id,
                              struct bytes label, struct buf *out);
+/* The dialect for a reference to a group. */
+const struct markup_dialect *mrkdwn_dialect_of_group(const struct markup_dialect *dialect);
 /* Appends a mention of everyone. */
 void mrkdwn_append_broadcast(const struct markup_dialect *dialect, bool is_here, struct buf *out);
 /* Appends a block of the type rich_text. Its last line may or may not be ended. */
@@ -48,5 +55,8 @@ void rich_text_append(struct slack_writer *writer, const json_t *block);
 /* Sorted. A row is a short code, its emoji and none or five skin tones, separated by spaces. */
 extern const char *const emoji_rows[];
 extern const size_t emoji_row_count;
+/* Sorted. A row is an emoji, a space and its name in Slack. */
+extern const char *const emoji_names[];
+extern const size_t emoji_name_count;
 
 #endif

@@ -11,6 +11,7 @@
 #define FENCE_BYTES 3
 #define LANGUAGE_BYTES_MAX 30
 #define TONE_PREFIX "::skin-tone-"
+#define JOINER_BYTES (sizeof(MARKUP_JOINER) - 1)
 
 /* The part of a text that is being read. */
 struct span {
@@ -18,8 +19,9 @@ struct span {
     const char *end;
     const struct markup_dialect *dialect;
     bool is_code;
-    bool is_verbatim; /* what Slack takes for text is not escaped */
-    bool is_inner;    /* in emphasis, or in a quotation of several lines */
+    bool is_verbatim;  /* what Slack takes for text is not escaped */
+    bool is_inner;     /* in emphasis, or in a quotation of several lines */
+    bool keeps_blocks; /* the signs that begin a line of a list, a heading or a table stay markup */
 };
 
 static struct bytes bytes_of(const char *begin, const char *end)
@@ -89,6 +91,59 @@ static bool is_from_hook(const struct markup_dialect *dialect)
     return dialect == NULL || dialect->is_from_hook;
 }
 
+static bool is_from_app(const struct markup_dialect *dialect)
+{
+    return dialect != NULL && dialect->is_from_app;
+}
+
+static bool is_one_of(const char *at, const char *end, const char *signs)
+{
+    return at < end && *at != '\0' && strchr(signs, *at) != NULL;
+}
+
+static const char *skip(const char *at, const char *end, const char *signs)
+{
+    while (is_one_of(at, end, signs)) {
+        at++;
+    }
+    return at;
+}
+
+/* ---- the word joiners of mrkdwn_from_markup() ---- */
+
+static bool is_joiner(struct span span, const char *at)
+{
+    return is_from_app(span.dialect) && begins_with(at, span.end, MARKUP_JOINER);
+}
+
+/* Returns the sign that the joiner at `at` keeps from being markup, and the end of both. */
+static struct bytes find_guarded(struct span span, const char *at, const char **end)
+{
+    const char *sign = at + JOINER_BYTES;
+    const bool is_mark = is_one_of(sign, span.end, "*_~") && is_joiner(span, sign + 1);
+    const size_t size = is_mark || is_one_of(sign, span.end, "`:#@-+.)|") ? 1
+                        : begins_with(sign, span.end, "&gt;")             ? strlen("&gt;")
+                        : begins_with(sign, span.end, "＠")               ? strlen("＠")
+                                                                          : 0;
+    *end = sign + size + (is_mark ? JOINER_BYTES : 0);
+    return (struct bytes){sign, size};
+}
+
+/* One that guards nothing may keep emphasis apart from a word. */
+static const char *take_joiner(struct span span, const char *at, struct buf *out)
+{
+    const char *end = NULL;
+    const struct bytes sign = find_guarded(span, at, &end);
+    const size_t start = out->size;
+    append_unescaped(sign, out);
+    markup_escape(start, MARKUP_LITERAL, out);
+    if (sign.size == 0 && !is_one_of(end, span.end, "*_~") &&
+        !(at > span.begin && is_one_of(at - 1, at, "*_~"))) {
+        buf_append_text(out, MARKUP_JOINER);
+    }
+    return end;
+}
+
 /* ---- <target|label> ---- */
 
 /* Code has no links, and shows what was typed there: the label. */
@@ -126,10 +181,18 @@ void mrkdwn_append_reference(const struct markup_dialect *dialect, char sign, st
     buf_finish(&name);
 }
 
+const struct markup_dialect *mrkdwn_dialect_of_group(const struct markup_dialect *dialect)
+{
+    return is_from_app(dialect) ? dialect : NULL;
+}
+
 void mrkdwn_append_broadcast(const struct markup_dialect *dialect, bool is_here, struct buf *out)
 {
     if (dialect != NULL && dialect->has_broadcast != NULL) {
         *dialect->has_broadcast = true;
+        if (dialect->has_loud_broadcast != NULL && !is_here) {
+            *dialect->has_loud_broadcast = true;
+        }
     }
     buf_append_text(out, is_here ? "@here" : "@channel");
 }
@@ -152,8 +215,13 @@ static const char *take_reference(struct span span, const char *at, struct buf *
     } else if (bytes_equal(target, bytes_of_text("!channel")) ||
                bytes_equal(target, bytes_of_text("!everyone"))) {
         mrkdwn_append_broadcast(span.dialect, false, out);
+        if (is_from_app(span.dialect) && bytes_equal(target, bytes_of_text("!everyone"))) {
+            buf_cut(out, start);
+            buf_append_text(out, "@everyone");
+        }
     } else if (begins_with(at, bar, "!subteam^")) {
-        mrkdwn_append_reference(NULL, '@', bytes_of(at + strlen("!subteam^"), bar), label, out);
+        mrkdwn_append_reference(mrkdwn_dialect_of_group(span.dialect), '@',
+                                bytes_of(at + strlen("!subteam^"), bar), label, out);
     } else if (label.size > 0 && (*at == '!' || begins_with(at, bar, "tel:"))) { /* "!date" */
         append_plain(span, label, out);
     } else if (*at == '@' || *at == '#') {
@@ -220,6 +288,11 @@ static const char *take_code_block(struct span span, const char *at, struct buf 
     if (close == NULL) {
         return NULL;
     }
+    if (span.keeps_blocks && at < close && *at != '`' && find(at, close, "\n") == close &&
+        !is_one_of(close + FENCE_BYTES, end, "`")) {
+        append_code(span, at - FENCE_BYTES, close + FENCE_BYTES, out);
+        return close + FENCE_BYTES;
+    }
     const char *code = skip_language(at, close);
     code = is_from_hook(span.dialect) || is_common_language(bytes_of(at, code)) ? code : at;
     markup_end_line(out);
@@ -256,10 +329,18 @@ static const char *take_code(struct span span, const char *at, struct buf *out)
 /* Returns the next mark that is outside links, code and words, or where the line's text ends. */
 static const char *find_mark(struct span span, const char *at, char mark)
 {
-    const char signs[] = {mark, '<', '`', '\n', '\0'};
+    const char signs[] = {mark, '<', '`', '\n', MARKUP_JOINER[0], '\0'};
     while ((at = find(at, span.end, signs)) < span.end) {
         if (*at == '\n' || begins_with(at, span.end, FENCE)) {
             break;
+        }
+        if (is_joiner(span, at)) {
+            (void)find_guarded(span, at, &at);
+            continue;
+        }
+        if (*at == MARKUP_JOINER[0]) {
+            at++;
+            continue;
         }
         if (*at != mark) {
             const char *close = find(at + 1, span.end, *at == '<' ? "<>\n" : "`\n");
@@ -327,6 +408,28 @@ static const char *take_quote(struct span span, const char *at, struct buf *out)
     return span.end;
 }
 
+/* After take_quote(): further quotations, and the signs of a list item, a heading or a table. */
+static const char *take_block_signs(struct span span, const char *at, struct buf *out)
+{
+    const char *end = span.end;
+    const char *sign = skip(at, end, " \t");
+    while (skip_quote_sign(sign, end) > sign) {
+        sign = skip(skip_quote_sign(sign, end), end, " \t");
+    }
+    const char *digits = skip(sign, end, "0123456789");
+    const char *rule = skip(sign, end, "|-: \t");
+    const char *next = digits > sign                 ? digits + is_one_of(digits, end, ".)")
+                       : is_one_of(sign, end, "-+*") ? sign + 1
+                                                     : skip(sign, end, "#");
+    if ((rule == end || *rule == '\n') && find(sign, rule, "|") < rule) {
+        sign = rule;
+    } else if (next > digits && is_one_of(next, end, " ")) {
+        sign = next + 1;
+    }
+    append_unescaped(bytes_of(at, sign), out);
+    return sign;
+}
+
 /* Returns the emoji of a code such as ":wave::skin-tone-2:", which the web UI would read as two. */
 static struct bytes find_toned_emoji(struct span span, const char *at, const char **end)
 {
@@ -351,8 +454,9 @@ static const char *take_toned_emoji(struct span span, const char *at, struct buf
 static const char *find_sign(struct span span, const char *at)
 {
     const char *end;
-    while ((at = find(at, span.end, "<`*~_\n:")) < span.end && *at == ':' &&
-           find_toned_emoji(span, at, &end).size == 0) {
+    while ((at = find(at, span.end, "<`*~_\n:\xe2")) < span.end &&
+           (*at == ':' ? find_toned_emoji(span, at, &end).size == 0
+                       : *at == MARKUP_JOINER[0] && !is_joiner(span, at))) {
         at = begins_with(at, span.end, "://") ? find(at, span.end, " \t\n<`") : at + 1;
     }
     return at;
@@ -364,17 +468,19 @@ static void append_span(struct span span, bool has_marks, struct buf *out)
     for (const char *at = span.begin; at < span.end;) {
         if (has_marks && (at == span.begin || at[-1] == '\n')) {
             at = take_quote(span, at, out);
+            at = span.keeps_blocks && !span.is_inner ? take_block_signs(span, at, out) : at;
         }
         const char *sign = has_marks ? find_sign(span, at) : find(at, span.end, "<");
         append_plain(span, bytes_of(at, sign), out);
         if (sign == span.end) {
             break;
         }
-        at = *sign == '<'    ? take_reference(span, sign, out)
-             : *sign == '`'  ? take_code(span, sign, out)
-             : *sign == ':'  ? take_toned_emoji(span, sign, out)
-             : *sign == '\n' ? NULL
-                             : take_emphasis(span, sign, searched, out);
+        at = *sign == '<'                ? take_reference(span, sign, out)
+             : *sign == '`'              ? take_code(span, sign, out)
+             : *sign == ':'              ? take_toned_emoji(span, sign, out)
+             : *sign == '\n'             ? NULL
+             : *sign == MARKUP_JOINER[0] ? take_joiner(span, sign, out)
+                                         : take_emphasis(span, sign, searched, out);
         if (at == NULL) {
             at = sign + 1;
             append_plain(span, bytes_of(sign, at), out);
@@ -422,10 +528,37 @@ void mrkdwn_write(const struct slack_writer *writer, const json_t *value, bool h
         struct span span = {.begin = text, .end = text + source.size, .dialect = dialect};
         span.is_verbatim =
             has_marks && is_from_hook(dialect) && !writer->is_in_block && shows_markdown(text);
+        span.keeps_blocks = is_from_app(dialect) && !writer->is_in_block;
         append_span(span, has_marks, writer->out);
     }
     writer->out->failed |= buf_failed(&source);
     buf_finish(&source);
+}
+
+void mrkdwn_write_markdown(const struct slack_writer *writer, const json_t *value)
+{
+    if (!is_from_app(writer->dialect)) {
+        markup_value(value, writer->out);
+        return;
+    }
+    struct buf source = {0};
+    markup_value(value, &source);
+    const char *text = buf_text(&source);
+    const struct span span = {
+        .begin = text, .end = text + strlen(text), .dialect = writer->dialect, .is_verbatim = true};
+    append_span(span, false, writer->out);
+    writer->out->failed |= buf_failed(&source);
+    buf_finish(&source);
+}
+
+void mrkdwn_append_text(const char *text, struct buf *out)
+{
+    static const struct markup_dialect dialect = {.is_from_app = true};
+    const size_t start = out->size;
+    const struct span span = {
+        .begin = text, .end = text + strlen(text), .dialect = &dialect, .keeps_blocks = true};
+    append_span(span, true, out);
+    markup_finish(start, out);
 }
 
 void mrkdwn_append(const json_t *value, bool has_marks, const struct markup_dialect *dialect,

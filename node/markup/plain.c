@@ -17,6 +17,7 @@
 struct reader {
     const struct plain_options *options;
     struct buf *out;
+    bool has_tokens;
     bool is_in_list;
     size_t depth;            /* of the quotation that the last block was in */
     const char *text_end;    /* the line after the last text; indented, it continues that */
@@ -139,6 +140,18 @@ static void append_code(struct reader *reader, const char *at, const char *closi
         buf_append_text(reader->out, separator);
         buf_append(reader->out, code.data, code.size);
     }
+}
+
+static void append_code_tokens(struct reader *reader, const char *at, const char *closing,
+                               size_t depth)
+{
+    const struct bytes info = span(at + fence_size(at), end_of(at));
+    buf_printf(reader->out, "%c```%.*s\n", PLAIN_CODE, (int)info.size, (const char *)info.data);
+    for (const char *line = after(at); line < closing; line = after(line)) {
+        const struct bytes code = span(unquote(line, depth), after(line));
+        buf_append(reader->out, code.data, code.size);
+    }
+    buf_printf(reader->out, "```%c", PLAIN_CODE);
 }
 
 /* Whether three backticks begin code that does not end in this line. */
@@ -281,15 +294,16 @@ static const char *append_content(struct reader *reader, const char *line, bool 
     const char *last = is_fence ? find_closing(reader, at, depth) : NULL;
     reader->text_end = NULL;
     if (last != NULL) {
-        append_code(reader, at, last, depth);
+        (reader->has_tokens ? append_code_tokens : append_code)(reader, at, last, depth);
         return last;
     }
-    const struct bytes heading =
-        has_indent || is_quiet || begins_item ? (struct bytes){0} : find_heading(at);
+    const struct bytes heading = reader->has_tokens || has_indent || is_quiet || begins_item
+                                     ? (struct bytes){0}
+                                     : find_heading(at);
     if (heading.size > 0) {
         plain_append_inline(heading, options, reader->out);
         last = line;
-    } else if (!is_code && !begins_item) {
+    } else if (!is_code && !begins_item && !reader->has_tokens) {
         last = append_table(reader, line, depth, options);
     }
     if (last == NULL) {
@@ -297,7 +311,13 @@ static const char *append_content(struct reader *reader, const char *line, bool 
         if (is_fence && *at == '`' && !is_quiet && last == line) {
             reader->quiet_until = reader->unclosed_until[0][depth];
         }
-        plain_append_inline(span(line, end_of(last)), options, reader->out);
+        if (reader->has_tokens) {
+            struct plain_options references = *reader->options;
+            references.append_mention = options != NULL ? options->append_mention : NULL;
+            plain_append_inline_tokens(span(line, end_of(last)), &references, reader->out);
+        } else {
+            plain_append_inline(span(line, end_of(last)), options, reader->out);
+        }
     }
     reader->text_end = is_single ? NULL : after(last);
     return last;
@@ -309,7 +329,8 @@ static const char *append_block(struct reader *reader, const char *line)
     struct buf *out = reader->out;
     const size_t begin = out->size;
     const bool follows_text = line == reader->text_end;
-    buf_append_text(out, begin > 0 ? "\n" : "");
+    const char *first = line;
+    buf_append_text(out, begin > 0 && !reader->has_tokens ? "\n" : "");
     size_t depth = 0;
     const char *at = skip_blanks(line);
     for (;; depth++) {
@@ -331,12 +352,17 @@ static const char *append_block(struct reader *reader, const char *line)
     reader->depth = depth;
     if (at == end_of(at)) {
         buf_cut(out, begin);
+        buf_append(out, first, reader->has_tokens ? span(first, at).size : 0);
         return line;
     }
     if (marker > 0) {
         buf_printf(out, "%.*s ", marker > 1 ? (int)marker : 3, marker > 1 ? at : "•");
         line = skip_blanks(at + marker);
         reader->is_in_list = true;
+    }
+    if (reader->has_tokens) {
+        buf_cut(out, begin);
+        buf_append(out, first, span(first, line).size);
     }
     return append_content(reader, line, marker > 0);
 }
@@ -363,7 +389,8 @@ static size_t color_size(struct bytes text, bool is_hex)
     return size;
 }
 
-static void copy_without_controls(struct bytes text, struct buf *out)
+/* Returns the rest. */
+static struct bytes copy_without_controls(struct bytes text, struct buf *out)
 {
     for (size_t size;
          out->size < PLAIN_SOURCE_BYTES_MAX && (size = bytes_utf8_character(text)) > 0;) {
@@ -378,6 +405,7 @@ static void copy_without_controls(struct bytes text, struct buf *out)
         }
         text = (struct bytes){(const uint8_t *)text.data + size, text.size - size};
     }
+    return text;
 }
 
 void plain_append(struct bytes text, const struct plain_options *options, struct buf *out)
@@ -385,7 +413,7 @@ void plain_append(struct bytes text, const struct plain_options *options, struct
     struct buf source = {0};
     struct buf plain = {0};
     struct reader reader = {.options = options, .out = &plain};
-    copy_without_controls(text, &source);
+    (void)copy_without_controls(text, &source);
     const char *line = buf_text(&source);
     if (strncmp(line, "/me ", 4) == 0 && (unsigned char)line[4] > ' ' && *end_of(line) == '\0') {
         plain_append_inline(bytes_of_text(line + 4), options, &plain);
@@ -399,4 +427,19 @@ void plain_append(struct bytes text, const struct plain_options *options, struct
     out->failed |= buf_failed(&source) || buf_failed(&plain);
     buf_finish(&source);
     buf_finish(&plain);
+}
+
+void plain_append_tokens(struct bytes text, const struct plain_options *options, struct buf *out)
+{
+    struct buf source = {0};
+    struct reader reader = {.options = options, .out = out, .has_tokens = true};
+    const struct bytes rest = copy_without_controls(text, &source);
+    for (const char *line = buf_text(&source); *line != '\0' && !buf_failed(out);
+         line = after(line)) {
+        line = append_block(&reader, line);
+        buf_append_text(out, *end_of(line) == '\n' ? "\n" : "");
+    }
+    buf_append(out, rest.data, rest.size);
+    out->failed |= buf_failed(&source);
+    buf_finish(&source);
 }

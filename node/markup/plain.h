@@ -13,10 +13,29 @@ struct plain_options {
      * mentions such an account, it appends the mention and returns true. */
     bool (*append_mention)(void *context, struct bytes id, struct buf *out);
     void *context;
+    /* The same for what follows a "#", also in quotations. Only plain_append_tokens() uses it. */
+    bool (*append_channel)(void *context, struct bytes id, struct buf *out);
 };
 
 /* Appends `text`, which is UTF-8, without its marks and control characters. A link keeps its host,
  * a quotation its "> ", and a list item its number or a bullet. The buffer has the error. */
 void plain_append(struct bytes text, const struct plain_options *options, struct buf *out);
+
+/* Bytes that UTF-8 does not use. */
+enum plain_token {
+    PLAIN_OPENS = 0xf5,  /* plus an enum plain_emphasis */
+    PLAIN_CLOSES = 0xf8, /* likewise */
+    PLAIN_ESCAPE = 0xfb, /* before a sign that had a backslash */
+    PLAIN_CODE = 0xfc,   /* around code with its backticks */
+    PLAIN_LINK = 0xfd,   /* around an address */
+    PLAIN_LABEL = 0xfe,  /* in there, before the visible text of a label */
+    PLAIN_FREE = 0xff,   /* for the callbacks */
+};
+enum plain_emphasis { PLAIN_BOLD, PLAIN_ITALICS, PLAIN_STRUCK, PLAIN_EMPHASIS_COUNT };
+
+/* For writers of another markup. As plain_append(), but with tokens in place of the marks. Empty
+ * lines, the signs that begin a line, tables and emoji codes stay as they are written, and so does
+ * what follows the first PLAIN_SOURCE_BYTES_MAX bytes. */
+void plain_append_tokens(struct bytes text, const struct plain_options *options, struct buf *out);
 
 #endif

@@ -55,6 +55,7 @@ struct line {
     char openers[4];         /* the signs of the runs that can open */
     char escaped;            /* the last mark that was escaped */
     bool is_label;
+    bool has_tokens;
 };
 
 static void append_text(struct bytes text, struct line line);
@@ -103,6 +104,13 @@ static const char *copy(struct line *line, const char *at, size_t size)
 {
     buf_append(line->out, at, size);
     return at + size;
+}
+
+static void put_token(struct line *line, enum plain_token token)
+{
+    if (line->has_tokens) {
+        buf_append_byte(line->out, (uint8_t)token);
+    }
 }
 
 /* ---- emphasis ---- */
@@ -161,7 +169,21 @@ static bool are_pair(const struct run *opener, const struct run *closer, bool ha
            (opener->size == closer->size || (has_triple && !is_odd));
 }
 
-static void erase_pairs(struct run *runs, size_t count, uint8_t *text)
+/* In place of `count` marks that were erased from `opener` on, and before `closer`. */
+static void put_emphasis(char sign, size_t count, uint8_t *opener, uint8_t *closer)
+{
+    if (count >= 2) {
+        const uint8_t kind = sign == '*' ? PLAIN_BOLD : PLAIN_STRUCK;
+        *opener++ = PLAIN_OPENS + kind;
+        *--closer = PLAIN_CLOSES + kind;
+    }
+    if (count % 2 == 1) {
+        opener[0] = PLAIN_OPENS + PLAIN_ITALICS;
+        closer[-1] = PLAIN_CLOSES + PLAIN_ITALICS;
+    }
+}
+
+static void erase_pairs(struct run *runs, size_t count, bool has_tokens, uint8_t *text)
 {
     bool has_triple = false;
     for (size_t i = 0; i < count; i++) {
@@ -171,9 +193,14 @@ static void erase_pairs(struct run *runs, size_t count, uint8_t *text)
     for (size_t i = 0; i < count; i++) {
         struct run closer = runs[i];
         for (size_t j = open_count; closer.can_close && closer.begin < closer.end && j-- > 0;) {
+            const size_t begin = closer.begin;
             while (closer.begin < closer.end && are_pair(&runs[j], &closer, has_triple)) {
                 text[--runs[j].end] = text[closer.begin++] = ERASED;
                 open_count = j + 1;
+            }
+            if (has_tokens) {
+                put_emphasis(closer.sign, closer.begin - begin, text + runs[j].end,
+                             text + closer.begin);
             }
         }
         if (closer.can_open && closer.begin < closer.end) {
@@ -204,6 +231,12 @@ static const char *take_code(struct line *line, const char *at)
         return copy(line, at, size);
     }
     const char *next = end + run_size(end);
+    if (line->has_tokens) {
+        put_token(line, PLAIN_CODE);
+        (void)copy(line, at, (size_t)(next - at));
+        put_token(line, PLAIN_CODE);
+        return next;
+    }
     const char *first = begin + strspn(begin, " ");
     if (size >= 3) {
         begin = *first == '\n' ? first + 1 : begin;
@@ -334,10 +367,21 @@ static const char *take_link(struct line *line, const char *at)
         buf_append(&label, sign, is_last || *sign != '\\' || !is_in((uint8_t)sign[1], "[]"));
     }
     const struct bytes words = text_trim(buf_bytes(&label));
+    if (line->has_tokens) {
+        const char *target = at + link.label.size + strlen("[](");
+        const char *address = target + (*target == '<');
+        put_token(line, PLAIN_LINK);
+        (void)copy(line, address, MIN(strcspn(address, " >"), (size_t)(link.end - 1 - address)));
+        put_token(line, PLAIN_LABEL);
+    }
     append_text(words.size > 0 ? words : link.host,
                 (struct line){.budget = line->budget, .out = line->out, .is_label = true});
     line->out->failed |= buf_failed(&label);
     buf_finish(&label);
+    if (line->has_tokens) {
+        put_token(line, PLAIN_LINK);
+        return link.end;
+    }
     buf_append_text(line->out, " (");
     for (size_t i = 0; i < link.host.size; i++) {
         buf_append_byte(line->out, (uint8_t)tolower(((const uint8_t *)link.host.data)[i]));
@@ -346,10 +390,18 @@ static const char *take_link(struct line *line, const char *at)
     return link.end;
 }
 
+static const char *copy_address(struct line *line, const char *at, const char *end)
+{
+    put_token(line, PLAIN_LINK);
+    (void)copy(line, at, (size_t)(end - at));
+    put_token(line, PLAIN_LINK);
+    return end;
+}
+
 static const char *take_bracketed(struct line *line, const char *at)
 {
     const char *end = find_bracket(at);
-    return end != NULL ? copy(line, at + 1, (size_t)(end - at - 1)) + 1 : NULL;
+    return end != NULL ? copy_address(line, at + 1, end) + 1 : NULL;
 }
 
 static bool begins_address(const struct line *line, const char *at)
@@ -390,7 +442,7 @@ static const char *take_address(struct line *line, const char *at)
            (is_in((uint8_t)end[-1], "*_~") && (!has_path || has_opener(line, end[-1])))) {
         end--;
     }
-    return copy(line, at, (size_t)(end - at));
+    return copy_address(line, at, end);
 }
 
 /* ---- escapes ---- */
@@ -426,6 +478,7 @@ static const char *take_backslash(struct line *line, const char *at)
     if (is_in((uint8_t)at[1], "*_~")) {
         line->escaped = at[1];
     }
+    put_token(line, PLAIN_ESCAPE);
     return copy(line, at + 1, 1);
 }
 
@@ -440,7 +493,8 @@ static const char *take_mention(struct line *line, const char *at, size_t sign_s
         before == '/' ? at - 1 == line->mention_end
                       : at == line->mention_end || before == '_' || !is_in(before, WORD_SIGNS);
     size_t size = strspn(id, WORD_SIGNS "-");
-    if (line->options == NULL || size > ID_BYTES_MAX || !may_begin) {
+    if (line->options == NULL || line->options->append_mention == NULL || size > ID_BYTES_MAX ||
+        !may_begin) {
         size = 0;
     }
     for (; size > 0; size--) {
@@ -454,6 +508,29 @@ static const char *take_mention(struct line *line, const char *at, size_t sign_s
         }
     }
     return copy(line, at, sign_size);
+}
+
+static bool is_of_channel(uint32_t point)
+{
+    return point == '_' || is_word(point);
+}
+
+/* As CHANNEL in web/references.js. In "_see #general_", the underscore ends the emphasis. */
+static const char *take_channel(struct line *line, const char *at)
+{
+    const char *id = at + 1;
+    const char *end = id;
+    while (end - id <= ID_BYTES_MAX &&
+           ((*end & 0xc0) == 0x80 || is_of_channel(point_at(end)) ||
+            (end > id && is_in((uint8_t)*end, "-.:/") && is_of_channel(point_at(end + 1))))) {
+        end++;
+    }
+    end -= end[-1] == '_' && has_opener(line, '_');
+    const bool is_found =
+        end > id && end - id < ID_BYTES_MAX && !is_of_channel(point_before(line, at)) &&
+        line->options->append_channel(line->options->context,
+                                      (struct bytes){id, (size_t)(end - id)}, line->out);
+    return is_found ? end : NULL;
 }
 
 /* Whether only short codes, known or not, are between the start of a word and `at`. */
@@ -510,7 +587,9 @@ static const char *take_sign(struct line *line, const char *at)
     case '\\':
         return take_backslash(line, at);
     case ':':
-        return take_emoji(line, at);
+        return line->has_tokens ? NULL : take_emoji(line, at);
+    case '#':
+        return line->has_tokens ? take_channel(line, at) : NULL;
     case '@':
         return take_mention(line, at, 1);
     case 'h':
@@ -544,7 +623,8 @@ static void append_text(struct bytes text, struct line line)
     }
     out->failed |= buf_failed(&source) || buf_failed(&line.runs);
     if (!buf_failed(out)) {
-        erase_pairs((void *)line.runs.data, line.runs.size / sizeof(struct run), out->data);
+        erase_pairs((void *)line.runs.data, line.runs.size / sizeof(struct run), line.has_tokens,
+                    out->data);
         for (size_t i = size; i < out->size; i++) {
             out->data[size] = out->data[i];
             size += out->data[i] != ERASED;
@@ -559,4 +639,12 @@ void plain_append_inline(struct bytes text, const struct plain_options *options,
 {
     struct budget budget = {SIGNS_MAX, LINK_SCAN_BYTES_MAX};
     append_text(text, (struct line){.budget = &budget, .options = options, .out = out});
+}
+
+void plain_append_inline_tokens(struct bytes text, const struct plain_options *options,
+                                struct buf *out)
+{
+    struct budget budget = {SIGNS_MAX, LINK_SCAN_BYTES_MAX};
+    append_text(
+        text, (struct line){.budget = &budget, .options = options, .out = out, .has_tokens = true});
 }

@@ -129,7 +129,8 @@ static enum content write_element(struct slack_writer *writer, const json_t *ele
     } else if (markup_is(type, "channel")) {
         append_reference(writer, writer->dialect, '#', member(element, "channel_id"), out);
     } else if (markup_is(type, "usergroup")) {
-        append_reference(writer, NULL, '@', member(element, "usergroup_id"), out);
+        append_reference(writer, mrkdwn_dialect_of_group(writer->dialect), '@',
+                         member(element, "usergroup_id"), out);
     } else if (markup_is(type, "broadcast")) {
         mrkdwn_append_broadcast(writer->dialect, markup_is(member(element, "range"), "here"), out);
     }

@@ -22,6 +22,9 @@ static void append_text_object(struct slack_writer *writer, const json_t *object
     if (is_plain && dialect != NULL) {
         quiet = *dialect;
         quiet.has_broadcast = NULL;
+        if (quiet.is_from_app) {
+            quiet.append_reference = quiet.append_quoted_reference;
+        }
         dialect = &quiet;
     }
     const json_t *text = json_is_object(object) ? json_object_get(object, "text") : object;
@@ -204,7 +207,7 @@ static void append_blocks(struct slack_writer *writer, const json_t *blocks, con
         } else if (markup_is(type, "context") || markup_is(type, "actions")) {
             append_elements(writer, json_object_get(block, "elements"));
         } else if (markup_is(type, "markdown")) {
-            markup_value(json_object_get(block, "text"), out);
+            mrkdwn_write_markdown(writer, json_object_get(block, "text"));
         } else if (markup_is(type, "image")) {
             append_image(writer, block);
         } else if (markup_is(type, "table") || markup_is(type, "data_table")) {
@@ -459,7 +462,7 @@ void slack_append_attachments(const json_t *attachments, const struct markup_dia
     markup_finish(start, out);
 }
 
-void slack_append(const json_t *root, const struct markup_dialect *dialect, struct buf *out)
+void slack_append_message(const json_t *root, const struct markup_dialect *dialect, struct buf *out)
 {
     const json_t *text = json_object_get(root, "text");
     struct slack_writer writer = {.dialect = dialect, .fallback = text, .out = out};

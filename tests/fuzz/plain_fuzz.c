@@ -14,7 +14,7 @@ static bool append_mention(void *context, struct bytes id, struct buf *out)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    const struct plain_options options = {PLAIN_SOURCE_BYTES_MAX, append_mention, NULL};
+    const struct plain_options options = {PLAIN_SOURCE_BYTES_MAX, append_mention, NULL, NULL};
     struct buf plain = {0};
     plain_append((struct bytes){data, size}, &options, &plain);
     CHECK(!buf_failed(&plain));

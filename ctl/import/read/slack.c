@@ -416,7 +416,7 @@ static void write_text(struct slack *slack, const json_t *message,
                                                       reader_append_quoted_reference};
     struct buf *text = reader_text(slack->source);
     const char *username = reader_string(message, "username");
-    slack_append(message, &dialect, text);
+    slack_append_message(message, &dialect, text);
     note_shared_files(slack, member(message, "attachments"));
     if (text->size == 0 && json_integer_value(member(message, "reply_count")) > 0 &&
         json_array_size(member(message, "files")) == 0) {

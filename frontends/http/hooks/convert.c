@@ -116,7 +116,7 @@ static void append_chat(const json_t *root, struct hook_post *out, struct buf *t
     markup_phrase(json_object_get(root, "title"), text);
     markup_end_title(0, "", NULL, text);
     const size_t start = text->size;
-    slack_append(root, &dialect, text);
+    slack_append_message(root, &dialect, text);
     /* That is what an outgoing hook sends. With more members, the name is that of a tool. */
     if (json_object_size(root) == 2 && json_object_get(root, "text") != NULL) {
         markup_credit(json_object_get(root, "username"), text);

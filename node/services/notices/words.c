@@ -176,7 +176,7 @@ void notice_append_text(struct dispatch *dispatch, const struct content *content
     struct mentions mentions = {
         dispatch, message_mentions(content->edit != NULL ? content->edit : message).user_ids,
         size_max};
-    const struct plain_options options = {size_max, append_mention, &mentions};
+    const struct plain_options options = {size_max, append_mention, &mentions, NULL};
     struct buf plain = {0};
     plain_append(content_text(content), &options, &plain);
     const struct bytes text = text_trim(buf_bytes(&plain));

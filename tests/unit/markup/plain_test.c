@@ -20,7 +20,7 @@ static bool append_no_mention(void *context, struct bytes id, struct buf *out)
 /* Returns the least CPU time of three runs, for a text of the largest size. */
 static clock_t cost_of(const char *head, const char *unit)
 {
-    const struct plain_options options = {600, append_no_mention, NULL};
+    const struct plain_options options = {600, append_no_mention, NULL, NULL};
     struct buf text = {0};
     buf_append_text(&text, head);
     while (text.size + strlen(unit) < PLAIN_SOURCE_BYTES_MAX) {

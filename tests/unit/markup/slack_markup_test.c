@@ -23,7 +23,7 @@ static void assert_blocks(const char *blocks, const char *expected)
         body.data[i] = body.data[i] == '\'' ? '"' : body.data[i];
     }
     assert_int_equal(json_parse(buf_bytes(&body), &root, NULL), 0);
-    slack_append(root, NULL, &text);
+    slack_append_message(root, NULL, &text);
     assert_string_equal(buf_text(&text), expected);
     json_decref(root);
     buf_finish(&body);
