@@ -2,7 +2,7 @@
 #ifndef RAFTOGRAM_SLACK_CONTENT_H
 #define RAFTOGRAM_SLACK_CONTENT_H
 
-#include "ids.h"
+#include "slack/ids.h"
 #include "json/json.h"
 
 #define SLACK_MENTIONS_MAX 64

@@ -4,7 +4,7 @@
 #ifndef RAFTOGRAM_SLACK_MESSAGES_H
 #define RAFTOGRAM_SLACK_MESSAGES_H
 
-#include "ids.h"
+#include "slack/ids.h"
 #include "json/json.h"
 
 #define SLACK_MESSAGES_MAX 1000

@@ -3,12 +3,12 @@
 #ifndef RAFTOGRAM_SLACK_OBJECTS_H
 #define RAFTOGRAM_SLACK_OBJECTS_H
 
-#include "ids.h"
+#include "slack/ids.h"
 #include "json/json.h"
 
 #define SLACK_FILES_PATH "/slack/files/"
 
-json_t *slack_user_json(const Raftogram__V1__User *user, const char *base_url);
+json_t *slack_user_json(const Raftogram__V1__User *user);
 /* `self_id` is the caller. */
 json_t *slack_conversation_json(const Raftogram__V1__Channel *channel, const char *self_id,
                                 bool is_member);
@@ -25,5 +25,14 @@ json_t *slack_plain_json(const char *text);
 json_t *slack_string_json(struct bytes text);
 /* A reaction's name, such as "+1::skin-tone-2". One that is no known emoji is its own name. */
 json_t *slack_reaction_json(struct bytes payload);
+
+/* The parts of these, on a buffer. */
+void slack_append_utf8(struct bytes text, struct buf *out);
+void slack_append_escaped(const char *text, struct buf *out);
+/* As slack_string_json(), and finishes the buffer. NULL if that has failed. */
+json_t *slack_take_string(struct buf *text);
+/* Adds the members of `more` to `object`, and returns it. Takes ownership of both, and returns NULL
+ * if either is NULL. */
+json_t *slack_merge(json_t *object, json_t *more);
 
 #endif

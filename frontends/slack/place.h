@@ -5,7 +5,7 @@
 #ifndef RAFTOGRAM_SLACK_PLACE_H
 #define RAFTOGRAM_SLACK_PLACE_H
 
-#include "ids.h"
+#include "slack/ids.h"
 
 /* Zeroed at first. */
 struct slack_place {
@@ -17,13 +17,15 @@ struct slack_place {
     char id[LOOKUP_ID_BYTES_MAX + 1];
     struct slack_moment moment;
     uint64_t first; /* the first sequence of that second, or of a later one */
+    bool is_destination;
     bool is_root;
     bool includes_equal;
 };
 
 /* By Slack's id, ours, or a name with or without "#". NOT_FOUND, CHANNEL_NOT_FOUND. */
 void slack_find_channel(struct exchange *exchange, struct slack_place *place, const char *text);
-/* The same, and for a U id or "@id" it opens the direct channel with that user. */
+/* The same, and for a U id or "@id" it opens the direct channel with that user. A channel that the
+ * caller cannot see is found too, with only its id: they may still be allowed to send there. */
 void slack_find_destination(struct exchange *exchange, struct slack_place *place, const char *text);
 
 /* These three follow one of those two. NOT_FOUND, MESSAGE_NOT_FOUND: also for a malformed ts, a

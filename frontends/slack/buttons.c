@@ -1,0 +1,253 @@
+/* Our Button has no block_id, and its action_id is unique in the message, not only in a block. What
+ * does not fit therefore travels in the value, as `slack:[BLOCK_ID, ACTION_ID, VALUE]`. A button
+ * that needs none of this has its value as it is. */
+#include "slack/buttons.h"
+
+#include "markup/markup.h"
+
+#define PACKED_PREFIX "slack:"
+#define DEFAULT_BLOCK_ID "buttons" /* Slack makes one up too */
+#define ID_CHARACTERS_MAX 255
+#define LABEL_CHARACTERS_MAX 75
+#define VALUE_CHARACTERS_MAX 2000
+
+static const char *const styles[] = {[RAFTOGRAM__V1__BUTTON__STYLE__PRIMARY] = "primary",
+                                     [RAFTOGRAM__V1__BUTTON__STYLE__DANGER] = "danger"};
+
+/* ---- from Slack's ---- */
+
+static size_t count_characters(const char *text)
+{
+    size_t count = 0;
+    for (; *text != '\0'; text++) {
+        count += (*text & 0xc0) != 0x80;
+    }
+    return count;
+}
+
+/* A label has no markup, so its short codes become emoji. */
+static void append_label(const json_t *value, struct buf *out)
+{
+    struct buf source = {0};
+    markup_phrase(json_is_object(value) ? json_object_get(value, "text") : value, &source);
+    for (const char *at = buf_text(&source); *at != '\0';) {
+        const size_t size = *at == ':' ? strcspn(at + 1, ": ") : 0;
+        const struct bytes emoji = size > 0 && at[size + 1] == ':'
+                                       ? markup_find_emoji((struct bytes){at + 1, size})
+                                       : (struct bytes){0};
+        buf_append(out, emoji.size > 0 ? emoji.data : at, emoji.size > 0 ? emoji.size : 1);
+        at += emoji.size > 0 ? size + 2 : 1;
+    }
+    out->failed |= buf_failed(&source);
+    buf_finish(&source);
+}
+
+static bool is_free(const struct slack_content *content, const char *action_id)
+{
+    for (size_t i = 0; i < content->button_count; i++) {
+        if (strcmp(content->buttons[i].action_id, action_id) == 0) {
+            return false;
+        }
+    }
+    return action_id[0] != '\0';
+}
+
+struct source {
+    struct buf block_id;
+    struct buf action_id;
+    struct buf value;
+    struct buf label;
+};
+
+static void append_value(struct slack_content *content, struct source *source, bool is_renamed,
+                         struct buf *out)
+{
+    const char *block_id = buf_text(&source->block_id);
+    const char *value = buf_text(&source->value);
+    if (is_renamed || (block_id[0] != '\0' && strcmp(block_id, DEFAULT_BLOCK_ID) != 0) ||
+        strncmp(value, PACKED_PREFIX, strlen(PACKED_PREFIX)) == 0) {
+        json_t *packed =
+            json_pack("[sss]", block_id, is_renamed ? buf_text(&source->action_id) : "", value);
+        buf_append_text(out, PACKED_PREFIX);
+        json_append_value(out, packed);
+        json_decref(packed);
+        if (count_characters(buf_text(out)) <= VALUE_CHARACTERS_MAX) {
+            return;
+        }
+        slack_content_warn(content, is_renamed ? "action_id" : "block_id");
+        buf_cut(out, 0);
+    }
+    buf_append_text(out, value);
+}
+
+static void add_button(struct slack_content *content, struct source *source, const json_t *style)
+{
+    struct buf action_id = {0};
+    struct buf value = {0};
+    buf_append_text(&action_id, buf_text(&source->action_id));
+    const bool is_renamed = action_id.size > 0 && !is_free(content, buf_text(&action_id));
+    for (size_t n = content->button_count + 1;
+         !buf_failed(&action_id) && !is_free(content, buf_text(&action_id)); n++) {
+        buf_cut(&action_id, 0);
+        buf_printf(&action_id, "button-%zu", n);
+    }
+    append_value(content, source, is_renamed, &value);
+    Raftogram__V1__Button *button = &content->buttons[content->button_count];
+    raftogram__v1__button__init(button);
+    button->action_id = slack_content_keep(content, &action_id);
+    button->value = slack_content_keep(content, &value);
+    button->label = slack_content_keep(content, &source->label);
+    for (size_t i = 0; i < sizeof(styles) / sizeof(styles[0]); i++) {
+        if (styles[i] != NULL && markup_is(style, styles[i])) {
+            button->style = (Raftogram__V1__Button__Style)i;
+        }
+    }
+    content->button_list[content->button_count++] = button;
+}
+
+/* The value goes back to the program, so its line ends stay. */
+static void append_exact(const json_t *value, struct buf *out)
+{
+    if (json_is_string(value) && strlen(json_string_value(value)) == json_string_length(value)) {
+        buf_append_text(out, json_string_value(value));
+    } else {
+        markup_verbatim(value, out);
+    }
+}
+
+static bool take_button(struct slack_content *content, const json_t *button, const json_t *block_id)
+{
+    struct source source = {0};
+    append_exact(block_id, &source.block_id);
+    append_exact(json_object_get(button, "action_id"), &source.action_id);
+    append_exact(json_object_get(button, "value"), &source.value);
+    append_label(json_object_get(button, "text"), &source.label);
+    const bool is_valid = source.label.size > 0 &&
+                          count_characters(buf_text(&source.label)) <= LABEL_CHARACTERS_MAX &&
+                          count_characters(buf_text(&source.block_id)) <= ID_CHARACTERS_MAX &&
+                          count_characters(buf_text(&source.action_id)) <= ID_CHARACTERS_MAX &&
+                          count_characters(buf_text(&source.value)) <= VALUE_CHARACTERS_MAX;
+    if (json_is_object(json_object_get(button, "confirm"))) {
+        slack_content_warn(content, "confirm");
+    }
+    if (content->button_count == SLACK_BUTTONS_MAX) {
+        slack_content_warn(content, "further_buttons");
+    } else if (is_valid) {
+        add_button(content, &source, json_object_get(button, "style"));
+    }
+    struct buf *parts[] = {&source.block_id, &source.action_id, &source.value, &source.label};
+    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+        content->lacks_memory |= buf_failed(parts[i]);
+        buf_finish(parts[i]);
+    }
+    return is_valid;
+}
+
+/* A button with a URL is a link in the text. One with a `name` is of an attachment, and its
+ * program waits for another kind of request. */
+static bool take_control(struct slack_content *content, const json_t *control,
+                         const json_t *block_id)
+{
+    const json_t *type = json_object_get(control, "type");
+    if (!markup_is(type, "button")) {
+        if (!markup_is(type, "image")) {
+            slack_content_warn(content, json_is_string(type) ? json_string_value(type) : "");
+        }
+    } else if (json_is_string(json_object_get(control, "url"))) {
+        return true;
+    } else if (json_object_get(control, "name") != NULL) {
+        slack_content_warn(content, "attachment_actions");
+    } else {
+        return take_button(content, control, block_id);
+    }
+    return true;
+}
+
+/* Blocks may lie in attachments and in other blocks. json_parse() limits the depth. */
+static bool take_value(struct slack_content *content, json_t *value, const json_t *block_id,
+                       bool is_control)
+{
+    bool is_valid = true;
+    for (size_t i = 0; i < json_array_size(value); i++) {
+        is_valid &= take_value(content, json_array_get(value, i), block_id, is_control);
+    }
+    if (!json_is_object(value)) {
+        return is_valid;
+    }
+    if (is_control) {
+        return take_control(content, value, block_id);
+    }
+    const json_t *type = json_object_get(value, "type");
+    const json_t *own_id = json_object_get(value, "block_id");
+    const bool has_controls = markup_is(type, "actions") || markup_is(type, "context_actions");
+    if (markup_is(type, "input")) {
+        slack_content_warn(content, "input");
+    }
+    for (void *at = json_object_iter(value); at != NULL; at = json_object_iter_next(value, at)) {
+        const char *key = json_object_iter_key(at);
+        is_valid &= take_value(
+            content, json_object_iter_value(at), own_id != NULL ? own_id : block_id,
+            strcmp(key, "accessory") == 0 || strcmp(key, "element") == 0 ||
+                strcmp(key, "actions") == 0 || (has_controls && strcmp(key, "elements") == 0));
+    }
+    return is_valid;
+}
+
+bool slack_take_buttons(struct slack_content *content, json_t *list)
+{
+    return take_value(content, list, NULL, false);
+}
+
+/* ---- to Slack's ---- */
+
+/* Returns an element with its block_id. `button` may be NULL. */
+static json_t *element_json(const char *action_id, const char *value,
+                            const Raftogram__V1__Button *button)
+{
+    const char *parts[] = {"", "", value};
+    json_t *packed = NULL;
+    if (strncmp(value, PACKED_PREFIX, strlen(PACKED_PREFIX)) == 0 &&
+        json_parse(bytes_of_text(value + strlen(PACKED_PREFIX)), &packed, NULL) == 0 &&
+        json_unpack(packed, "[sss!]", &parts[0], &parts[1], &parts[2]) != 0) {
+        parts[0] = parts[1] = "";
+        parts[2] = value;
+    }
+    const bool has_style =
+        button != NULL && (size_t)button->style < sizeof(styles) / sizeof(styles[0]);
+    json_t *element = json_pack("{ss,ss,ss,s{ss,ss,sb},ss*,ss*}", "type", "button", "block_id",
+                                parts[0][0] != '\0' ? parts[0] : DEFAULT_BLOCK_ID, "action_id",
+                                parts[1][0] != '\0' ? parts[1] : action_id, "text", "type",
+                                "plain_text", "text", button != NULL ? button->label : action_id,
+                                "emoji", true, "value", parts[2][0] != '\0' ? parts[2] : NULL,
+                                "style", has_style ? styles[button->style] : NULL);
+    json_decref(packed);
+    return element;
+}
+
+json_t *slack_action_json(const Raftogram__V1__Interaction *press,
+                          Raftogram__V1__Button *const *buttons, size_t button_count)
+{
+    const Raftogram__V1__Button *pressed = NULL;
+    for (size_t i = 0; i < button_count; i++) {
+        pressed = strcmp(buttons[i]->action_id, press->action_id) == 0 ? buttons[i] : pressed;
+    }
+    return element_json(press->action_id, press->value, pressed);
+}
+
+bool slack_append_button_blocks(json_t *blocks, Raftogram__V1__Button *const *buttons, size_t count)
+{
+    json_t *block = NULL;
+    for (size_t i = 0; i < count; i++) {
+        json_t *element = element_json(buttons[i]->action_id, buttons[i]->value, buttons[i]);
+        json_t *block_id = json_object_get(element, "block_id");
+        if (!json_equal(block_id, json_object_get(block, "block_id"))) {
+            block = json_pack("{ss,sO,s[]}", "type", "actions", "block_id", block_id, "elements");
+            block = json_array_append_new(blocks, block) == 0 ? block : NULL;
+        }
+        (void)json_object_del(element, "block_id");
+        if (json_array_append_new(json_object_get(block, "elements"), element) != 0) {
+            return false;
+        }
+    }
+    return true;
+}

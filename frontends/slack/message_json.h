@@ -1,0 +1,24 @@
+/* Slack's JSON of one message, from what messages.c has read about it. Pure. */
+#ifndef RAFTOGRAM_SLACK_MESSAGE_JSON_H
+#define RAFTOGRAM_SLACK_MESSAGE_JSON_H
+
+#include "slack/messages.h"
+
+struct slack_draft {
+    Raftogram__V1__StoredMessage *message;
+    Raftogram__V1__StoredMessage *edit; /* the latest; NULL: there is none */
+    /* These two may be NULL. */
+    json_t *reactions; /* Slack's objects, by their names */
+    json_t *members;   /* further ones, about its thread and its pin */
+    bool is_from_bot;
+};
+
+/* Appends a message's text in Slack's markup. Only those whom `entry` really mentions become
+ * references. `channels` has what stands in the angle brackets for each id that may follow "#". */
+void slack_append_text(const Raftogram__V1__StoredMessage *entry, const json_t *channels,
+                       struct buf *out);
+/* NULL without memory. */
+json_t *slack_message_json(const struct slack_draft *draft, const json_t *channels,
+                           const char *base_url);
+
+#endif

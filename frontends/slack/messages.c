@@ -1,0 +1,499 @@
+/* The calls for what entries do not say. The steps run from the end of the file upward. Each may
+ * cut the list short, so that the number of calls and the memory are bounded. */
+#include "slack/messages.h"
+
+#include "base/unconst.h"
+#include "common/transcript.h"
+#include "markup/plain.h"
+#include "slack/message_json.h"
+#include "slack/objects.h"
+
+#include <stdlib.h>
+
+#define CONTENT_BYTES_MAX (1u << 20) /* of all messages and their edits, encoded */
+#define RELATED_PAGES_MAX 20         /* of edits and reactions */
+#define FIRST_RELATED_PAGES_MAX 1000 /* for the first message, which cannot be left out */
+#define ROOTS_MAX 100                /* that are not in the list */
+#define CHANNELS_MAX 32              /* further words after a "#" stay text */
+#define ITEM_BYTES 2048              /* the memory of a message's JSON, apart from its content */
+#define REACTION_BYTES 512
+
+struct slack_drafts {
+    struct exchange *exchange;
+    struct budget *memory;
+    struct budget_claim claim;
+    size_t charged_bytes;
+    bool lacks_memory;
+    size_t at; /* the present step's position */
+    size_t call_count;
+    size_t content_bytes; /* of the items before `at`, while edits are read */
+    json_t *channels;     /* by id: a reference, or null */
+    void *channel_at;
+    size_t target_count;
+    uint64_t targets[SLACK_MESSAGES_MAX];
+    size_t count;
+    struct slack_draft items[];
+};
+
+static struct slack_drafts *drafts_of(const struct exchange *exchange)
+{
+    return ((struct slack_messages *)exchange->owner)->drafts;
+}
+
+static size_t size_of(const Raftogram__V1__StoredMessage *entry)
+{
+    return entry != NULL ? protobuf_c_message_get_packed_size(&entry->base) : 0;
+}
+
+static void charge(struct slack_drafts *drafts, size_t size_bytes)
+{
+    drafts->charged_bytes += size_bytes;
+    budget_charge(drafts->memory, &drafts->claim, client_owner(drafts->exchange->session),
+                  drafts->charged_bytes);
+}
+
+static void cut(struct slack_drafts *drafts, size_t count)
+{
+    while (drafts->count > count) {
+        struct slack_draft *draft = &drafts->items[--drafts->count];
+        protobuf_c_message_free_unpacked((ProtobufCMessage *)draft->message, NULL);
+        protobuf_c_message_free_unpacked((ProtobufCMessage *)draft->edit, NULL);
+        json_decref(draft->reactions);
+        json_decref(draft->members);
+    }
+}
+
+static struct slack_draft *find_draft(struct slack_drafts *drafts, uint64_t sequence)
+{
+    for (size_t i = 0; i < drafts->count; i++) {
+        if (drafts->items[i].message->sequence == sequence) {
+            return &drafts->items[i];
+        }
+    }
+    return NULL;
+}
+
+static void add_members(struct slack_drafts *drafts, struct slack_draft *draft, json_t *members)
+{
+    draft->members = draft->members != NULL ? slack_merge(draft->members, members) : members;
+    drafts->lacks_memory |= draft->members == NULL;
+}
+
+static uint64_t root_of(const Raftogram__V1__StoredMessage *message)
+{
+    return message->thread_case == RAFTOGRAM__V1__STORED_MESSAGE__THREAD_THREAD_SEQUENCE
+               ? message->thread_sequence
+               : 0;
+}
+
+/* False: the call has failed, and the chain has ended. */
+static bool has_response(struct exchange *exchange)
+{
+    const bool has_succeeded = exchange->response != NULL;
+    if (!has_succeeded) {
+        exchange_end(exchange);
+    }
+    return has_succeeded;
+}
+
+/* ---- authors, and the end ---- */
+
+static void end_without_memory(struct exchange *exchange)
+{
+    client_set_overloaded(&exchange->status, "out of memory");
+    exchange_end(exchange);
+}
+
+static void on_authors(struct exchange *exchange)
+{
+    struct slack_messages *messages = exchange->owner;
+    struct slack_drafts *drafts = messages->drafts;
+    if (!has_response(exchange)) {
+        return;
+    }
+    const Raftogram__V1__GetUsersResponse *found = exchange->response;
+    messages->list = json_array();
+    for (size_t i = 0; i < drafts->count; i++) {
+        struct slack_draft *draft = &drafts->items[i];
+        for (size_t k = 0; k < found->n_users && !draft->is_from_bot; k++) {
+            draft->is_from_bot =
+                found->users[k]->is_bot &&
+                strcmp(found->users[k]->user_id, transcript_writer(draft->message)) == 0;
+        }
+        json_t *object = slack_message_json(draft, drafts->channels, messages->base_url);
+        if (messages->as_of == 0 && json_object_get(object, "files") != NULL &&
+            json_object_get(object, "subtype") == NULL) {
+            object = slack_merge(object, json_pack("{ss}", "subtype", "file_share"));
+        }
+        drafts->lacks_memory |= json_array_append_new(messages->list, object) != 0;
+    }
+    (drafts->lacks_memory ? end_without_memory : exchange_end)(exchange);
+}
+
+static void read_authors(struct exchange *exchange)
+{
+    const struct slack_drafts *drafts = drafts_of(exchange);
+    char *ids[SLACK_MESSAGES_MAX];
+    for (size_t i = 0; i < drafts->count; i++) {
+        ids[i] = unconst(transcript_writer(drafts->items[i].message));
+    }
+    Raftogram__V1__GetUsersRequest get = RAFTOGRAM__V1__GET_USERS_REQUEST__INIT;
+    get.user_ids = ids;
+    get.n_user_ids = drafts->count;
+    exchange_call(exchange, DISPATCH_GET_USERS, &get.base, on_authors);
+}
+
+/* ---- the channels that texts name ---- */
+
+static void read_channel(struct exchange *exchange);
+
+static void on_channel(struct exchange *exchange)
+{
+    struct slack_drafts *drafts = drafts_of(exchange);
+    if (!has_response(exchange)) {
+        return;
+    }
+    const Raftogram__V1__Channel *channel = lookup_found_channel(exchange);
+    if (channel != NULL && !channel->is_direct) {
+        const char *name = slack_channel_name(channel);
+        struct buf reference = {0};
+        buf_printf(&reference, "#%s|", slack_channel_id(channel).text);
+        slack_append_escaped(strchr(name, '\n') == NULL ? name : "", &reference);
+        drafts->lacks_memory |= json_object_iter_set_new(drafts->channels, drafts->channel_at,
+                                                         slack_take_string(&reference)) != 0;
+    }
+    drafts->channel_at = json_object_iter_next(drafts->channels, drafts->channel_at);
+    read_channel(exchange);
+}
+
+static void read_channel(struct exchange *exchange)
+{
+    const struct slack_drafts *drafts = drafts_of(exchange);
+    if (drafts->channel_at == NULL) {
+        read_authors(exchange);
+        return;
+    }
+    Raftogram__V1__ListChannelsRequest list = RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__INIT;
+    exchange->channel_id = json_object_iter_key(drafts->channel_at);
+    list.prefix = unconst(exchange->channel_id);
+    list.limit = 1;
+    exchange_call(exchange, DISPATCH_LIST_CHANNELS, &list.base, on_channel);
+}
+
+/* A number is that of a ticket. */
+static bool note_channel(void *context, struct bytes id, struct buf *out)
+{
+    struct slack_drafts *drafts = context;
+    (void)out;
+    if (json_object_size(drafts->channels) < CHANNELS_MAX &&
+        strspn(id.data, "0123456789") < id.size) {
+        drafts->lacks_memory |=
+            json_object_setn_new(drafts->channels, id.data, id.size, json_null()) != 0;
+    }
+    return false;
+}
+
+static void read_channels(struct exchange *exchange)
+{
+    struct slack_drafts *drafts = drafts_of(exchange);
+    const struct plain_options options = {.append_channel = note_channel, .context = drafts};
+    struct buf tokens = {0};
+    for (size_t i = 0; i < drafts->count && json_object_size(drafts->channels) < CHANNELS_MAX;
+         i++) {
+        const struct slack_draft *draft = &drafts->items[i];
+        const ProtobufCBinaryData text =
+            (draft->edit != NULL ? draft->edit : draft->message)->payload;
+        if (text.len > 0 && memchr(text.data, '#', text.len) != NULL) {
+            buf_cut(&tokens, 0);
+            plain_append_tokens((struct bytes){text.data, text.len}, &options, &tokens);
+        }
+    }
+    drafts->lacks_memory |= buf_failed(&tokens);
+    buf_finish(&tokens);
+    drafts->channel_at = json_object_iter(drafts->channels);
+    read_channel(exchange);
+}
+
+/* ---- the roots of replies ---- */
+
+/* `root` is NULL if it is trimmed or hidden. */
+static void take_root(struct slack_drafts *drafts, uint64_t sequence,
+                      const Raftogram__V1__StoredMessage *root)
+{
+    const struct slack_ts ts = slack_ts(root != NULL ? root->timestamp_unix_ms : 0, sequence);
+    const struct slack_id author = slack_id('U', root != NULL ? root->author_id : "");
+    for (size_t i = drafts->at; i < drafts->count; i++) {
+        struct slack_draft *draft = &drafts->items[i];
+        if (root_of(draft->message) == sequence) {
+            const bool is_thread_only =
+                draft->message->place_case == RAFTOGRAM__V1__STORED_MESSAGE__PLACE_IS_THREAD_ONLY;
+            add_members(drafts, draft,
+                        json_pack("{ss,ss*,ss*}", "thread_ts", ts.text, "parent_user_id",
+                                  root != NULL ? author.text : NULL, "subtype",
+                                  is_thread_only ? NULL : "thread_broadcast"));
+        }
+    }
+}
+
+static void read_roots(struct exchange *exchange);
+
+static void on_root(struct exchange *exchange)
+{
+    struct slack_drafts *drafts = drafts_of(exchange);
+    if (has_response(exchange)) {
+        take_root(drafts, exchange->sequence, lookup_found_target(exchange));
+        drafts->at++;
+        read_roots(exchange);
+    }
+}
+
+static void read_roots(struct exchange *exchange)
+{
+    const struct slack_messages *messages = exchange->owner;
+    struct slack_drafts *drafts = messages->drafts;
+    for (; drafts->at < drafts->count; drafts->at++) {
+        const struct slack_draft *draft = &drafts->items[drafts->at];
+        const uint64_t sequence = root_of(draft->message);
+        if (sequence == 0 || json_object_get(draft->members, "thread_ts") != NULL) {
+            continue;
+        }
+        const struct slack_draft *root = find_draft(drafts, sequence);
+        if (root != NULL) {
+            take_root(drafts, sequence, root->message);
+        } else if (drafts->call_count++ == ROOTS_MAX) {
+            cut(drafts, drafts->at);
+        } else {
+            exchange->sequence = sequence;
+            lookup_before(exchange, messages->channel->channel_id, sequence + 1, 1, on_root);
+            return;
+        }
+    }
+    read_channels(exchange);
+}
+
+static void begin_roots(struct exchange *exchange)
+{
+    struct slack_drafts *drafts = drafts_of(exchange);
+    drafts->at = drafts->call_count = 0;
+    read_roots(exchange);
+}
+
+/* ---- threads and pins ---- */
+
+static void on_pins(struct exchange *exchange)
+{
+    const struct slack_messages *messages = exchange->owner;
+    if (!has_response(exchange)) {
+        return;
+    }
+    const Raftogram__V1__ListPinsResponse *list = exchange->response;
+    for (size_t i = 0; i < list->n_pins; i++) {
+        struct slack_draft *draft = find_draft(messages->drafts, list->pins[i]->message->sequence);
+        if (draft != NULL) {
+            add_members(messages->drafts, draft,
+                        json_pack("{s[s]}", "pinned_to", slack_channel_id(messages->channel).text));
+        }
+    }
+    begin_roots(exchange);
+}
+
+static json_t *thread_json(const Raftogram__V1__StoredMessage *root,
+                           const Raftogram__V1__Thread *thread)
+{
+    json_t *users = json_array();
+    for (size_t i = 0; i < thread->n_author_ids; i++) {
+        if (json_array_append_new(users, json_string(slack_id('U', thread->author_ids[i]).text)) !=
+            0) {
+            json_decref(users);
+            return NULL;
+        }
+    }
+    return json_pack("{ss,sI,so,sI,ss,sb}", "thread_ts", slack_ts_of(root).text, "reply_count",
+                     (json_int_t)thread->reply_count, "reply_users", users, "reply_users_count",
+                     (json_int_t)thread->n_author_ids, "latest_reply",
+                     slack_ts(thread->last_unix_ms, thread->last_sequence).text, "subscribed",
+                     thread->is_followed);
+}
+
+static void on_threads(struct exchange *exchange)
+{
+    const struct slack_messages *messages = exchange->owner;
+    if (!has_response(exchange)) {
+        return;
+    }
+    const Raftogram__V1__GetThreadsResponse *found = exchange->response;
+    for (size_t i = 0; i < found->n_threads; i++) {
+        const Raftogram__V1__Thread *thread = found->threads[i];
+        struct slack_draft *draft = find_draft(messages->drafts, thread->root_sequence);
+        if (draft != NULL && thread->reply_count > 0) {
+            add_members(messages->drafts, draft, thread_json(draft->message, thread));
+        }
+    }
+    if (messages->as_of != UINT64_MAX) {
+        begin_roots(exchange);
+        return;
+    }
+    Raftogram__V1__ListPinsRequest list = RAFTOGRAM__V1__LIST_PINS_REQUEST__INIT;
+    list.channel_id = messages->channel->channel_id;
+    exchange_call(exchange, DISPATCH_LIST_PINS, &list.base, on_pins);
+}
+
+static void read_threads(struct exchange *exchange)
+{
+    const struct slack_messages *messages = exchange->owner;
+    Raftogram__V1__GetThreadsRequest get = RAFTOGRAM__V1__GET_THREADS_REQUEST__INIT;
+    get.channel_id = messages->channel->channel_id;
+    get.root_sequences = messages->drafts->targets;
+    get.n_root_sequences = messages->drafts->count;
+    exchange_call(exchange, DISPATCH_GET_THREADS, &get.base, on_threads);
+}
+
+/* ---- edits and reactions ---- */
+
+static void take_reaction(struct slack_drafts *drafts, struct slack_draft *draft,
+                          const Raftogram__V1__StoredMessage *entry)
+{
+    json_t *name = slack_reaction_json((struct bytes){entry->payload.data, entry->payload.len});
+    const char *key = name != NULL ? json_string_value(name) : "";
+    draft->reactions = draft->reactions != NULL ? draft->reactions : json_object();
+    if (json_object_get(draft->reactions, key) == NULL) {
+        (void)json_object_set_new(draft->reactions, key,
+                                  json_pack("{sO,s[]}", "name", name, "users"));
+    }
+    json_t *reaction = json_object_get(draft->reactions, key);
+    json_t *users = json_object_get(reaction, "users");
+    drafts->lacks_memory |=
+        json_array_append_new(users, json_string(slack_id('U', entry->author_id).text)) != 0 ||
+        json_object_set_new(reaction, "count", json_integer((json_int_t)json_array_size(users))) !=
+            0;
+    json_decref(name);
+    charge(drafts, REACTION_BYTES);
+}
+
+static void take_edit(struct slack_drafts *drafts, struct slack_draft *draft,
+                      const Raftogram__V1__StoredMessage *entry)
+{
+    const size_t before = size_of(draft->edit);
+    const size_t after = size_of(entry);
+    protobuf_c_message_free_unpacked((ProtobufCMessage *)draft->edit, NULL);
+    draft->edit = (Raftogram__V1__StoredMessage *)client_copy_message(&entry->base);
+    draft->message->is_deleted |= entry->is_deleted; /* since it was read */
+    drafts->lacks_memory |= draft->edit == NULL;
+    charge(drafts, after > before ? 3 * (after - before) : 0);
+}
+
+/* Moves on to the item with this sequence. False: the list has ended before it. */
+static bool advance(struct slack_drafts *drafts, uint64_t sequence)
+{
+    while (drafts->at < drafts->count && drafts->targets[drafts->at] != sequence) {
+        drafts->content_bytes += size_of(drafts->items[drafts->at++].edit);
+        if (drafts->content_bytes > CONTENT_BYTES_MAX) {
+            cut(drafts, drafts->at);
+        }
+    }
+    return drafts->at < drafts->count;
+}
+
+static void read_related(struct exchange *exchange, const char *page_token);
+
+/* They come in the order of the targets. */
+static void on_related(struct exchange *exchange)
+{
+    const struct slack_messages *messages = exchange->owner;
+    struct slack_drafts *drafts = messages->drafts;
+    if (!has_response(exchange)) {
+        return;
+    }
+    const Raftogram__V1__ReadRelatedResponse *page = exchange->response;
+    for (size_t i = 0; i < page->n_messages && advance(drafts, page->messages[i]->target_sequence);
+         i++) {
+        const Raftogram__V1__StoredMessage *entry = page->messages[i];
+        if (entry->sequence > messages->as_of) {
+            continue;
+        }
+        if (entry->kind == RAFTOGRAM__V1__MESSAGE_KIND__EDIT) {
+            take_edit(drafts, &drafts->items[drafts->at], entry);
+        } else if (entry->kind == RAFTOGRAM__V1__MESSAGE_KIND__REACTION && !entry->is_deleted) {
+            take_reaction(drafts, &drafts->items[drafts->at], entry);
+        }
+    }
+    if (page->has_more && ++drafts->call_count >= RELATED_PAGES_MAX && drafts->at > 0) {
+        cut(drafts, drafts->at);
+    }
+    if (!page->has_more || drafts->at == drafts->count) {
+        read_threads(exchange);
+    } else if (drafts->call_count < FIRST_RELATED_PAGES_MAX) {
+        read_related(exchange, page->next_page_token);
+    } else {
+        client_set_overloaded(&exchange->status, "this message has too many edits");
+        exchange_end(exchange);
+    }
+}
+
+static void read_related(struct exchange *exchange, const char *page_token)
+{
+    const struct slack_messages *messages = exchange->owner;
+    Raftogram__V1__ReadRelatedRequest read = RAFTOGRAM__V1__READ_RELATED_REQUEST__INIT;
+    read.channel_id = messages->channel->channel_id;
+    read.target_sequences = messages->drafts->targets;
+    read.n_target_sequences = messages->drafts->target_count;
+    read.page_token = unconst(page_token);
+    exchange_call(exchange, DISPATCH_READ_RELATED, &read.base, on_related);
+}
+
+/* ---- the beginning ---- */
+
+static struct slack_drafts *
+create_drafts(struct exchange *exchange, Raftogram__V1__StoredMessage *const *entries, size_t count)
+{
+    struct slack_drafts *drafts = calloc(1, sizeof(*drafts) + count * sizeof(drafts->items[0]));
+    if (drafts == NULL) {
+        return NULL;
+    }
+    drafts->exchange = exchange;
+    drafts->memory = exchange->session->host->memory;
+    drafts->channels = json_object();
+    for (size_t size = 0; drafts->count < count && size <= CONTENT_BYTES_MAX; drafts->count++) {
+        const Raftogram__V1__StoredMessage *entry = entries[drafts->count];
+        ProtobufCMessage *copy = client_copy_message(&entry->base);
+        if (copy == NULL) {
+            break;
+        }
+        drafts->items[drafts->count].message = (Raftogram__V1__StoredMessage *)copy;
+        drafts->targets[drafts->target_count++] = entry->sequence;
+        size += size_of(entry);
+        charge(drafts, ITEM_BYTES + 3 * size_of(entry));
+    }
+    return drafts;
+}
+
+void slack_describe_messages(struct exchange *exchange, struct slack_messages *messages,
+                             Raftogram__V1__StoredMessage *const *entries, size_t count)
+{
+    slack_messages_finish(messages);
+    exchange->owner = messages;
+    messages->drafts =
+        create_drafts(exchange, entries, count < SLACK_MESSAGES_MAX ? count : SLACK_MESSAGES_MAX);
+    if (messages->drafts == NULL || messages->drafts->count == 0) {
+        /* A chain never ends inside the function that starts it. */
+        lookup_before(exchange, messages->channel->channel_id, 1, 1, end_without_memory);
+    } else if (messages->as_of != 0) {
+        read_related(exchange, "");
+    } else {
+        begin_roots(exchange);
+    }
+}
+
+void slack_messages_finish(struct slack_messages *messages)
+{
+    struct slack_drafts *drafts = messages->drafts;
+    if (drafts != NULL) {
+        budget_release(drafts->memory, &drafts->claim);
+        cut(drafts, 0);
+        json_decref(drafts->channels);
+        free(drafts);
+    }
+    json_decref(messages->list);
+    messages->drafts = NULL;
+    messages->list = NULL;
+}

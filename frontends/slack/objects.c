@@ -1,0 +1,236 @@
+/* The members are those of the response types of Slack's SDK. What we do not store is empty or 0.
+ */
+#include "slack/objects.h"
+
+#include "markup/markup.h"
+
+#include <ctype.h>
+
+#define ASSIGNED_PREFIX "channel-" /* of the ids that CreateChannel makes */
+
+/* ---- strings ---- */
+
+void slack_append_utf8(struct bytes text, struct buf *out)
+{
+    if (bytes_is_utf8(text)) {
+        buf_append(out, text.data, text.size);
+        return;
+    }
+    const uint8_t *data = text.data;
+    for (size_t at = 0; at < text.size;) {
+        const size_t size = bytes_utf8_character((struct bytes){data + at, text.size - at});
+        buf_append(out, data + at, size);
+        buf_append_text(out, size == 0 ? "\uFFFD" : "");
+        at += size > 0 ? size : 1;
+    }
+}
+
+void slack_append_escaped(const char *text, struct buf *out)
+{
+    for (; *text != '\0'; text++) {
+        if (*text == '&' || *text == '<' || *text == '>') {
+            buf_append_text(out, *text == '&' ? "&amp;" : *text == '<' ? "&lt;" : "&gt;");
+        } else {
+            buf_append_byte(out, (uint8_t)*text);
+        }
+    }
+}
+
+json_t *slack_string_json(struct bytes text)
+{
+    struct buf valid = {0};
+    slack_append_utf8(text, &valid);
+    const char *data = buf_text(&valid);
+    json_t *string = buf_failed(&valid) ? NULL : json_stringn_nocheck(data, valid.size);
+    buf_finish(&valid);
+    return string;
+}
+
+json_t *slack_take_string(struct buf *text)
+{
+    json_t *string = buf_failed(text) ? NULL : slack_string_json(buf_bytes(text));
+    buf_finish(text);
+    return string;
+}
+
+static json_t *string_of(const char *text)
+{
+    return slack_string_json(bytes_of_text(text));
+}
+
+json_t *slack_plain_json(const char *text)
+{
+    struct buf escaped = {0};
+    slack_append_escaped(text, &escaped);
+    return slack_take_string(&escaped);
+}
+
+json_t *slack_reaction_json(struct bytes payload)
+{
+    const char *data = payload.data;
+    struct buf name = {0};
+    if (!markup_name_emoji(payload, &name)) {
+        const size_t colon = payload.size > 2 && data[0] == ':' && data[payload.size - 1] == ':';
+        buf_append(&name, colon > 0 ? data + 1 : data, payload.size - 2 * colon);
+    }
+    return slack_take_string(&name);
+}
+
+json_t *slack_merge(json_t *object, json_t *more)
+{
+    const bool is_merged = object != NULL && more != NULL && json_object_update(object, more) == 0;
+    json_decref(more);
+    if (!is_merged) {
+        json_decref(object);
+    }
+    return is_merged ? object : NULL;
+}
+
+/* ---- users ---- */
+
+static json_t *profile_json(const Raftogram__V1__User *user, const char *name)
+{
+    json_t *profile =
+        json_pack("{so,so,so,so,so,ss,sI,ss,ss,ss}", "real_name", string_of(name),
+                  "real_name_normalized", string_of(name), "display_name", string_of(name),
+                  "display_name_normalized", string_of(name), "status_text",
+                  slack_plain_json(user->status != NULL ? user->status->text : ""), "status_emoji",
+                  "", "status_expiration",
+                  (json_int_t)(user->status != NULL ? user->status->until_unix_ms / 1000 : 0),
+                  "title", "", "phone", "", "team", SLACK_TEAM_ID);
+    if (user->email[0] != '\0') {
+        profile = slack_merge(profile, json_pack("{so}", "email", string_of(user->email)));
+    }
+    if (user->is_bot) {
+        profile =
+            slack_merge(profile, json_pack("{ss,ss}", "bot_id", slack_id('B', user->user_id).text,
+                                           "api_app_id", slack_id('A', user->user_id).text));
+    }
+    return profile;
+}
+
+json_t *slack_user_json(const Raftogram__V1__User *user)
+{
+    const char *name = user->display_name[0] != '\0' ? user->display_name : user->user_id;
+    return json_pack("{ss,ss,so,so,sb,sb,sb,sb,sb,sb,sb,sb,sb,si,so}", "id",
+                     slack_id('U', user->user_id).text, "team_id", SLACK_TEAM_ID, "name",
+                     string_of(user->user_id), "real_name", string_of(name), "deleted",
+                     user->is_disabled, "is_bot", user->is_bot, "is_app_user", false, "is_admin",
+                     false, "is_owner", false, "is_primary_owner", false, "is_restricted",
+                     user->is_guest, "is_ultra_restricted", false, "is_email_confirmed",
+                     user->is_email_confirmed, "updated", 0, "profile", profile_json(user, name));
+}
+
+/* ---- conversations ---- */
+
+static bool is_handle(const char *name)
+{
+    for (const char *at = name; *at != '\0'; at++) {
+        if (isupper((unsigned char)*at) || *at == ' ') {
+            return false;
+        }
+    }
+    return name[0] != '\0';
+}
+
+/* Slack's names have no capitals or spaces, and programs compare them with what follows a "#". */
+const char *slack_channel_name(const Raftogram__V1__Channel *channel)
+{
+    const bool has_own_id = !channel->is_private && strncmp(channel->channel_id, ASSIGNED_PREFIX,
+                                                            strlen(ASSIGNED_PREFIX)) != 0;
+    return channel->name[0] == '\0' || (has_own_id && !is_handle(channel->name))
+               ? channel->channel_id
+               : channel->name;
+}
+
+const char *slack_channel_type(const Raftogram__V1__Channel *channel)
+{
+    if (channel->is_direct) {
+        return channel->n_member_ids <= 2 ? "im" : "mpim";
+    }
+    return channel->is_private ? "group" : "channel";
+}
+
+static json_t *name_json(const Raftogram__V1__Channel *channel)
+{
+    if (!channel->is_direct) {
+        return string_of(slack_channel_name(channel));
+    }
+    struct buf name = {0};
+    for (size_t i = 0; i < channel->n_member_ids; i++) {
+        buf_printf(&name, "%s%s", i == 0 ? "mpdm-" : "--", channel->member_ids[i]);
+    }
+    buf_append_text(&name, "-1");
+    return slack_take_string(&name);
+}
+
+static json_t *topic_json(const char *text)
+{
+    return json_pack("{so,ss,si}", "value", slack_plain_json(text), "creator", "", "last_set", 0);
+}
+
+json_t *slack_conversation_json(const Raftogram__V1__Channel *channel, const char *self_id,
+                                bool is_member)
+{
+    const bool is_pair = channel->is_direct && channel->n_member_ids <= 2;
+    json_t *common = json_pack(
+        "{ss,si,sb,sb,sb,sb,sb,sb,sb,sb,sb,sb,ss}", "id", slack_channel_id(channel).text, "created",
+        0, "is_channel", !channel->is_direct, "is_group", channel->is_private && !is_pair, "is_im",
+        is_pair, "is_mpim", channel->is_direct && !is_pair, "is_private", channel->is_private,
+        "is_archived", channel->is_archived, "is_member", is_member, "is_shared", false,
+        "is_ext_shared", false, "is_org_shared", false, "context_team_id", SLACK_TEAM_ID);
+    if (is_pair) {
+        const char *other = self_id;
+        for (size_t i = 0; i < channel->n_member_ids; i++) {
+            other = strcmp(channel->member_ids[i], self_id) != 0 ? channel->member_ids[i] : other;
+        }
+        return slack_merge(common, json_pack("{ss}", "user", slack_id('U', other).text));
+    }
+    return slack_merge(
+        common,
+        json_pack("{so,so,sb,ss*,so,so,sI,s[]}", "name", name_json(channel), "name_normalized",
+                  name_json(channel), "is_general", channel->is_default, "creator",
+                  channel->creator_id[0] != '\0' ? slack_id('U', channel->creator_id).text : NULL,
+                  "topic", topic_json(channel->topic), "purpose", topic_json(""), "num_members",
+                  (json_int_t)channel->joined_count, "previous_names"));
+}
+
+/* ---- files ---- */
+
+static json_t *file_url_json(const Raftogram__V1__File *file, const char *base_url)
+{
+    struct buf url = {0};
+    buf_printf(&url, "%s%s%s/", base_url, &SLACK_FILES_PATH[1], slack_id('F', file->file_id).text);
+    for (const uint8_t *at = (const uint8_t *)file->name; *at != '\0'; at++) {
+        buf_printf(&url, isalnum(*at) || strchr("-._", *at) != NULL ? "%c" : "%%%02X", *at);
+    }
+    return slack_take_string(&url);
+}
+
+static json_t *file_type_json(const char *name)
+{
+    const char *dot = strrchr(name, '.');
+    struct buf type = {0};
+    for (const char *at = dot != NULL && dot[1] != '\0' ? dot + 1 : "binary"; *at != '\0'; at++) {
+        buf_append_byte(&type, (uint8_t)tolower((unsigned char)*at));
+    }
+    return slack_take_string(&type);
+}
+
+json_t *slack_file_json(const Raftogram__V1__File *file,
+                        const Raftogram__V1__StoredMessage *message, const char *base_url)
+{
+    json_t *object =
+        json_pack("{ss,so,so,so,so,sI,ss,sb,ss,so,so}", "id", slack_id('F', file->file_id).text,
+                  "name", string_of(file->name), "title", string_of(file->name), "mimetype",
+                  string_of(file->content_type), "filetype", file_type_json(file->name), "size",
+                  (json_int_t)file->size, "mode", "hosted", "is_external", false, "file_access",
+                  "visible", "url_private", file_url_json(file, base_url), "url_private_download",
+                  file_url_json(file, base_url));
+    if (message == NULL) {
+        return object;
+    }
+    const json_int_t second = message->timestamp_unix_ms / 1000;
+    return slack_merge(object, json_pack("{sI,sI,ss}", "created", second, "timestamp", second,
+                                         "user", slack_id('U', message->author_id).text));
+}
