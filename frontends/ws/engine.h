@@ -13,6 +13,18 @@
 
 #define WS_HEADROOM_BYTES 16 /* before the payload of ws_engine_write() */
 
+enum ws_close_code {
+    WS_CLOSE_NORMAL = 1000,
+    WS_CLOSE_GOING_AWAY = 1001,
+    WS_CLOSE_PROTOCOL_ERROR = 1002,
+    WS_CLOSE_BINARY = 1003,
+    WS_CLOSE_INVALID_TEXT = 1007,
+    WS_CLOSE_POLICY = 1008,
+    WS_CLOSE_TOO_BIG = 1009,
+    WS_CLOSE_OVERLOADED = 1013,
+    WS_CLOSE_LOGGED_OUT = 4401,
+};
+
 struct lws_vhost;
 struct ws_engine;
 
@@ -49,5 +61,14 @@ size_t ws_engine_read(struct ws_engine *engine, struct bytes input);
 /* `payload` has WS_HEADROOM_BYTES before it. */
 void ws_engine_write(struct ws_engine *engine, enum ws_frame_kind kind, uint8_t *payload,
                      size_t size);
+
+/* ---- control.c ---- */
+
+void ws_engine_write_ping(struct ws_engine *engine);
+/* Queues the pongs that are due. */
+void ws_engine_write_pongs(struct ws_engine *engine);
+void ws_engine_write_close(struct ws_engine *engine, int code, const char *reason);
+/* Returns the code that answers the client's close frame. */
+int ws_engine_answer_close(const struct ws_engine *engine, struct bytes payload);
 
 #endif

@@ -246,30 +246,12 @@ static void on_fault(struct ws_engine *engine)
              true);
 }
 
-/* Codes that a client may send (RFC 6455, 7.4, and the registry). */
-static bool is_close_code(unsigned code)
-{
-    return (code >= 1000 && code <= 1003) || (code >= 1007 && code <= 1014) ||
-           (code >= 3000 && code <= 4999);
-}
-
 /* Answers the close frame here, because libwebsockets does not know all codes. */
 static void on_close_frame(struct ws_engine *engine, struct bytes payload)
 {
     struct ws *ws = CONTAINER_OF(engine, struct ws, engine);
-    const uint8_t *data = payload.data;
-    const struct bytes reason = {data + 2, payload.size >= 2 ? payload.size - 2 : 0};
-    unsigned code = payload.size >= 2 ? (unsigned)data[0] << 8 | data[1] : WS_CLOSE_NORMAL;
-    if (engine->frames.close_code != 0) {
-        code = engine->frames.close_code;
-    }
-    if (payload.size == 1 || !is_close_code(code)) {
-        code = WS_CLOSE_PROTOCOL_ERROR;
-    } else if (reason.size > 0 && !bytes_is_utf8(reason)) {
-        code = WS_CLOSE_INVALID_TEXT;
-    }
     ws->is_close_received = true;
-    ws_write_close(ws, (int)code, "");
+    ws_write_close(ws, ws_engine_answer_close(engine, payload), "");
     net_set_deadline(ws->net, ws_now_ns(ws) + WS_CLOSE_WAIT_NS);
     net_finish(ws->net);
 }

@@ -2,7 +2,7 @@
  *
  * libwebsockets has these faults:
  * - It loses empty pongs, and answers the first of several pings instead of the latest (RFC 6455,
- *   5.5.3). So pings are kept here and answered by ws_send.c; neither pings nor pongs are passed
+ *   5.5.3). So pings are kept here and answered by control.c; neither pings nor pongs are passed
  *   on.
  * - It accepts frames without a mask.
  * - It does not read what follows a faulty frame, so that the kernel resets the connection and the

@@ -44,18 +44,6 @@
 #define WS_LATE_BYTES_MIN 1024             /* a smaller one is late only while memory is short */
 #define WS_TIMER_MIN_NS (10 * NS_PER_MS)
 
-enum ws_close_code {
-    WS_CLOSE_NORMAL = 1000,
-    WS_CLOSE_GOING_AWAY = 1001,
-    WS_CLOSE_PROTOCOL_ERROR = 1002,
-    WS_CLOSE_BINARY = 1003,
-    WS_CLOSE_INVALID_TEXT = 1007,
-    WS_CLOSE_POLICY = 1008,
-    WS_CLOSE_TOO_BIG = 1009,
-    WS_CLOSE_OVERLOADED = 1013,
-    WS_CLOSE_LOGGED_OUT = 4401,
-};
-
 struct ws {
     struct client_session session; /* referenced by calls, batches and subscriptions */
     struct ws_service *service;

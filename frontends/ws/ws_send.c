@@ -5,11 +5,6 @@
 
 #include "base/check.h"
 
-#include <string.h>
-
-#define CLOSE_FRAME 0x88
-#define PONG_FRAME 0x8a
-
 void ws_begin_text(struct buf *out)
 {
     (void)buf_extend(out, WS_HEADROOM_BYTES);
@@ -69,45 +64,29 @@ void ws_send_page(struct ws *ws, struct buf *text, struct bytes shared)
     buf_finish(text);
 }
 
-/* Like the close frame that may follow them, pongs are written without libwebsockets. */
 void ws_write_pongs(struct ws *ws)
 {
-    uint8_t frame[2 + WS_CONTROL_BYTES_MAX];
-    int size;
-    while (!ws->is_close_sent && (size = ws_frames_take_ping(&ws->engine.frames, frame + 2)) >= 0) {
-        frame[0] = PONG_FRAME;
-        frame[1] = (uint8_t)size;
-        net_write(ws->net, (struct bytes){frame, 2 + (size_t)size});
+    if (!ws->is_close_sent) {
+        ws_engine_write_pongs(&ws->engine);
     }
 }
 
-/* libwebsockets has no call that writes a close frame and then goes on reading. */
 void ws_write_close(struct ws *ws, int code, const char *reason)
 {
-    size_t size = strlen(reason);
-    CHECK(size <= WS_CONTROL_BYTES_MAX - 2);
-    ws_write_pongs(ws);
     if (!ws->is_close_sent) {
-        const uint8_t head[] = {CLOSE_FRAME, (uint8_t)(size + 2), (uint8_t)(code >> 8),
-                                (uint8_t)code};
         ws->is_close_sent = true;
-        net_write(ws->net, (struct bytes){head, sizeof(head)});
-        net_write(ws->net, (struct bytes){reason, size});
+        ws_engine_write_close(&ws->engine, code, reason);
     }
 }
 
 static void write_control_frames(struct ws *ws)
 {
-    static const char ping[] = "raftogram"; /* some libraries lose empty pongs */
-    uint8_t block[WS_HEADROOM_BYTES + sizeof(ping)];
-    uint8_t *payload = block + WS_HEADROOM_BYTES;
     ws_write_pongs(ws);
     if (ws->is_ping_due) {
         ws->is_ping_due = false;
         ws->is_ping_sent = true;
         ws->ping_sent_ns = ws_now_ns(ws);
-        memcpy(payload, ping, sizeof(ping));
-        ws_engine_write(&ws->engine, WS_PING, payload, strlen(ping));
+        ws_engine_write_ping(&ws->engine);
     }
 }
 
