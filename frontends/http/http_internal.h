@@ -177,6 +177,8 @@ bool request_argument(const struct request *request, const char *name, char *out
 
 /* True if the request asks for a WebSocket. */
 bool upgrade_is_asked(const struct http_head *head);
+/* Checks the handshake and the state of the port. False: `answer` says why not. */
+bool upgrade_is_possible(const struct request *request, bool checks_origin, struct answer *answer);
 /* Hands the connection to the WebSocket frontend. False: `answer` says why not. */
 bool upgrade_serve(const struct request *request, struct answer *answer);
 

@@ -29,4 +29,8 @@ bool slack_route_serve_download(const struct request *request, struct answer *an
 size_t slack_route_accept_response(const struct request *request);
 bool slack_route_serve_response(const struct request *request, struct answer *answer);
 
+/* ---- slack_socket.c ---- */
+
+bool slack_route_serve_socket(const struct request *request, struct answer *answer);
+
 #endif

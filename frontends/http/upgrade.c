@@ -39,14 +39,10 @@ static const char *handshake_fault(const struct http_head *head)
     return NULL;
 }
 
-static bool may_upgrade(struct http_frontend *frontend, const struct request *request,
-                        struct answer *answer)
+bool upgrade_is_possible(const struct request *request, bool checks_origin, struct answer *answer)
 {
+    const struct http_frontend *frontend = request->session->frontend;
     const struct http_head *head = request->head;
-    if (strcmp(request->path, "/ws") != 0) {
-        answer_error(answer, 404, "the WebSocket is at /ws");
-        return false;
-    }
     if (head->method != HTTP_METHOD_GET) {
         answer_error(answer, 405, "a WebSocket handshake is a GET");
         answer->allow = "GET, HEAD";
@@ -62,7 +58,7 @@ static bool may_upgrade(struct http_frontend *frontend, const struct request *re
         answer_error(answer, 400, fault);
         return false;
     }
-    if (head->origin.data != NULL && !session_allows_origin(request->session)) {
+    if (checks_origin && head->origin.data != NULL && !session_allows_origin(request->session)) {
         answer_error(answer, 403,
                      "this origin may not connect: list it in websocket.allowed_origins");
         return false;
@@ -82,7 +78,11 @@ bool upgrade_serve(const struct request *request, struct answer *answer)
 {
     struct session *session = request->session;
     struct dispatch_status status;
-    if (!may_upgrade(session->frontend, request, answer)) {
+    if (strcmp(request->path, "/ws") != 0) {
+        answer_error(answer, 404, "the WebSocket is at /ws");
+        return false;
+    }
+    if (!upgrade_is_possible(request, true, answer)) {
         return false;
     }
     if (!identity_of_handshake(session, &status)) {

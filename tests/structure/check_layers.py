@@ -53,7 +53,8 @@ MAY_INCLUDE = {
     "frontend_http": {"base", "json", "http1", "proto", "dispatch", "services", "health",
                       "frontend_common", "frontend_ws", "frontend_mcp", "frontend_slack", "markup"},
     "frontend_mcp": {"base", "json", "markup", "http1", "proto", "dispatch", "frontend_common"},
-    "frontend_slack": {"base", "json", "markup", "net", "http1", "proto", "dispatch", "services", "frontend_common"},
+    "frontend_slack": {"base", "json", "markup", "net", "http1", "proto", "dispatch", "services", "frontend_common",
+                       "frontend_ws"},
     "frontend_irc": {"base", "net", "proto", "dispatch", "services", "frontend_common"},
     "ctl": {"base", "auth", "backup", "backups", "chat", "config", "fetch", "json", "markup", "rpc", "proto"},
 }
@@ -79,6 +80,7 @@ ONLY_HEADERS = {
     ("frontend_http", "frontend_ws"): {"frontends/ws/ws.h"},
     ("frontend_http", "frontend_mcp"): {"frontends/mcp/mcp.h"},
     ("frontend_mcp", "dispatch"): {"node/dispatch/dispatch.h"},
+    ("frontend_slack", "frontend_ws"): {"frontends/ws/engine.h"},
     ("frontend_slack", "dispatch"): {"node/dispatch/dispatch.h", "node/dispatch/access/login.h"},
     ("frontend_http", "dispatch"): {"node/dispatch/dispatch.h", "node/dispatch/frontend.h",
                                     "node/dispatch/access/login.h", "node/dispatch/access/sign_on.h"},

@@ -1,0 +1,163 @@
+/* Sends a batch. Its messages are described by calls as the bot, like those of the Web API. If that
+ * fails, the events stay unacknowledged, and so they come again. */
+#include "base/log.h"
+#include "slack/socket/socket_internal.h"
+
+#define PATIENCE_NS (2 * NS_PER_S) /* then the bot's access has to be checked again */
+#define RETRY_NS (100 * NS_PER_MS)
+
+void delivery_ask(struct socket *socket)
+{
+    struct delivery *delivery = &socket->delivery;
+    if (socket->stream != NULL && socket->is_greeted && delivery->batch == NULL &&
+        !delivery->is_asked && net_unsent(socket->net) == 0) {
+        delivery->is_asked = true;
+        slack_stream_next(socket->stream);
+    }
+}
+
+static void end(struct socket *socket)
+{
+    struct delivery *delivery = &socket->delivery;
+    slack_messages_finish(&delivery->messages);
+    delivery->messages = (struct slack_messages){0};
+    json_decref(delivery->later);
+    delivery->later = NULL;
+    budget_release(socket->session.host->memory, &delivery->claim);
+    slack_batch_destroy(delivery->batch);
+    delivery->batch = NULL;
+    delivery_ask(socket);
+    client_session_unref(&socket->session);
+}
+
+static void send_next(struct socket *socket, json_t *message, json_t *previous)
+{
+    const struct slack_batch *batch = socket->delivery.batch;
+    const struct slack_event *event = &batch->events[socket->delivery.next++];
+    if (batch->origin != NULL) {
+        acks_expect(socket, batch);
+    }
+    socket_send(socket, envelope_of_event(socket, batch, event, message, previous));
+}
+
+static bool is_message(const struct slack_event *event)
+{
+    return event->type == SLACK_EVENT_MESSAGE || event->type == SLACK_EVENT_MENTION;
+}
+
+static bool needs_target(const struct slack_event *event)
+{
+    return event->type == SLACK_EVENT_CHANGE ||
+           (event->type == SLACK_EVENT_PRESS && event->target != NULL &&
+            event->target->subject_case == RAFTOGRAM__V1__STORED_MESSAGE__SUBJECT__NOT_SET);
+}
+
+/* Describes the next event's target, or the messages of as many events as follow one another. */
+static void describe(struct socket *socket)
+{
+    struct delivery *delivery = &socket->delivery;
+    const struct slack_batch *batch = delivery->batch;
+    const struct slack_event *event = &batch->events[delivery->next];
+    Raftogram__V1__StoredMessage *entries[SLACK_BATCH_EVENTS_MAX];
+    size_t count = 0;
+    delivery->messages.base_url = socket->base_url;
+    delivery->messages.channel = batch->origin != NULL ? batch->origin : batch->channel;
+    delivery->messages.as_of = 0;
+    if (is_message(event)) {
+        for (; delivery->next + count < batch->count && is_message(&event[count]); count++) {
+            entries[count] = event[count].entry;
+        }
+    } else {
+        entries[count++] = event->target;
+        delivery->messages.as_of = event->type == SLACK_EVENT_PRESS
+                                       ? UINT64_MAX
+                                       : event->entry->sequence - (delivery->later != NULL);
+    }
+    slack_describe_messages(&delivery->exchange, &delivery->messages, entries, count);
+}
+
+static void advance(struct socket *socket)
+{
+    struct delivery *delivery = &socket->delivery;
+    const struct slack_batch *batch = delivery->batch;
+    while (!socket->is_closing && delivery->next < batch->count) {
+        const struct slack_event *event = &batch->events[delivery->next];
+        if (is_message(event) || needs_target(event)) {
+            describe(socket);
+            return;
+        }
+        send_next(socket, NULL, NULL);
+    }
+    end(socket);
+}
+
+static void send_described(struct socket *socket)
+{
+    struct delivery *delivery = &socket->delivery;
+    json_t *list = delivery->messages.list;
+    const bool is_change = delivery->batch->events[delivery->next].type == SLACK_EVENT_CHANGE;
+    if (is_change && delivery->later == NULL) {
+        delivery->later = json_incref(json_array_get(list, 0));
+    } else if (is_change) {
+        send_next(socket, delivery->later, json_array_get(list, 0));
+        json_decref(delivery->later);
+        delivery->later = NULL;
+    } else {
+        for (size_t i = 0; i < json_array_size(list); i++) {
+            send_next(socket, json_array_get(list, i), NULL);
+        }
+    }
+}
+
+static void on_described(struct exchange *exchange)
+{
+    struct socket *socket = CONTAINER_OF(exchange, struct socket, delivery.exchange);
+    struct delivery *delivery = &socket->delivery;
+    const uint64_t now_ns = net_now_ns(socket->session.loop);
+    if (socket->is_closing) {
+        end(socket);
+    } else if (exchange->status.code == DISPATCH_OK) {
+        send_described(socket);
+        advance(socket);
+    } else if (exchange->status.code == DISPATCH_RESOURCE_EXHAUSTED &&
+               now_ns < delivery->since_ns + PATIENCE_NS) {
+        net_timer_set(&delivery->retry, now_ns + RETRY_NS);
+    } else {
+        log_debug("slack", "events cannot be described; they are repeated later",
+                  LOG_STR("bot", socket_bot_id(socket)),
+                  LOG_STR("error", exchange->status.message));
+        end(socket);
+    }
+}
+
+static void on_retry(struct net_timer *timer)
+{
+    advance(CONTAINER_OF(timer, struct socket, delivery.retry));
+}
+
+void delivery_begin(struct socket *socket, struct slack_batch *batch)
+{
+    struct delivery *delivery = &socket->delivery;
+    struct budget *memory = socket->session.host->memory;
+    client_session_ref(&socket->session);
+    budget_charge(memory, &delivery->claim, client_owner(&socket->session), batch->bytes);
+    delivery->batch = batch;
+    delivery->next = 0;
+    delivery->since_ns = net_now_ns(socket->session.loop);
+    delivery->is_asked = false;
+    advance(socket);
+}
+
+void delivery_init(struct socket *socket)
+{
+    struct delivery *delivery = &socket->delivery;
+    delivery->exchange.patience_ns = PATIENCE_NS;
+    exchange_init(&delivery->exchange, &socket->session, &socket->is_closing, on_described);
+    net_timer_init(&delivery->retry, socket->session.loop, on_retry);
+}
+
+void delivery_finish(struct socket *socket)
+{
+    net_timer_set(&socket->delivery.retry, NET_NEVER);
+    exchange_finish(&socket->delivery.exchange);
+}

@@ -1,0 +1,268 @@
+/* Slack's JSON of events, commands and presses, and the envelopes around it. */
+#include "base/checksum.h"
+#include "slack/content.h"
+#include "slack/objects.h"
+#include "slack/socket/socket_internal.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- ids ---- */
+
+struct name {
+    char text[80];
+};
+
+/* The time tells apart two messages that have had one sequence, before and after a restore. */
+static struct name event_id_of(const struct socket *socket, const struct slack_event *event)
+{
+    const char *bot_id = socket_bot_id(socket);
+    const uint64_t parts[] = {checksum64(bot_id, strlen(bot_id)), event->key.life,
+                              event->key.sequence, event->key.lane,
+                              (uint64_t)event->entry->timestamp_unix_ms};
+    const struct hash128 hash = hash128(parts, sizeof(parts));
+    struct name id;
+    (void)snprintf(id.text, sizeof(id.text), "Ev%016" PRIX64 "%08" PRIX32, hash.high,
+                   (uint32_t)hash.low);
+    return id;
+}
+
+/* It begins with the event's key, so an acknowledgement needs no table. */
+static struct name envelope_id_of(struct socket *socket, const struct slack_event_key *key)
+{
+    struct name id;
+    (void)snprintf(id.text, sizeof(id.text), "%08" PRIx64 "-%08" PRIx64 "-%" PRIx64 "-%016" PRIx64,
+                   key->life, key->sequence, key->lane, ++socket->envelope_count);
+    return id;
+}
+
+bool envelope_read_id(const char *id, struct slack_event_key *out)
+{
+    uint64_t *parts[] = {&out->life, &out->sequence, &out->lane};
+    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+        char *end;
+        errno = 0;
+        *parts[i] = strtoull(id, &end, 16);
+        if (errno != 0 || end == id || *end != '-') {
+            return false;
+        }
+        id = end + 1;
+    }
+    return true;
+}
+
+/* Takes ownership of both. Returns the first with the members of the second. */
+static json_t *merge(json_t *object, json_t *more)
+{
+    if (json_object_update(object, more) != 0) {
+        json_decref(object);
+        object = NULL;
+    }
+    json_decref(more);
+    return object;
+}
+
+/* ---- events ---- */
+
+static json_t *reaction_json(const struct slack_batch *batch, const struct slack_event *event)
+{
+    char reactor_id[LOOKUP_ID_BYTES_MAX + 1];
+    (void)snprintf(reactor_id, sizeof(reactor_id), "%.*s", (int)event->reactor_id.size,
+                   (const char *)event->reactor_id.data);
+    const char *type = event->type == SLACK_EVENT_REACTION ? "reaction_added" : "reaction_removed";
+    json_t *json = json_pack(
+        "{s:s, s:s, s:o, s:{s:s, s:s, s:s}, s:s, s:s}", "type", type, "user",
+        slack_id('U', reactor_id).text, "reaction", slack_reaction_json(event->reaction), "item",
+        "type", "message", "channel", slack_channel_id(batch->channel).text, "ts",
+        slack_ts_of(event->target).text, "item_user", slack_id('U', event->target->author_id).text,
+        "event_ts", slack_ts_of(event->entry).text);
+    if (event->target->is_from_hook) {
+        (void)json_object_del(json, "item_user");
+    }
+    return json;
+}
+
+/* The text of a deleted message is erased. */
+static json_t *deletion_json(const struct slack_event *event)
+{
+    const struct slack_ts ts = slack_ts_of(event->target);
+    return json_pack("{s:s, s:b, s:s, s:{s:s, s:s, s:s, s:s}}", "subtype", "message_deleted",
+                     "hidden", true, "deleted_ts", ts.text, "previous_message", "type", "message",
+                     "user", slack_id('U', event->target->author_id).text, "text", "", "ts",
+                     ts.text);
+}
+
+static json_t *message_json(const struct slack_event *event, json_t *message, json_t *previous)
+{
+    if (event->type == SLACK_EVENT_DELETION) {
+        return deletion_json(event);
+    }
+    if (event->type == SLACK_EVENT_CHANGE) {
+        return json_pack("{s:s, s:b, s:O, s:O}", "subtype", "message_changed", "hidden", true,
+                         "message", message, "previous_message", previous);
+    }
+    const bool is_file_share = event->type == SLACK_EVENT_MESSAGE && event->entry->n_files > 0;
+    return merge(json_pack("{s:s*}", "subtype", is_file_share ? "file_share" : NULL),
+                 json_incref(message));
+}
+
+static json_t *event_json(const struct slack_batch *batch, const struct slack_event *event,
+                          json_t *message, json_t *previous)
+{
+    if (event->type == SLACK_EVENT_REACTION || event->type == SLACK_EVENT_REMOVED_REACTION) {
+        return reaction_json(batch, event);
+    }
+    const bool is_mention = event->type == SLACK_EVENT_MENTION;
+    const struct slack_ts ts = slack_ts_of(event->entry);
+    return merge(message_json(event, message, previous),
+                 json_pack("{s:s, s:s, s:s*, s:s, s:s}", "type",
+                           is_mention ? "app_mention" : "message", "channel",
+                           slack_channel_id(batch->channel).text, "channel_type",
+                           is_mention ? NULL : slack_channel_type(batch->channel), "ts", ts.text,
+                           "event_ts", ts.text));
+}
+
+/* Takes ownership of `json`. */
+static json_t *callback_json(const struct socket *socket, const struct slack_event *event,
+                             json_t *json)
+{
+    return json_pack("{s:s, s:s, s:s, s:n, s:o, s:I, s:s, s:b, s:[{s:n, s:s, s:s, s:b, s:b}]}",
+                     "type", "event_callback", "team_id", SLACK_TEAM_ID, "context_team_id",
+                     SLACK_TEAM_ID, "context_enterprise_id", "event", json, "event_time",
+                     (json_int_t)(event->entry->timestamp_unix_ms / 1000), "event_context",
+                     event_id_of(socket, event).text, "is_ext_shared_channel", false,
+                     "authorizations", "enterprise_id", "team_id", SLACK_TEAM_ID, "user_id",
+                     slack_id('U', socket_bot_id(socket)).text, "is_bot", true,
+                     "is_enterprise_install", false);
+}
+
+/* ---- commands and presses ---- */
+
+static bool is_on_private_answer(const struct slack_event *event)
+{
+    return event->target != NULL &&
+           event->target->subject_case == RAFTOGRAM__V1__STORED_MESSAGE__SUBJECT_ABOUT_CHANNEL_ID;
+}
+
+void envelope_describe_interaction(const struct slack_batch *batch, struct ticket_response *out)
+{
+    const struct slack_event *event = &batch->events[0];
+    *out = (struct ticket_response){.direct_sequence = event->entry->sequence,
+                                    .sequence = event->entry->interaction->sequence};
+    (void)snprintf(out->direct_channel_id, sizeof(out->direct_channel_id), "%s",
+                   batch->channel->channel_id);
+    (void)snprintf(out->channel_id, sizeof(out->channel_id), "%s",
+                   event->entry->interaction->channel_id);
+    if (is_on_private_answer(event)) {
+        (void)snprintf(out->about_channel_id, sizeof(out->about_channel_id), "%s",
+                       event->target->about_channel_id);
+    }
+}
+
+/* A repeat has the same URL and trigger_id. */
+static json_t *interaction_json(const struct socket *socket, const struct slack_batch *batch)
+{
+    const struct slack_event *event = &batch->events[0];
+    struct ticket ticket = {.purpose = TICKET_RESPONSE,
+                            .expires_ms =
+                                (uint64_t)event->entry->timestamp_unix_ms + TICKET_RESPONSE_MS};
+    struct buf url = {0};
+    envelope_describe_interaction(batch, &ticket.response);
+    slack_ticket_append_url(&socket->signer, &ticket, socket->base_url, &url);
+    const char *text = buf_text(&url);
+    json_t *json =
+        json_pack("{s:s, s:s++, s:b}", "response_url", buf_failed(&url) ? NULL : text, "trigger_id",
+                  slack_ts_of(event->entry).text, ".",
+                  event_id_of(socket, event).text + strlen("Ev"), "is_enterprise_install", false);
+    buf_finish(&url);
+    return json;
+}
+
+/* Slack has these two words for a channel whose name an app may not know. */
+static const char *origin_name(const struct slack_batch *batch)
+{
+    return batch->origin->is_direct    ? "directmessage"
+           : batch->is_origin_readable ? slack_channel_name(batch->origin)
+           : batch->origin->is_private ? "privategroup"
+                                       : batch->origin->channel_id;
+}
+
+/* As in team.info. */
+static json_t *domain_json(const struct socket *socket)
+{
+    const char *host = strstr(socket->base_url, "://") + strlen("://");
+    return slack_string_json((struct bytes){host, strcspn(host, ".:/")});
+}
+
+static json_t *command_json(const struct socket *socket, const struct slack_batch *batch)
+{
+    const Raftogram__V1__StoredMessage *entry = batch->events[0].entry;
+    return json_pack("{s:s, s:o, s:s, s:s, s:s, s:s, s:s+, s:o, s:s}", "team_id", SLACK_TEAM_ID,
+                     "team_domain", domain_json(socket), "channel_id",
+                     slack_channel_id(batch->origin).text, "channel_name", origin_name(batch),
+                     "user_id", slack_id('U', entry->author_id).text, "user_name", entry->author_id,
+                     "command", "/", entry->interaction->command, "text",
+                     slack_plain_json(entry->interaction->text), "is_enterprise_install", "false");
+}
+
+/* `message` is NULL if the bot may not read it. Slack leaves a private answer out too. */
+static json_t *press_json(const struct socket *socket, const struct slack_batch *batch,
+                          json_t *message)
+{
+    const struct slack_event *event = &batch->events[0];
+    const Raftogram__V1__Interaction *press = event->entry->interaction;
+    const char *user_id = event->entry->author_id;
+    const bool is_ephemeral = is_on_private_answer(event);
+    const struct slack_id channel = slack_channel_id(batch->origin);
+    json_t *action = merge(slack_action_json(press, batch->buttons, batch->button_count),
+                           json_pack("{s:s}", "action_ts", slack_ts_of(event->entry).text));
+    json_t *container =
+        json_pack("{s:s, s:s, s:s, s:b, s:O*}", "type", "message", "message_ts",
+                  slack_ts(batch->pressed_ms, press->sequence).text, "channel_id", channel.text,
+                  "is_ephemeral", is_ephemeral, "thread_ts", json_object_get(message, "thread_ts"));
+    return json_pack("{s:s, s:{s:s, s:s, s:s, s:s}, s:{s:s, s:o}, s:n, s:{s:s, s:s}, s:o, s:O*, "
+                     "s:{s:{}}, s:[o]}",
+                     "type", "block_actions", "user", "id", slack_id('U', user_id).text, "username",
+                     user_id, "name", user_id, "team_id", SLACK_TEAM_ID, "team", "id",
+                     SLACK_TEAM_ID, "domain", domain_json(socket), "enterprise", "channel", "id",
+                     channel.text, "name", origin_name(batch), "container", container, "message",
+                     is_ephemeral ? NULL : message, "state", "values", "actions", action);
+}
+
+/* ---- envelopes ---- */
+
+json_t *envelope_of_event(struct socket *socket, const struct slack_batch *batch,
+                          const struct slack_event *event, json_t *message, json_t *previous)
+{
+    const char *type = "events_api";
+    json_t *payload;
+    if (event->type == SLACK_EVENT_COMMAND) {
+        type = "slash_commands";
+        payload = merge(interaction_json(socket, batch), command_json(socket, batch));
+    } else if (event->type == SLACK_EVENT_PRESS) {
+        type = "interactive";
+        payload = merge(interaction_json(socket, batch), press_json(socket, batch, message));
+    } else {
+        payload = callback_json(socket, event, event_json(batch, event, message, previous));
+    }
+    payload = merge(payload, json_pack("{s:s, s:s, s:s}", "token", "", "api_app_id",
+                                       slack_id('A', socket_bot_id(socket)).text, "event_id",
+                                       event_id_of(socket, event).text));
+    return json_pack("{s:s, s:s, s:o, s:b, s:I, s:s}", "envelope_id",
+                     envelope_id_of(socket, &event->key).text, "type", type, "payload", payload,
+                     "accepts_response_payload", batch->origin != NULL, "retry_attempt",
+                     (json_int_t)event->attempt, "retry_reason",
+                     event->attempt > 0 ? "timeout" : "");
+}
+
+json_t *envelope_of_hello(const struct socket *socket, uint32_t socket_count)
+{
+    struct dispatch_node_status node;
+    dispatch_get_node_status(socket->session.host->dispatch, &node);
+    return json_pack("{s:s, s:I, s:{s:s}, s:{s:s}}", "type", "hello", "num_connections",
+                     (json_int_t)socket_count, "debug_info", "host", node.node_id,
+                     "connection_info", "app_id", slack_id('A', socket_bot_id(socket)).text);
+}

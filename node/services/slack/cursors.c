@@ -1,0 +1,461 @@
+/* Reads a bot's channels forward, and repeats what is not acknowledged. An event is never kept: it
+ * is read again for each attempt, as the bot may see it then. */
+#include "base/array.h"
+#include "base/errors.h"
+#include "chat/make_private/move_queries.h"
+#include "chat/messages/history.h"
+#include "chat/messages/records.h"
+#include "dispatch/access/moved.h"
+#include "services/slack/relay_internal.h"
+
+#include <sys/param.h>
+
+#define DOUBLINGS_MAX 6             /* of RELAY_RETRY_NS, for an event */
+#define INTERACTION_DOUBLINGS_MAX 3 /* the same for a command or a press */
+/* Of the entries that are too old, so many are read to count their events. */
+#define COUNTED_MAX 100000
+
+/* ---- life ---- */
+
+static void write_key(uint8_t key[sizeof(uint64_t) + 1], uint64_t life, uint64_t lane)
+{
+    store_u64_be(key, life);
+    key[sizeof(uint64_t)] = (uint8_t)lane;
+}
+
+static struct cursor *find(const struct bot *bot, uint64_t life, uint64_t lane)
+{
+    uint8_t key[sizeof(uint64_t) + 1];
+    write_key(key, life, lane);
+    return cursor_of(ordered_find(&bot->cursors, (struct bytes){key, sizeof(key)}));
+}
+
+static bool has_capacity(const struct cursor *cursor)
+{
+    return cursor->pending_count < SLACK_WINDOW_MAX;
+}
+
+static void queue_if_ready(struct cursor *cursor)
+{
+    struct bot *bot = cursor->bot;
+    const bool is_ready =
+        (!cursor->is_at_end && has_capacity(cursor)) || cursor->due_ns <= bot->relay->now_ns;
+    if (is_ready && list_is_empty(&cursor->ready_link)) {
+        list_push_back(&bot->ready[cursor->lane], &cursor->ready_link);
+        bot_make_busy(bot);
+    }
+}
+
+void cursor_note_change(struct cursor *cursor)
+{
+    if (list_is_empty(&cursor->report_link)) {
+        list_push_back(&cursor->bot->relay->reports.changed, &cursor->report_link);
+    }
+}
+
+static void destroy(struct cursor *cursor)
+{
+    ordered_remove(&cursor->bot->cursors, &cursor->node);
+    cursor->bot->cursor_counts[cursor->lane]--;
+    list_remove(&cursor->ready_link);
+    list_remove(&cursor->report_link);
+    free(cursor->pending);
+    free(cursor);
+}
+
+static int create(struct bot *bot, const struct channel_info *channel, enum slack_lane lane,
+                  const struct slack_position *position, struct cursor **out)
+{
+    if (bot->cursor_counts[lane] == RELAY_CURSORS_MAX) {
+        return ERR_FULL;
+    }
+    const size_t count = position->unacknowledged.size / sizeof(uint64_t);
+    struct cursor *cursor = malloc(sizeof(*cursor));
+    struct pending *pending = count > 0 ? calloc(count, sizeof(*pending)) : NULL;
+    if (cursor == NULL || (count > 0 && pending == NULL)) {
+        free(cursor);
+        free(pending);
+        return ERR_NOMEM;
+    }
+    for (size_t i = 0; i < count; i++) {
+        const uint8_t *list = position->unacknowledged.data;
+        pending[i] =
+            (struct pending){.sequence = load_u64(list + i * sizeof(uint64_t)), .attempts = 1};
+    }
+    *cursor = (struct cursor){.node.key = {cursor->key, sizeof(cursor->key)},
+                              .bot = bot,
+                              .life = channel_info_life(channel),
+                              .lane = lane,
+                              .after = position->sequence,
+                              .pending = pending,
+                              .pending_count = count,
+                              .pending_capacity = count,
+                              .due_ns = count > 0 ? 0 : UINT64_MAX,
+                              .is_at_end = true};
+    write_key(cursor->key, cursor->life, lane);
+    list_init(&cursor->ready_link);
+    list_init(&cursor->report_link);
+    ordered_insert(&bot->cursors, &cursor->node);
+    bot->cursor_counts[lane]++;
+    *out = cursor;
+    return 0;
+}
+
+/* `*out` stays NULL if the stored position leaves nothing to do. */
+static int load(struct bot *bot, const struct channel_info *channel, enum slack_lane lane,
+                uint64_t needed, struct cursor **out)
+{
+    struct buf memory = {0};
+    struct slack_position position;
+    int rc = CHAT_READ(bot_chat(bot), &memory, &position, slack_position_record,
+                       channel_info_life(channel), &bot->key, lane);
+    if (rc == 0 && (position.sequence < needed || position.unacknowledged.size > 0)) {
+        rc = create(bot, channel, lane, &position, out);
+    }
+    buf_finish(&memory);
+    return rc;
+}
+
+int cursors_open(struct bot *bot, const struct channel_info *channel, enum slack_lane lane,
+                 uint64_t needed, uint64_t skipped)
+{
+    struct cursor *cursor = find(bot, channel_info_life(channel), lane);
+    const int rc = cursor == NULL ? load(bot, channel, lane, needed, &cursor) : 0;
+    if (cursor == NULL) {
+        return rc;
+    }
+    /* One that is behind has its own reasons to read what lies in between. */
+    if (cursor->is_at_end && skipped > cursor->after) {
+        cursor->after = skipped;
+        cursor->has_begun = true;
+    }
+    memcpy(cursor->stored_id, channel->id, sizeof(cursor->stored_id));
+    cursor->is_at_end = false;
+    queue_if_ready(cursor);
+    return 0;
+}
+
+void cursors_drop_all(struct bot *bot)
+{
+    for (struct cursor *cursor; (cursor = cursor_of(ordered_first(&bot->cursors))) != NULL;) {
+        destroy(cursor);
+    }
+}
+
+/* A cursor stays until this node has applied its position, from which its successor begins. */
+void cursors_tick(struct bot *bot)
+{
+    struct cursor *next;
+    for (struct cursor *cursor = cursor_of(ordered_first(&bot->cursors)); cursor != NULL;
+         cursor = next) {
+        next = cursor_of(ordered_next(&cursor->node));
+        if (cursor->is_at_end && cursor->pending_count == 0 &&
+            list_is_empty(&cursor->report_link) && cursor->report <= bot->relay->reports.settled) {
+            destroy(cursor);
+        } else {
+            queue_if_ready(cursor);
+        }
+    }
+}
+
+/* ---- the window ---- */
+
+static void remove_pending(struct cursor *cursor, size_t index)
+{
+    cursor->pending_count--;
+    memmove(&cursor->pending[index], &cursor->pending[index + 1],
+            (cursor->pending_count - index) * sizeof(*cursor->pending));
+    cursor_note_change(cursor);
+}
+
+/* Nothing up to this sequence is an event any more. */
+static void pass(struct cursor *cursor, uint64_t sequence)
+{
+    while (cursor->pending_count > 0 && cursor->pending[0].sequence <= sequence) {
+        remove_pending(cursor, 0);
+    }
+    if (sequence > cursor->after) {
+        cursor->after = sequence;
+        cursor_note_change(cursor);
+    }
+}
+
+void cursors_acknowledge(struct slack_stream *stream, const struct slack_event_key *key)
+{
+    struct cursor *cursor =
+        key->lane < SLACK_LANES ? find(stream->bot, key->life, key->lane) : NULL;
+    for (size_t i = 0; cursor != NULL && i < cursor->pending_count; i++) {
+        const struct pending *pending = &cursor->pending[i];
+        if (pending->sequence != key->sequence) {
+            continue;
+        }
+        if (pending->stream == stream && pending->serial > stream->acked_serial) {
+            stream->acked_serial = pending->serial;
+            stream->acked_ns = stream->relay->now_ns;
+        }
+        stream->relay->counts.acknowledged++;
+        remove_pending(cursor, i);
+        queue_if_ready(cursor);
+        return;
+    }
+}
+
+void cursors_take_back(struct slack_stream *stream)
+{
+    BOT_EACH_CURSOR (stream->bot, cursor) {
+        for (size_t i = 0; i < cursor->pending_count; i++) {
+            if (cursor->pending[i].stream == stream) {
+                cursor->pending[i].stream = NULL;
+                cursor->pending[i].due_ns = cursor->due_ns = 0;
+            }
+        }
+        queue_if_ready(cursor);
+    }
+}
+
+static void note_sent(const struct cursor *cursor, struct pending *pending,
+                      struct slack_stream *stream)
+{
+    const uint32_t doublings_max =
+        cursor->lane == SLACK_LANE_INTERACTIONS ? INTERACTION_DOUBLINGS_MAX : DOUBLINGS_MAX;
+    struct relay *relay = stream->relay;
+    relay->counts.sent++;
+    relay->counts.repeated += pending->attempts > 0;
+    pending->due_ns = relay->now_ns + (RELAY_RETRY_NS << MIN(pending->attempts, doublings_max));
+    pending->stream = stream;
+    pending->serial = ++stream->serial;
+    pending->attempts++;
+}
+
+static void count_expired(struct bot *bot, uint64_t count)
+{
+    bot->expired_count += count;
+    bot->relay->counts.expired += count;
+}
+
+/* ---- where a lane begins ---- */
+
+/* Errors: ERR_NOT_FOUND (the bot may not read it, or has not joined), those of the store. */
+static int reach(struct cursor *cursor, struct reading *reading)
+{
+    struct chat *chat = bot_chat(cursor->bot);
+    const struct chat_reader reader = bot_reader(cursor->bot);
+    struct reader_state state = {.is_joined = true};
+    int rc = moved_find_listed(chat, reading->lister, bytes_of_text(cursor->stored_id),
+                               &reading->channel);
+    if (rc == 0 && cursor->lane == SLACK_LANE_MESSAGES) {
+        rc = chat_find_reader_state(chat, &reading->channel, &reader, &state);
+    }
+    if (rc != 0 || !state.is_joined || channel_info_life(&reading->channel) != cursor->life) {
+        return rc != 0 ? rc : ERR_NOT_FOUND;
+    }
+    const uint64_t first = MAX(reading->channel.first_sequence, reading->channel.floor);
+    pass(cursor, MAX(state.floor, first > 0 ? first - 1 : 0));
+    return 0;
+}
+
+/* Skips what is from before the first connection, and most of a long absence. */
+static int begin(struct cursor *cursor, const struct channel_info *channel)
+{
+    struct bot *bot = cursor->bot;
+    uint64_t before = 0;
+    int rc = history_find_time(bot_chat(bot), channel, (int64_t)bot->first_ms, &before);
+    if (rc != 0) {
+        return rc;
+    }
+    pass(cursor, before);
+    if (channel->last_sequence > cursor->after + COUNTED_MAX) {
+        rc = history_find_time(bot_chat(bot), channel,
+                               (int64_t)(bot->relay->now_ms - SLACK_EVENT_MS), &before);
+    }
+    if (rc == 0 && before > cursor->after + COUNTED_MAX) {
+        const uint64_t skipped = before - COUNTED_MAX - cursor->after;
+        count_expired(bot,
+                      cursor->pending_count + (cursor->lane == SLACK_LANE_MESSAGES ? skipped : 0));
+        pass(cursor, before - COUNTED_MAX);
+    }
+    cursor->has_begun = rc == 0;
+    return rc;
+}
+
+/* A private channel records a member's joining only as a message, so that is looked for before
+ * anything is sent. Errors: also ERR_BUSY (there is more to search). */
+static int pass_joining(struct cursor *cursor, const struct channel_info *channel)
+{
+    cursor->checked = MAX(cursor->checked, cursor->after);
+    if (cursor->lane != SLACK_LANE_MESSAGES || !channel_is_private(channel) || channel->is_direct ||
+        cursor->checked >= channel->last_sequence) {
+        return 0;
+    }
+    const struct channel_key key = channel_key_of(channel);
+    struct message_page *page = NULL;
+    const int rc =
+        chat_read_page(bot_chat(cursor->bot), &key, cursor->checked, PAGE_MESSAGES_MAX, &page);
+    if (rc != 0) {
+        return rc;
+    }
+    for (size_t i = 0; i < page->count; i++) {
+        const struct message *message = page->messages[i];
+        if (message->kind == MESSAGE_JOINED &&
+            bytes_equal(message_payload(message), bytes_of_text(cursor->bot->id))) {
+            pass(cursor, message->sequence);
+        }
+    }
+    cursor->checked = page->last_sequence;
+    page_unref(page);
+    return cursor->checked < channel->last_sequence ? ERR_BUSY : 0;
+}
+
+/* ---- reading ---- */
+
+/* A program that acknowledges in order, and is making progress, has not come to it yet. */
+static bool is_due(struct pending *pending, uint64_t now_ns)
+{
+    const struct slack_stream *stream = pending->stream;
+    if (stream != NULL && stream->acked_serial != 0 && pending->serial > stream->acked_serial) {
+        pending->due_ns = MAX(pending->due_ns, stream->acked_ns + RELAY_RETRY_NS);
+    }
+    return pending->due_ns <= now_ns;
+}
+
+static int read_repeats(struct cursor *cursor, struct reading *reading, struct slack_stream *stream)
+{
+    const struct channel_key key = channel_key_of(&reading->channel);
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < cursor->pending_count && !reading_is_full(reading);) {
+        struct pending *pending = &cursor->pending[i];
+        if (!is_due(pending, stream->relay->now_ns)) {
+            i++;
+            continue;
+        }
+        struct message_page *page = NULL;
+        enum verdict verdict = VERDICT_NO_EVENT;
+        rc = chat_read_page(bot_chat(cursor->bot), &key, pending->sequence - 1, 1, &page);
+        if (rc == 0 && page->count > 0) {
+            rc = reading_consider(reading, page->messages[0], pending->attempts, &verdict);
+        }
+        page_unref(page);
+        if (rc == 0 && verdict == VERDICT_ADDED) {
+            note_sent(cursor, pending, stream);
+            i++;
+        } else if (rc == 0) {
+            count_expired(cursor->bot, verdict == VERDICT_EXPIRED);
+            remove_pending(cursor, i);
+        }
+    }
+    return rc;
+}
+
+static int take_entry(struct cursor *cursor, struct reading *reading, struct slack_stream *stream,
+                      struct message *entry)
+{
+    enum verdict verdict = VERDICT_NO_EVENT;
+    int rc = ARRAY_RESERVE(&cursor->pending, cursor->pending_count, &cursor->pending_capacity);
+    rc = rc == 0 ? reading_consider(reading, entry, 0, &verdict) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    if (verdict == VERDICT_ADDED) {
+        struct pending *pending = &cursor->pending[cursor->pending_count++];
+        *pending = (struct pending){.sequence = entry->sequence};
+        note_sent(cursor, pending, stream);
+    }
+    count_expired(cursor->bot, verdict == VERDICT_EXPIRED);
+    cursor->after = entry->sequence;
+    cursor_note_change(cursor);
+    return 0;
+}
+
+static int read_new(struct cursor *cursor, struct reading *reading, struct slack_stream *stream)
+{
+    /* What has come since the lookup is beyond the search for a JOINED. */
+    const uint64_t last = reading->channel.last_sequence;
+    const struct channel_key key = channel_key_of(&reading->channel);
+    const size_t limit =
+        cursor->lane == SLACK_LANE_MESSAGES ? 2 * SLACK_BATCH_EVENTS_MAX : PAGE_MESSAGES_MAX / 4;
+    struct message_page *page = NULL;
+    int rc = 0;
+    if (cursor->after < last && has_capacity(cursor) && !reading_is_full(reading)) {
+        rc = chat_read_page(bot_chat(cursor->bot), &key, cursor->after, limit, &page);
+    }
+    for (size_t i = 0; rc == 0 && page != NULL && i < page->count && cursor->after < last &&
+                       has_capacity(cursor) && !reading_is_full(reading);
+         i++) {
+        rc = take_entry(cursor, reading, stream, page->messages[i]);
+    }
+    page_unref(page);
+    cursor->is_at_end = cursor->after >= last;
+    return rc;
+}
+
+/* The channel's end is looked up before the bot's access, so that the bot cannot have gained access
+ * to anything that is skipped for the lack of it. */
+static int read_lane(struct cursor *cursor, struct reading *reading, struct slack_stream *stream)
+{
+    int rc = chat_find_recorded_channel(bot_chat(cursor->bot), bytes_of_text(cursor->stored_id),
+                                        &reading->channel);
+    const bool exists = rc == 0 && channel_info_life(&reading->channel) == cursor->life;
+    const uint64_t last =
+        exists ? MAX(reading->channel.last_sequence, cursor->after) : cursor->after;
+    rc = rc == 0 ? reach(cursor, reading) : rc;
+    if (rc == ERR_NOT_FOUND) {
+        pass(cursor, last);
+        cursor->is_at_end = true;
+        return 0;
+    }
+    rc = rc == 0 && !cursor->has_begun ? begin(cursor, &reading->channel) : rc;
+    rc = rc == 0 ? pass_joining(cursor, &reading->channel) : rc;
+    rc = rc == 0 ? read_repeats(cursor, reading, stream) : rc;
+    return rc == 0 ? read_new(cursor, reading, stream) : rc;
+}
+
+static void step(struct cursor *cursor, struct slack_stream *stream)
+{
+    struct relay *relay = stream->relay;
+    struct reach_lister lister;
+    reach_open_lister(relay->dispatch, &stream->caller.caller, cursor->bot->id, &lister);
+    lister.sees_all = false; /* even with `access`, a private channel is for its members */
+    struct reading reading = {.bot = cursor->bot, .lane = cursor->lane, .lister = &lister};
+    struct slack_batch *batch = NULL;
+    int rc = read_lane(cursor, &reading, stream);
+    const int completed = reading_complete(&reading, &batch);
+    rc = rc == 0 ? completed : rc;
+    reach_close_lister(&lister);
+    if (batch != NULL) {
+        stream_give(stream, batch);
+    }
+    cursor->due_ns = UINT64_MAX;
+    for (size_t i = 0; i < cursor->pending_count; i++) {
+        cursor->due_ns = MIN(cursor->due_ns, cursor->pending[i].due_ns);
+    }
+    /* After an error, the next tick tries again. A trim or a deletion has only overtaken it. */
+    if (rc == 0 || rc == ERR_BUSY) {
+        queue_if_ready(cursor);
+    } else if (rc != ERR_TRIMMED && rc != ERR_NOT_FOUND) {
+        relay_note_error(relay, rc);
+    }
+}
+
+bool cursors_serve(struct bot *bot)
+{
+    if (list_is_empty(&bot->hungry)) {
+        return false;
+    }
+    struct slack_stream *stream = LIST_ENTRY(bot->hungry.next, struct slack_stream, hungry_link);
+    for (size_t i = 0; i < SLACK_LANES; i++) {
+        bot->lane = (bot->lane + 1) % SLACK_LANES;
+        if (list_is_empty(&bot->ready[bot->lane])) {
+            continue;
+        }
+        if (dispatch_refresh_principal(bot->relay->dispatch, &stream->caller.caller.principal)) {
+            struct list *link = list_pop_front(&bot->ready[bot->lane]);
+            step(LIST_ENTRY(link, struct cursor, ready_link), stream);
+        } else {
+            struct dispatch_status status;
+            dispatch_status_set(&status, DISPATCH_UNAUTHENTICATED, NULL, "the token has ended");
+            stream_end(stream, &status);
+        }
+        return true;
+    }
+    return false;
+}

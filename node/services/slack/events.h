@@ -1,0 +1,90 @@
+/* A bot's events, for one socket (docs/design/slack-events.md).
+ *
+ * The frontend opens a stream, and calls slack_stream_take() after each `wake`. It asks for one
+ * batch at a time, and reports acknowledgements. What is not acknowledged comes again, in any
+ * stream of the bot. One thread at a time may use a stream. */
+#ifndef RAFTOGRAM_SERVICES_SLACK_EVENTS_H
+#define RAFTOGRAM_SERVICES_SLACK_EVENTS_H
+
+#include "dispatch/dispatch.h"
+#include "raftogram/v1/messaging.pb-c.h"
+
+#define SLACK_BATCH_EVENTS_MAX 32
+
+enum slack_event_type {
+    SLACK_EVENT_MESSAGE,
+    SLACK_EVENT_CHANGE,
+    SLACK_EVENT_DELETION,
+    SLACK_EVENT_REACTION,
+    SLACK_EVENT_REMOVED_REACTION,
+    SLACK_EVENT_MENTION,
+    SLACK_EVENT_COMMAND,
+    SLACK_EVENT_PRESS,
+};
+
+/* Names one of a bot's events, on every node. */
+struct slack_event_key {
+    uint64_t life; /* of the channel */
+    uint64_t sequence;
+    uint64_t lane;
+};
+
+/* True for the key of a command or a press. */
+bool slack_is_interaction(const struct slack_event_key *key);
+
+struct slack_event {
+    enum slack_event_type type;
+    struct slack_event_key key;
+    uint32_t attempt; /* 0 at first; a node that takes over may count again */
+    Raftogram__V1__StoredMessage *entry;
+    /* The message that was changed, deleted or reacted to. For a press, the one with the button,
+     * unless that is gone or the bot may not read it. Otherwise NULL. */
+    Raftogram__V1__StoredMessage *target;
+    /* Of both events about reactions. */
+    struct bytes reaction;
+    struct bytes reactor_id;
+};
+
+/* Events of one channel, which the bot may read at this moment. Either all are of the type
+ * SLACK_EVENT_MENTION or none is, and a command or a press is alone. */
+struct slack_batch {
+    const Raftogram__V1__Channel *channel;
+    size_t count;
+    struct slack_event events[SLACK_BATCH_EVENTS_MAX];
+    size_t bytes; /* about what it holds */
+    /* Where a command or a press has happened, or for a button of a private answer, where that is
+     * shown. Unless `is_origin_readable`, it has only its id and what decides Slack's letter. */
+    const Raftogram__V1__Channel *origin;
+    bool is_origin_readable;
+    int64_t pressed_ms; /* the time of the message with the button; 0: it is gone */
+    /* Those that the press's `target` has now. */
+    Raftogram__V1__Button *const *buttons;
+    size_t button_count;
+};
+
+/* Accepts NULL. Any thread. */
+void slack_batch_destroy(struct slack_batch *batch);
+
+struct slack_stream;
+
+struct slack_stream_news {
+    /* The bot's first connection is on record, so nothing that is sent from now on is lost. */
+    bool is_ready;
+    uint32_t socket_count;         /* the bot's, on this node, when it became ready */
+    struct slack_batch *batch;     /* the caller's; NULL: none */
+    struct dispatch_status status; /* other than DISPATCH_OK: the stream has ended */
+};
+
+/* `wake` runs on another thread, and must only signal.
+ * Errors: ERR_ACCESS (the caller is no bot), ERR_CLOSED (the node is stopping), ERR_NOMEM. */
+int slack_stream_open(struct dispatch *dispatch, const struct dispatch_caller *caller,
+                      void (*wake)(void *context), void *context, struct slack_stream **out);
+void slack_stream_take(struct slack_stream *stream, struct slack_stream_news *out);
+/* Asks for a batch, after the previous one was taken. */
+void slack_stream_next(struct slack_stream *stream);
+/* A key that is unknown, or acknowledged already, is ignored. */
+void slack_stream_acknowledge(struct slack_stream *stream, const struct slack_event_key *key);
+/* `wake` does not run after this. */
+void slack_stream_close(struct slack_stream *stream);
+
+#endif
