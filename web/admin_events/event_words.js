@@ -13,6 +13,7 @@ const SENTENCES = {
   LinkIdentity: ['person', 'linked', 'to single sign-on'],
   ConfirmTotp: ['person', 'set up a second factor for'],
   RemoveTotp: ['person', 'removed the second factor of'],
+  SetCommands: ['person', 'set the commands of'],
   SetGroup: ['group', 'created or changed the group'],
   DeleteGroup: ['group', 'deleted the group'],
   SetChannelPolicy: ['channel', 'changed who may post in'],

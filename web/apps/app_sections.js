@@ -133,7 +133,7 @@ export function appsSection(admin, show, { onBack, onChoose }) {
   }, (error) => setText(status, `The list could not be loaded. ${describe(error)}`));
   const add = button('Add an app', () => showNewApp(admin, show, onBack), 'button primary');
   add.id = 'add-app-button';
-  return make('div', {}, make('div', { class: 'list-head' }, section('Apps', 'An app is a bot with commands and buttons, such as one that was written for Slack.'), add), list, status);
+  return make('div', { class: 'part' }, make('div', { class: 'list-head' }, section('Apps', 'An app is a bot with commands and buttons, such as one that was written for Slack.'), add), list, status);
 }
 
 /**

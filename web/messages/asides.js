@@ -11,12 +11,16 @@ import { placeFocus } from '../lib/typing_focus.js';
  * @property {string} words for a screen reader, when it arrives
  */
 
+const FRESH_MS = 10000;
+
 export class Asides {
   /** @type {HTMLElement} the thread's panel shows it after the replies */
   threadList = make('ol', { class: 'messages', id: 'thread-asides', role: 'list' });
   #list;
   /** @type {Set<HTMLElement>} */
   #shown = new Set();
+  /** @type {WeakSet<HTMLElement>} */
+  #known = new WeakSet();
 
   /** @param {HTMLElement} list */
   constructor(list) { this.#list = list; }
@@ -27,11 +31,21 @@ export class Asides {
   has(element) { return this.#shown.has(/** @type {HTMLElement} */ (element)); }
 
   /**
+   * Those that have just arrived. Each is returned once.
+   * @param {Aside[]} asides
+   */
+  takeNew(asides) {
+    const fresh = asides.filter(({ element, words, unixMs }) => words && !this.#known.has(element) && Date.now() - unixMs < FRESH_MS);
+    for (const { element } of fresh) this.#known.add(element);
+    return fresh;
+  }
+
+  /**
    * Moves only what is out of place, so that the focus and a selection stay.
    * @param {Aside[]} asides
    * @param {{rows: import('./message_rows.js').Row[], hasFirst: boolean, hasLast: boolean}} window the last two say
    *   whether it reaches the ends of the channel
-   * @returns {{added: Aside[], isChanged: boolean}}
+   * @returns {boolean} whether anything has moved
    */
   place(asides, { rows, hasFirst, hasLast }) {
     const thread = this.threadList.isConnected ? threadInAddress() : 0;
@@ -63,6 +77,6 @@ export class Asides {
       if (focused instanceof HTMLElement) focused.focus({ preventScroll: true });
       isChanged = true;
     }
-    return { added: places.map(({ aside }) => aside).filter(({ element }) => !before.has(element)), isChanged };
+    return isChanged;
   }
 }

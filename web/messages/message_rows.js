@@ -151,9 +151,8 @@ export class MessageRows {
    */
   #originOf({ message: { interaction, aboutChannelId }, transcript }) {
     const channelId = interaction?.channelId ?? aboutChannelId;
-    if (!channelId) return '';
-    const what = !interaction ? 'Private answer' : interaction.command ? 'Command' : 'Button pressed';
-    if (channelId === transcript.channelId) return what;
+    if (!channelId || channelId === transcript.channelId) return '';
+    const what = !interaction ? 'Private answer' : interaction.command ? 'Command' : 'Button';
     const { name, isPrivate = isPrivateId(channelId) } = this.#channelOf(channelId) ?? {};
     return `${what} in ${labelOf({ name: name || (isPrivate ? 'a private conversation' : channelId), isPrivate })}`;
   }

@@ -29,7 +29,6 @@ const UNREAD_OFFSET_PX = 120; // position of the first unread message
 const SAVE_MS = 250;
 const ANNOUNCED_MAX = 5;
 const ANNOUNCED_MS = 1000;
-const FRESH_MS = 10000; // an older aside is not announced
 // By the reason for which the cluster refuses a channel. Another attempt would change nothing.
 const ABSENCES = {
   CHANNEL_NOT_FOUND: 'There is no such channel. The link may be wrong, or the channel was deleted.',
@@ -86,6 +85,7 @@ export class Timeline extends EventTarget {
   #hasBegun = false; // the channel's end and the read mark are known
   #isReady = false;
   #isAtBottom = true;
+  #hasAsideBelow = false; // one has arrived since the user was at the end
   #settledTop = 0; // where the region was scrolled to when it was last looked at
   #anchor = null; // {element, offset, width}: the first row in view at that time
   #isLoading = { older: false, newer: false };
@@ -206,6 +206,7 @@ export class Timeline extends EventTarget {
     this.#latest = 0;
     this.#marked = 0;
     this.#keptDivider = 0;
+    this.#hasAsideBelow = false;
     this.#people.show(null);
     this.#hasBegun = false;
     this.#isAtBottom = true;
@@ -536,10 +537,12 @@ export class Timeline extends EventTarget {
     const asides = this.#isReady ? this.asidesOf() : [];
     if (asides.length === 0 && this.asides.isEmpty) return;
     this.keepingPlace(() => {
-      const { added, isChanged } = this.asides.place(asides, { rows: this.#items, hasFirst: this.#range.first <= this.firstKept, hasLast: this.#reachesEnd });
+      const isChanged = this.asides.place(asides, { rows: this.#items, hasFirst: this.#range.first <= this.firstKept, hasLast: this.#reachesEnd });
       if (isChanged) this.#items.forEach((_, i) => this.#arrange(i));
-      for (const { words, unixMs } of added.slice(0, ANNOUNCED_MAX)) if (words && Date.now() - unixMs < FRESH_MS) this.#say(words);
     });
+    const fresh = this.asides.takeNew(asides);
+    for (const { words } of fresh.slice(-ANNOUNCED_MAX)) this.#say(words);
+    this.#hasAsideBelow ||= fresh.some(({ element }) => element.parentElement !== this.asides.threadList);
   }
 
   // Moves the line "New", and renames the days after midnight.
@@ -691,6 +694,7 @@ export class Timeline extends EventTarget {
     this.#placeAsides();
     this.#isAtBottom ||= this.#reachesEnd && this.#region.clientHeight > 0 && this.#distanceToBottom < 1; // rows may have gone
     this.#jump.hidden = this.#isAtBottom && this.#reachesEnd;
+    this.#hasAsideBelow &&= !this.#jump.hidden;
     setText(this.#edge, this.#edgeText());
     if (this.#isAtBottom) this.#region.scrollTop = this.#region.scrollHeight;
     this.#markRead();
@@ -726,7 +730,7 @@ export class Timeline extends EventTarget {
       reachesEnd: this.#reachesEnd,
       isWatched: !document.hidden && document.hasFocus() && clientHeight > 0 && !this.isCovered && !isBelowThread,
     });
-    setText(byId('jump-text'), below > 0 ? plural(below, 'new message') : 'Latest messages');
+    setText(byId('jump-text'), this.#hasAsideBelow ? 'New private answer' : below > 0 ? plural(below, 'new message') : 'Latest messages');
     this.#unreadBar.show(!isHeld ? '' : unread > 0 ? plural(unread, 'unread message') : 'Unread messages');
   }
 

@@ -1,0 +1,214 @@
+// Commands, buttons and private answers of bots, and apps in the admin's area.
+// Long: waits for a bot that does not respond.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { until } from '../../integration/lib/cluster.mjs';
+import { WITHOUT_WORKER, assertNoComplaints, say } from '../lib/browser.mjs';
+import { PHONE } from '../lib/demo.mjs';
+import { openDetails } from '../lib/details.mjs';
+import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
+import { checkScreen } from '../lib/screens.mjs';
+
+const scene = office();
+const APPROVAL = [{ actionId: 'yes', label: 'Approve', value: 'v7', style: 'PRIMARY' },
+  { actionId: 'no', label: 'Reject', style: 'DANGER' }, { actionId: 'log', label: '<b>Log</b> *now*' }];
+let bot;
+
+const gone = (page, selector, hasText) => page.locator(selector, { hasText }).waitFor({ state: 'detached' });
+const labels = (page, within) => page.locator(`${within} .bot-buttons button`).allTextContents();
+
+async function interactionsOf(userId) {
+  const { channel: { channelId } } = await bot.call('OpenDirect', { userIds: [userId] }, RETRY);
+  const { messages } = await bot.call('ReadHistory', { channelId }, RETRY);
+  return { channelId, all: messages.flatMap(({ interaction }) => interaction ?? []) };
+}
+
+// Fails the next call of a method after the node has done it, or before.
+async function failing(page) {
+  const plan = { method: '', isDone: false };
+  const pass = await interceptCalls(page, (request, socket) => {
+    if (!plan.method || !request.method?.endsWith(plan.method)) return false;
+    plan.method = '';
+    if (plan.isDone) queueMicrotask(() => pass({ ...request, id: 999999 }));
+    socket.send(JSON.stringify({ jsonrpc: '2.0', id: request.id, error: { code: 13, message: 'INTERNAL', data: { status: 'INTERNAL' } } }));
+    return true;
+  });
+  return (method, isDone = false) => Object.assign(plan, { method, isDone });
+}
+
+test('an admin adds an app in spite of a failed step, gets its variables once, and edits its commands', async () => {
+  const page = await scene.open(scene.root, '#general');
+  await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+  const failNext = await failing(page);
+  await page.click('#account-button');
+  await page.click('#admin-button');
+  await page.getByRole('tab', { name: 'Integrations' }).click();
+  await press(page, 'Add an app');
+  assert.equal(await page.locator('.app-warning').count(), scene.root.hello.hasSlack ? 0 : 1);
+  await page.fill('#app-name', 'Deploy bot');
+  await page.fill('#app-username', 'deploy');
+  await page.fill('#command-name-1', '/topic');
+  await press(page, 'Add app');
+  await see(page, '#app-form .form-error', '/topic is a command of the chat itself');
+  await page.fill('#command-name-1', '/deploy');
+  await page.fill('#command-hint-1', 'SERVICE [VERSION]');
+  await page.fill('#command-description-1', 'Deploy a <i>service</i>');
+  failNext('SetCommands');
+  await press(page, 'Add app');
+  await see(page, '#app-form .form-error', 'The bot exists, but its commands are not saved');
+  await checkScreen(page, 'apps-add', '#admin-dialog');
+  await press(page, 'Add app');
+  await press(page, 'Copy');
+  await see(page, '.secret button', 'Copied');
+  await checkScreen(page, 'apps-variables', '#admin-dialog');
+  const copied = await page.evaluate(() => navigator.clipboard.readText());
+  const [, url, token] = /^SLACK_API_URL=(\S+)\nSLACK_BOT_TOKEN=xoxb-(\S+)\nSLACK_APP_TOKEN=xapp-\2\n$/.exec(copied);
+  assert.equal(url, `${scene.team.url}slack/api/`);
+  bot = scene.team.connect({ getToken: () => token });
+  assert.deepEqual((await bot.call('WhoAmI', {}, RETRY)).user.roles, ['bot']);
+
+  await press(page, 'Back', '#admin-dialog');
+  await see(page, '#app-list', '/deploy');
+  await checkScreen(page, 'apps-list', '#admin-dialog');
+  await page.click('#app-list button');
+  assert.equal(await page.inputValue('#command-hint-1'), 'SERVICE [VERSION]');
+  assert.ok(!(await page.content()).includes(token));
+  await press(page, 'Add a command');
+  await page.keyboard.type('8ball');
+  await press(page, 'Save commands');
+  await see(page, '#commands-form', 'Saved.');
+  await checkScreen(page, 'apps-commands', '#admin-dialog');
+  assert.deepEqual((await scene.ann.call('ListCommands', {}, RETRY)).commands.map(({ name }) => name), ['8ball', 'deploy']);
+});
+
+test('a command is completed and runs once through a retry, and its private answer shows in place', async () => {
+  await scene.bob.send({ channelId: 'general', text: 'Is the fix out?' });
+  const page = await scene.open(scene.ann, '#general');
+  const failNext = await failing(page);
+  await page.fill('#composer-text', '/d');
+  await see(page, '#suggestions', /dm.*deploy SERVICE \[VERSION\].*Deploy a <i>service<\/i>.*Deploy bot/);
+  await checkScreen(page, 'apps-suggestions', '#compose');
+  await page.keyboard.press('ArrowDown');
+  await page.keyboard.press('Tab');
+  await page.keyboard.type('api 7');
+  failNext('RunCommand', true);
+  await page.keyboard.press('Enter');
+  await see(page, '#composer-notice', '/deploy did not work');
+  assert.equal(await page.inputValue('#composer-text'), '/deploy api 7');
+  await page.keyboard.press('Enter');
+  await see(page, '#messages .is-command', /\/deploy api 7.*Deploy bot.* has not responded/);
+  await checkScreen(page, 'apps-silent', '#timeline');
+  assert.equal(await page.inputValue('#composer-text'), '');
+  const { channelId, all } = await interactionsOf('ann');
+  assert.deepEqual(all.map(({ command, text }) => [command, text]), [['deploy', 'api 7']]);
+
+  const { sequence } = await bot.send({ channelId, text: 'Deploy **api 7**?', aboutChannelId: 'general', buttons: APPROVAL });
+  await see(page, '#messages .is-private', /Deploy api 7\?.*Only visible to you/);
+  await gone(page, '.is-command');
+  await scene.bob.send({ channelId: 'general', text: 'Anybody?' });
+  await see(page, '#messages .message:last-child', 'Anybody?');
+  await page.reload();
+  await see(page, '#messages .is-private + .message:not(.is-continued)', 'Anybody?');
+  await checkScreen(page, 'apps-answer', '#timeline');
+
+  await press(page, 'Approve');
+  await see(page, '.is-private [aria-disabled]', 'Approve');
+  await until('the press', async () => (await interactionsOf('ann')).all.at(-1).value === 'v7');
+  await bot.send({ channelId, kind: 'EDIT', targetSequence: sequence, text: 'Deployed', buttons: [{ actionId: 'undo', label: 'Roll back' }] });
+  await see(page, '.is-private', 'Deployed');
+  assert.deepEqual(await labels(page, '.is-private'), ['Roll back']);
+  await gone(page, '.bot-progress', 'Deploy bot');
+
+  const second = await bot.send({ channelId, text: 'A secret', aboutChannelId: 'general' });
+  await bot.send({ channelId, text: 'It took 3 s', aboutChannelId: 'general' });
+  await see(page, '.is-private', 'It took 3 s');
+  await bot.send({ channelId, kind: 'DELETE', targetSequence: second.sequence });
+  await gone(page, '.is-private', 'A secret');
+  await press(page, 'Dismiss', '.is-private:has-text("Deployed")');
+  await gone(page, '.is-private', 'Deployed');
+  await page.reload();
+  await see(page, '.is-private', 'It took 3 s');
+  assert.equal(await page.locator('.is-private').count(), 1);
+  await see(page, '#channels', 'None yet.');
+  assert.doesNotMatch(await page.title(), /@\d/);
+
+  await page.goto(`${scene.team.url}#${channelId}`);
+  await see(page, '#messages', /\/deploy api 7Command in #general.*Private answer in #general/);
+  assert.equal(await page.locator('#messages [data-action=edit], .is-private').count(), 0);
+  await checkScreen(page, 'apps-direct', '#timeline');
+});
+
+test('buttons follow the latest edit in the channel, a thread and the pins, and an archived channel disables them', async () => {
+  await scene.channel('ops');
+  const { sequence } = await bot.send({ channelId: 'ops', text: 'Ready', buttons: [{ actionId: 'old', label: 'Old' }] });
+  await bot.send({ channelId: 'ops', kind: 'EDIT', targetSequence: sequence, text: 'Ready for production', buttons: APPROVAL });
+  await scene.root.call('SetPinned', { channelId: 'ops', sequence, isPinned: true }, RETRY);
+  const page = await scene.open(scene.bob, `#ops/${sequence}/thread`);
+  for (const list of ['#messages', '#thread-messages']) {
+    await see(page, `${list} .button.primary`, 'Approve');
+    await see(page, `${list} .button.danger`, 'Reject');
+    assert.deepEqual(await labels(page, list), APPROVAL.map(({ label }) => label));
+  }
+  await press(page, 'Reject', '#thread-messages');
+  await see(page, '#messages .bot-progress', 'Waiting for Deploy bot');
+  await page.locator('#thread-messages .danger').dispatchEvent('click'); // a pending button is not sent again
+  await bot.send({ channelId: 'ops', text: 'Rejected', targetSequence: sequence, inThread: true });
+  await page.locator('#messages .danger:not([aria-disabled])').waitFor();
+
+  await say(page, '/8ball will it work?');
+  await see(page, '#thread .is-command', '/8ball will it work?');
+  const { channelId, all } = await interactionsOf('bob');
+  assert.deepEqual(all.map(({ actionId, command }) => actionId || command), ['no', '8ball']);
+  await bot.send({ channelId, text: 'Signs point to yes', aboutChannelId: 'ops' });
+  await see(page, '#thread .is-private', 'Signs point to yes');
+  await checkScreen(page, 'apps-thread', '#thread');
+  await page.evaluate(() => { window.location.hash = '#ops'; });
+  await see(page, '#messages .is-private', 'Signs point to yes');
+
+  await openDetails(page, 'Pins');
+  await see(page, '#pin-list .button.primary', 'Approve');
+  await checkScreen(page, 'apps-pins', '#pin-list');
+  await scene.root.call('ArchiveChannel', { channelId: 'ops', isArchived: true }, RETRY);
+  await page.locator('#messages .button.primary:disabled').waitFor();
+});
+
+test('a private answer that arrives out of view is pointed out, and leaves the place alone', async () => {
+  await scene.channel('long');
+  await bot.send({ channelId: 'long', text: 'Ready', buttons: APPROVAL });
+  await scene.bob.call('SendMessages', { messages: Array.from({ length: 80 }, (_, i) => ({ channelId: 'long', text: `line ${i}` })) });
+  const page = await scene.open(scene.ann, '#long/1');
+  await press(page, 'Approve');
+  await until('the press', async () => (await interactionsOf('ann')).all.at(-1).channelId === 'long');
+  await bot.send({ channelId: (await interactionsOf('ann')).channelId, text: 'Not allowed', aboutChannelId: 'long' });
+  await see(page, '#jump-button', 'New private answer');
+  assert.equal(await page.locator('#timeline').evaluate(({ scrollTop }) => scrollTop), 0);
+  await page.click('#jump-button');
+  await see(page, '#messages .is-private:last-child', 'Not allowed');
+});
+
+test('the sidebar is still watched on a node that does not know withHidden', async () => {
+  const page = await scene.open(scene.ann, '#general');
+  const watches = [];
+  await interceptCalls(page, ({ id, params }, socket) => {
+    if (params?.badgesOnly) watches.push(params.withHidden);
+    if (params?.withHidden) socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: { code: -32602, message: 'unknown field' } }));
+    return params?.withHidden;
+  });
+  await until('a second watch', () => watches.length === 2);
+  assert.deepEqual(watches, [true, undefined]);
+  await see(page, '#channels', 'long');
+});
+
+test('a command is chosen and sent by touch', async () => {
+  const browser = (await scene.open(scene.bob, '#general')).context().browser();
+  const page = await scene.team.open(browser, scene.bob, '#general', { ...WITHOUT_WORKER, viewport: PHONE, hasTouch: true, isMobile: true });
+  await page.tap('#composer-text');
+  await page.keyboard.type('/dep');
+  await page.locator('#suggestions li', { hasText: 'Deploy bot' }).tap();
+  await page.tap('#send-button');
+  await see(page, '.is-command', '/deploy');
+  await bot.send({ channelId: 'general', text: 'Which service?', buttons: APPROVAL });
+  await gone(page, '.is-command');
+  await page.context().close();
+  assertNoComplaints(page);
+});
