@@ -2,6 +2,9 @@
 
 #ifdef RAFTOGRAM_FRONTEND_SLACK
 
+#include "slack/objects.h"
+#include "slack/tickets.h"
+
 #define PACKED_BYTES_MAX (256u << 10) /* a larger body would hold the loop up */
 
 /* ---- responses ---- */
@@ -113,6 +116,14 @@ static const struct slack_route {
     bool (*serve)(const struct request *request, struct answer *answer);
 } routes[] = {
     {.prefix = SLACK_API_PATH, .accept_body = accept_call, .serve = serve_call},
+    {.prefix = SLACK_SOCKET_PATH, .serve = slack_route_serve_socket},
+    {.prefix = SLACK_FILES_PATH, .serve = slack_route_serve_download},
+    {.prefix = SLACK_UPLOAD_PATH,
+     .accept_body = slack_route_accept_upload,
+     .serve = slack_route_serve_upload},
+    {.prefix = SLACK_RESPONSE_PATH,
+     .accept_body = slack_route_accept_response,
+     .serve = slack_route_serve_response},
 };
 
 static const struct slack_route *find_route(const struct request *request)
