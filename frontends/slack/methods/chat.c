@@ -1,0 +1,379 @@
+/* The chat methods. */
+#include "slack/send.h"
+#include "slack/target.h"
+
+struct post {
+    char channel_id[LOOKUP_ID_BYTES_MAX + 1];
+    char user_id[LOOKUP_ID_BYTES_MAX + 1]; /* of postEphemeral */
+    struct slack_ts thread_ts;             /* "": none */
+    uint64_t sequence;
+    struct slack_ts ts; /* of the entry that was sent */
+    slack_step *dated;
+    struct lookup_member member;
+};
+
+static const struct slack_state_kind post_kind = {.size_bytes = sizeof(struct post)};
+
+static struct post *post_of(struct slack_call *call)
+{
+    return slack_state(call, &post_kind);
+}
+
+/* False: the call has ended. */
+static bool begin(struct slack_call *call)
+{
+    if (post_of(call) == NULL || slack_target(call) == NULL) {
+        slack_ok(call);
+        return false;
+    }
+    return true;
+}
+
+/* ---- responses ---- */
+
+/* Of the entry that lookup_before() has read. Without one, a ts has the form for an unknown time.
+ */
+static struct slack_ts found_ts(const struct slack_call *call, uint64_t sequence)
+{
+    const Raftogram__V1__ReadHistoryResponse *page = call->exchange.response;
+    const bool is_found =
+        page != NULL && page->n_messages == 1 && page->messages[0]->sequence == sequence;
+    return slack_ts(is_found ? page->messages[0]->timestamp_unix_ms : 0, sequence);
+}
+
+static void on_read_back(struct slack_call *call)
+{
+    struct post *post = post_of(call);
+    post->ts = found_ts(call, post->sequence);
+    post->dated(call);
+}
+
+/* Only the stored entry has its time. It is stored, so the call succeeds even if the caller may not
+ * read it. */
+static void date_sent(struct slack_call *call, slack_step *next)
+{
+    const Raftogram__V1__SendMessageResponse *sent = call->exchange.response;
+    struct post *post = post_of(call);
+    post->sequence = sent->sequence;
+    post->dated = next;
+    call->next = on_read_back;
+    call->may_fail = true;
+    lookup_before(&call->exchange, slack_sent_channel_id(call), post->sequence + 1, 1, NULL);
+}
+
+static void put_channel(struct slack_call *call)
+{
+    const Raftogram__V1__Channel *channel = slack_target(call)->channel;
+    if (channel != NULL) {
+        slack_put_text(call, call->result, "channel", slack_channel_id(channel).text);
+    } else {
+        slack_put_text(call, call->result, "channel", slack_text(call, "channel"));
+    }
+}
+
+/* As in Slack, the response has the program's own text and blocks, so it may change them and pass
+ * them to chat.update. That also needs no further call. */
+static json_t *put_message(struct slack_call *call, const char *author_id, const char *ts)
+{
+    static const char *const lists[] = {"blocks", "attachments"};
+    json_t *message = slack_put(call, call->result, "message", json_object());
+    put_channel(call);
+    slack_put_text(call, call->result, "ts", ts);
+    slack_put_text(call, message, "type", "message");
+    slack_put_text(call, message, "ts", ts);
+    slack_put_text(call, message, "user", slack_id('U', author_id).text);
+    if (strcmp(author_id, slack_caller_id(call)) == 0) {
+        slack_put_text(call, message, "bot_id", slack_id('B', author_id).text);
+        slack_put_text(call, message, "app_id", slack_id('A', author_id).text);
+    }
+    slack_put_text(call, message, "team", SLACK_TEAM_ID);
+    slack_put_text(call, message, "text",
+                   slack_text(call, slack_has(call, "text") ? "text" : "markdown_text"));
+    for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+        if (json_array_size(slack_json(call, lists[i])) > 0) {
+            (void)slack_put(call, message, lists[i], json_incref(slack_json(call, lists[i])));
+        }
+    }
+    return message;
+}
+
+/* ---- chat.postMessage ---- */
+
+static void end_post(struct slack_call *call)
+{
+    const struct post *post = post_of(call);
+    json_t *message = put_message(call, slack_caller_id(call), post->ts.text);
+    if (post->thread_ts.text[0] != '\0') {
+        slack_put_text(call, message, "thread_ts", post->thread_ts.text);
+        if (slack_flag(call, "reply_broadcast", false)) {
+            slack_put_text(call, message, "subtype", "thread_broadcast");
+        }
+    }
+    slack_ok(call);
+}
+
+static void find_destination(struct slack_call *call);
+
+static void on_posted(struct slack_call *call)
+{
+    const Raftogram__V1__Channel *channel = slack_target(call)->channel;
+    if (call->exchange.response != NULL) {
+        date_sent(call, end_post);
+    } else if (channel == NULL && call->exchange.status.code == DISPATCH_NOT_FOUND) {
+        find_destination(call); /* a name may look like an id */
+    } else {
+        slack_fail_status(call);
+    }
+}
+
+/* Ids are deduplicated for the whole channel, so each caller gets its own. */
+static const char *client_message_id(struct slack_call *call)
+{
+    const char *id = slack_text(call, "client_msg_id");
+    if (id[0] == '\0') {
+        return NULL;
+    }
+    return json_string_value(
+        slack_hold(call, json_pack("s+++", "slack:", slack_caller_id(call), ":", id)));
+}
+
+static void send_post(struct slack_call *call)
+{
+    const struct slack_place *place = slack_target(call);
+    const struct slack_send send = {
+        .channel_id =
+            place->channel != NULL ? place->channel->channel_id : post_of(call)->channel_id,
+        .target_sequence = place->message != NULL ? place->message->sequence : 0,
+        .is_broadcast = slack_flag(call, "reply_broadcast", false),
+        .client_message_id = client_message_id(call),
+        .may_fail = true,
+    };
+    slack_send(call, &send, on_posted);
+}
+
+static void on_root_dated(struct slack_call *call)
+{
+    post_of(call)->thread_ts = found_ts(call, slack_target(call)->sequence);
+    send_post(call);
+}
+
+static void on_root(struct slack_call *call)
+{
+    const struct slack_place *place = slack_target(call);
+    if (place->message->sequence == place->sequence) {
+        post_of(call)->thread_ts = slack_ts_of(place->message);
+        send_post(call);
+        return;
+    }
+    call->next = on_root_dated;
+    lookup_before(&call->exchange, place->channel->channel_id, place->sequence + 1, 1, NULL);
+}
+
+static void on_destination(struct slack_call *call)
+{
+    const char *thread_ts = slack_text(call, "thread_ts");
+    if (thread_ts[0] == '\0') {
+        send_post(call);
+        return;
+    }
+    call->next = on_root;
+    slack_find_root(&call->exchange, slack_target(call), thread_ts);
+}
+
+static void find_destination(struct slack_call *call)
+{
+    call->next = on_destination;
+    slack_find_destination(&call->exchange, slack_target(call), slack_text(call, "channel"));
+}
+
+static bool read_channel_id(struct slack_call *call)
+{
+    return slack_read_id(bytes_of_text(slack_text(call, "channel")), "CGD",
+                         post_of(call)->channel_id);
+}
+
+/* A post to a channel's Slack id needs no lookup: it is one write and one read. */
+static void post_message(struct slack_call *call)
+{
+    const char *thread_ts = slack_text(call, "thread_ts");
+    struct slack_moment moment;
+    if (!begin(call)) {
+        return;
+    }
+    if (thread_ts[0] != '\0' && !slack_read_ts(thread_ts, &moment)) {
+        slack_fail(call, "invalid_thread_ts", NULL);
+    } else if (thread_ts[0] == '\0' && read_channel_id(call)) {
+        send_post(call);
+    } else {
+        find_destination(call);
+    }
+}
+
+/* ---- chat.postEphemeral ---- */
+
+static void end_ephemeral(struct slack_call *call)
+{
+    slack_put_text(call, call->result, "message_ts", post_of(call)->ts.text);
+    slack_ok(call);
+}
+
+static void on_told(struct slack_call *call)
+{
+    const struct dispatch_status *status = &call->exchange.status;
+    if (status->code == DISPATCH_OK) {
+        date_sent(call, end_ephemeral);
+    } else if (slack_target(call)->channel == NULL && client_has_reason(status, "FORBIDDEN")) {
+        slack_fail(call, "channel_not_found", NULL);
+    } else {
+        slack_fail_status(call);
+    }
+}
+
+static void tell(struct slack_call *call)
+{
+    const Raftogram__V1__Channel *channel = slack_target(call)->channel;
+    const struct post *post = post_of(call);
+    const struct slack_send send = {
+        .channel_id = channel != NULL ? channel->channel_id : post->channel_id,
+        .only_for = post->user_id,
+        .may_fail = true,
+    };
+    slack_send(call, &send, on_told);
+}
+
+static bool is_addressee(const struct lookup_member *search,
+                         const Raftogram__V1__ChannelMember *member)
+{
+    return strcmp(member->user_id, CONTAINER_OF(search, struct post, member)->user_id) == 0;
+}
+
+/* The web UI could not show the message to somebody outside a private channel. */
+static void on_member(struct slack_call *call)
+{
+    if (lookup_found_member(&call->exchange)[0] != '\0') {
+        tell(call);
+    } else {
+        slack_fail(call, "user_not_in_channel", NULL);
+    }
+}
+
+/* A bot may answer a recent command in a channel that it cannot see. */
+static void on_ephemeral_channel(struct slack_call *call)
+{
+    const Raftogram__V1__Channel *channel = slack_target(call)->channel;
+    const int code = call->exchange.status.code;
+    if (code != DISPATCH_OK && !(code == DISPATCH_NOT_FOUND && read_channel_id(call))) {
+        slack_fail_status(call);
+    } else if (channel != NULL && channel->is_private) {
+        post_of(call)->member.matches = is_addressee;
+        call->next = on_member;
+        lookup_member(&call->exchange, channel->channel_id, &post_of(call)->member);
+    } else {
+        tell(call);
+    }
+}
+
+static void post_ephemeral(struct slack_call *call)
+{
+    if (!begin(call)) {
+        return;
+    }
+    if (!slack_read_user(bytes_of_text(slack_text(call, "user")), post_of(call)->user_id)) {
+        slack_fail(call, "user_not_found", NULL);
+        return;
+    }
+    call->next = on_ephemeral_channel;
+    call->may_fail = true;
+    slack_find_channel(&call->exchange, slack_target(call), slack_text(call, "channel"));
+}
+
+/* ---- chat.update and chat.delete ---- */
+
+static void change(struct slack_call *call, Raftogram__V1__MessageKind kind, slack_step *next)
+{
+    const struct slack_place *place = slack_target(call);
+    const struct slack_send send = {
+        .kind = kind, .channel_id = place->channel->channel_id, .target_sequence = place->sequence};
+    slack_send(call, &send, next);
+}
+
+static void end_update(struct slack_call *call)
+{
+    const Raftogram__V1__StoredMessage *stored = slack_target(call)->message;
+    json_t *message = put_message(call, stored->author_id, slack_ts_of(stored).text);
+    json_t *edited = slack_put(call, message, "edited", json_object());
+    slack_put_text(call, edited, "user", slack_id('U', slack_caller_id(call)).text);
+    slack_put_text(call, edited, "ts", post_of(call)->ts.text);
+    (void)slack_put(call, call->result, "text", json_incref(json_object_get(message, "text")));
+    slack_ok(call);
+}
+
+static void on_updated(struct slack_call *call)
+{
+    date_sent(call, end_update);
+}
+
+static void send_edit(struct slack_call *call)
+{
+    change(call, RAFTOGRAM__V1__MESSAGE_KIND__EDIT, on_updated);
+}
+
+static void update(struct slack_call *call)
+{
+    if (begin(call)) {
+        slack_find_target(call, "ts", send_edit);
+    }
+}
+
+static void on_deleted(struct slack_call *call)
+{
+    put_channel(call);
+    slack_put_text(call, call->result, "ts", slack_ts_of(slack_target(call)->message).text);
+    slack_ok(call);
+}
+
+static void send_deletion(struct slack_call *call)
+{
+    change(call, RAFTOGRAM__V1__MESSAGE_KIND__DELETE, on_deleted);
+}
+
+static void delete_message(struct slack_call *call)
+{
+    slack_find_target(call, "ts", send_deletion);
+}
+
+/* ---- chat.getPermalink ---- */
+
+static void end_permalink(struct slack_call *call)
+{
+    put_channel(call);
+    slack_put_permalink(call, call->result);
+    slack_ok(call);
+}
+
+static void get_permalink(struct slack_call *call)
+{
+    slack_find_target(call, "message_ts", end_permalink);
+}
+
+static const struct slack_error post_errors[] = {
+    {"MESSAGE_NOT_FOUND", "thread_not_found"},
+    {"TARGET_NOT_FOUND", "thread_not_found"},
+    {"USER_NOT_FOUND", "channel_not_found"},
+    {0},
+};
+static const struct slack_error update_errors[] = {
+    {"NOT_AUTHOR", "cant_update_message"},
+    {"NOT_EDITABLE", "cant_update_message"},
+    {0},
+};
+static const struct slack_error delete_errors[] = {{"NOT_AUTHOR", "cant_delete_message"}, {0}};
+
+const struct slack_method slack_chat_methods[] = {
+    {"chat.postMessage", post_message, .required = {"channel"}, .errors = post_errors},
+    {"chat.postEphemeral", post_ephemeral, .required = {"channel", "user"}},
+    {"chat.update", update, .required = {"channel", "ts"}, .errors = update_errors},
+    {"chat.delete", delete_message, .required = {"channel", "ts"}, .errors = delete_errors},
+    {"chat.getPermalink", get_permalink, .required = {"channel", "message_ts"}},
+    {0},
+};

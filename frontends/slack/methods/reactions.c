@@ -1,0 +1,185 @@
+/* The reactions methods. */
+#include "base/unconst.h"
+#include "markup/markup.h"
+#include "slack/messages.h"
+#include "slack/objects.h"
+#include "slack/send.h"
+#include "slack/target.h"
+
+#define NAME_BYTES_MAX 128
+
+struct reacting {
+    char client_message_id[SLACK_MESSAGE_ID_BYTES];
+    struct slack_messages messages;
+};
+
+static void finish_reacting(void *state)
+{
+    slack_messages_finish(&((struct reacting *)state)->messages);
+}
+
+static const struct slack_state_kind reacting_kind = {sizeof(struct reacting), finish_reacting};
+
+static struct bytes emoji_of(const struct slack_call *call)
+{
+    const struct bytes name = bytes_of_text(slack_text(call, "name"));
+    if (name.size > NAME_BYTES_MAX) {
+        return (struct bytes){0};
+    }
+    const struct bytes emoji = markup_find_emoji(name);
+    return emoji.size > 0 ? emoji : markup_guess_emoji(name);
+}
+
+/* ---- reactions.add ---- */
+
+/* The first one may be this call's own, whose attempt was repeated. */
+static void on_first_found(struct slack_call *call)
+{
+    const struct reacting *reacting = slack_state(call, &reacting_kind);
+    const Raftogram__V1__ReadHistoryResponse *page = call->exchange.response;
+    if (page->n_messages == 1 &&
+        strcmp(page->messages[0]->client_message_id, reacting->client_message_id) == 0) {
+        slack_ok(call);
+    } else {
+        slack_fail(call, "already_reacted", NULL);
+    }
+}
+
+static void on_added(struct slack_call *call)
+{
+    const Raftogram__V1__SendMessageResponse *sent = call->exchange.response;
+    if (!sent->deduplicated) {
+        slack_ok(call);
+        return;
+    }
+    call->next = on_first_found;
+    lookup_before(&call->exchange, slack_target(call)->channel->channel_id, sent->sequence + 1, 1,
+                  NULL);
+}
+
+static void send_reaction(struct slack_call *call)
+{
+    const struct slack_place *place = slack_target(call);
+    struct reacting *reacting = slack_state(call, &reacting_kind);
+    if (reacting == NULL) {
+        slack_ok(call);
+        return;
+    }
+    const struct bytes emoji = emoji_of(call);
+    slack_new_message_id(reacting->client_message_id);
+    Raftogram__V1__SendMessageRequest request = RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;
+    request.channel_id = place->channel->channel_id;
+    request.kind = RAFTOGRAM__V1__MESSAGE_KIND__REACTION;
+    request.target_sequence = place->sequence;
+    request.payload = (ProtobufCBinaryData){emoji.size, (uint8_t *)unconst(emoji.data)};
+    request.client_message_id = reacting->client_message_id;
+    slack_request(call, DISPATCH_SEND_MESSAGE, &request.base, on_added);
+}
+
+static void add(struct slack_call *call)
+{
+    if (emoji_of(call).size == 0) {
+        slack_fail(call, "invalid_name", "no emoji has this name, and there are no custom ones");
+    } else {
+        slack_find_item(call, send_reaction);
+    }
+}
+
+/* ---- reactions.remove ---- */
+
+/* Another client may have stored a text that is no emoji, or another spelling of one. */
+static bool is_to_remove(struct slack_call *call, const Raftogram__V1__StoredMessage *entry)
+{
+    if (entry->kind != RAFTOGRAM__V1__MESSAGE_KIND__REACTION || entry->is_deleted ||
+        strcmp(entry->author_id, slack_caller_id(call)) != 0) {
+        return false;
+    }
+    const struct bytes payload = {entry->payload.data, entry->payload.len};
+    return bytes_equal(payload, emoji_of(call)) ||
+           json_equal(slack_hold(call, slack_reaction_json(payload)), slack_json(call, "name"));
+}
+
+static void read_related(struct slack_call *call, const char *page_token);
+
+static void on_related(struct slack_call *call)
+{
+    const Raftogram__V1__ReadRelatedResponse *page = call->exchange.response;
+    for (size_t i = 0; i < page->n_messages; i++) {
+        if (is_to_remove(call, page->messages[i])) {
+            const struct slack_send send = {.kind = RAFTOGRAM__V1__MESSAGE_KIND__DELETE,
+                                            .channel_id = slack_target(call)->channel->channel_id,
+                                            .target_sequence = page->messages[i]->sequence};
+            slack_send(call, &send, slack_ok);
+            return;
+        }
+    }
+    if (!page->has_more) {
+        slack_fail(call, emoji_of(call).size > 0 ? "no_reaction" : "invalid_name", NULL);
+    } else if (slack_count_page(call)) {
+        read_related(call, page->next_page_token);
+    }
+}
+
+static void read_related(struct slack_call *call, const char *page_token)
+{
+    struct slack_place *place = slack_target(call);
+    Raftogram__V1__ReadRelatedRequest request = RAFTOGRAM__V1__READ_RELATED_REQUEST__INIT;
+    request.channel_id = place->channel->channel_id;
+    request.target_sequences = &place->sequence;
+    request.n_target_sequences = 1;
+    request.page_token = unconst(page_token);
+    slack_request(call, DISPATCH_READ_RELATED, &request.base, on_related);
+}
+
+static void find_own(struct slack_call *call)
+{
+    read_related(call, "");
+}
+
+static void remove_reaction(struct slack_call *call)
+{
+    slack_find_item(call, find_own);
+}
+
+/* ---- reactions.get ---- */
+
+static void on_described(struct slack_call *call)
+{
+    const struct reacting *reacting = slack_state(call, &reacting_kind);
+    json_t *message = json_array_get(reacting->messages.list, 0);
+    slack_put_text(call, call->result, "type", "message");
+    slack_put_text(call, call->result, "channel",
+                   slack_channel_id(slack_target(call)->channel).text);
+    (void)slack_put(call, call->result, "message", json_incref(message));
+    slack_put_permalink(call, message);
+    slack_ok(call);
+}
+
+static void describe(struct slack_call *call)
+{
+    const struct slack_place *place = slack_target(call);
+    struct reacting *reacting = slack_state(call, &reacting_kind);
+    if (reacting == NULL) {
+        slack_ok(call);
+        return;
+    }
+    reacting->messages.base_url = call->base_url;
+    reacting->messages.channel = place->channel;
+    reacting->messages.as_of = UINT64_MAX;
+    call->next = on_described;
+    slack_describe_messages(&call->exchange, &reacting->messages, &place->message, 1);
+}
+
+static void get(struct slack_call *call)
+{
+    slack_find_item(call, describe);
+}
+
+static const struct slack_error remove_errors[] = {{"TARGET_NOT_FOUND", "no_reaction"}, {0}};
+
+const struct slack_method slack_reactions_methods[] = {
+    {"reactions.add", add, .required = {"name"}},
+    {"reactions.remove", remove_reaction, .required = {"name"}, .errors = remove_errors},
+    {.name = "reactions.get", .start = get},
+    {0},
+};
