@@ -4,6 +4,7 @@
 #include "slack/buttons.h"
 
 #include "markup/markup.h"
+#include "slack/objects.h"
 
 #define PACKED_PREFIX "slack:"
 #define DEFAULT_BLOCK_ID "buttons" /* Slack makes one up too */
@@ -15,15 +16,6 @@ static const char *const styles[] = {[RAFTOGRAM__V1__BUTTON__STYLE__PRIMARY] = "
                                      [RAFTOGRAM__V1__BUTTON__STYLE__DANGER] = "danger"};
 
 /* ---- from Slack's ---- */
-
-static size_t count_characters(const char *text)
-{
-    size_t count = 0;
-    for (; *text != '\0'; text++) {
-        count += (*text & 0xc0) != 0x80;
-    }
-    return count;
-}
 
 /* A label has no markup, so its short codes become emoji. */
 static void append_label(const json_t *value, struct buf *out)
@@ -71,7 +63,7 @@ static void append_value(struct slack_content *content, struct source *source, b
         buf_append_text(out, PACKED_PREFIX);
         json_append_value(out, packed);
         json_decref(packed);
-        if (count_characters(buf_text(out)) <= VALUE_CHARACTERS_MAX) {
+        if (slack_count_characters(buf_text(out)) <= VALUE_CHARACTERS_MAX) {
             return;
         }
         slack_content_warn(content, is_renamed ? "action_id" : "block_id");
@@ -122,11 +114,12 @@ static bool take_button(struct slack_content *content, const json_t *button, con
     append_exact(json_object_get(button, "action_id"), &source.action_id);
     append_exact(json_object_get(button, "value"), &source.value);
     append_label(json_object_get(button, "text"), &source.label);
-    const bool is_valid = source.label.size > 0 &&
-                          count_characters(buf_text(&source.label)) <= LABEL_CHARACTERS_MAX &&
-                          count_characters(buf_text(&source.block_id)) <= ID_CHARACTERS_MAX &&
-                          count_characters(buf_text(&source.action_id)) <= ID_CHARACTERS_MAX &&
-                          count_characters(buf_text(&source.value)) <= VALUE_CHARACTERS_MAX;
+    const bool is_valid =
+        source.label.size > 0 &&
+        slack_count_characters(buf_text(&source.label)) <= LABEL_CHARACTERS_MAX &&
+        slack_count_characters(buf_text(&source.block_id)) <= ID_CHARACTERS_MAX &&
+        slack_count_characters(buf_text(&source.action_id)) <= ID_CHARACTERS_MAX &&
+        slack_count_characters(buf_text(&source.value)) <= VALUE_CHARACTERS_MAX;
     if (json_is_object(json_object_get(button, "confirm"))) {
         slack_content_warn(content, "confirm");
     }

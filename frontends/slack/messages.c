@@ -4,6 +4,7 @@
 
 #include "base/unconst.h"
 #include "common/transcript.h"
+#include "markup/markup.h"
 #include "markup/plain.h"
 #include "slack/message_json.h"
 #include "slack/objects.h"
@@ -108,14 +109,16 @@ static void on_authors(struct exchange *exchange)
 {
     struct slack_messages *messages = exchange->owner;
     struct slack_drafts *drafts = messages->drafts;
-    if (!has_response(exchange)) {
+    if (client_has_reason(&exchange->status, "ACCOUNTS_DISABLED")) {
+        exchange->status = (struct dispatch_status){0}; /* then nobody is a bot */
+    } else if (!has_response(exchange)) {
         return;
     }
     const Raftogram__V1__GetUsersResponse *found = exchange->response;
     messages->list = json_array();
     for (size_t i = 0; i < drafts->count; i++) {
         struct slack_draft *draft = &drafts->items[i];
-        for (size_t k = 0; k < found->n_users && !draft->is_from_bot; k++) {
+        for (size_t k = 0; found != NULL && k < found->n_users && !draft->is_from_bot; k++) {
             draft->is_from_bot =
                 found->users[k]->is_bot &&
                 strcmp(found->users[k]->user_id, transcript_writer(draft->message)) == 0;
@@ -158,7 +161,7 @@ static void on_channel(struct exchange *exchange)
         const char *name = slack_channel_name(channel);
         struct buf reference = {0};
         buf_printf(&reference, "#%s|", slack_channel_id(channel).text);
-        slack_append_escaped(strchr(name, '\n') == NULL ? name : "", &reference);
+        mrkdwn_escape(bytes_of_text(strchr(name, '\n') == NULL ? name : ""), &reference);
         drafts->lacks_memory |= json_object_iter_set_new(drafts->channels, drafts->channel_at,
                                                          slack_take_string(&reference)) != 0;
     }

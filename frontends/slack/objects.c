@@ -5,10 +5,20 @@
 #include "markup/markup.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 
 #define ASSIGNED_PREFIX "channel-" /* of the ids that CreateChannel makes */
 
 /* ---- strings ---- */
+
+size_t slack_count_characters(const char *text)
+{
+    size_t count = 0;
+    for (; *text != '\0'; text++) {
+        count += (*text & 0xc0) != 0x80;
+    }
+    return count;
+}
 
 void slack_append_utf8(struct bytes text, struct buf *out)
 {
@@ -22,17 +32,6 @@ void slack_append_utf8(struct bytes text, struct buf *out)
         buf_append(out, data + at, size);
         buf_append_text(out, size == 0 ? "\uFFFD" : "");
         at += size > 0 ? size : 1;
-    }
-}
-
-void slack_append_escaped(const char *text, struct buf *out)
-{
-    for (; *text != '\0'; text++) {
-        if (*text == '&' || *text == '<' || *text == '>') {
-            buf_append_text(out, *text == '&' ? "&amp;" : *text == '<' ? "&lt;" : "&gt;");
-        } else {
-            buf_append_byte(out, (uint8_t)*text);
-        }
     }
 }
 
@@ -61,7 +60,7 @@ static json_t *string_of(const char *text)
 json_t *slack_plain_json(const char *text)
 {
     struct buf escaped = {0};
-    slack_append_escaped(text, &escaped);
+    mrkdwn_escape(bytes_of_text(text), &escaped);
     return slack_take_string(&escaped);
 }
 
@@ -149,6 +148,25 @@ const char *slack_channel_type(const Raftogram__V1__Channel *channel)
         return channel->n_member_ids <= 2 ? "im" : "mpim";
     }
     return channel->is_private ? "group" : "channel";
+}
+
+static int compare_with_channel(const void *id, const void *channel)
+{
+    return strcmp(id, (*(Raftogram__V1__Channel *const *)channel)->channel_id);
+}
+
+bool slack_is_member(const Raftogram__V1__Channel *channel, const char *user_id,
+                     const Raftogram__V1__ListChannelsResponse *joined)
+{
+    for (size_t i = 0; i < channel->n_member_ids; i++) {
+        if (strcmp(channel->member_ids[i], user_id) == 0) {
+            return true; /* also if they have hidden it */
+        }
+    }
+    return (channel->is_private && channel->is_archived) ||
+           (joined->n_channels > 0 &&
+            bsearch(channel->channel_id, (const void *)joined->channels, joined->n_channels,
+                    sizeof(Raftogram__V1__Channel *), compare_with_channel) != NULL);
 }
 
 static json_t *name_json(const Raftogram__V1__Channel *channel)

@@ -7,11 +7,16 @@
 #include "json/json.h"
 
 #define SLACK_FILES_PATH "/slack/files/"
+#define SLACK_OBJECT_BYTES 4096 /* about the memory of a user or a conversation */
 
 json_t *slack_user_json(const Raftogram__V1__User *user);
 /* `self_id` is the caller. */
 json_t *slack_conversation_json(const Raftogram__V1__Channel *channel, const char *self_id,
                                 bool is_member);
+/* `joined` is a page of the user's joined channels that covers this one. Such a page has no
+ * archived channel, so nobody counts as a member of a public one. */
+bool slack_is_member(const Raftogram__V1__Channel *channel, const char *user_id,
+                     const Raftogram__V1__ListChannelsResponse *joined);
 /* The `name` of a conversation. It is a view into the channel. */
 const char *slack_channel_name(const Raftogram__V1__Channel *channel);
 /* An event's `channel_type`: "channel", "group", "im" or "mpim". */
@@ -26,9 +31,9 @@ json_t *slack_string_json(struct bytes text);
 /* A reaction's name, such as "+1::skin-tone-2". One that is no known emoji is its own name. */
 json_t *slack_reaction_json(struct bytes payload);
 
+size_t slack_count_characters(const char *text);
 /* The parts of these, on a buffer. */
 void slack_append_utf8(struct bytes text, struct buf *out);
-void slack_append_escaped(const char *text, struct buf *out);
 /* As slack_string_json(), and finishes the buffer. NULL if that has failed. */
 json_t *slack_take_string(struct buf *text);
 /* Adds the members of `more` to `object`, and returns it. Takes ownership of both, and returns NULL

@@ -109,6 +109,8 @@ struct markup_dialect {
 /* Appends a text in Slack's markup. Without `has_marks`, only its links and escapes count. */
 void mrkdwn_append(const json_t *value, bool has_marks, const struct markup_dialect *dialect,
                    struct buf *out);
+/* Appends a text with "&amp;", "&lt;" and "&gt;" as their signs. */
+void mrkdwn_unescape(struct bytes text, struct buf *out);
 /* These append nothing if the value is not of their format. */
 void slack_append_message(const json_t *root, const struct markup_dialect *dialect,
                           struct buf *out);
@@ -116,6 +118,9 @@ void slack_append_attachments(const json_t *attachments, const struct markup_dia
                               struct buf *out);
 
 /* ---- to_mrkdwn.c ---- */
+
+/* The reverse of mrkdwn_unescape(). */
+void mrkdwn_escape(struct bytes text, struct buf *out);
 
 struct mrkdwn_references {
     /* Gets what follows an "@" or a "#", as it is written. If that refers to something, it appends

@@ -47,7 +47,7 @@ static const char *find(const char *at, const char *end, const char *signs)
     return at;
 }
 
-static void append_unescaped(struct bytes text, struct buf *out)
+void mrkdwn_unescape(struct bytes text, struct buf *out)
 {
     static const struct {
         const char *escape;
@@ -72,7 +72,7 @@ static void append_unescaped(struct bytes text, struct buf *out)
 static void append_plain(struct span span, struct bytes text, struct buf *out)
 {
     const size_t start = out->size;
-    append_unescaped(text, out);
+    mrkdwn_unescape(text, out);
     if (!span.is_code && !span.is_verbatim) {
         markup_escape(start, MARKUP_PLAIN, out);
     }
@@ -135,7 +135,7 @@ static const char *take_joiner(struct span span, const char *at, struct buf *out
     const char *end = NULL;
     const struct bytes sign = find_guarded(span, at, &end);
     const size_t start = out->size;
-    append_unescaped(sign, out);
+    mrkdwn_unescape(sign, out);
     markup_escape(start, MARKUP_LITERAL, out);
     if (sign.size == 0 && !is_one_of(end, span.end, "*_~") &&
         !(at > span.begin && is_one_of(at - 1, at, "*_~"))) {
@@ -150,12 +150,12 @@ static const char *take_joiner(struct span span, const char *at, struct buf *out
 static void append_link(struct span span, struct bytes target, struct bytes label, struct buf *out)
 {
     if (span.is_code) {
-        append_unescaped(label.size > 0 ? label : target, out);
+        mrkdwn_unescape(label.size > 0 ? label : target, out);
         return;
     }
     struct buf url = {0};
     size_t start = out->size;
-    append_unescaped(target, &url);
+    mrkdwn_unescape(target, &url);
     if (!bytes_equal(target, label)) {
         append_plain(span, label, out);
     }
@@ -171,7 +171,7 @@ void mrkdwn_append_reference(const struct markup_dialect *dialect, char sign, st
     if (label.size == 0 || *(const char *)label.data != sign) {
         buf_append_byte(&name, (uint8_t)sign);
     }
-    append_unescaped(label.size > 0 ? label : id, &name);
+    mrkdwn_unescape(label.size > 0 ? label : id, &name);
     if (dialect != NULL && dialect->append_reference != NULL) {
         dialect->append_reference(dialect->context, sign, id, buf_bytes(&name), out);
     } else {
@@ -249,7 +249,7 @@ static void append_code(struct span span, const char *begin, const char *end, st
     span = part_of(span, begin, end);
     span.is_code = true;
     if (is_from_hook(span.dialect)) {
-        append_unescaped(bytes_of(begin, end), out);
+        mrkdwn_unescape(bytes_of(begin, end), out);
     } else {
         append_span(span, false, out);
     }
@@ -426,7 +426,7 @@ static const char *take_block_signs(struct span span, const char *at, struct buf
     } else if (next > digits && is_one_of(next, end, " ")) {
         sign = next + 1;
     }
-    append_unescaped(bytes_of(at, sign), out);
+    mrkdwn_unescape(bytes_of(at, sign), out);
     return sign;
 }
 

@@ -31,6 +31,11 @@ static void append_escaped(const char *at, const char *end, struct buf *out)
     }
 }
 
+void mrkdwn_escape(struct bytes text, struct buf *out)
+{
+    append_escaped(text.data, (const char *)text.data + text.size, out);
+}
+
 static const char *find_token(const char *at, const char *end, enum plain_token token)
 {
     const char *found = memchr(at, (int)token, (size_t)(end - at));

@@ -178,6 +178,25 @@ static bool has_row(const struct user_rows *rows, const char *id)
     return false;
 }
 
+/* An admin may name an enabled person by "mailto:" and an address that nobody else has. */
+static int add_named_row(struct user_rows *rows, const char *name)
+{
+    static const char scheme[] = "mailto:";
+    if (!rows->is_admin || strncmp(name, scheme, strlen(scheme)) != 0 ||
+        strchr(name, '@') == NULL) {
+        return has_row(rows, name) ? 0 : add_row(rows, bytes_of_text(name));
+    }
+    struct buf memory = {0};
+    struct account account;
+    int rc = chat_find_login(rows->work->dispatch->chat, bytes_of_text(name + strlen(scheme)),
+                             &memory, &account);
+    if (rc == 0) {
+        rc = add_row(rows, account.id);
+    }
+    buf_finish(&memory);
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
 static void get_users_read(struct work *work)
 {
     const Raftogram__V1__GetUsersRequest *request = (const void *)work->call->request;
@@ -187,8 +206,7 @@ static void get_users_read(struct work *work)
     }
     int rc = 0;
     for (size_t i = 0; i < request->n_user_ids && rc == 0; i++) {
-        const char *id = request->user_ids[i];
-        rc = has_row(rows, id) ? 0 : add_row(rows, bytes_of_text(id));
+        rc = add_named_row(rows, request->user_ids[i]);
     }
     Raftogram__V1__GetUsersResponse response = RAFTOGRAM__V1__GET_USERS_RESPONSE__INIT;
     response.n_users = rows->count;
