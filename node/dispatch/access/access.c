@@ -247,7 +247,8 @@ static bool decide_right(const struct question *question, uint32_t right, struct
 
 static bool decide(const struct question *question, struct bytes target)
 {
-    return access_admits_app(question->dispatch, question->principal, question->method) ||
+    return access_admits_app(question->dispatch, question->rules, question->principal,
+                             question->method) ||
            decide_right(question, question->method->right, target);
 }
 

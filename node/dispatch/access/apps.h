@@ -6,9 +6,10 @@
 #include "auth/auth.h"
 #include "dispatch/dispatch.h"
 
-bool access_is_app(struct dispatch *dispatch, const struct principal *principal);
+bool access_is_app(struct dispatch *dispatch, const struct auth_rules *rules,
+                   const struct principal *principal);
 /* True if the method's row has METHOD_FOR_APPS, and the caller is an app. */
-bool access_admits_app(struct dispatch *dispatch, const struct principal *principal,
-                       const struct dispatch_method *method);
+bool access_admits_app(struct dispatch *dispatch, const struct auth_rules *rules,
+                       const struct principal *principal, const struct dispatch_method *method);
 
 #endif

@@ -130,7 +130,7 @@ bool dispatch_offers(struct dispatch *dispatch, const struct principal *principa
     struct auth_rules *rules = auth_acquire(dispatch->options.auth);
     uint32_t rights = AUTH_READ | auth_cluster_rights(rules, principal);
     if ((rights & (AUTH_PRIVATE_CREATE | AUTH_PRIVATE_ACCESS)) != 0 ||
-        access_is_app(dispatch, principal)) {
+        access_is_app(dispatch, rules, principal)) {
         rights |= AUTH_SEND;
     }
     struct auth_grants grants;
@@ -139,8 +139,10 @@ bool dispatch_offers(struct dispatch *dispatch, const struct principal *principa
             rights |= auth_grant_at(&grants, false, i).rights;
         }
     }
+    const bool is_offered =
+        (rights & method->right) != 0 || access_admits_app(dispatch, rules, principal, method);
     auth_release(rules);
-    return (rights & method->right) != 0 || access_admits_app(dispatch, principal, method);
+    return is_offered;
 }
 
 void dispatch_append_all_roles(struct dispatch *dispatch, const struct principal *principal,

@@ -9,7 +9,7 @@ static enum node_outcome check_creation(const struct trial *trial, const struct 
     const enum node_outcome outcome = trial_check_target(trial, command);
     return outcome != NODE_OK && (command->flags & CONVERSATION_IS_DIRECT) != 0 &&
                    command->reach == 0 &&
-                   access_admits_app(trial->dispatch, trial->principal, trial->method)
+                   access_admits_app(trial->dispatch, trial->rules, trial->principal, trial->method)
                ? NODE_OK
                : outcome;
 }
