@@ -7,6 +7,7 @@
 #include <ctype.h>
 #include <strings.h>
 
+#define SIGN_WEIGHT 16 /* an empty object and its comma take about 250 bytes */
 #define NO_PROBLEM ((struct slack_problem){0})
 #define NO_MEMORY ((struct slack_problem){"ratelimited", "this node is short of memory"})
 #define TOO_MANY ((struct slack_problem){"invalid_arguments", "there are over 100 arguments"})
@@ -328,6 +329,28 @@ json_t *slack_request_parse(const struct slack_request *request, struct slack_pr
         return NULL;
     }
     return arguments;
+}
+
+/* Counts the signs that begin a value, also percent-encoded: ",", ":", "[" and "{". */
+static size_t weigh(struct bytes text)
+{
+    const char *data = text.data;
+    size_t signs = 0;
+    for (size_t i = 0; i < text.size; i++) {
+        if (data[i] == '%' && i + 2 < text.size) {
+            const int high = (uint8_t)data[i + 1];
+            const int low = tolower((uint8_t)data[i + 2]);
+            signs += (high == '2' && low == 'c') || (high == '3' && low == 'a') ||
+                     ((high == '5' || high == '7') && low == 'b');
+        }
+        signs += data[i] == ',' || data[i] == ':' || data[i] == '[' || data[i] == '{';
+    }
+    return text.size + SIGN_WEIGHT * signs;
+}
+
+size_t slack_request_weight(const struct slack_request *request)
+{
+    return weigh(request->query) + weigh(request->body);
 }
 
 static void append_token(struct bytes token, struct buf *out)

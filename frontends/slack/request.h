@@ -30,6 +30,10 @@ void slack_request_token(const struct slack_request *request, struct buf *out);
  * the query's. NULL: `problem` says why. */
 json_t *slack_request_parse(const struct slack_request *request, struct slack_problem *problem);
 
+/* Returns the size of a plain text whose tree would be as large as that of the arguments. Each
+ * value takes far more than its text, and the tree lasts as long as the call. */
+size_t slack_request_weight(const struct slack_request *request);
+
 /* Makes the members of a JSON body and those of a form alike. Scalars become strings, null is
  * removed, and attachments, blocks, files and metadata are parsed if they are strings with JSON. */
 struct slack_problem slack_request_normalize(json_t *arguments);

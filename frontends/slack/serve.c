@@ -137,7 +137,7 @@ void slack_read_arguments(struct slack_call *call, slack_step *next)
 {
     struct served *served = slack_state(call, &served_kind);
     const struct client_host *host = call->session->host;
-    const size_t bytes = client_tree_bytes(host, served->body.size + served->request.query.size);
+    const size_t bytes = client_tree_bytes(host, slack_request_weight(&served->request));
     if ((call->is_large && !keep_head(served)) ||
         !budget_take_for(host->memory, client_owner(call->session), BUDGET_CALL, bytes)) {
         slack_fail(call, "ratelimited", "this node has no memory left for this caller");

@@ -47,6 +47,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     slack_request_token(&request, &token);
     CHECK(token.size <= SLACK_TOKEN_BYTES_MAX);
     buf_finish(&token);
+    CHECK(slack_request_weight(&request) >= request.body.size);
 
     struct slack_problem problem;
     json_t *arguments = slack_request_parse(&request, &problem);

@@ -66,6 +66,7 @@ files: {quota: 1GiB, quota_per_user: ${BYTES_PER_DAY}}
 webhooks: {max_incoming_per_user: 500, max_outgoing_per_user: 100, allowed_hosts: ["${this.receiverHost}"]}
 push: {contact: "mailto:admin@example.com", allowed_hosts: ["${this.receiverHost}"], delay: 100ms}
 ${this.relay.section()}search: {enabled: true}
+slack: {enabled: true}
 http: {public_url: "http://${this.node.http}/"}
 auth:
   mode: required

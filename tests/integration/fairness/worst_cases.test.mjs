@@ -5,8 +5,10 @@ import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { DAEMON } from '../lib/paths.mjs';
+import { callSlack } from '../lib/slack.mjs';
 import { WsClient } from '../lib/websocket.mjs';
 import { RESPONSE_MS, flood } from './calls.mjs';
+import { SLACK_CASES } from './slack_cases.mjs';
 import { base64, privateChannels, publicChannel, times } from './states.mjs';
 import { BYTES_PER_DAY, MEMORY_BYTES, MIB, Workspace } from './workspace.mjs';
 import { CALLS, WORST_CASES } from './worst_cases.mjs';
@@ -73,21 +75,30 @@ function countStatuses(name, first, last) {
     .map((series) => [series.split('"')[3], last[series] - (first[series] ?? 0)]).filter(([, count]) => count > 0));
 }
 
-for (const [name, build] of Object.entries(WORST_CASES)) {
+/** @type {(first: Record<string, number>, last: Record<string, number>) => Record<string, number>} */
+function countSlackCalls(first, last) {
+  const count = last.slack_calls_total - first.slack_calls_total;
+  return count > 0 ? { OK: count } : {};
+}
+
+for (const [name, build] of Object.entries({ ...SLACK_CASES, ...WORST_CASES })) {
+  const isSlack = name in SLACK_CASES;
   test(`a member who repeats ${name} harms nobody else`, { timeout: 300_000 }, async (t) => {
     const disconnect = () => workspace.closers.splice(0).forEach((close) => close());
     t.after(disconnect);
     if (!isSanitized) await workspace.restartIfGrown();
-    const method = workspace.methods.get(methodOf(name));
+    const method = isSlack ? { name, path: `/slack/api/${name}` } : workspace.methods.get(methodOf(name));
     // An admin has no daily allowance, and so builds at once what takes a member days.
     const member = await workspace.join('admin');
     const { request, check = () => true, calls = CALLS, token = () => member.token, refusal, mayFail = [],
-      protocols = method.isStream ? ['grpc'] : ['ws', 'grpc', 'ws', 'connect'] } = await build(member);
+      protocols = method.isStream ? ['grpc'] : ['ws', 'grpc', 'ws', 'connect'] } =
+      { ...await build(member), ...isSlack && { protocols: ['connect'] } }; // the same POST of JSON
     await workspace.admin.call('SetRoles', { userId: member.userId, roles: ['member'] });
     const [first, ...repeats] = times(calls, (i) => ({ token: token(i), request: typeof request === 'function' ? request(i) : request }));
     await workspace.idle();
     const storeBefore = await workspace.storeBytes();
-    const firstCall = member.callOnce(method.name, first.request, first.token);
+    const firstCall = isSlack ? callSlack(workspace.node, first.token, name, first.request)
+      : member.callOnce(method.name, first.request, first.token);
     if (refusal) await assert.rejects(firstCall, { code: refusal });
     else assert.ok(check(await firstCall), 'the response is that of the worst case');
 
@@ -105,7 +116,8 @@ for (const [name, build] of Object.entries(WORST_CASES)) {
     disconnect();
     await workspace.idle();
     const stored = await workspace.storeBytes() - storeBefore;
-    const statuses = countStatuses(method.name, metricsBefore, await workspace.metrics());
+    const metrics = await workspace.metrics();
+    const statuses = isSlack ? countSlackCalls(metricsBefore, metrics) : countStatuses(method.name, metricsBefore, metrics);
     const held = Math.max(...memory) - memory[0];
 
     t.diagnostic(`growth: memory ${Math.round(held / MIB)} MiB, store ${Math.round(stored / MIB)} MiB, ${JSON.stringify(statuses)}`);
