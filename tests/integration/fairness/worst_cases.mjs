@@ -327,12 +327,14 @@ const writes = {
     const userIds = await people(member);
     return { request: (i) => ({ userIds: userIds.slice(i, i + 8) }), check: ({ created }) => created };
   },
-  CreatePrivateChannel: async (member) => ({ request: { memberIds: await people(member) }, check: ({ channel }) => channel.memberCount > 1000 }),
-  async AddChannelMembers(member) {
-    const [ids, userIds] = await Promise.all([privateChannels(member, CALLS), people(member)]);
-    return { request: (i) => ({ channelId: ids[i], userIds }), check: ({ channel }) => channel.memberCount > 1000 };
+  async CreatePrivateChannel(member) { // a member can add the same people to only 50
+    return { request: { memberIds: await people(member) }, calls: LARGE_CALLS, check: ({ channel }) => channel.memberCount > 1000 };
   },
-  async 'AddChannelMembers to a public channel'(member) { // a member can add the same people to only 50
+  async AddChannelMembers(member) {
+    const [ids, userIds] = await Promise.all([privateChannels(member, LARGE_CALLS), people(member)]);
+    return { request: (i) => ({ channelId: ids[i], userIds }), calls: LARGE_CALLS, check: ({ channel }) => channel.memberCount > 1000 };
+  },
+  async 'AddChannelMembers to a public channel'(member) {
     const [ids, userIds] = await Promise.all([Promise.all(times(LARGE_CALLS, () => publicChannel(member, longId()))), people(member)]);
     return { request: (i) => ({ channelId: ids[i], userIds }), calls: LARGE_CALLS, check: ({ channel }) => channel.joinedCount > 1000 };
   },
