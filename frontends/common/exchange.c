@@ -82,8 +82,10 @@ static void conclude(struct exchange *exchange)
 {
     uint64_t retry_ns = net_now_ns(exchange->session->loop) + RETRY_INTERVAL_NS;
     bool is_wanted = !*exchange->is_abandoned;
-    if (is_wanted && client_is_transient(&exchange->status) &&
-        retry_ns < exchange->retry_until_ns) {
+    bool may_pass =
+        client_is_transient(&exchange->status) ||
+        (exchange->waits_for_rate && client_has_reason(&exchange->status, "RATE_LIMITED"));
+    if (is_wanted && may_pass && retry_ns < exchange->retry_until_ns) {
         net_timer_set(&exchange->timer, retry_ns);
     } else if (is_wanted && exchange->next != NULL) {
         exchange->next(exchange);

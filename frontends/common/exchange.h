@@ -16,6 +16,7 @@ struct exchange {
     uint64_t patience_ns; /* how long each call is repeated */
     bool reads_addressee; /* these two: see dispatch_call */
     bool reads_here;
+    bool waits_for_rate; /* a call is also repeated after RATE_LIMITED */
     /* The result of the last call. */
     struct dispatch_status status;
     void *response; /* the method's output, until the next call; NULL: it has failed */

@@ -3,8 +3,9 @@
 #include "base/log.h"
 #include "slack/socket/socket_internal.h"
 
-#define PATIENCE_NS (2 * NS_PER_S) /* then the bot's access has to be checked again */
-#define RETRY_NS (100 * NS_PER_MS)
+#define PATIENCE_NS (2 * NS_PER_S) /* of each call */
+/* Later attempts are described one by one, so that one event's failure cannot keep others back. */
+#define ATTEMPTS_TOGETHER 2
 
 void delivery_ask(struct socket *socket)
 {
@@ -64,7 +65,9 @@ static void describe(struct socket *socket)
     delivery->messages.channel = batch->origin != NULL ? batch->origin : batch->channel;
     delivery->messages.as_of = 0;
     if (is_message(event)) {
-        for (; delivery->next + count < batch->count && is_message(&event[count]); count++) {
+        const size_t count_max =
+            event->attempt >= ATTEMPTS_TOGETHER ? 1 : batch->count - delivery->next;
+        for (; count < count_max && is_message(&event[count]); count++) {
             entries[count] = event[count].entry;
         }
     } else {
@@ -113,26 +116,21 @@ static void on_described(struct exchange *exchange)
 {
     struct socket *socket = CONTAINER_OF(exchange, struct socket, delivery.exchange);
     struct delivery *delivery = &socket->delivery;
-    const uint64_t now_ns = net_now_ns(socket->session.loop);
     if (socket->is_closing) {
         end(socket);
     } else if (exchange->status.code == DISPATCH_OK) {
         send_described(socket);
         advance(socket);
-    } else if (exchange->status.code == DISPATCH_RESOURCE_EXHAUSTED &&
-               now_ns < delivery->since_ns + PATIENCE_NS) {
-        net_timer_set(&delivery->retry, now_ns + RETRY_NS);
     } else {
         log_debug("slack", "events cannot be described; they are repeated later",
                   LOG_STR("bot", socket_bot_id(socket)),
                   LOG_STR("error", exchange->status.message));
-        end(socket);
+        const bool is_alone =
+            delivery->batch->events[delivery->next].attempt >= ATTEMPTS_TOGETHER &&
+            !client_is_transient(&exchange->status);
+        delivery->next = is_alone ? delivery->next + 1 : delivery->batch->count;
+        advance(socket);
     }
-}
-
-static void on_retry(struct net_timer *timer)
-{
-    advance(CONTAINER_OF(timer, struct socket, delivery.retry));
 }
 
 void delivery_begin(struct socket *socket, struct slack_batch *batch)
@@ -143,7 +141,6 @@ void delivery_begin(struct socket *socket, struct slack_batch *batch)
     budget_charge(memory, &delivery->claim, client_owner(&socket->session), batch->bytes);
     delivery->batch = batch;
     delivery->next = 0;
-    delivery->since_ns = net_now_ns(socket->session.loop);
     delivery->is_asked = false;
     advance(socket);
 }
@@ -152,12 +149,11 @@ void delivery_init(struct socket *socket)
 {
     struct delivery *delivery = &socket->delivery;
     delivery->exchange.patience_ns = PATIENCE_NS;
+    delivery->exchange.waits_for_rate = true;
     exchange_init(&delivery->exchange, &socket->session, &socket->is_closing, on_described);
-    net_timer_init(&delivery->retry, socket->session.loop, on_retry);
 }
 
 void delivery_finish(struct socket *socket)
 {
-    net_timer_set(&socket->delivery.retry, NET_NEVER);
     exchange_finish(&socket->delivery.exchange);
 }

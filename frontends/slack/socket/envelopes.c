@@ -104,9 +104,10 @@ static json_t *message_json(const struct slack_event *event, json_t *message, js
         return json_pack("{s:s, s:b, s:O, s:O}", "subtype", "message_changed", "hidden", true,
                          "message", message, "previous_message", previous);
     }
-    const bool is_file_share = event->type == SLACK_EVENT_MESSAGE && event->entry->n_files > 0;
-    return merge(json_pack("{s:s*}", "subtype", is_file_share ? "file_share" : NULL),
-                 json_incref(message));
+    if (event->type == SLACK_EVENT_MENTION && event->entry->n_files > 0) {
+        (void)json_object_del(message, "subtype"); /* only a `message` is a file_share */
+    }
+    return json_incref(message);
 }
 
 static json_t *event_json(const struct slack_batch *batch, const struct slack_event *event,

@@ -12,7 +12,7 @@
 #include "ws/engine.h"
 
 #define SOCKET_PING_NS (10 * NS_PER_S) /* clients give up after 30 s without one */
-#define SOCKET_SILENCE_NS (40 * NS_PER_S)
+#define SOCKET_SILENCE_NS (25 * NS_PER_S)
 #define SOCKET_CLOSE_WAIT_NS (5 * NS_PER_S)
 #define SOCKET_ACK_BYTES_MAX (256u << 10)
 #define SOCKET_OPEN_INTERACTIONS_MAX 256 /* whose acknowledgements can still have a payload */
@@ -21,12 +21,10 @@
 struct delivery {
     struct slack_batch *batch; /* NULL: none */
     struct budget_claim claim;
-    uint64_t since_ns;
     size_t next;   /* the first event that is not sent */
     json_t *later; /* of a change: the message after it */
     struct slack_messages messages;
     struct exchange exchange;
-    struct net_timer retry;
     bool is_asked;
 };
 
