@@ -231,11 +231,9 @@ test('a direct channel that a bot opens for a private answer stays hidden', asyn
 test('an erasure removes interactions, and the rest survives a restart and is exported', async () => {
   const who = await addPerson('hal');
   const erased = await run(who, 'a', { text: 'regretted words' });
-  const { channel: empty } = await call('mod', 'OpenDirect', { userIds: [who] });
   await call('root', 'SetDisabled', { userId: who, isDisabled: true });
   await call('root', 'EraseUser', { userId: who, eraseMessages: true });
   await until('the erasure', async () => (await history('bot', erased.channelId))[0].isDeleted);
-  await say('mod', empty.channelId, 'too late', { aboutChannelId: 'a' }); // it must leave no record of the person
   const { channelId, sequence } = await run('ann', 'a', { text: 'kept words' });
   await say('bot', channelId, 'done', { aboutChannelId: 'a', buttons: [GO] });
   const stored = await history('ann', channelId);

@@ -1,5 +1,6 @@
 /* What the tests of processes cannot reach: the passing of time, commands that no handler makes,
  * and the accounting of bytes. */
+#include "chat/people/erasure.h"
 #include "chat/push/push_queries.h"
 #include "unit/chat/apps/interaction_fixture.h"
 
@@ -81,6 +82,23 @@ static void test_an_id_that_is_taken_opens_no_channel(void **state)
     fixture_close(&f);
 }
 
+static void test_an_answer_to_an_erased_person_writes_no_record(void **state)
+{
+    struct fixture f;
+    struct buf value = {0};
+    open_app(&f);
+    DONE(&f, creation(ROOM, LIST("ann\0bot"), CONVERSATION_IS_DIRECT));
+    ACCEPT(&f, disabling("ann", true));
+    erasure_change_encode(
+        &(struct erasure_change){.operation = ERASURE_BEGIN, .user_id = bytes_of_text("ann")},
+        &value);
+    DONE(&f, ((struct command){.kind = COMMAND_ERASURE, .value = keep_encoded(&value)}));
+    struct command command = answer("a");
+    command.about_reach = REACH_PRIVATE;
+    NO_EFFECT_OF(&f, command, COMMAND_OK);
+    fixture_close(&f);
+}
+
 /* Push and mail both ask this. */
 static void test_asides_are_no_news(void **state)
 {
@@ -152,6 +170,7 @@ int main(void)
         cmocka_unit_test(test_only_the_latest_channels_are_remembered),
         cmocka_unit_test(test_an_interaction_cannot_be_forged),
         cmocka_unit_test(test_an_id_that_is_taken_opens_no_channel),
+        cmocka_unit_test(test_an_answer_to_an_erased_person_writes_no_record),
         cmocka_unit_test(test_asides_are_no_news),
         cmocka_unit_test(test_retention_counts_extras_also_after_a_deletion),
         cmocka_unit_test(test_extras_need_format_11_and_are_rejected_if_cut_short),
