@@ -18,7 +18,12 @@ static void describe(const struct command *command, struct buf *out)
         leases += item.operation == SLACK_ACQUIRE;
         positions += item.operation == SLACK_ADVANCE;
     }
-    buf_printf(out, " leases=%zu positions=%zu", leases, positions);
+    if (leases > 0) {
+        buf_printf(out, " operation=acquire leases=%zu", leases);
+    }
+    if (positions > 0) {
+        buf_printf(out, " operation=advance positions=%zu", positions);
+    }
 }
 
 const struct command_type slack_commands[] = {
