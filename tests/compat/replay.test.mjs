@@ -13,8 +13,9 @@ import { writeHistory } from './lib/workload.mjs';
 const namesIn = (text, pattern) => [...new Set([...text.matchAll(pattern)].map(([, name]) => name.toLowerCase()))];
 
 // `-dump-log` shows no options of a file's command. Only a file in S3 has the operations that need is_of_bucket, and
-// lib/people.mjs checks that the upload of an import is accepted. Only files and hooks have a `share`.
-const UNSHOWN = ['is_import', 'is_of_bucket', 'share'];
+// lib/people.mjs checks that the upload of an import is accepted. Only files and hooks have a `share`. The upload of
+// lib/apps.mjs needs an `attempt`.
+const UNSHOWN = ['is_import', 'is_of_bucket', 'share', 'attempt'];
 
 // A pattern for each operation of the commands that have several. Those of `attend` are shown by their numbers.
 function operationsOf(release) {

@@ -12,6 +12,7 @@ import { MockS3 } from '../../integration/lib/s3.mjs';
 import { Browser } from '../../integration/lib/sign_on.mjs';
 import { Issuer, inSeconds } from '../../integration/lib/tokens.mjs';
 import { PushService } from '../../integration/lib/push_service.mjs';
+import { writeApps } from './apps.mjs';
 import { readAttention, writeAttention, writePush } from './attention.mjs';
 import { start, stop } from './builds.mjs';
 import { writeMail } from './mail.mjs';
@@ -71,7 +72,7 @@ search: {enabled: true}
 auth:
   mode: required
   jwt: {keys_dir: ${issuer.dir}}
-  accounts: {enabled: true, setup_code_file: ${saveSecret(cluster.dir, 'setup-code', SETUP_CODE)}}
+  accounts: {enabled: true, ${release.has('RenewSession') ? 'session_max: 365d, ' : ''}setup_code_file: ${saveSecret(cluster.dir, 'setup-code', SETUP_CODE)}}
   oidc: ${JSON.stringify(oidc)}
   roles:
     member: {channels: {"*": [read, send]}, conversations: [create]}
@@ -107,6 +108,8 @@ auth:
     if (release.has('EraseUser')) await writeLeaver(this);
     if (release.has('MoveFiles')) await writeStorage(this);
     if (release.has('SetEmail')) await writeMail(this);
+    if (release.has('RenewSession')) await this.renewal();
+    if (release.has('SetCommands')) await writeApps(this);
     if (release.has('RegisterPush')) await writePush(this);
     return this.outcomes;
   }
@@ -199,6 +202,11 @@ auth:
     assert.equal((await tab.finish(await tab.confirm(ticket, identity), claims)).userId, 'eve');
   }
 
+  async renewal() {
+    await this.acquire('renewed', 'nobody', 'Login', { userId: 'amy', password: PASSWORD });
+    await this.acquire('renewed', 'renewed', 'RenewSession');
+  }
+
   async preferences() {
     for (const [key, value] of [['theme', 'light'], ['draft', 'x'], ['theme', 'dark'], ['draft', '']]) await this.call('ben', 'SetPreference', { key, value });
   }
@@ -275,6 +283,7 @@ auth:
     const contents = { users: await client.call('ListUsers') };
     if (client.release.has('ImportUser')) contents.people = await readPeople(client);
     if (client.release.has('ListFileUsage')) contents.usage = await client.call('ListFileUsage');
+    if (client.release.has('ListCommands')) contents.commands = await client.call('ListCommands');
     for (const [userId, password] of Object.entries({ ben: NEW_PASSWORD, cat: PASSWORD })) {
       const reader = client.as(bearer((await people.nobody.call('Login', { userId, password })).token));
       for (const [name, channelId] of Object.entries(this.channels)) {
