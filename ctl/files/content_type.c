@@ -51,16 +51,22 @@ static bool is_text(struct bytes start)
     return end > 0;
 }
 
-/* A claim of a type that has a signature is wrong, since the content has none. */
-static bool is_informative(const char *claim)
+/* A type that has a signature is wrong for content that has none. */
+static bool needs_signature(const char *type)
 {
     for (size_t i = 0; i < sizeof(signatures) / sizeof(signatures[0]); i++) {
-        if (strncasecmp(claim, signatures[i].type, strlen(signatures[i].type)) == 0) {
-            return false;
+        if (strncasecmp(type, signatures[i].type, strlen(signatures[i].type)) == 0) {
+            return true;
         }
     }
-    return file_is_content_type(bytes_of_text(claim)) && strchr(claim, '/') != NULL &&
-           strcasecmp(claim, "text/plain") != 0 && strstr(claim, "/octet-stream") == NULL;
+    return false;
+}
+
+static bool is_informative(const char *claim)
+{
+    return !needs_signature(claim) && file_is_content_type(bytes_of_text(claim)) &&
+           strchr(claim, '/') != NULL && strcasecmp(claim, "text/plain") != 0 &&
+           strstr(claim, "/octet-stream") == NULL;
 }
 
 const char *content_type_of(const char *name, const char *claim, struct bytes start)
@@ -74,7 +80,7 @@ const char *content_type_of(const char *name, const char *claim, struct bytes st
         return claim;
     }
     const char *type = media_type_of_name(name);
-    if (type != NULL) {
+    if (type != NULL && !needs_signature(type)) {
         return type;
     }
     return is_text(start) || (claim != NULL && strcasecmp(claim, "text/plain") == 0)
