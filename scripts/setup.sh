@@ -242,6 +242,15 @@ setup_seaweedfs() {
     echo "$SEAWEEDFS" >"$stamp"
 }
 
+# The apps of tests/integration/slack/; Bolt for Python is among PYTHON_PACKAGES. slack-go is large, and compiles
+# faster without optimisation.
+setup_slack_apps() {
+    local dir=tests/integration/slack/apps
+    setup_packages "$dir"
+    go -C "$dir" build -buildvcs=false -gcflags='github.com/...=-N -l -dwarf=false' -ldflags='-s -w' \
+        -o "$PWD/$TOOLS/bin/slack-go-app"
+}
+
 setup_generators() {
     ensure_node
     setup_go
@@ -257,6 +266,7 @@ setup_tools() {
     setup_proxy nginx
     setup_proxy haproxy
     setup_seaweedfs
+    setup_slack_apps
 }
 
 # setup_common [PACKAGE...]: what all tests need, and these Debian packages.

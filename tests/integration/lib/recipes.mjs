@@ -10,6 +10,7 @@ import { needs, runs } from './needs.mjs';
 
 const NGINX_MAIN = `daemon off;
 master_process off;
+${process.getuid() === 0 ? 'user root; # a user namespace has no other' : ''}
 pid nginx.pid;
 events { worker_connections 2048; }
 http {

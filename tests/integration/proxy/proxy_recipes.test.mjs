@@ -110,6 +110,13 @@ function recipeTests(recipe) {
     assert.ok(!site.accessLog().includes(path));
   });
 
+  test("the tickets of Slack's API reach a node, and stay out of the access log", async () => {
+    for (const purpose of ['socket', 'upload', 'response']) assert.match(await textOf(await send(`slack/${purpose}/TICKET`)), /slack\.enabled/);
+    await textOf(await send('livez?after-tickets'));
+    await until('a later request in the log', () => site.accessLog().includes('livez?after-tickets'));
+    assert.ok(!site.accessLog().includes('TICKET'));
+  });
+
   test('events and Connect Subscribe deliver a message at once, and end when the client leaves', async () => {
     await call('CreateChannel', { channelId: 'live' });
     const subscribe = Buffer.from(JSON.stringify({ channelId: 'live' }));
