@@ -1,6 +1,7 @@
 // For each method that a member may call: the smallest requests that cause the most records, response bytes or work.
 import { PASSWORD } from '../lib/logins.mjs';
 import { codeIn } from '../lib/relay.mjs';
+import { SlackSocket } from '../lib/slack_socket.mjs';
 import { enableTotp } from '../lib/totp.mjs';
 import {
   PAYLOAD_BYTES, avatar, base64, channelOfNotices, controls, device, devices, followedThread, incomingHooks, largeChannels,
@@ -315,6 +316,19 @@ const writes = {
   async ListTrash(member) {
     await member.callAll('TrashChannel', (await privateChannels(member, 190)).map((channelId) => ({ channelId })));
     return { request: { limit: 1000 }, calls: LARGE_CALLS, check: isOver(1) };
+  },
+  async 'SendMessage to sockets that read nothing'(member) {
+    const channelId = await publicChannel(member);
+    const bots = await Promise.all(times(4, (i) => newBot(member, `deaf${i}`)));
+    for (const bot of bots) {
+      await bot.call('JoinChannel', { channelId });
+      for (const { ws } of await Promise.all(times(8, () => SlackSocket.open(member.workspace.node, bot.token)))) {
+        ws.pause();
+        member.workspace.closers.push(() => ws.terminate());
+      }
+    }
+    const mentioned = { userIds: bots.map(({ userId }) => userId) };
+    return { request: { channelId, mentioned, payload: base64(controls(PAYLOAD_BYTES)) }, calls: LARGE_CALLS };
   },
   JoinChannel: inEachChannel({}),
   SetChannelSettings: inEachChannel({ notify: 'ALL' }),

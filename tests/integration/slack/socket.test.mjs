@@ -59,6 +59,7 @@ async function leave(socket) {
 
 before(async () => {
   team = await Team.create({ size: 1, extra: 'slack: {enabled: true}\nfiles: {quota: 10MiB}', auth: `    person: {channels: {"*": [read, send]}, conversations: [create]}
+    owner: {channels: {"*": [read, manage]}, conversations: [create]}
     narrow: {channels: {"narrow*": [read, send]}}` });
   [node] = team.cluster.nodes;
   setClock(node, 0);
@@ -168,6 +169,27 @@ test('what is not acknowledged comes again, unless it was deleted or its access 
   await leave(second);
   assert.deepEqual(second.texts('message'), ['open']);
   assert.deepEqual(second.envelopes[0].payload, payload);
+});
+
+test('events outlast a move to a private channel, but not leaving and joining again', async (t) => {
+  const id = await addBot('moved');
+  await call('root', 'SetRoles', { userId: 'root', roles: ['admin', 'owner'] });
+  await call(id, 'JoinChannel', { channelId: 'a' });
+  const first = await connect(t, id, { acks: never });
+  await Promise.all([say('ann', id, 'sent'), say('ann', 'a', 'left')]);
+  await until('both', () => first.envelopes.length >= 2);
+  await leave(first);
+  await say('ann', id, 'waiting');
+  const { channelId } = (await call('root', 'MakeChannelPrivate', { channelId: id })).channel;
+  await call(id, 'LeaveChannel', { channelId: 'a' });
+  await say('ann', 'a', 'away');
+  await call(id, 'JoinChannel', { channelId: 'a' });
+  await Promise.all([say('root', channelId, 'private'), say('ann', 'a', 'back')]);
+  const second = await connect(t, id);
+  await Promise.all(['private', 'back'].map((text) => second.withText('message', text)));
+  await leave(second);
+  assert.deepEqual(second.texts('message').sort(), ['back', 'private', 'sent', 'waiting']);
+  assert.equal((await second.withText('message', 'sent')).payload.event_id, (await first.withText('message', 'sent')).payload.event_id);
 });
 
 test('a command and a press are answered by their acknowledgements, and are no messages', async (t) => {
