@@ -2,7 +2,7 @@
 // lacks that method: its list is read again every few seconds, a limited number of pages in a round.
 // Public channels beyond CHANNELS_MAX are loaded when they are searched for or opened.
 // With an account the list has only the joined channels. Others are known by name, and the open one is watched too.
-import { Status, isPassing } from '../raftogram.js';
+import { isPassing } from '../raftogram.js';
 import { isPrivateId, titleOf } from '../people/channel_names.js';
 import { directory } from '../people/directory.js';
 import { perFrame } from '../lib/dom.js';
@@ -28,7 +28,6 @@ const OTHERS_MAX = 1000;
 const MENTIONED_MAX = 100; // look-ups of #names in texts, in IDLE_MS
 const MISSES_MAX = 1000; // the oldest are forgotten
 const MISS_MS = 15 * 60_000;
-const INVALID_PARAMS = -32602;
 
 const collator = new Intl.Collator(undefined, { numeric: true, sensitivity: 'base' });
 
@@ -68,7 +67,6 @@ export class Channels {
   #readerId = ''; // of the watch
   #isListed = false; // the watch has listed every channel since it last connected
   #isJoinedOnly = false; // of the watch
-  #lacksHidden = false; // the same
   #others = new Map(); // channelId -> the record of a channel that is not listed
   #preview = null; // {channelId, watch}: the open channel, if it is not listed
   #slugs = { of: null, ids: new Map() }; // channel ids by name, for one state of #sorted
@@ -80,7 +78,7 @@ export class Channels {
 
   // onUpdate(channelId): the cluster reported a change of it. onLost(isLost): the private channels for whose id
   // isLost() is true can no longer be read. onGone(isGone): the same for public ones. onMoved(oldId, newId): one was
-  // made private. onWatched(changes): as the watch reports them.
+  // made private. onWatched(changes): as the watch reports them, also those of hidden channels.
   // wantsJoined(): whether to list only the joined ones. hasUnsentIn(channelId): whether the outbox has something for it.
   constructor({ client, memory, marks, person, wantsJoined, hasUnsentIn, isSendingIn, onChange, onUpdate, onLost, onGone, onMoved, onWatched }) {
     this.onWatched = onWatched;
@@ -116,7 +114,7 @@ export class Channels {
     }
     // Follows what was read and sent in another tab.
     window.addEventListener('storage', perFrame(() => this.#recountAll()));
-    client.on('hello', () => { if (!this.#watch || this.#lacksHidden) this.#startWatch(); }); // this may be a newer node
+    client.on('hello', () => { if (!this.#watch) this.#startWatch(); }); // this may be a newer node
     client.on('identity', () => { if (!this.#watch && client.state === 'open') this.#startWatch(); }); // or new roles
     directory.onChange(perFrame(() => this.#renameDirects()));
     client.on('leader', ({ hasQuorum }) => { if (hasQuorum) this.refresh(); });
@@ -367,10 +365,8 @@ export class Channels {
     this.refresh();
   }
 
-  // Private answers come through hidden channels. A node of an older release rejects that option.
-  #startWatch(withHidden = true) {
+  #startWatch() {
     this.#watch?.close();
-    this.#lacksHidden = !withHidden;
     this.#readerId = this.#person.name;
     this.#isJoinedOnly = this.wantsJoined();
     this.#isListed = false;
@@ -378,14 +374,10 @@ export class Channels {
     this.#watchPreview();
     this.#memory.accountLevels = this.#isJoinedOnly ? new Map() : null;
     const hasAccount = this.#isJoinedOnly || undefined; // without one, replies in threads count in the channel's badge
-    this.#watch = this.#client.watchChannels({ readerId: this.#readerId, joinedOnly: hasAccount, badgesOnly: hasAccount, withHidden: (withHidden && hasAccount) || undefined }, {
+    this.#watch = this.#client.watchChannels({ readerId: this.#readerId, joinedOnly: hasAccount, badgesOnly: hasAccount, withHidden: hasAccount }, {
       onState: () => { this.#isListed = false; },
       onChanges: (changes, watch) => this.#takeChanges(changes, watch),
-      onEnd: ({ code }) => {
-        if (withHidden && hasAccount && [Status.INVALID_ARGUMENT, INVALID_PARAMS].includes(code)) {
-          this.#startWatch(false);
-          return;
-        }
+      onEnd: () => {
         this.#watch = null;
         this.#isJoinedOnly = false;
         this.refresh();

@@ -186,19 +186,6 @@ test('a private answer that arrives out of view is pointed out, and leaves the p
   await see(page, '#messages .is-private:last-child', 'Not allowed');
 });
 
-test('the sidebar is still watched on a node that does not know withHidden', async () => {
-  const page = await scene.open(scene.ann, '#general');
-  const watches = [];
-  await interceptCalls(page, ({ id, params }, socket) => {
-    if (params?.badgesOnly) watches.push(params.withHidden);
-    if (params?.withHidden) socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: { code: -32602, message: 'unknown field' } }));
-    return params?.withHidden;
-  });
-  await until('a second watch', () => watches.length === 2);
-  assert.deepEqual(watches, [true, undefined]);
-  await see(page, '#channels', 'long');
-});
-
 test('a command is chosen and sent by touch', async () => {
   const browser = (await scene.open(scene.bob, '#general')).context().browser();
   const page = await scene.team.open(browser, scene.bob, '#general', { ...WITHOUT_WORKER, viewport: PHONE, hasTouch: true, isMobile: true });
