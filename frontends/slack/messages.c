@@ -3,6 +3,7 @@
 #include "slack/messages.h"
 
 #include "base/unconst.h"
+#include "common/errand.h"
 #include "common/transcript.h"
 #include "markup/markup.h"
 #include "markup/plain.h"
@@ -18,12 +19,16 @@
 #define CHANNELS_MAX 32              /* further words after a "#" stay text */
 #define ITEM_BYTES 2048              /* the memory of a message's JSON, apart from its content */
 #define REACTION_BYTES 512
+#define LOOP_BYTES_MAX (128u << 10) /* of that memory; more is converted on the parser's thread */
 
 struct slack_drafts {
     struct exchange *exchange;
     struct budget *memory;
     struct budget_claim claim;
     size_t charged_bytes;
+    struct errand errand;
+    exchange_step *work;
+    exchange_step *next;
     bool lacks_memory;
     size_t at; /* the present step's position */
     size_t call_count;
@@ -97,6 +102,34 @@ static bool has_response(struct exchange *exchange)
     return has_succeeded;
 }
 
+static void run_work(struct errand *errand)
+{
+    const struct slack_drafts *drafts = CONTAINER_OF(errand, struct slack_drafts, errand);
+    drafts->work(drafts->exchange);
+}
+
+static void on_worked(struct errand *errand)
+{
+    const struct slack_drafts *drafts = CONTAINER_OF(errand, struct slack_drafts, errand);
+    drafts->next(drafts->exchange);
+}
+
+/* `work` reads the texts, and makes no call. */
+static void work_on_texts(struct exchange *exchange, exchange_step *work, exchange_step *next)
+{
+    struct slack_drafts *drafts = drafts_of(exchange);
+    struct client_session *session = exchange->session;
+    if (drafts->charged_bytes <= LOOP_BYTES_MAX) {
+        work(exchange);
+        next(exchange);
+        return;
+    }
+    drafts->work = work;
+    drafts->next = next;
+    drafts->errand = (struct errand){.run = run_work, .done = on_worked};
+    errand_start(&drafts->errand, session->host->dispatch, session->loop, client_owner(session));
+}
+
 /* ---- authors, and the end ---- */
 
 static void end_without_memory(struct exchange *exchange)
@@ -105,15 +138,15 @@ static void end_without_memory(struct exchange *exchange)
     exchange_end(exchange);
 }
 
-static void on_authors(struct exchange *exchange)
+static void end(struct exchange *exchange)
+{
+    (drafts_of(exchange)->lacks_memory ? end_without_memory : exchange_end)(exchange);
+}
+
+static void make_list(struct exchange *exchange)
 {
     struct slack_messages *messages = exchange->owner;
     struct slack_drafts *drafts = messages->drafts;
-    if (client_has_reason(&exchange->status, "ACCOUNTS_DISABLED")) {
-        exchange->status = (struct dispatch_status){0}; /* then nobody is a bot */
-    } else if (!has_response(exchange)) {
-        return;
-    }
     const Raftogram__V1__GetUsersResponse *found = exchange->response;
     messages->list = json_array();
     for (size_t i = 0; i < drafts->count; i++) {
@@ -130,7 +163,16 @@ static void on_authors(struct exchange *exchange)
         }
         drafts->lacks_memory |= json_array_append_new(messages->list, object) != 0;
     }
-    (drafts->lacks_memory ? end_without_memory : exchange_end)(exchange);
+}
+
+static void on_authors(struct exchange *exchange)
+{
+    if (client_has_reason(&exchange->status, "ACCOUNTS_DISABLED")) {
+        exchange->status = (struct dispatch_status){0}; /* then nobody is a bot */
+    } else if (!has_response(exchange)) {
+        return;
+    }
+    work_on_texts(exchange, make_list, end);
 }
 
 static void read_authors(struct exchange *exchange)
@@ -196,7 +238,7 @@ static bool note_channel(void *context, struct bytes id, struct buf *out)
     return false;
 }
 
-static void read_channels(struct exchange *exchange)
+static void note_channels(struct exchange *exchange)
 {
     struct slack_drafts *drafts = drafts_of(exchange);
     const struct plain_options options = {.append_channel = note_channel, .context = drafts};
@@ -214,7 +256,6 @@ static void read_channels(struct exchange *exchange)
     drafts->lacks_memory |= buf_failed(&tokens);
     buf_finish(&tokens);
     drafts->channel_at = json_object_iter(drafts->channels);
-    read_channel(exchange);
 }
 
 /* ---- the roots of replies ---- */
@@ -271,7 +312,7 @@ static void read_roots(struct exchange *exchange)
             return;
         }
     }
-    read_channels(exchange);
+    work_on_texts(exchange, note_channels, read_channel);
 }
 
 static void begin_roots(struct exchange *exchange)

@@ -71,7 +71,8 @@ static void take_page(struct slack_call *call)
                 call, listing->list,
                 slack_conversation_json(channel, listing->user_id,
                                         slack_is_member(channel, listing->user_id, joined)));
-            slack_charge(call, SLACK_OBJECT_BYTES);
+            slack_charge(call, SLACK_OBJECT_BYTES +
+                                   2 * protobuf_c_message_get_packed_size(&channel->base));
         }
         (void)snprintf(listing->after, sizeof(listing->after), "%s", channel->channel_id);
     }
