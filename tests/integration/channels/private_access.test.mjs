@@ -1,19 +1,21 @@
 // Who can tell what about a private channel, one that is not a guest's, and one in the trash: every method, tool, IRC
-// command and HTTP route, on every protocol, from one table.
+// command, Slack method, socket event and HTTP route, on every protocol, from one table.
 // Long: each caller makes every call twice.
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { createFileRegistry, fromBinary } from '@bufbuild/protobuf';
 import { FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
-import { Refusal, Team, callOn, outcomeOf } from '../lib/accounts.mjs';
+import { Refusal, Team, bearer, callOn, outcomeOf } from '../lib/accounts.mjs';
 import { BUILD, ROOT, until } from '../lib/cluster.mjs';
 import { Conversations, base64, openStream, summaryOf } from '../lib/conversations.mjs';
 import { EventReader } from '../lib/events.mjs';
 import { download, grpcDownload, grpcUpload, upload } from '../lib/files.mjs';
 import { exchange } from '../lib/http.mjs';
 import { ALL_CAPS, IrcClient } from '../lib/irc.mjs';
+import { callSlack, slackId } from '../lib/slack.mjs';
+import { SlackSocket, kindOf } from '../lib/slack_socket.mjs';
 import { WsClient } from '../lib/websocket.mjs';
 import { callTool, request as requestMcp } from '../lib/mcp.mjs';
 
@@ -130,6 +132,53 @@ const TOOL_LISTS = {
   find_people: [{ query: 'bob' }],
 };
 
+// The same for Slack's methods. `at` names a message by the ts that needs no time.
+const slack = (more) => (channelId) => ({ channel: slackId('G', channelId), ...more });
+const at = (sequence, more) => {
+  const ts = `0000000000.00000${sequence}`;
+  return slack({ ts, timestamp: ts, message_ts: ts, ...more });
+};
+const [NO_SCOPE, NO_MESSAGE, NO_THREAD, WRONG_TYPE] = ['missing_scope', 'message_not_found', 'thread_not_found',
+  'method_not_supported_for_channel_type'].map((name) => `SLACK ${name}`);
+const SLACK_ON_CHANNEL = {
+  'chat.postMessage': [
+    [slack({ text: 'x' }), OK, NO_SCOPE, OK],
+    [(channel) => ({ channel, text: 'x' }), OK, NO_SCOPE, OK],
+    [slack({ text: 'x', thread_ts: '0000000000.000001' }), NO_THREAD, NO_SCOPE, OK],
+  ],
+  'chat.update': [[at(1, { text: 'x' }), NO_MESSAGE, NO_SCOPE, OK], [at(5, { text: 'x' }), 'SLACK cant_update_message', NO_SCOPE, OK]],
+  'chat.delete': [[at(1), NO_MESSAGE, NO_SCOPE, OK], [at(5), 'SLACK cant_delete_message', NO_SCOPE, OK]],
+  'chat.getPermalink': [[at(1), NO_MESSAGE, NO_SCOPE, OK]],
+  'conversations.info': [[slack(), OK, OK, OK], [(channel) => ({ channel: `#${channel}` }), OK, OK, OK]],
+  'conversations.history': [[slack(), OK, NO_SCOPE, OK], [slack({ oldest: '1', latest: '9999999999' }), OK, NO_SCOPE, OK]],
+  'conversations.replies': [[at(1), NO_THREAD, NO_SCOPE, OK], [at(5), OK, NO_SCOPE, OK]],
+  'conversations.members': [[slack(), OK, OK, OK]],
+  'conversations.open': [[slack(), WRONG_TYPE, WRONG_TYPE, WRONG_TYPE]],
+  'conversations.join': [[slack(), WRONG_TYPE, NO_SCOPE, WRONG_TYPE]],
+  'conversations.leave': [[slack(), OK, OK, OK]],
+  'conversations.invite': [[slack({ users: 'new' }), OK, OK, OK]],
+  'conversations.setTopic': [[slack({ topic: 'New' }), OK, NO_SCOPE, OK]],
+  'conversations.archive': [[slack(), NO_SCOPE, OK, OK]],
+  'reactions.add': [[at(1, { name: 'tada' }), NO_MESSAGE, NO_SCOPE, OK]],
+  'reactions.remove': [[at(1, { name: 'tada' }), NO_MESSAGE, NO_SCOPE, 'SLACK no_reaction']],
+  'reactions.get': [[at(1), NO_MESSAGE, NO_SCOPE, OK]],
+  'pins.add': [[at(1), NO_MESSAGE, NO_SCOPE, OK]],
+  'pins.remove': [[at(1), NO_MESSAGE, NO_SCOPE, 'SLACK no_pin']],
+};
+const TYPES = 'public_channel,private_channel,mpim,im';
+const SLACK_LISTS = {
+  'conversations.list': [{ types: TYPES }, { types: TYPES, limit: 1 }, { types: 'private_channel' }],
+  'users.conversations': [{ types: TYPES }, { types: TYPES, user: 'ann' }],
+  'conversations.info': [{ channel: `#${NAME}` }],
+};
+// These end with a look at the list of channels, so the audit log has no line that names one.
+const SLACK_FROM_LIST = ['conversations.info', 'conversations.open', 'conversations.leave'];
+// The test of an app covers these, and the events of its socket, which events.h lists.
+const SLACK_OF_APP = ['chat.postEphemeral', 'files.completeUploadExternal', 'conversations.create', 'apps.connections.open'];
+const SOCKET_EVENTS = { MESSAGE: 'message', CHANGE: 'message_changed', DELETION: 'message_deleted', REACTION: 'reaction_added',
+  REMOVED_REACTION: 'reaction_removed', MENTION: 'app_mention', COMMAND: 'slash_commands', PRESS: 'interactive' };
+const SLACK_UNRELATED = 'api.test auth.test team.info bots.info users.list users.info users.lookupByEmail files.getUploadURLExternal'.split(' ');
+
 // The same for IRC. `$` is the channel, and MSGID is one of its messages.
 const EVER = 'timestamp=2000-01-01T00:00:00.000Z timestamp=2999-01-01T00:00:00.000Z 50';
 const IRC_ON_CHANNEL = {
@@ -157,6 +206,7 @@ const IRC_UNRELATED = 'PING PONG CAP AUTHENTICATE PASS NICK USER QUIT MOTD AWAY 
 const ON_PART = {
   DownloadFile: [({ fileId }) => ({ fileId })],
   read_file: [({ fileId }) => ({ fileId })],
+  'files.info': [({ fileId }) => ({ file: slackId('F', fileId) })],
   DeleteHook: [({ hookId }) => ({ hookId })],
   AdoptHook: [({ hookId }) => ({ hookId })],
 };
@@ -165,7 +215,7 @@ const ON_PART = {
 const REFUSED_AT_ONCE = ['MakeChannelPrivate', 'CreateInvite'];
 
 // After one of these, the channel is of no use for another call.
-const FINAL = ['DeleteChannel', 'RemoveChannelMember', 'TrashChannel'];
+const FINAL = ['DeleteChannel', 'RemoveChannelMember', 'TrashChannel', 'conversations.leave', 'conversations.archive'];
 
 // For an outsider, these must respond as they did before there was a private channel. The only public one is `a`.
 const LISTS = {
@@ -208,7 +258,7 @@ const METHODS = new Map([...registry]
   .flatMap(({ methods }) => methods.map((method) => [method.name, method])));
 
 function protocolsOf(method) {
-  if (!METHODS.has(method)) return ['mcp'];
+  if (!METHODS.has(method)) return [method.includes('.') ? 'slack' : 'mcp'];
   const { methodKind, idempotency } = METHODS.get(method);
   if (methodKind === 'bidi_streaming') return ['grpc'];
   if (method === 'UploadFile' || method === 'DownloadFile') return ['grpc', 'http'];
@@ -263,9 +313,16 @@ async function overDownload(protocol, node, headers, request) {
   return response.text;
 }
 
+async function overSlack(node, { authorization = '' }, method, request) {
+  const response = await callSlack(node, authorization.replace('Bearer ', ''), method, request);
+  if (!response.ok) throw new Refusal('slack', response.error, JSON.stringify(response));
+  return response;
+}
+
 // Resolves to the response, or the first one of a stream.
 async function call(protocol, node, headers, method, request) {
   if (protocol === 'mcp') return callTool(node, headers, method, request);
+  if (protocol === 'slack') return overSlack(node, headers, method, request);
   if (protocol === 'events') return overEvents(node, headers, request);
   if (method === 'DownloadFile') return overDownload(protocol, node, headers, request);
   if (protocol === 'http') return upload(node, request.channelId, 'x', { name: request.name, headers });
@@ -309,11 +366,11 @@ async function differences(node, headers, table, real, never) {
 }
 
 async function assertAbsent(node, headers, channelId, exceptions = []) {
-  const table = Object.fromEntries(Object.entries({ ...ON_CHANNEL, ...TOOLS_ON_CHANNEL }).filter(([method]) => !exceptions.includes(method)));
+  const table = Object.fromEntries(Object.entries({ ...ON_CHANNEL, ...TOOLS_ON_CHANNEL, ...SLACK_ON_CHANNEL }).filter(([method]) => !exceptions.includes(method)));
   assert.deepEqual(await differences(node, headers, table, channelId, channelId.startsWith('pv') ? NEVER : 'never-made'), []);
 }
 
-const listsOf = (headers) => Promise.all(casesOf({ ...LISTS, ...TOOL_LISTS }).map(async ({ method, row, protocol }) =>
+const listsOf = (headers) => Promise.all(casesOf({ ...LISTS, ...TOOL_LISTS, ...SLACK_LISTS }).map(async ({ method, row, protocol }) =>
   ({ method, row, protocol, ...await observe(protocol, follower, headers, method, row) })));
 
 const stateOf = (channelId) => Promise.all([
@@ -328,7 +385,7 @@ async function closeSockets() {
 
 describe('a private channel', () => {
   before(async () => {
-    const extra = 'limits: {per_client: {connections: 1000}}\nsearch: {enabled: true}\nfiles: {quota: 1MiB}\nmcp: {enabled: true}';
+    const extra = 'limits: {per_client: {connections: 1000}}\nsearch: {enabled: true}\nfiles: {quota: 1MiB}\nmcp: {enabled: true}\nslack: {enabled: true}';
     team = await (await Conversations.create({ extra })).start();
     leader = team.cluster.knownLeader;
     [follower] = team.cluster.followersOf(leader);
@@ -353,7 +410,7 @@ describe('a private channel', () => {
     const { tools } = (await requestMcp(follower, team.operator, 'tools/list')).json.result;
     assert.deepEqual(tools.filter(({ name }) => !TOOLS_ON_CHANNEL[name] && !TOOL_LISTS[name]), []);
     assert.deepEqual(tools.filter(({ inputSchema }) => inputSchema.properties.channelId).map(({ name }) => name), Object.keys(TOOLS_ON_CHANNEL));
-    const rows = [...Object.keys({ ...ON_CHANNEL, ...LISTS, ...ON_PART }).filter((name) => !TOOL_LISTS[name]), ...ELSEWHERE, ...UNRELATED];
+    const rows = [...Object.keys({ ...ON_CHANNEL, ...LISTS, ...ON_PART }).filter((name) => !TOOL_LISTS[name] && !name.includes('.')), ...ELSEWHERE, ...UNRELATED];
     assert.deepEqual(rows.sort(), [...METHODS.keys()].sort());
     const commands = [...readFileSync(join(ROOT, 'frontends/irc/commands.c'), 'utf8').matchAll(/^ +\{"([A-Z]+)",/gm)].map(([, name]) => name);
     assert.deepEqual([...Object.keys({ ...IRC_ON_CHANNEL, ...IRC_LISTS }), ...IRC_UNRELATED].sort(), commands.sort());
@@ -363,6 +420,14 @@ describe('a private channel', () => {
       '../../node/services/organization/organization.h']
       .map((file) => readFileSync(join(ROOT, 'frontends/http', file), 'utf8')).join('').replace('"/" NOTIFICATIONS_STOP_PATH', '"/unsubscribe"');
     assert.deepEqual([...source.matchAll(/"(\/[^"]*)"/g)].map(([, path]) => path).sort(), Object.keys(ROUTES));
+  });
+
+  test('every Slack method and socket event has a row', () => {
+    const read = (...path) => readFileSync(join(ROOT, ...path), 'utf8');
+    const tables = readdirSync(join(ROOT, 'frontends/slack/methods')).map((file) => read('frontends/slack/methods', file).split('const struct slack_method ').at(-1));
+    const rows = [...Object.keys({ ...SLACK_ON_CHANNEL, ...SLACK_LISTS, ...ON_PART }).filter((name) => name.includes('.')), ...SLACK_OF_APP, ...SLACK_UNRELATED];
+    assert.deepEqual(rows.sort(), [...tables.join('').matchAll(/"(\w+\.[\w.]+)"/g)].map(([, name]) => name).sort());
+    assert.deepEqual(Object.keys(SOCKET_EVENTS), [...read('node/services/slack/events.h').matchAll(/^ +SLACK_EVENT_(\w+),/gm)].map(([, name]) => name));
   });
 
   test('is absent for outsiders and removed members, who change nothing and are not noticed', async (t) => {
@@ -433,7 +498,7 @@ describe('a private channel', () => {
       const channels = new Map();
       // The outsiders have used up the other follower's audit lines for refusals.
       const [node] = team.cluster.followersOf(leader).filter((other) => other !== follower);
-      await Promise.all(casesOf({ ...ON_CHANNEL, ...TOOLS_ON_CHANNEL }).map(async ({ method, row, protocol }) => {
+      await Promise.all(casesOf({ ...ON_CHANNEL, ...TOOLS_ON_CHANNEL, ...SLACK_ON_CHANNEL }).map(async ({ method, row, protocol }) => {
         const [request, ...outcomes] = row;
         const key = outcomes[column] === OK && FINAL.includes(method) ? Symbol('its own') : row;
         if (!channels.has(key)) channels.set(key, createChannel());
@@ -441,7 +506,7 @@ describe('a private channel', () => {
         const { outcome, text } = await observe(protocol, node, insiders[column], method, request(channelId));
         const where = `${method} ${JSON.stringify(request('ID'))} over ${protocol}`;
         if (outcome !== outcomes[column] || (!hasAccess && text.includes(SECRET))) wrong.push(`${where}: ${text}`);
-        if (!REFUSED_AT_ONCE.includes(method)) calls.push({ channelId, where });
+        if (![...REFUSED_AT_ONCE, ...SLACK_FROM_LIST].includes(method)) calls.push({ channelId, where });
       }));
       assert.deepEqual(wrong, []);
       if (subject === 'late') return;
@@ -485,7 +550,7 @@ describe('a private channel', () => {
     const { cluster } = team;
     await closeSockets();
     await Promise.all(cluster.nodes.map((node) => cluster.stopNode(node.index)));
-    for (const node of cluster.nodes) writeFileSync(node.configPath, cluster.config(node).replace(/^auth:[^]*/m, 'mcp: {enabled: true}\n'));
+    for (const node of cluster.nodes) writeFileSync(node.configPath, cluster.config(node).replace(/^auth:[^]*/m, 'mcp: {enabled: true}\nslack: {enabled: true}\n'));
     await team.start();
     [follower] = cluster.followersOf(cluster.knownLeader);
     await until('a connection', () => team.grpc(follower, {}, 'ListChannels'));
@@ -508,7 +573,7 @@ describe('a channel that somebody has used', () => {
 `;
   const NO_PARTS = { fileId: '0'.repeat(32), hookId: '0'.repeat(32) };
   const SHOWING = ['ListChannels', 'ListUnread', 'ListInbox', 'ListThreads', 'SearchMessages', 'WatchChannels',
-    'list_channels', 'list_inbox', 'search_messages', 'list_unread', 'list_threads'];
+    'list_channels', 'list_inbox', 'search_messages', 'list_unread', 'list_threads', 'conversations.list', 'users.conversations'];
   let ann;
   let annOnIrc;
   const deleted = {}; // a public and a private id
@@ -523,7 +588,7 @@ describe('a channel that somebody has used', () => {
   const untilLists = (headers, check) => until('the lists', async () => check(await listsOf(headers)) ?? true);
 
   before(async () => {
-    const extra = 'limits: {per_client: {connections: 1000}}\nsearch: {enabled: true}\nfiles: {quota: 1MiB}\nmcp: {enabled: true}';
+    const extra = 'limits: {per_client: {connections: 1000}}\nsearch: {enabled: true}\nfiles: {quota: 1MiB}\nmcp: {enabled: true}\nslack: {enabled: true}';
     team = await (await Team.create({ irc: true, auth: ROLES, extra })).start();
     leader = team.cluster.knownLeader;
     [follower] = team.cluster.followersOf(leader);
@@ -569,7 +634,7 @@ describe('a channel that somebody has used', () => {
     const channelId = await create(publicId);
     const { parts, secret } = await fill(channelId, userId, headers);
     await untilLists(headers, (shown) =>
-      assert.deepEqual(SHOWING.filter((name) => !shown.some(({ method, text }) => method === name && text.includes(channelId))), []));
+      assert.deepEqual(SHOWING.filter((name) => !shown.some(({ method, text }) => method === name && [channelId, slackId('', channelId)].some((id) => text.includes(id)))), []));
     assert.equal(await call('http', follower, headers, 'DownloadFile', parts), SECRET);
 
     const open = (method, request) => Promise.all(['grpc', 'connect', 'ws'].map((protocol) => openStream(team, protocol, follower, headers, method, request)));
@@ -646,6 +711,57 @@ describe('a channel that somebody has used', () => {
     const targets = async (caller) => (await team.call(caller, 'ListAdminEvents', {})).events.map(({ target }) => target);
     assert.deepEqual([(await targets(headers)).includes(newId), (await targets(await team.join('kim', ['keeper']))).includes(newId)], [false, true]);
     await remove(newId);
+  });
+
+  test("is absent for an app that was removed: from Slack's methods, files and every event of its socket", async (t) => {
+    await team.call(team.root, 'CreateBot', { userId: 'app', roles: ['plain'] });
+    await team.call(team.root, 'SetCommands', { botId: 'app', commands: [{ name: 'go' }] });
+    const { token } = await team.call(team.root, 'CreateToken', { userId: 'app', name: 'test' });
+    const headers = bearer(token);
+    const channelId = await create();
+    const { parts } = await fill(channelId, 'app', headers);
+    const buttons = [{ actionId: 'go', label: 'Go' }];
+    const asked = await team.call(headers, 'SendMessage', { channelId, payload: base64(SECRET), buttons });
+    const socket = await SlackSocket.open(follower, token);
+    t.after(() => socket.ws.terminate());
+    async function causeEvents(text) {
+      const send = async (kind, targetSequence, payload = '') => (await byAnn('SendMessage', { channelId, kind, targetSequence, payload: base64(payload) })).sequence;
+      const sequence = await send('MESSAGE', 0, `@app ${text}`);
+      await send('EDIT', sequence, `@app ${text}!`);
+      const reaction = await send('REACTION', asked.sequence, '👍');
+      await byAnn('RunCommand', { channelId, name: 'go' });
+      await byAnn('PressButton', { channelId, sequence: asked.sequence, actionId: 'go' });
+      return () => Promise.all([send('DELETE', reaction), send('DELETE', sequence)]);
+    }
+    const kinds = Object.values(SOCKET_EVENTS);
+    const isUndoing = (kind) => /deleted|removed/.test(kind);
+    const undo = await causeEvents(SECRET);
+    for (const kind of kinds.filter((each) => !isUndoing(each))) await socket.next(kind);
+    await undo();
+    for (const kind of kinds.filter(isUndoing)) await socket.next(kind);
+
+    await byAnn('RemoveChannelMember', { channelId, userId: 'app' });
+    const seen = new Set(socket.envelopes.map(({ payload }) => payload.event_id ?? payload.trigger_id));
+    const later = () => socket.envelopes.filter(({ payload }) => !seen.has(payload.event_id ?? payload.trigger_id));
+    await (await causeEvents('afterwards'))();
+    await byAnn('SendMessage', { channelId: 'a', payload: base64('@app last') });
+    await until('the command, the press and the last mention', () => later().length >= 3);
+    await assertAbsent(follower, headers, channelId);
+    // A person's command or press is a message to the app. It tells where it happened, and nothing about that place.
+    assert.deepEqual(later().map(kindOf).filter((kind) => kind !== 'channel_leave').sort(), ['app_mention', 'interactive', 'slash_commands']);
+    assert.doesNotMatch(JSON.stringify(later()), new RegExp(`${NAME}|${SECRET}|afterwards`));
+
+    assert.deepEqual(await differences(follower, headers, { 'files.info': ON_PART['files.info'] }, parts, NO_PARTS), []);
+    const fetchFile = async ({ fileId }) => (await exchange(follower, `/slack/files/${slackId('F', fileId)}/said.txt`, { headers })).status;
+    assert.deepEqual([await fetchFile(parts), await fetchFile(NO_PARTS)], [404, 404]);
+    const { upload_url: url, file_id: id } = await overSlack(follower, headers, 'files.getUploadURLExternal', { filename: 'x', length: 1 });
+    assert.equal((await exchange(follower, new URL(url).pathname, { method: 'POST', body: 'x' })).status, 200);
+    const share = (into) => ({ files: [{ id }], channel_id: slackId('G', into) });
+    const table = { 'files.completeUploadExternal': [share], 'chat.postEphemeral': [slack({ text: 'x', user: 'bob' })] };
+    assert.deepEqual(await differences(follower, headers, table, channelId, NEVER), []);
+    await byAnn('UpdateChannel', { channelId, name: 'unlisted' });
+    assert.equal((await overSlack(follower, headers, 'conversations.create', { name: 'unlisted', is_private: true })).ok, true);
+    await remove(channelId);
   });
 
   for (const [kind, publicId] of [['public', 'not-for-tia'], ['private']]) {

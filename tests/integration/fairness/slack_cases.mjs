@@ -1,7 +1,9 @@
 // The worst cases of Slack's methods. Each is a chain of our own methods, so these are the longest chains and the
 // largest responses that the frontend holds.
 import { slackId, tsOf } from '../lib/slack.mjs';
-import { PAYLOAD_BYTES, largeMessages, people, publicChannel, quotes, send, times } from './states.mjs';
+import {
+  PAYLOAD_BYTES, base64, largeChannels, largeMessages, longThread, people, privateChannels, publicChannel, quotes, send, times,
+} from './states.mjs';
 
 const CALLS = 49;
 
@@ -36,6 +38,38 @@ const onLargeMessage = (sequence, fields, error) => async (member) => ({
   calls: CALLS,
 });
 
+/** A page of texts whose every line is converted and read back twice, and which name more channels than are looked up. */
+async function hardTexts(member) {
+  const channelId = await publicChannel(member);
+  const payload = base64(times(PAYLOAD_BYTES / 16, (i) => `~a~ #c${i % 100} *b*\n`).join(''));
+  await send(member, channelId, [{ payload }, ...Array(24).fill({ payload, targetSequence: 1, inThread: true, alsoInChannel: true })], 10);
+  return { request: await itemOf(member, channelId, 1), check: (page) => page.has_more, calls: CALLS };
+}
+
+const onLargeTeam = (fields, check = isOk) => async (member) => {
+  const userIds = await people(member);
+  const [channel] = await privateChannels(member, 1, userIds);
+  return { request: { channel, ...fields(userIds) }, check, calls: CALLS };
+};
+
+const onOwnChannels = (fields) => async (member) => {
+  const channels = await privateChannels(member, CALLS);
+  const more = await fields(member);
+  return { request: (i) => ({ channel: channels[i], ...more }), check: isOk, calls: CALLS };
+};
+
+/** A name that is no id is searched for among all channels. */
+const byUnknownName = async (member) => {
+  await largeChannels(member);
+  return { request: { channel: '#no such name' }, check: ({ error }) => error === 'channel_not_found', calls: CALLS };
+};
+
+const listOfLargeChannels = (method) => async (member) => {
+  const ids = await largeChannels(member);
+  if (method === 'users.conversations') await member.callAll('JoinChannel', ids.map((channelId) => ({ channelId })));
+  return { request: { limit: 1000 }, check: ({ channels }) => channels.length === 1000, calls: CALLS };
+};
+
 /** @type {import('./worst_cases.mjs').Cases} */
 export const SLACK_CASES = {
   'api.test': async () => ({ request: { list: times(40_000, () => ({})) }, check: isOk, calls: CALLS }),
@@ -56,4 +90,29 @@ export const SLACK_CASES = {
   'pins.add': onLargeMessage(2, {}, 'already_pinned'),
   'pins.remove': onLargeMessage(1, {}, 'no_pin'),
   'chat.delete': onOwnMessages(() => ({})),
+  'conversations.history': hardTexts,
+  'conversations.history of a long thread': async (member) => ({
+    request: { channel: await longThread(member) }, check: ({ messages }) => messages[0].reply_count === 50_000, calls: CALLS,
+  }),
+  'conversations.replies': onLargeMessage(1, {}),
+  'conversations.list': listOfLargeChannels('conversations.list'),
+  'users.conversations': listOfLargeChannels('users.conversations'),
+  'conversations.info': byUnknownName,
+  'conversations.join': byUnknownName,
+  'conversations.create': async (member) => {
+    await largeChannels(member);
+    return { request: (i) => ({ name: `made-${i}` }), check: isOk, calls: CALLS };
+  },
+  'conversations.members': onLargeTeam(() => ({ limit: 1000 }), ({ members }) => members.length === 1000),
+  'conversations.open': async (member) => {
+    const userIds = await people(member);
+    return { request: (i) => ({ users: userIds.slice(i, i + 8) }), check: isOk, calls: CALLS };
+  },
+  'conversations.invite': onOwnChannels(async (member) => ({ users: await people(member) })),
+  'conversations.setTopic': onOwnChannels(() => ({ topic: '😀'.repeat(250) })),
+  'conversations.archive': onOwnChannels(() => ({})),
+  'conversations.leave': onOwnChannels(() => ({})),
+  'users.list': onLargeTeam(() => ({}), ({ members }) => members.length === 1000),
+  'users.info': onLargeTeam(([user]) => ({ user })),
+  'users.lookupByEmail': onLargeTeam(() => ({ email: 'a@example.com' }), ({ error }) => error === 'missing_scope'),
 };
