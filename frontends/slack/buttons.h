@@ -8,7 +8,8 @@
  * False: Slack would refuse one of the buttons too. */
 bool slack_take_buttons(struct slack_content *content, json_t *list);
 
-/* content.c. Finishes the buffer, and returns its text, which lasts as long as the content. */
+/* content_strings.c. Finishes the buffer, and returns its text, which lasts as long as the content.
+ */
 char *slack_content_keep(struct slack_content *content, struct buf *text);
 /* Adds the warning "ignored_" and `what`, once. */
 void slack_content_warn(struct slack_content *content, const char *what);

@@ -2,41 +2,21 @@
  * Slack's syntax. The text that it got from us has such references only for real mentions. */
 #include "slack/content.h"
 
-#include "base/unconst.h"
 #include "markup/markup.h"
-#include "services/attention/mention_text.h"
+#include "markup/plain.h"
 #include "slack/buttons.h"
-#include "slack/objects.h"
 
-#define WARNINGS_MAX 32
-#define TYPE_BYTES_MAX 40
+#include <ctype.h>
 
-char *slack_content_keep(struct slack_content *content, struct buf *text)
-{
-    json_t *string = slack_take_string(text);
-    if (json_array_append_new(content->strings, string) != 0) {
-        content->lacks_memory = true;
-        return unconst("");
-    }
-    return unconst(json_string_value(string));
-}
-
-void slack_content_warn(struct slack_content *content, const char *what)
-{
-    const size_t size = strspn(what, "abcdefghijklmnopqrstuvwxyz_");
-    const bool is_name = size > 0 && size <= TYPE_BYTES_MAX;
-    json_t *warning = json_sprintf("ignored_%.*s", (int)(is_name ? size : TYPE_BYTES_MAX),
-                                   is_name ? what : "element");
-    content->warnings = content->warnings != NULL ? content->warnings : json_array();
-    bool is_new = json_array_size(content->warnings) < WARNINGS_MAX;
-    for (size_t i = 0; i < json_array_size(content->warnings); i++) {
-        is_new &= !json_equal(json_array_get(content->warnings, i), warning);
-    }
-    content->lacks_memory |= is_new && json_array_append(content->warnings, warning) != 0;
-    json_decref(warning);
-}
+#define ACCOUNT_ID_BYTES 32
 
 /* ---- references ---- */
+
+static bool is_account_id(const char *id)
+{
+    const size_t size = strspn(id, "abcdefghijklmnopqrstuvwxyz0123456789_-");
+    return islower((unsigned char)id[0]) && size <= ACCOUNT_ID_BYTES && id[size] == '\0';
+}
 
 /* Groups share their ids with accounts, and the node tells them apart. */
 static void mention(struct slack_content *content, struct bytes id)
@@ -64,7 +44,7 @@ static bool write_reference(char sign, struct bytes id, struct bytes name,
     const bool has_label = name.size != id.size + 1;
     bool is_known = slack_read_id(id, sign == '@' ? "UBS" : has_label ? "C" : "CGD", ours);
     if (sign == '@') {
-        is_known = (is_known || slack_read_user(id, ours)) && account_is_id(bytes_of_text(ours));
+        is_known = (is_known || slack_read_user(id, ours)) && is_account_id(ours);
     }
     if (is_known) {
         buf_printf(out, "%c%s", sign, ours);
@@ -91,14 +71,29 @@ static void append_quoted_reference(void *context, char sign, struct bytes id, s
     (void)write_reference(sign, id, name, ours, out);
 }
 
-/* Never everyone: the text may be a person's, who was not allowed to. */
+/* Never everyone: the text may be a person's, who was not allowed to. A word with a dash or an
+ * underscore at its end is offered without that too. */
+static bool link_name(void *context, struct bytes name, struct buf *out)
+{
+    char id[ACCOUNT_ID_BYTES + 1] = {0};
+    (void)out;
+    for (size_t i = 0; i < name.size && name.size <= ACCOUNT_ID_BYTES; i++) {
+        id[i] = (char)tolower(((const uint8_t *)name.data)[i]);
+    }
+    if (is_account_id(id)) {
+        mention(context, bytes_of_text(id));
+    }
+    return false;
+}
+
 static void link_names(struct slack_content *content)
 {
-    struct mention_text found;
-    mention_text_read(buf_bytes(&content->text), &found);
-    for (size_t i = 0; i < found.count; i++) {
-        mention(content, found.ids[i]);
-    }
+    const struct plain_options options = {
+        .size_max = SIZE_MAX, .append_mention = link_name, .context = content};
+    struct buf visible = {0};
+    plain_append(buf_bytes(&content->text), &options, &visible);
+    content->lacks_memory |= buf_failed(&visible);
+    buf_finish(&visible);
 }
 
 /* ---- arguments ---- */

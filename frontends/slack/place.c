@@ -253,7 +253,7 @@ static void on_replies(struct exchange *exchange)
     if (thread->n_messages > 0) {
         take_message(exchange, thread->messages[at]);
     } else {
-        fail(exchange, "MESSAGE_NOT_FOUND");
+        fail(exchange, "TARGET_NOT_FOUND");
     }
 }
 
@@ -278,7 +278,7 @@ static void miss_message(struct exchange *exchange)
     if (read.root_sequence != 0) {
         exchange_call(exchange, DISPATCH_READ_THREAD, &read.base, on_replies);
     } else {
-        fail(exchange, "MESSAGE_NOT_FOUND");
+        fail(exchange, "TARGET_NOT_FOUND");
     }
 }
 

@@ -28,7 +28,7 @@ void slack_find_channel(struct exchange *exchange, struct slack_place *place, co
  * caller cannot see is found too, with only its id: they may still be allowed to send there. */
 void slack_find_destination(struct exchange *exchange, struct slack_place *place, const char *text);
 
-/* These three follow one of those two. NOT_FOUND, MESSAGE_NOT_FOUND: also for a malformed ts, a
+/* These three follow one of those two. NOT_FOUND, TARGET_NOT_FOUND: also for a malformed ts, a
  * deleted message, and an entry that is no MESSAGE. */
 void slack_find_message(struct exchange *exchange, struct slack_place *place, const char *ts);
 /* For a thread_ts. `sequence` is the root's, also if `ts` names a reply. `message` is the named

@@ -50,7 +50,7 @@ static void write_code(const char *at, const char *end, struct buf *out)
     while (end > at && end[-1] == '`') {
         end--;
     }
-    const char *marks = count >= 3 || memchr(at, '`', (size_t)(end - at)) != NULL ? FENCE : "`";
+    const char *marks = count >= 3 || at + strcspn(at, "`") < end ? FENCE : "`";
     buf_append_text(out, marks);
     for (; at < end; at++) {
         append_escaped(at, at + 1, out);

@@ -357,7 +357,6 @@ static void get_permalink(struct slack_call *call)
 }
 
 static const struct slack_error post_errors[] = {
-    {"MESSAGE_NOT_FOUND", "thread_not_found"},
     {"TARGET_NOT_FOUND", "thread_not_found"},
     {"USER_NOT_FOUND", "channel_not_found"},
     {0},

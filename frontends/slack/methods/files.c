@@ -219,8 +219,7 @@ static void complete_upload(struct slack_call *call)
     describe(call, files->ids[0], on_described);
 }
 
-static const struct slack_error complete_errors[] = {{"MESSAGE_NOT_FOUND", "thread_not_found"},
-                                                     {0}};
+static const struct slack_error complete_errors[] = {{"TARGET_NOT_FOUND", "thread_not_found"}, {0}};
 
 const struct slack_method slack_files_methods[] = {
     {.name = "files.completeUploadExternal",

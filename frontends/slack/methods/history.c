@@ -347,7 +347,7 @@ static void start_replies(struct slack_call *call)
     start(call, SLACK_MESSAGES_MAX, find_root);
 }
 
-static const struct slack_error replies_errors[] = {{"MESSAGE_NOT_FOUND", "thread_not_found"}, {0}};
+static const struct slack_error replies_errors[] = {{"TARGET_NOT_FOUND", "thread_not_found"}, {0}};
 
 const struct slack_method slack_history_methods[] = {
     {.name = "conversations.history", .start = start_history, .required = {"channel"}},

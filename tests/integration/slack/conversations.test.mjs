@@ -111,13 +111,14 @@ test('a message has its current text, reactions, thread, pin, files and buttons'
 test('an echo mentions whom the original did, and nobody else', async () => {
   const { channelId, channel, say } = await newChannel();
   await team.call(team.root, 'SetGroup', { groupId: 'team', memberIds: ['cy'] });
-  for (const [text, more, expected] of [
+  for (const [text, more, expected, args] of [
     [`<!channel> <@${BOB}> \\@here \`@bob\``, {}, [[], [], false]],
     ['@channel @bob', { mentioned: {} }, [[], [], false]],
+    ['@channel @here @all @Bob', { mentioned: {} }, [['bob'], [], false], { link_names: true }],
     ['@channel @bob @team', {}, [['bob'], ['team'], true]],
   ]) {
     const { sequence } = await say(text, more);
-    await slack('chat.postMessage', { channel, text: textsOf(await slack('conversations.history', { channel, limit: 1 }))[0] });
+    await slack('chat.postMessage', { channel, ...args, text: textsOf(await slack('conversations.history', { channel, limit: 1 }))[0] });
     const { payload, mentioned } = await stored(channelId, Number(sequence) + 1);
     assert.deepEqual([String(payload), mentioned.userIds, mentioned.groupIds, mentioned.isEveryone], [text, ...expected]);
   }

@@ -153,7 +153,7 @@ static void test_only_references_mention(void **state)
     } cases[] = {
         {"{'text':'<@UMFXG4> <@ann> <!subteam^SN5YHG> <!channel>'}", 2, true},
         {"{'text':'@ann @channel'}", 0, false},
-        {"{'text':'@ann @channel','link_names':'1'}", 1, false},
+        {"{'text':'@Ann, `@bob`','link_names':'1'}", 1, false},
         {"{'markdown_text':'**hi** <@UMFXG4> @bob @here'}", 1, false},
         {"{'blocks':[{'type':'header','text':" PLAIN("<@UMFXG4> <!here>") "}]}", 0, false},
         {"{'attachments':[{'is_share':true,'text':'<@UMFXG4> <!channel>'}]}", 0, false},
