@@ -123,7 +123,7 @@ void records_erase_account(struct record_access *records, const struct account *
     erase_identities(records, account, account->identities);
     erase_identities(records, account, identities);
     records_drop_second_factor(records, &erased);
-    records_drop_app(records, account->id);
+    records_put_app(records, account->id, NULL);
     records_put(records, RECORD_KEY(avatar_record, account->id), none);
     records_put(records, RECORD_KEY(ticket_record, account->id), none);
     records_end_tokens(records, account->id, (struct records_choice){0});

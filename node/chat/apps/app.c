@@ -1,9 +1,5 @@
-/* Reads lists of commands, and looks up apps and commands. */
+/* Reads and checks lists of commands. */
 #include "chat/apps/app.h"
-
-#include "base/errors.h"
-#include "chat/apply_record_access.h"
-#include "chat/records/record_queries.h"
 
 bool app_command_next(struct bytes *list, struct app_command *out)
 {
@@ -46,28 +42,4 @@ bool app_is_command_list(struct bytes list)
         previous = command.name;
     }
     return rest.size == 0 && count <= APP_COMMANDS_MAX && list.size <= APP_COMMANDS_BYTES_MAX;
-}
-
-bool records_is_app(struct record_access *records, struct bytes id)
-{
-    return account_is_id(id) && records_get(records, RECORD_KEY(app_record, id)).size > 0;
-}
-
-struct bytes records_find_command(struct record_access *records, struct bytes name)
-{
-    return app_is_command_name(name) ? records_get(records, RECORD_KEY(app_command_record, name))
-                                     : (struct bytes){0};
-}
-
-int chat_find_app(struct chat *chat, struct bytes id)
-{
-    return account_is_id(id) ? chat_get_record(chat, RECORD_KEY(app_record, id), NULL)
-                             : ERR_NOT_FOUND;
-}
-
-int chat_find_command(struct chat *chat, struct bytes name, struct buf *bot_id)
-{
-    return app_is_command_name(name)
-               ? chat_get_record(chat, RECORD_KEY(app_command_record, name), bot_id)
-               : ERR_NOT_FOUND;
 }

@@ -47,9 +47,7 @@ int app_change_decode(struct bytes value, struct app_change *out);
 
 /* ---- lookups, which take any bytes as an id or a name ---- */
 
-/* In apply. */
-bool records_is_app(struct record_access *records, struct bytes id);
-/* Returns the id of the command's bot; empty if there is no such command. */
+/* In apply. Returns the id of the command's bot; empty if there is no such command. */
 struct bytes records_find_command(struct record_access *records, struct bytes name);
 
 /* On any thread. Both return ERR_NOT_FOUND for "no". Errors: also ERR_CORRUPT, ERR_IO, ERR_NOMEM.

@@ -3,37 +3,6 @@
 
 #include "base/errors.h"
 #include "chat/admin_events/admin_event.h"
-#include "chat/apps/app.h"
-
-static bool has_name(struct bytes commands, struct bytes name)
-{
-    for (struct app_command command; app_command_next(&commands, &command);) {
-        if (bytes_equal(command.name, name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Gives the names of `commands` that `except` lacks to the bot. An empty id frees them. */
-static void assign_names(struct record_access *records, struct bytes commands, struct bytes except,
-                         struct bytes bot_id)
-{
-    for (struct app_command command; app_command_next(&commands, &command);) {
-        if (!has_name(except, command.name)) {
-            records_put(records, RECORD_KEY(app_command_record, command.name), bot_id);
-        }
-    }
-}
-
-void records_drop_app(struct record_access *records, struct bytes id)
-{
-    struct app app;
-    if (RECORDS_FIND(records, &app, app_record, id)) {
-        assign_names(records, app.commands, (struct bytes){0}, (struct bytes){0});
-        records_put(records, RECORD_KEY(app_record, id), (struct bytes){0});
-    }
-}
 
 static bool has_room(struct record_access *records)
 {
@@ -94,10 +63,7 @@ int apply_app_change(struct chat *chat, const struct command *command, struct co
         /* Bots set their commands at every start. */
         apply_withdraw_admin_event(chat, command);
     } else if (out->outcome == COMMAND_OK) {
-        const struct app after = {change.commands};
-        assign_names(&records, before.commands, after.commands, (struct bytes){0});
-        assign_names(&records, after.commands, before.commands, change.bot_id);
-        RECORDS_PUT(&records, &after, app_record, change.bot_id);
+        records_put_app(&records, change.bot_id, &(struct app){change.commands});
     }
     return records_finish(&records);
 }

@@ -3,11 +3,12 @@
 #define RAFTOGRAM_CHAT_APPLY_APPS_H
 
 #include "chat/apply_record_access.h"
+#include "chat/apps/app.h"
 
 /* After COMMAND_COMMAND_TAKEN, out->items is a list of the name and the bot that has it. */
 #define APP_RESULT_BYTES_MAX 80
 int apply_app_change(struct chat *chat, const struct command *command, struct command_result *out);
-/* For an erasure: frees the account's names and its place among the apps, if it is one. */
-void records_drop_app(struct record_access *records, struct bytes id);
+/* Replaces the account's app and its names. NULL removes it, if it is one. */
+void records_put_app(struct record_access *records, struct bytes id, const struct app *after);
 
 #endif
