@@ -14,6 +14,8 @@ bool slack_route_serve(const struct request *request, struct answer *answer);
 /* Responds to a request whose body the filter has refused. */
 void slack_route_refuse_body(const struct request *request, struct answer *answer);
 
+/* ---- slack_answer.c ---- */
+
 /* Appends http.public_url, or else "http(s)://HOST/" as the request has it. */
 void slack_route_base_url(const struct request *request, struct buf *out);
 /* A slack_responder. */

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 
 #include <stdalign.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #define PATIENCE_NS (DISPATCH_DEADLINE_MAX_MS * NS_PER_MS) /* of each call to dispatch */
@@ -178,4 +179,31 @@ void slack_end(struct slack_call *call)
     budget_give(session->host->memory, call->charged_bytes);
     free(call);
     client_session_unref(session);
+}
+
+void slack_ok(struct slack_call *call)
+{
+    if (call->lacks_memory) {
+        slack_fail(call, "ratelimited", "this node is short of memory");
+    } else {
+        slack_end(call);
+    }
+}
+
+void slack_fail(struct slack_call *call, const char *error, const char *message)
+{
+    struct dispatch_status *status = &call->exchange.status;
+    call->error = error;
+    if (message != status->message) {
+        (void)snprintf(status->message, sizeof(status->message), "%s",
+                       message != NULL ? message : "");
+    }
+    slack_end(call);
+}
+
+void slack_fail_status(struct slack_call *call)
+{
+    const struct dispatch_status *status = &call->exchange.status;
+    slack_fail(call, slack_error_name(call->method != NULL ? call->method->errors : NULL, status),
+               status->message);
 }

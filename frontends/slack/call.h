@@ -149,6 +149,8 @@ void slack_warn(struct slack_call *call, const char *warning);
 /* Sets response_metadata.next_cursor. `position` is "" on the last page. */
 void slack_put_cursor(struct slack_call *call, const char *position);
 
+/* ---- ends: call.c ---- */
+
 /* Each of these ends the call, and frees it. */
 void slack_ok(struct slack_call *call); /* with call->result; without memory, with ratelimited */
 /* `error` lasts as long as the call. `message`, which may be NULL, goes into

@@ -1,4 +1,4 @@
-/* The result of a call, and its end. */
+/* The result of a call, and its form as a response. */
 #include "slack/call.h"
 
 #include "base/base64.h"
@@ -67,35 +67,6 @@ void slack_put_cursor(struct slack_call *call, const char *position)
     slack_put_text(call, metadata_of(call), "next_cursor", buf_text(&cursor));
     call->lacks_memory |= buf_failed(&cursor);
     buf_finish(&cursor);
-}
-
-/* ---- ends ---- */
-
-void slack_ok(struct slack_call *call)
-{
-    if (call->lacks_memory) {
-        slack_fail(call, "ratelimited", "this node is short of memory");
-    } else {
-        slack_end(call);
-    }
-}
-
-void slack_fail(struct slack_call *call, const char *error, const char *message)
-{
-    struct dispatch_status *status = &call->exchange.status;
-    call->error = error;
-    if (message != status->message) {
-        (void)snprintf(status->message, sizeof(status->message), "%s",
-                       message != NULL ? message : "");
-    }
-    slack_end(call);
-}
-
-void slack_fail_status(struct slack_call *call)
-{
-    const struct dispatch_status *status = &call->exchange.status;
-    slack_fail(call, slack_error_name(call->method != NULL ? call->method->errors : NULL, status),
-               status->message);
 }
 
 /* ---- as HTTP ---- */

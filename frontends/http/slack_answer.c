@@ -1,0 +1,50 @@
+/* What the routes under /slack/ share: responses in Slack's form, and the base of their URLs. */
+#include "slack_route.h"
+
+#ifdef RAFTOGRAM_FRONTEND_SLACK
+
+#define PACKED_BYTES_MAX (256u << 10) /* a larger body would hold the loop up */
+
+static void fill_answer(struct slack_response response, struct answer *answer)
+{
+    answer->status = response.http_status;
+    answer->content_type = "application/json; charset=utf-8";
+    answer->is_last |= response.is_last;
+    buf_finish(&answer->body);
+    answer->body = response.body;
+    if (response.retry_after_s > 0) {
+        buf_printf(&answer->fields, "retry-after: %u\r\n", response.retry_after_s);
+    }
+}
+
+void slack_route_respond(struct client_session *client, struct slack_response response)
+{
+    struct session *session = CONTAINER_OF(client, struct session, client);
+    struct answer answer = {0};
+    fill_answer(response, &answer);
+    if (answer.body.size <= PACKED_BYTES_MAX) {
+        answer_pack(&answer, http_list_accepts(session->http.filter.head.accept_encoding, "gzip"));
+    }
+    session_answer(session, &answer);
+}
+
+void slack_route_refuse(struct answer *answer, int status, const char *error, const char *message)
+{
+    fill_answer(slack_refusal(status, error, message), answer);
+}
+
+void slack_route_base_url(const struct request *request, struct buf *out)
+{
+    const struct session *session = request->session;
+    const struct bytes host = request->head->host;
+    if (session->frontend->options.public_url[0] != '\0') {
+        buf_append_text(out, session->frontend->options.public_url);
+        return;
+    }
+    const bool has_tls = net_tls(session->http.net) != NULL || session->is_forwarded_https;
+    buf_append_text(out, has_tls ? "https://" : "http://");
+    buf_append(out, host.data, host.size);
+    buf_append_byte(out, '/');
+}
+
+#endif
