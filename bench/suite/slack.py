@@ -52,8 +52,8 @@ class Socket:
     def __init__(self, url: str) -> None:
         parts = urllib.parse.urlsplit(url)
         self.socket = socket.create_connection((parts.hostname, parts.port), HELLO_SECONDS)
-        self.socket.sendall(f"GET {parts.path}?{parts.query} HTTP/1.1\r\nhost: {parts.netloc}\r\nconnection: upgrade\r\n"
-                            "upgrade: websocket\r\nsec-websocket-version: 13\r\n"
+        self.socket.sendall(f"GET {parts.path}?{parts.query} HTTP/1.1\r\nhost: {parts.netloc}\r\n"
+                            "connection: upgrade\r\nupgrade: websocket\r\nsec-websocket-version: 13\r\n"
                             f"sec-websocket-key: {base64.b64encode(secrets.token_bytes(16)).decode()}\r\n\r\n".encode())
         self.input = b""
         self.has_hello = False
@@ -190,8 +190,8 @@ class Section(goals.Section):
 
 def title(_document: Result) -> str:
     return (f"`sends` compares chat.postMessage to SendMessage over Connect, with {IN_FLIGHT} in flight. In `sockets`, "
-            f"{SOCKETS // SOCKETS_PER_BOT} bots keep {SOCKETS_PER_BOT} idle sockets each. In `bots`, {SOCKETS:,} bots keep "
-            "one each")
+            f"{SOCKETS // SOCKETS_PER_BOT} bots keep {SOCKETS_PER_BOT} idle sockets each. In `bots`, "
+            f"{SOCKETS:,} bots keep one each")
 
 
 REPORT = goals.Report("slack", title, [
