@@ -54,17 +54,6 @@ bool envelope_read_id(const char *id, struct slack_event_key *out)
     return true;
 }
 
-/* Takes ownership of both. Returns the first with the members of the second. */
-static json_t *merge(json_t *object, json_t *more)
-{
-    if (json_object_update(object, more) != 0) {
-        json_decref(object);
-        object = NULL;
-    }
-    json_decref(more);
-    return object;
-}
-
 /* ---- events ---- */
 
 static json_t *reaction_json(const struct slack_batch *batch, const struct slack_event *event)
@@ -118,12 +107,12 @@ static json_t *event_json(const struct slack_batch *batch, const struct slack_ev
     }
     const bool is_mention = event->type == SLACK_EVENT_MENTION;
     const struct slack_ts ts = slack_ts_of(event->entry);
-    return merge(message_json(event, message, previous),
-                 json_pack("{s:s, s:s, s:s*, s:s, s:s}", "type",
-                           is_mention ? "app_mention" : "message", "channel",
-                           slack_channel_id(batch->channel).text, "channel_type",
-                           is_mention ? NULL : slack_channel_type(batch->channel), "ts", ts.text,
-                           "event_ts", ts.text));
+    return slack_merge(message_json(event, message, previous),
+                       json_pack("{s:s, s:s, s:s*, s:s, s:s}", "type",
+                                 is_mention ? "app_mention" : "message", "channel",
+                                 slack_channel_id(batch->channel).text, "channel_type",
+                                 is_mention ? NULL : slack_channel_type(batch->channel), "ts",
+                                 ts.text, "event_ts", ts.text));
 }
 
 /* Takes ownership of `json`. */
@@ -218,8 +207,8 @@ static json_t *press_json(const struct socket *socket, const struct slack_batch 
     const char *user_id = event->entry->author_id;
     const bool is_ephemeral = is_on_private_answer(event);
     const struct slack_id channel = slack_channel_id(batch->origin);
-    json_t *action = merge(slack_action_json(press, batch->buttons, batch->button_count),
-                           json_pack("{s:s}", "action_ts", slack_ts_of(event->entry).text));
+    json_t *action = slack_merge(slack_action_json(press, batch->buttons, batch->button_count),
+                                 json_pack("{s:s}", "action_ts", slack_ts_of(event->entry).text));
     json_t *container =
         json_pack("{s:s, s:s, s:s, s:b, s:O*}", "type", "message", "message_ts",
                   slack_ts(batch->pressed_ms, press->sequence).text, "channel_id", channel.text,
@@ -242,16 +231,16 @@ json_t *envelope_of_event(struct socket *socket, const struct slack_batch *batch
     json_t *payload;
     if (event->type == SLACK_EVENT_COMMAND) {
         type = "slash_commands";
-        payload = merge(interaction_json(socket, batch), command_json(socket, batch));
+        payload = slack_merge(interaction_json(socket, batch), command_json(socket, batch));
     } else if (event->type == SLACK_EVENT_PRESS) {
         type = "interactive";
-        payload = merge(interaction_json(socket, batch), press_json(socket, batch, message));
+        payload = slack_merge(interaction_json(socket, batch), press_json(socket, batch, message));
     } else {
         payload = callback_json(socket, event, event_json(batch, event, message, previous));
     }
-    payload = merge(payload, json_pack("{s:s, s:s, s:s}", "token", "", "api_app_id",
-                                       slack_id('A', socket_bot_id(socket)).text, "event_id",
-                                       event_id_of(socket, event).text));
+    payload = slack_merge(payload, json_pack("{s:s, s:s, s:s}", "token", "", "api_app_id",
+                                             slack_id('A', socket_bot_id(socket)).text, "event_id",
+                                             event_id_of(socket, event).text));
     return json_pack("{s:s, s:s, s:o, s:b, s:I, s:s}", "envelope_id",
                      envelope_id_of(socket, &event->key).text, "type", type, "payload", payload,
                      "accepts_response_payload", batch->origin != NULL, "retry_attempt",
