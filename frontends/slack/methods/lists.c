@@ -8,8 +8,9 @@
 
 #define LIMIT_DEFAULT 100
 #define LIMIT_MAX 1000
-#define READS_MAX 10        /* after these, a page is short, and has a cursor */
-#define PRIVATE_PREFIX "pv" /* of the ids of private and direct channels */
+#define READS_MAX 10                /* after these, a page is short, and has a cursor */
+#define PAGE_BYTES_MAX (512u << 10) /* of its channels, encoded; likewise */
+#define PRIVATE_PREFIX "pv"         /* of the ids of private and direct channels */
 
 /* The argument's names, and those of slack_channel_type(). */
 static const char *const types[][2] = {
@@ -20,6 +21,7 @@ struct listing {
     bool wants[TYPE_COUNT];
     bool is_joined_only;
     size_t limit;
+    size_t size_bytes;
     unsigned read_count;
     json_t *list;
     char user_id[LOOKUP_ID_BYTES_MAX + 1];
@@ -63,7 +65,8 @@ static void take_page(struct slack_call *call)
     for (size_t i = 0; i < page->n_channels; i++) {
         const Raftogram__V1__Channel *channel = page->channels[i];
         if (is_wanted(call, listing, channel)) {
-            is_full = json_array_size(listing->list) == listing->limit;
+            is_full = json_array_size(listing->list) == listing->limit ||
+                      listing->size_bytes > PAGE_BYTES_MAX;
             if (is_full) {
                 break;
             }
@@ -71,8 +74,9 @@ static void take_page(struct slack_call *call)
                 call, listing->list,
                 slack_conversation_json(channel, listing->user_id,
                                         slack_is_member(channel, listing->user_id, joined)));
-            slack_charge(call, SLACK_OBJECT_BYTES +
-                                   2 * protobuf_c_message_get_packed_size(&channel->base));
+            const size_t size_bytes = protobuf_c_message_get_packed_size(&channel->base);
+            listing->size_bytes += size_bytes;
+            slack_charge(call, SLACK_OBJECT_BYTES + 2 * size_bytes);
         }
         (void)snprintf(listing->after, sizeof(listing->after), "%s", channel->channel_id);
     }

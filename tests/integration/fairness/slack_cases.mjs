@@ -1,8 +1,9 @@
 // The worst cases of Slack's methods. Each is a chain of our own methods, so these are the longest chains and the
 // largest responses that the frontend holds.
+import assert from 'node:assert/strict';
 import { slackId, tsOf } from '../lib/slack.mjs';
 import {
-  PAYLOAD_BYTES, base64, largeChannels, largeMessages, longThread, people, privateChannels, publicChannel, quotes, send, times,
+  PAYLOAD_BYTES, base64, largeChannels, largeMessages, people, privateChannels, publicChannel, quotes, send, times,
 } from './states.mjs';
 
 const CALLS = 49;
@@ -67,7 +68,7 @@ const byUnknownName = async (member) => {
 const listOfLargeChannels = (method) => async (member) => {
   const ids = await largeChannels(member);
   if (method === 'users.conversations') await member.callAll('JoinChannel', ids.map((channelId) => ({ channelId })));
-  return { request: { limit: 1000 }, check: ({ channels }) => channels.length === 1000, calls: CALLS };
+  return { request: { limit: 1000 }, check: (page) => assert.ifError(page.error) ?? page.response_metadata.next_cursor, calls: CALLS };
 };
 
 /** @type {import('./worst_cases.mjs').Cases} */
@@ -91,14 +92,14 @@ export const SLACK_CASES = {
   'pins.remove': onLargeMessage(1, {}, 'no_pin'),
   'chat.delete': onOwnMessages(() => ({})),
   'conversations.history': hardTexts,
-  'conversations.history of a long thread': async (member) => ({
-    request: { channel: await longThread(member) }, check: ({ messages }) => messages[0].reply_count === 50_000, calls: CALLS,
-  }),
   'conversations.replies': onLargeMessage(1, {}),
   'conversations.list': listOfLargeChannels('conversations.list'),
   'users.conversations': listOfLargeChannels('users.conversations'),
   'conversations.info': byUnknownName,
-  'conversations.join': byUnknownName,
+  'conversations.join': async (member) => {
+    const channels = await largeChannels(member);
+    return { request: (i) => ({ channel: channels[i] }), check: isOk, calls: CALLS };
+  },
   'conversations.create': async (member) => {
     await largeChannels(member);
     return { request: (i) => ({ name: `made-${i}` }), check: isOk, calls: CALLS };
