@@ -87,7 +87,7 @@ for (const [name, build] of Object.entries({ ...SLACK_CASES, ...WORST_CASES })) 
     const disconnect = () => workspace.closers.splice(0).forEach((close) => close());
     t.after(disconnect);
     if (!isSanitized) await workspace.restartIfGrown();
-    const method = isSlack ? { name: methodOf(name), path: `/slack/api/${methodOf(name)}` } : workspace.methods.get(methodOf(name));
+    const method = isSlack ? { name, path: `/slack/api/${name}` } : workspace.methods.get(methodOf(name));
     // An admin has no daily allowance, and so builds at once what takes a member days.
     const member = await workspace.join('admin');
     const { request, check = () => true, calls = CALLS, token = () => member.token, refusal, mayFail = [],
@@ -97,7 +97,7 @@ for (const [name, build] of Object.entries({ ...SLACK_CASES, ...WORST_CASES })) 
     const [first, ...repeats] = times(calls, (i) => ({ token: token(i), request: typeof request === 'function' ? request(i) : request }));
     await workspace.idle();
     const storeBefore = await workspace.storeBytes();
-    const firstCall = isSlack ? callSlack(workspace.node, first.token, method.name, first.request)
+    const firstCall = isSlack ? callSlack(workspace.node, first.token, name, first.request)
       : member.callOnce(method.name, first.request, first.token);
     if (refusal) await assert.rejects(firstCall, { code: refusal });
     else assert.ok(check(await firstCall), 'the response is that of the worst case');
