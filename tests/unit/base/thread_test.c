@@ -2,6 +2,7 @@
 #include "base/thread.h"
 
 #include "base/check.h"
+#include "base/clock.h"
 
 #include <setjmp.h>
 #include <signal.h>
@@ -9,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -92,11 +94,50 @@ static void test_a_masked_thread_inherits_neither_a_low_priority_nor_the_mask(vo
     }
 }
 
+/* 0 before Linux 6.12. */
+static void *read_slice(void *out_ns)
+{
+    struct {
+        uint32_t before[6];
+        uint64_t runtime_ns, after[2];
+    } attributes = {0};
+    (void)syscall(SYS_sched_getattr, 0, &attributes, sizeof(attributes), 0);
+    *(uint64_t *)out_ns = attributes.runtime_ns;
+    return NULL;
+}
+
+static void *read_slices_at_low_priority(void *context)
+{
+    uint64_t *slices_ns = context;
+    pthread_t masked;
+    thread_lower_priority(NICENESS_MAX);
+    read_slice(&slices_ns[0]);
+    CHECK(thread_start_masked(&masked, NULL, read_slice, &slices_ns[1]) == 0);
+    pthread_join(masked, NULL);
+    return NULL;
+}
+
+static void test_only_a_thread_of_low_priority_has_a_long_time_slice(void **state)
+{
+    uint64_t usual_ns;
+    uint64_t slices_ns[2];
+    pthread_t lowered;
+    read_slice(&usual_ns);
+    if (usual_ns == 0) {
+        skip();
+    }
+    assert_int_equal(thread_start(&lowered, NULL, read_slices_at_low_priority, slices_ns), 0);
+    pthread_join(lowered, NULL);
+    assert_int_equal(slices_ns[0], 20 * NS_PER_MS);
+    assert_int_equal(slices_ns[1], usual_ns);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_thread_has_its_name),
         cmocka_unit_test(test_a_masked_thread_inherits_neither_a_low_priority_nor_the_mask),
+        cmocka_unit_test(test_only_a_thread_of_low_priority_has_a_long_time_slice),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
