@@ -44,6 +44,13 @@ void mail_destroy(struct mail *mail)
     }
 }
 
+bool mail_equals(const struct mail *a, const struct mail *b)
+{
+    return strcmp(a->to, b->to) == 0 &&
+           bytes_equal(buf_bytes(&a->subject), buf_bytes(&b->subject)) &&
+           bytes_equal(buf_bytes(&a->text), buf_bytes(&b->text));
+}
+
 /* ---- escaping ---- */
 
 static void append_escaped(struct buf *html, struct bytes text)

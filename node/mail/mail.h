@@ -41,7 +41,7 @@ enum mail_outcome {
     MAIL_DEFERRED, /* a 4xx to this mail: it may succeed later */
     MAIL_REJECTED, /* a 5xx to its recipient or its contents: it never will */
     MAIL_UNUSABLE, /* no connection, TLS or login, a refused sender, a stall: others fail too */
-    MAIL_CANCELED, /* by mailer_stop() */
+    MAIL_CANCELED, /* by mailer_stop() or is_current() */
 };
 
 struct mail {
@@ -51,6 +51,9 @@ struct mail {
     uint64_t deadline_ns;      /* monotonic; UINT64_MAX: none */
     /* Runs once, on a thread of the mailer, which then destroys the mail. May be NULL. */
     void (*done)(const struct mail *mail);
+    /* Asked on that thread when the relay is ready for the contents. False withdraws the mail,
+     * which is no attempt. May be NULL. */
+    bool (*is_current)(const struct mail *mail);
     void *context;
 
     /* From mail_create(). */
@@ -63,6 +66,7 @@ struct mail {
     enum mail_outcome outcome;
     char error[MAIL_ERROR_BYTES_MAX + 1]; /* one line: the relay's words, or the cause */
     bool may_have_arrived;                /* the relay has got it, and then failed */
+    bool is_withdrawn;
     unsigned attempts;
 
     /* Private. */
@@ -79,6 +83,8 @@ struct mail *mail_create(enum mail_lane lane, const char *purpose, struct bytes 
                          struct bytes user_id);
 /* Accepts NULL. */
 void mail_destroy(struct mail *mail);
+/* True if both have the same recipient, subject and text. */
+bool mail_equals(const struct mail *a, const struct mail *b);
 
 /* The value must be printable ASCII of at most 900 bytes, or the mail fails. */
 void mail_add_header(struct mail *mail, const char *name, const char *value);

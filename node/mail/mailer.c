@@ -115,8 +115,10 @@ static void attempt(struct mailer *mailer, struct smtp *smtp, struct mail_relay 
     } else {
         smtp_send(smtp, relay, mail, &mailer->stop_ns);
     }
-    mail->attempts++;
-    mailer->on_attempt(mailer->context, mail);
+    if (!mail->is_withdrawn) {
+        mail->attempts++;
+        mailer->on_attempt(mailer->context, mail);
+    }
 }
 
 /* Releases the lock meanwhile. */

@@ -7,6 +7,7 @@
 
 #include <ctype.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 
 #define REPLY_BYTES_MAX 512
@@ -17,6 +18,8 @@
 enum smtp_step { STEP_CONNECT, STEP_LOGIN, STEP_SENDER, STEP_RECIPIENT, STEP_DATA };
 
 struct transfer {
+    struct mail *mail;
+    size_t text_offset;
     const atomic_uint_fast64_t *stop_ns;
     uint64_t deadline_ns;
     struct curl_slist *recipients;
@@ -98,13 +101,47 @@ static bool append_item(struct curl_slist **list, const char *text)
     return longer != NULL;
 }
 
-static bool add_part(curl_mime *mime, const char *type, const struct buf *contents)
+/* libcurl reads this only after the reply to DATA. A relay discards a mail that does not end. */
+static size_t read_text(char *out, size_t size, size_t count, void *context)
 {
-    curl_mimepart *part = buf_failed(contents) ? NULL : curl_mime_addpart(mime);
-    return part != NULL &&
-           curl_mime_data(part, (const char *)contents->data, contents->size) == CURLE_OK &&
-           curl_mime_type(part, type) == CURLE_OK &&
-           curl_mime_encoder(part, "quoted-printable") == CURLE_OK;
+    struct transfer *transfer = context;
+    struct mail *mail = transfer->mail;
+    if (transfer->text_offset == 0 && mail->is_current != NULL && !mail->is_current(mail)) {
+        mail->is_withdrawn = true;
+        return CURL_READFUNC_ABORT;
+    }
+    const size_t taken = MIN(size * count, mail->text.size - transfer->text_offset);
+    if (taken > 0) {
+        memcpy(out, mail->text.data + transfer->text_offset, taken);
+    }
+    transfer->text_offset += taken;
+    return taken;
+}
+
+static int seek_text(void *context, curl_off_t offset, int origin)
+{
+    ((struct transfer *)context)->text_offset = 0;
+    return offset == 0 && origin == SEEK_SET ? CURL_SEEKFUNC_OK : CURL_SEEKFUNC_CANTSEEK;
+}
+
+static curl_mimepart *add_part(curl_mime *mime, const char *type)
+{
+    curl_mimepart *part = curl_mime_addpart(mime);
+    return part != NULL && curl_mime_type(part, type) == CURLE_OK &&
+                   curl_mime_encoder(part, "quoted-printable") == CURLE_OK
+               ? part
+               : NULL;
+}
+
+static bool add_parts(struct transfer *transfer, const struct buf *page)
+{
+    const struct buf *text = &transfer->mail->text;
+    curl_mimepart *plain = add_part(transfer->mime, "text/plain; charset=utf-8");
+    curl_mimepart *html = add_part(transfer->mime, "text/html; charset=utf-8");
+    return plain != NULL && html != NULL && !buf_failed(text) && !buf_failed(page) &&
+           curl_mime_data_cb(plain, (curl_off_t)text->size, read_text, seek_text, NULL, transfer) ==
+               CURLE_OK &&
+           curl_mime_data(html, (const char *)page->data, page->size) == CURLE_OK;
 }
 
 static bool compose(struct smtp *smtp, const struct mail *mail, struct transfer *transfer)
@@ -114,9 +151,7 @@ static bool compose(struct smtp *smtp, const struct mail *mail, struct transfer 
     format_headers(&headers, mail, smtp->relay, clock_wall_ms(clock_system()));
     layout_append_page(&page, mail);
     transfer->mime = curl_mime_init(smtp->easy);
-    bool is_done = !buf_failed(&headers) && transfer->mime != NULL &&
-                   add_part(transfer->mime, "text/plain; charset=utf-8", &mail->text) &&
-                   add_part(transfer->mime, "text/html; charset=utf-8", &page) &&
+    bool is_done = !buf_failed(&headers) && transfer->mime != NULL && add_parts(transfer, &page) &&
                    append_item(&transfer->recipients, mail->to);
     for (size_t at = 0; is_done && at < headers.size;) {
         const char *header = (const char *)headers.data + at;
@@ -248,7 +283,9 @@ static void explain_refusal(struct mail *mail, const struct transfer *transfer)
 static void explain(struct mail *mail, CURLcode code, const struct transfer *transfer)
 {
     const char *words = transfer->error[0] != '\0' ? transfer->error : curl_easy_strerror(code);
-    if (transfer->reply[0] == '4' || transfer->reply[0] == '5') {
+    if (mail->is_withdrawn) {
+        smtp_fail(mail, MAIL_CANCELED, "the mail is out of date", "");
+    } else if (transfer->reply[0] == '4' || transfer->reply[0] == '5') {
         explain_refusal(mail, transfer);
     } else if (clock_monotonic_ns(clock_system()) >= atomic_load(transfer->stop_ns)) {
         smtp_fail(mail, MAIL_CANCELED, "the node is shutting down", "");
@@ -281,7 +318,7 @@ void smtp_send(struct smtp *smtp, struct mail_relay *relay, struct mail *mail,
         smtp_close(smtp);
     }
     for (bool is_reused = smtp->easy != NULL;; is_reused = false) {
-        struct transfer transfer = {.stop_ns = stop_ns, .deadline_ns = deadline_ns};
+        struct transfer transfer = {.mail = mail, .stop_ns = stop_ns, .deadline_ns = deadline_ns};
         const CURLcode code = perform(smtp, relay, mail, &transfer);
         if (code == CURLE_OK) {
             smtp_fail(mail, MAIL_ACCEPTED, "", "");

@@ -10,6 +10,7 @@
 #include "chat/ordered.h"
 #include "dispatch/handler.h"
 #include "services/notifications/missed_letter.h"
+#include "services/notifications/missed_recheck.h"
 #include "services/outbound/outbound.h"
 #include "services/presence/presence.h"
 
@@ -19,6 +20,7 @@
 
 #define PLANS_MAX (NOTIFICATIONS_REPORTED_MAX / 2) /* so that their results fit the next report */
 #define REST_DELAYS 4
+#define WITHDRAWALS_MAX 3  /* then a mail has no quotes, so that edits cannot hold it back */
 #define TIME_SLACK_MS 1000 /* by which `now_ms` may be behind */
 #define SWEEP_INTERVAL_NS (250 * NS_PER_MS)
 #define HOURS_POLL_MAX_NS (30 * NS_PER_S)
@@ -37,6 +39,7 @@ struct person {
     bool is_planning;
     bool may_be_sent; /* the planned mail may have arrived, so its plan must not change */
     unsigned failures;
+    unsigned withdrawals;
     uint64_t wake_ns;
 };
 
@@ -122,6 +125,7 @@ static void conclude(struct missed_people *people, struct person *person, uint64
     person->mail.planned_ms = 0;
     person->may_be_sent = false;
     person->failures = 0;
+    person->withdrawals = 0;
     if (person->until_ms > until_ms) {
         person->after_ms = until_ms;
         list_push_back(&people->ready, &person->link);
@@ -262,6 +266,7 @@ static void end_flight(const struct mail *mail)
     struct missed_flight *flight = mail->context;
     struct missed_term *term = flight->term;
     flight->outcome = mail->outcome;
+    flight->is_withdrawn = mail->is_withdrawn;
     flight->may_have_arrived = mail->may_have_arrived;
     atomic_store(&flight->has_ended, true);
     pthread_mutex_lock(&term->bell_lock);
@@ -303,11 +308,15 @@ static void send_mail(struct missed_people *people, struct person *person,
     if (!examine(people, person, MISSED_MESSAGES_MAX, &account)) {
         return;
     }
-    int rc = missed_letter_write(term->dispatch, &account, &people->digest,
-                                 may_quote(people, &account), &mail);
+    const bool has_quotes = person->withdrawals < WITHDRAWALS_MAX && may_quote(people, &account);
+    int rc = missed_letter_write(term->dispatch, &account, &people->digest, has_quotes, &mail);
+    flight->after_ms = people->digest.after_ms;
+    flight->until_ms = people->digest.until_ms;
+    flight->written_ns = people->now_ns;
     missed_digest_clear(&people->digest);
     if (rc == 0) {
         mail->done = end_flight;
+        mail->is_current = has_quotes ? missed_recheck : NULL;
         mail->context = flight;
         rc = mail_send(term->dispatch, mail);
     }
@@ -353,6 +362,7 @@ static void take_outcomes(struct missed_people *people)
         if (atomic_exchange(&flight->has_ended, false)) {
             if (flight->person != NULL) {
                 flight->person->may_be_sent |= flight->may_have_arrived;
+                flight->person->withdrawals += flight->is_withdrawn;
                 take_outcome(people, flight->person, flight->outcome);
             }
             flight->person = NULL;

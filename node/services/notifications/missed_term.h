@@ -18,7 +18,11 @@ struct missed_flight {
     struct missed_term *term;
     struct person *person; /* NULL: the flight is free, or of an earlier term */
     bool is_used;
-    enum mail_outcome outcome; /* the mailer's thread sets these three */
+    uint64_t after_ms; /* these two: the span of its digest */
+    uint64_t until_ms;
+    uint64_t written_ns;
+    enum mail_outcome outcome; /* the mailer's thread sets these four */
+    bool is_withdrawn;
     bool may_have_arrived;
     atomic_bool has_ended;
 };

@@ -10,6 +10,7 @@ import { Browser } from '../lib/sign_on.mjs';
 import { WsClient } from '../lib/websocket.mjs';
 import { DELAY_MS, Mailing, PUBLIC_URL, notNow } from './mailing.mjs';
 
+const FRESH_MS = 100; // a younger mail is not checked again
 const wordsOf = (mail) => (mail.text.match(/\bw-[a-z0-9]+/g) ?? []).sort();
 
 class ProxiedBrowser extends Browser {
@@ -163,6 +164,31 @@ describe('missed messages', needsRelay(), () => {
     assert.deepEqual(wordsOf(await grey.next()), ['w-hello']);
     await until('nobody to wait', async () => await mailing.metric('missed_mails_waiting') === 0);
     assert.deepEqual([gone.mails(), await mailing.metric('missed_mails_dropped_total')], [[], 1]);
+  });
+
+  test('mails that wait behind a stalled relay quote nothing that is deleted, edited or closed meanwhile', async () => {
+    const people = await Promise.all(['hal', 'ida', 'jon', 'kim'].map((id) => mailing.person(id)));
+    const [hal, ida, jon, kim] = people;
+    const open = await mailing.channel(...people);
+    const closed = (await mailing.call('CreatePrivateChannel', { memberIds: ['jon'] })).channel.channelId;
+    for (const person of people) await person.call('SetNotifications', { settings: notNow() });
+    await mailing.send(open, '@hal @ida @jon @kim w-kept');
+    const [deleted, edited] = [await mailing.send(open, '@hal w-deleted'), await mailing.send(open, '@ida w-typo')];
+    await mailing.send(closed, '@jon w-closed');
+    await mailing.settle();
+    await mailing.relay.rule({ at: 'RCPT' });
+    for (const person of people) await person.call('SetNotifications', {});
+    await until('all four to be written', async () => await mailing.metric('mail_queued') === people.length);
+    const written = Date.now();
+    await mailing.send(open, '', { kind: 'DELETE', targetSequence: deleted });
+    await mailing.send(open, '@ida w-edited', { kind: 'EDIT', targetSequence: edited });
+    await jon.call('RemoveChannelMember', { channelId: closed, userId: 'jon' });
+    const failures = await mailing.metric('mail_failed_total');
+    await until('the mails to be old', () => Date.now() > written + FRESH_MS);
+    await mailing.relay.rule();
+    assert.deepEqual((await Promise.all([hal, ida, jon, kim].map((person) => person.next()))).map(wordsOf),
+      [['w-kept'], ['w-edited', 'w-kept'], ['w-kept'], ['w-kept']]);
+    assert.equal(await mailing.metric('mail_failed_total'), failures);
   });
 
   test('settings are kept, and invalid ones are refused', async () => {
