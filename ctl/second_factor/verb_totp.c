@@ -112,8 +112,8 @@ static int confirm(struct cluster *cluster, const char *typed, bool is_json)
     Raftogram__V1__ConfirmTotpResponse *response;
     int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
     if (code == EXIT_UNAVAILABLE) {
-        complain("raftogramctl totp shows whether it is on; if so, remove it and set it up again "
-                 "to get recovery codes");
+        complain("it may be on already; to get your recovery codes, run raftogramctl totp confirm "
+                 "CODE with the app's next code");
     } else if (code != 0 && strcmp(cluster_last_error(cluster)->reason, "LOGIN_FAILED") == 0) {
         complain("try again with raftogramctl totp confirm CODE");
     }

@@ -12,6 +12,8 @@ import { CALL_OPTIONS, button, copyButton, field, form, passwordField, usernameH
  */
 
 const WHAT_ENDS = 'Turning it on logs you out on your other devices, and ends your API tokens and reset links. IRC apps and scripts then need a new API token in place of your password.';
+const NO_RESPONSE = 'No response came, so your second factor may be on already. Enter the next code that the app shows, to get your recovery codes.';
+const TOO_LATE = 'Your second factor is already on. To get recovery codes, reload the page, remove it in your account’s settings and set it up again.';
 
 /** @param {string} text */
 const instruction = (text) => make('p', { class: 'part-note', tabindex: '-1' }, text);
@@ -45,6 +47,8 @@ async function showSecret(setup, begun) {
   const action = async () => {
     const { recoveryCodes } = await setup.client.call('ConfirmTotp', { code: code.value.replace(/\s/g, '') }, CALL_OPTIONS).catch((error) => {
       code.select();
+      if (error.outcomeUnknown) throw new Error(NO_RESPONSE);
+      if (error.reason === 'SECOND_FACTOR_EXISTS') throw new Error(TOO_LATE);
       throw error.reason === 'LOGIN_FAILED' ? new Error('The code is wrong. Check that your phone’s clock is right, and try the next one.') : error;
     });
     showRecoveryCodes(setup, recoveryCodes);

@@ -182,7 +182,10 @@ static void activate(struct step *step)
     struct account after = step->account;
     const struct second_factor factor = {.secret = step->factor.secret,
                                          .last_step = step->factor.last_step,
-                                         .used_steps = step->factor.used_steps};
+                                         .used_steps = step->factor.used_steps,
+                                         .session = step->factor.session,
+                                         .password_index = records->index,
+                                         .expires_ms = step->factor.expires_ms};
     after.flags |= ACCOUNT_HAS_SECOND_FACTOR;
     after.password_index = records->index;
     records_put_account(records, &step->account, &after);
@@ -197,16 +200,34 @@ static void activate(struct step *step)
     records_restrict(records, after.id);
 }
 
-static void confirm(struct step *step)
+static bool is_setup_open(struct step *step)
 {
     const struct second_factor *setup = &step->factor;
-    if (account_has_second_factor(&step->account)) {
+    return bytes_equal(setup->session, step->change->session) &&
+           setup->password_index == step->account.password_index &&
+           !records_is_expired(&step->records, setup->expires_ms);
+}
+
+/* The response with the recovery codes may have been lost. */
+static void confirm_again(struct step *step)
+{
+    const struct bytes id = step->change->user_id;
+    if (!RECORDS_FIND(&step->records, &step->factor, second_factor_record, id) ||
+        !is_setup_open(step)) {
         step->result->outcome = COMMAND_HAS_SECOND_FACTOR;
+    } else if (accept_code(step, false)) {
+        records_put(&step->records, RECORD_KEY(recovery_codes_record, id),
+                    step->change->recovery_codes);
+    }
+}
+
+static void confirm(struct step *step)
+{
+    if (account_has_second_factor(&step->account)) {
+        confirm_again(step);
     } else if (!RECORDS_FIND(&step->records, &step->factor, factor_setup_record,
                              step->account.id) ||
-               !bytes_equal(setup->session, step->change->session) ||
-               setup->password_index != step->account.password_index ||
-               records_is_expired(&step->records, setup->expires_ms)) {
+               !is_setup_open(step)) {
         step->result->outcome = COMMAND_NO_SECOND_FACTOR;
     } else if (accept_code(step, true)) {
         activate(step);

@@ -36,7 +36,7 @@ struct second_factor {
     uint64_t failed_ms;
     uint64_t failed_proof;   /* a checksum of the last SECOND_FACTOR_PROVE with a wrong code */
     uint64_t accepted_index; /* the log entry that last had a right code */
-    /* Only of a setup: */
+    /* Of the setup, which may be confirmed again: */
     struct bytes session; /* a token's id */
     uint64_t password_index;
     uint64_t expires_ms;

@@ -33,9 +33,9 @@ describe('a second factor', needs(runs('zbarimg', '--version') && runs('oathtool
     await team?.stop();
   });
 
-  async function submit(control, text) {
-    await page.locator(control).fill(text);
-    await page.locator(control).press('Enter');
+  async function submit(control, text, tab = page) {
+    await tab.locator(control).fill(text);
+    await tab.locator(control).press('Enter');
   }
 
   async function logIn() {
@@ -109,6 +109,32 @@ describe('a second factor', needs(runs('zbarimg', '--version') && runs('oathtool
     await submit('#factor-code', factor.codes.pop());
     await page.locator('#factor-button', { hasText: 'Set up' }).waitFor();
     assert.equal((await root.call('GetUsers', { userIds: ['ann'] })).users[0].hasSecondFactor, false);
+  });
+
+  test('shows recovery codes for the next code, if the response to the first was lost', async () => {
+    const bea = await team.register((await root.call('CreateInvite', { roles: ['member'] })).code, 'bea');
+    const tab = await team.open(browser, bea, '#general', WITHOUT_WORKER);
+    let isLost = false;
+    await tab.routeWebSocket(/\/ws/, (socket) => {
+      const server = socket.connectToServer();
+      server.onMessage((frame) => {
+        if (isLost || !frame.includes('recoveryCodes')) return socket.send(frame);
+        isLost = true;
+        return socket.close();
+      });
+    });
+    await tab.reload();
+    await fromAccountMenu(tab, '#name-button');
+    await tab.getByRole('tab', { name: 'Login' }).click();
+    await tab.click('#factor-button');
+    await submit('#factor-password', PASSWORD, tab);
+    const secret = (await tab.textContent('#factor-secret')).replaceAll(' ', '');
+    await submit('#factor-code', codeOf(secret), tab);
+    await tab.getByText('Enter the next code').waitFor();
+    await submit('#factor-code', codeOf(secret, '30 seconds'), tab);
+    await team.connect().call('Login', { userId: 'bea', password: PASSWORD, secondFactor: await tab.locator('#recovery-codes li').first().textContent() });
+    await tab.context().close();
+    await root.call('RemoveTotp', { userId: 'bea' });
   });
 
   test('is demanded of an earlier session and of a new login, and an admin sees and removes it', async () => {

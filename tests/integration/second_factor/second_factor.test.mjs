@@ -183,6 +183,18 @@ test('ConfirmTotp ends what the password alone has opened', async () => {
   assert.equal(await outcome(session, 'BeginTotp', { password: IRC_PASSWORD }), 'FAILED_PRECONDITION SECOND_FACTOR_EXISTS');
 });
 
+test('after a lost response, the same session gets new recovery codes for the next code', async () => {
+  const { userId, session, secret, code, recoveryCodes: lost } = await secured('lotte');
+  const other = bearer((await call({}, 'Login', { userId, password: PASSWORD, secondFactor: lost[0] })).token);
+  const next = totp(secret, 1);
+  assert.equal(await outcome(other, 'ConfirmTotp', { code: next }), 'FAILED_PRECONDITION SECOND_FACTOR_EXISTS');
+  assert.equal(await outcome(session, 'ConfirmTotp', { code }), FAILED);
+  const { recoveryCodes } = await call(session, 'ConfirmTotp', { code: next });
+  assert.deepEqual([await logIn(userId, next), await logIn(userId, lost[1]), await logIn(userId, recoveryCodes[1])], [FAILED, FAILED, 'OK']);
+  await call(session, 'ChangePassword', { oldPassword: PASSWORD, newPassword: PASSWORD, secondFactor: recoveryCodes[2] });
+  assert.equal(await outcome(session, 'ConfirmTotp', { code: recoveryCodes[3] }), 'FAILED_PRECONDITION SECOND_FACTOR_EXISTS');
+});
+
 test('its owner removes it with a code, and an admin removes that of another', async () => {
   const [eve, fay] = [await secured('eve', ['admin']), await secured('fay')];
   assert.deepEqual([(await userOf('eve', eve.session)).hasSecondFactor, (await userOf('fay', eve.session)).hasSecondFactor,

@@ -127,6 +127,19 @@ static bool follow_login(struct model *model, const struct command *inner, bool 
     return needs_code;
 }
 
+static void renew_recovery_codes(struct model *model)
+{
+    uint8_t hash[ACCOUNT_HASH_BYTES];
+    for (size_t i = 0; i < SECOND_FACTOR_RECOVERY_CODES; i++) {
+        hash_letter(i, hash);
+        for (size_t at = 0; at < model->used_count; at++) {
+            if (memcmp(model->used[at], hash, sizeof(hash)) == 0) {
+                memset(model->used[at], 0, sizeof(hash));
+            }
+        }
+    }
+}
+
 static void follow(void *context, const struct team_entry *entry)
 {
     struct model *model = context;
@@ -148,7 +161,9 @@ static void follow(void *context, const struct team_entry *entry)
         CHECK(model->used_count < TEAM_COMMANDS_MAX);
         memcpy(model->used[model->used_count++], change.code.data, ACCOUNT_HASH_BYTES);
     }
-    if (is_done && change.operation != SECOND_FACTOR_PROVE) {
+    if (is_done && change.operation == SECOND_FACTOR_CONFIRM && model->has_factor) {
+        renew_recovery_codes(model);
+    } else if (is_done && change.operation != SECOND_FACTOR_PROVE) {
         model->has_setup = change.operation == SECOND_FACTOR_BEGIN;
         model->has_factor = change.operation == SECOND_FACTOR_CONFIRM;
         model->used_count = model->has_factor ? model->used_count : 0;
