@@ -4,6 +4,7 @@
 #include "accounts/accounts.h"
 #include "base/text_file.h"
 #include "channels/channel.h"
+#include "channels/member_pages.h"
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "files/attachments.h"
@@ -78,41 +79,13 @@ void conversation_add_users_cell(struct table *table, char *const *ids, size_t c
 
 /* ---- reading the members ---- */
 
-struct member_pages {
-    char *channel_id;
-    Raftogram__V1__ListChannelMembersResponse *page;
-    int code; /* the exit code of a failed call */
-};
-
-/* Replaces the page with the next one. Call it until it returns false, which frees the last. */
-static bool next_members(struct cluster *cluster, struct member_pages *pages)
-{
-    Raftogram__V1__ListChannelMembersResponse *last = pages->page;
-    bool has_more = last == NULL || (last->has_more && last->n_members > 0);
-    if (has_more) {
-        Raftogram__V1__ListChannelMembersRequest request =
-            RAFTOGRAM__V1__LIST_CHANNEL_MEMBERS_REQUEST__INIT;
-        request.channel_id = pages->channel_id;
-        request.after_user_id =
-            field_of_text(last == NULL ? NULL : last->members[last->n_members - 1]->user_id);
-        request.limit = USERS_MAX;
-        pages->code = channel_call(
-            cluster, CALL_READ, SERVICE "ListChannelMembers", request.channel_id, &request.base,
-            &raftogram__v1__list_channel_members_response__descriptor, &pages->page);
-    }
-    if (last != NULL) {
-        protobuf_c_message_free_unpacked(&last->base, NULL);
-    }
-    return has_more && pages->code == 0;
-}
-
 /* Sets `is_member[i]` if `ids[i]` is a member. The service itself accepts a change that does
  * nothing, so only this can tell a mistyped id. Returns 0 or an exit code. */
 static int find_members(struct cluster *cluster, char *channel_id, char *const *ids, size_t count,
                         bool *is_member)
 {
     struct member_pages pages = {.channel_id = channel_id};
-    while (next_members(cluster, &pages)) {
+    while (member_pages_next(cluster, &pages)) {
         for (size_t i = 0; i < count; i++) {
             for (size_t row = 0; row < pages.page->n_members && !is_member[i]; row++) {
                 is_member[i] = strcmp(ids[i], pages.page->members[row]->user_id) == 0;
@@ -317,7 +290,7 @@ int conversation_list_members(struct cluster *cluster, const struct arguments *a
     static const char *const headers[] = {"USER", "ROLE", "FIRST"};
     struct table table = {.headers = headers, .columns = 3};
     struct member_pages pages = {.channel_id = arguments->operands[1]};
-    for (bool is_first = true; next_members(cluster, &pages); is_first = false) {
+    for (bool is_first = true; member_pages_next(cluster, &pages); is_first = false) {
         print_members(pages.page, arguments->is_json, is_first, &table);
     }
     if (arguments->is_json && pages.code == 0) {

@@ -6,7 +6,7 @@
 #include "cli/arguments.h"
 #include "cli/output.h"
 
-#define USERS_MAX 1000 /* of one request, and of one page of members */
+#define USERS_MAX 1000 /* of one request */
 
 struct users {
     struct buf text; /* the ids, each ended by NUL */

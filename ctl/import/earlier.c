@@ -2,6 +2,7 @@
  * only if that shows nobody what was written among other people. */
 #include "import/earlier.h"
 
+#include "channels/member_pages.h"
 #include "chat/channels/conversation.h"
 #include "cli/complain.h"
 #include "cli/field.h"
@@ -346,21 +347,10 @@ static bool is_exported_member(const struct comparison *with, const char *id)
  * history of an unknown server. Members beyond the first page count as such. */
 static int check_local_members(const struct comparison *with, enum match *match)
 {
-    Raftogram__V1__ListChannelMembersRequest request =
-        RAFTOGRAM__V1__LIST_CHANNEL_MEMBERS_REQUEST__INIT;
-    request.channel_id = with->channel->channel_id;
-    request.limit = CALL_MEMBERS_MAX;
-    struct answer refusal;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = "/raftogram.v1.Messenger/ListChannelMembers",
-        .may_be_forbidden = true,
-        .refusal = &refusal,
-        .request = &request.base,
-        .response = &raftogram__v1__list_channel_members_response__descriptor,
-    };
-    Raftogram__V1__ListChannelMembersResponse *listed = NULL;
-    int code = cluster_call(with->importer->cluster, &call, (ProtobufCMessage **)&listed);
+    struct member_pages pages = {.channel_id = with->channel->channel_id, .may_be_refused = true};
+    (void)member_pages_next(with->importer->cluster, &pages);
+    const Raftogram__V1__ListChannelMembersResponse *listed = pages.page;
+    int code = pages.code;
     for (size_t i = 0; code == 0 && listed != NULL && i < listed->n_members; i++) {
         if (listed->has_more || !is_exported_member(with, listed->members[i]->user_id)) {
             code = earlier_check_history(with->importer);
@@ -373,10 +363,10 @@ static int check_local_members(const struct comparison *with, enum match *match)
             complain("warning: \"%s\" matches %s, which was imported empty, only by its members. "
                      "Whoever was added to it here can read this history; checking that needs the "
                      "permission conversations: [manage]",
-                     with->conversation->key, request.channel_id);
+                     with->conversation->key, pages.channel_id);
         }
     }
-    raftogram__v1__list_channel_members_response__free_unpacked(listed, NULL);
+    member_pages_finish(&pages);
     return code;
 }
 

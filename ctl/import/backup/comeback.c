@@ -3,6 +3,7 @@
 
 #include "accounts/accounts.h"
 #include "base/errors.h"
+#include "channels/member_pages.h"
 #include "chat/channels/conversation.h"
 #include "cli/complain.h"
 #include "cli/field.h"
@@ -18,7 +19,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define PAGE_MEMBERS_MAX 1000
 #define VARIANTS_MAX 100
 #define UNUSED_KEY                                                                \
     "\traftogramctl" /* no import has a key with a control character at its start \
@@ -105,40 +105,15 @@ static void take_members(struct comeback *comeback,
 /* A channel that is deleted or in the trash has none. */
 static int list_present_members(struct comeback *comeback, const char *id)
 {
-    char after[CLUSTER_ID_BYTES_MAX + 1] = "";
-    Raftogram__V1__ListChannelMembersRequest request =
-        RAFTOGRAM__V1__LIST_CHANNEL_MEMBERS_REQUEST__INIT;
-    request.channel_id = field_of_text(id);
-    request.after_user_id = after;
-    request.limit = PAGE_MEMBERS_MAX;
-    struct answer refusal;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = "/raftogram.v1.Messenger/ListChannelMembers",
-        .may_be_forbidden = true,
-        .refusal = &refusal,
-        .request = &request.base,
-        .response = &raftogram__v1__list_channel_members_response__descriptor,
-    };
+    struct member_pages pages = {.channel_id = id, .may_be_refused = true};
     struct buf others = {0};
-    int code = 0;
-    for (bool has_more = true; has_more;) {
-        Raftogram__V1__ListChannelMembersResponse *page = NULL;
-        code = cluster_call(comeback->importer->cluster, &call, (ProtobufCMessage **)&page);
-        if (page == NULL) {
-            break;
-        }
-        take_members(comeback, page, &others);
-        has_more = page->has_more && page->n_members > 0;
-        if (has_more) {
-            importer_fit(page->members[page->n_members - 1]->user_id, after, sizeof(after));
-        }
-        protobuf_c_message_free_unpacked(&page->base, NULL);
+    while (member_pages_next(comeback->importer->cluster, &pages)) {
+        take_members(comeback, pages.page, &others);
     }
     buf_append(&comeback->members, others.data, others.size);
     comeback->members.failed |= buf_failed(&others) || buf_failed(&comeback->limited);
     buf_finish(&others);
-    return code;
+    return pages.code;
 }
 
 static int add_caller(struct comeback *comeback)
