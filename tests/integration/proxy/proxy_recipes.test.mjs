@@ -277,6 +277,11 @@ describe('in front of a cluster from raftogramctl init', () => {
       client.close();
       return proxy.stop();
     });
+    // HAProxy's first checks take a second. One that fails hangs up on a request that is just trying that node.
+    if (recipe.name === 'haproxy' && ca !== cluster.caPath) {
+      await until('the failed checks', () => proxy.stderr.includes('raftogram_grpc has no server available'));
+      assert.match(proxy.stderr, /is DOWN, .*SSL handshake failure/);
+    }
     const outgoing = request({ ca: authority.pem, host: '127.0.0.1', port: ports[0], path: `${publicUrlOf(recipe).pathname}status`, headers, agent: false });
     const [response] = await once(outgoing.end(), 'response');
     response.resume();
