@@ -135,16 +135,3 @@ void attempts_note(struct attempts *attempts, const struct attempt *attempt, boo
     }
     pthread_mutex_unlock(&attempts->lock);
 }
-
-bool attempts_admit(struct attempts *attempts, const char *address, struct bytes user_id,
-                    bool is_right, uint64_t now_ns)
-{
-    struct attempt attempt = attempt_of(address, user_id);
-    struct dispatch_status hidden = {0};
-    attempt.is_of_account = true;
-    if (!attempts_allow(attempts, &attempt, now_ns, &hidden)) {
-        return false;
-    }
-    attempts_note(attempts, &attempt, is_right, now_ns);
-    return is_right;
-}

@@ -11,8 +11,7 @@
 #define ATTEMPTS_LOCK_MIN_NS NS_PER_S
 #define ATTEMPTS_LOCK_MAX_NS (900 * NS_PER_S)
 #define ATTEMPTS_FORGOTTEN_NS (86400 * NS_PER_S) /* after the last failure */
-/* A failure takes up to two. Beyond these, the pair that failed longest ago goes. */
-#define ATTEMPTS_PAIRS_MAX 131072
+#define ATTEMPTS_PAIRS_MAX 65536                 /* then the pair that failed longest ago goes */
 
 /* An IPv4 address, or the /64 of an IPv6 address: what one client can have. */
 struct attempt_network {
@@ -23,8 +22,7 @@ struct attempt_network attempt_network_of(const char *address);
 
 struct attempt {
     struct attempt_network network;
-    uint8_t user[12];   /* the start of the name's SHA-256 */
-    bool is_of_account; /* the count of attempts_admit() */
+    uint8_t user[12]; /* the start of the name's SHA-256 */
 };
 struct attempt attempt_of(const char *address, struct bytes user);
 
@@ -40,11 +38,5 @@ bool attempts_allow(struct attempts *attempts, const struct attempt *attempt, ui
                     struct dispatch_status *status);
 void attempts_note(struct attempts *attempts, const struct attempt *attempt, bool is_success,
                    uint64_t now_ns);
-
-/* An account has several names, and a lock that they shared would show whose an address is. So the
- * functions above count for the name that was typed, and this one for the account. Its lock is not
- * shown: it returns false, as for a wrong password, also if `is_right`. Call it after the hash. */
-bool attempts_admit(struct attempts *attempts, const char *address, struct bytes user_id,
-                    bool is_right, uint64_t now_ns);
 
 #endif

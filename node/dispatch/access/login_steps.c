@@ -173,12 +173,8 @@ static enum auth_result check_account(struct waiting_login *waiting, struct auth
     set_account_label(&waiting->told, basic->name);
     waiting->told.reason = "wrong name or password";
     int rc = accounts_check_password(waiting->dispatch, basic->name, basic->password, hash);
-    if (rc != 0 && rc != ERR_ACCESS) {
-        return AUTH_NO_MEMORY;
-    }
-    if (!attempts_admit(waiting->dispatch->attempts, waiting->address, basic->name, rc == 0,
-                        clock_monotonic_ns(clock_system()))) {
-        return AUTH_TOKEN_INVALID;
+    if (rc != 0) {
+        return rc == ERR_ACCESS ? AUTH_TOKEN_INVALID : AUTH_NO_MEMORY;
     }
     enum auth_result result =
         standing_find_password(waiting->dispatch, rules, basic->name, bytes_of_text(hash), out);

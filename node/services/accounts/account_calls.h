@@ -45,8 +45,7 @@ struct account_work {
     char reset_id[ACCOUNT_ID_BYTES_MAX + 1]; /* whose password an invite resets */
     const char *own_password;                /* these two: see accounts_verify_own() */
     void (*then)(struct work *work, struct bytes verified);
-    char login[ACCOUNT_EMAIL_BYTES_MAX + 1]; /* the address of a login, in lower case */
-    char login_id[ACCOUNT_ID_BYTES_MAX];     /* of its account */
+    char login[ACCOUNT_EMAIL_BYTES_MAX];     /* what a login by address counts as */
     char email[ACCOUNT_EMAIL_BYTES_MAX + 1]; /* to which an invite is mailed */
     bool is_unclaimed;                       /* the account of that invite */
     struct mail *notice;                     /* for the address that an invite replaces */

@@ -49,16 +49,10 @@ static bool check_length(struct work *work, const char *field, const char *passw
     return work_refuse_field(work, "INVALID_FIELD", reason);
 }
 
-/* Whatever a stranger can observe goes by this, and not by the account that an address names. */
-static struct bytes typed_name(const struct account_work *task)
-{
-    return task->login[0] != '\0' ? bytes_of_text(task->login) : task->change.user_id;
-}
-
 static bool check_attempts(struct account_work *task)
 {
     struct work *work = task->work;
-    const struct attempt attempt = attempt_of(work->call->caller.address, typed_name(task));
+    const struct attempt attempt = attempt_of(work->call->caller.address, task->change.user_id);
     return attempts_allow(work->dispatch->attempts, &attempt, clock_monotonic_ns(clock_system()),
                           &work->call->status) ||
            end(work);
@@ -79,7 +73,7 @@ static void queue_password(struct account_work *task)
 {
     struct work *work = task->work;
     task->job.address = work->call->caller.address;
-    task->job.user = table_hash(typed_name(task).data, typed_name(task).size);
+    task->job.user = table_hash(task->change.user_id.data, task->change.user_id.size);
     if (!passwords_submit(work->dispatch->passwords, &task->job, &work->call->status)) {
         end(work);
     }
@@ -131,14 +125,10 @@ static bool verify_password(struct account_work *task, const char *password)
         work_finish_with_error(work, rc);
         return false;
     }
-    const char *address = work->call->caller.address;
-    const uint64_t now_ns = clock_monotonic_ns(clock_system());
-    const struct attempt attempt = attempt_of(address, typed_name(task));
-    const bool is_admitted =
-        attempts_admit(work->dispatch->attempts, address, task->change.user_id, rc == 0, now_ns);
-    attempts_note(work->dispatch->attempts, &attempt, is_admitted, now_ns);
+    const struct attempt attempt = attempt_of(work->call->caller.address, task->change.user_id);
+    attempts_note(work->dispatch->attempts, &attempt, rc == 0, clock_monotonic_ns(clock_system()));
     task->change.proof = bytes_of_text(task->verified);
-    return is_admitted || work_refuse(work, COMMAND_LOGIN_FAILED);
+    return rc == 0 || work_refuse(work, COMMAND_LOGIN_FAILED);
 }
 
 static bool hash_password(struct account_work *task, const char *password)
@@ -348,6 +338,8 @@ static void login_verify(struct password_job *job)
     }
 }
 
+/* Failures count for the account. Those of any other address count for its lower-case form, so
+ * that they add up alike. */
 static void login_find_address(struct catch_up *catch_up, const struct dispatch_status *status)
 {
     struct account_work *task = CONTAINER_OF(catch_up, struct account_work, catch_up);
@@ -358,14 +350,15 @@ static void login_find_address(struct catch_up *catch_up, const struct dispatch_
     struct account account;
     const int rc =
         chat_find_login(task->work->dispatch->chat, task->change.user_id, &memory, &account);
-    if (rc == 0) {
-        memcpy(task->login_id, account.id.data, account.id.size);
-        task->change.user_id = (struct bytes){task->login_id, account.id.size};
+    const struct bytes name = rc == 0 ? account.id : task->change.user_id;
+    for (size_t i = 0; i < name.size; i++) {
+        task->login[i] = (char)tolower(((const unsigned char *)name.data)[i]);
     }
+    task->change.user_id = (struct bytes){task->login, name.size};
     buf_finish(&memory);
     if (rc != 0 && rc != ERR_NOT_FOUND) {
         work_finish_with_error(task->work, rc);
-    } else {
+    } else if (check_attempts(task)) {
         queue_password(task);
     }
 }
@@ -384,10 +377,8 @@ static bool login_prepare(struct work *work)
     task->job.run = login_verify;
     if (accounts_is_email(text_trim(task->change.user_id))) {
         task->change.user_id = text_trim(task->change.user_id);
-        for (size_t i = 0; i < task->change.user_id.size; i++) {
-            task->login[i] = (char)tolower(((const unsigned char *)task->change.user_id.data)[i]);
-        }
         task->catch_up.done = login_find_address;
+        return take_session(task);
     }
     return check_attempts(task) && take_session(task);
 }

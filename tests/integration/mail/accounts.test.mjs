@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { after, before, describe, test } from 'node:test';
-import { Team, basic, bearer, outcomeOf } from '../lib/accounts.mjs';
+import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
@@ -12,7 +12,6 @@ import { enableTotp } from '../lib/totp.mjs';
 import { HTTP_SECTION, PUBLIC_URL, operatorFlags } from './mailing.mjs';
 
 const INVALID = 'PERMISSION_DENIED INVITE_INVALID';
-const LOCKED = 'RESOURCE_EXHAUSTED TOO_MANY_ATTEMPTS';
 const LOGIN_FAILED = 'UNAUTHENTICATED LOGIN_FAILED';
 const NEW_PASSWORD = 'another long password';
 const at = (name) => `${name}@example.com`;
@@ -173,34 +172,19 @@ describe('accounts and mail', needsRelay(), () => {
     assert.match((await until('the notice', () => notices()[0])).text, /is now flo3@example\.com/);
   });
 
-  test('an address logs in if one enabled account has it', async () => {
+  test('an address logs in if one enabled account has it, and shares its count of failures', async () => {
     const login = (userId, password = PASSWORD) => call({}, 'Login', { userId, password });
     assert.equal((await login('aNN@Example.com ')).user.userId, 'ann');
     await call(team.root, 'CreateUser', { userId: 'twin', email: at('ann') });
     assert.equal(await outcomeOf(login(at('ann'))), LOGIN_FAILED);
     await call(team.root, 'SetDisabled', { userId: 'twin', isDisabled: true });
     assert.equal((await login(at('ann'))).user.userId, 'ann');
-  });
-
-  test('a lock does not tell whose an address is, and holds under both names', async () => {
-    const login = (userId, password = 'wrong') => outcomeOf(call({}, 'Login', { userId, password }));
-    const byBasic = (userId, password = 'wrong') => outcomeOf(call(basic(userId, password), 'WhoAmI'));
-    // Each failure after the tenth doubles the lock, which at first lasts only a second.
-    async function lock(attempt) {
-      for (let count = 0; count < 11; count++) await until('a counted failure', async () => await attempt(count) !== LOCKED);
-      assert.equal(await attempt(0), LOCKED);
+    for (const names of [['unproven', at('Unproven')], [at('nobody'), at('Nobody')]]) {
+      for (let count = 0; count < 10; count++) assert.equal(await outcomeOf(login(names[count % 2], 'wrong')), LOGIN_FAILED);
+      let next = 0; // the first lock lasts only a second
+      await until('the lock', async () => await outcomeOf(login(names[next++ % 2], 'wrong')) !== LOGIN_FAILED);
+      assert.ok(next < 5, `${next}`);
     }
-    const ids = ['lee', 'max', 'ned'];
-    for (const id of ids) await call({}, 'Register', { code: await team.invite({ roles: ['member'], email: at(id) }), userId: id, password: PASSWORD });
-    await Promise.all([
-      lock(() => login('lee')).then(async () => assert.deepEqual([await login(at('lee'), PASSWORD), await login(at('lee'))], [LOGIN_FAILED, LOGIN_FAILED])),
-      lock(() => byBasic('max')).then(async () => assert.equal(await login(at('max'), PASSWORD), LOGIN_FAILED)),
-      lock((count) => login(at(count % 2 ? 'ned' : 'Ned'))).then(async () => assert.deepEqual(
-        await Promise.all([login('ned', PASSWORD), byBasic('ned', PASSWORD)]), [LOGIN_FAILED, 'UNAUTHENTICATED TOKEN_INVALID'])),
-      lock((count) => login(at(count % 2 ? 'nobody' : 'Nobody'))),
-    ]);
-    await until('the end of the lock', async () => await login('lee', PASSWORD) === 'OK');
-    assert.equal(await login(at('lee'), PASSWORD), 'OK');
   });
 
   test('a link that gives an account an address ends the earlier one, which may have gone astray', async () => {
