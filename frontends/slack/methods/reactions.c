@@ -101,6 +101,18 @@ static bool is_to_remove(struct slack_call *call, const Raftogram__V1__StoredMes
 
 static void read_related(struct slack_call *call, const char *page_token);
 
+/* Another call may have removed the reaction meanwhile. */
+static void on_removed(struct slack_call *call)
+{
+    if (call->exchange.status.code == DISPATCH_OK) {
+        slack_ok(call);
+    } else if (client_has_reason(&call->exchange.status, "TARGET_NOT_FOUND")) {
+        slack_fail(call, "no_reaction", NULL);
+    } else {
+        slack_fail_status(call);
+    }
+}
+
 static void on_related(struct slack_call *call)
 {
     const Raftogram__V1__ReadRelatedResponse *page = call->exchange.response;
@@ -108,8 +120,9 @@ static void on_related(struct slack_call *call)
         if (is_to_remove(call, page->messages[i])) {
             const struct slack_send send = {.kind = RAFTOGRAM__V1__MESSAGE_KIND__DELETE,
                                             .channel_id = slack_target(call)->channel->channel_id,
-                                            .target_sequence = page->messages[i]->sequence};
-            slack_send(call, &send, slack_ok);
+                                            .target_sequence = page->messages[i]->sequence,
+                                            .may_fail = true};
+            slack_send(call, &send, on_removed);
             return;
         }
     }
@@ -175,11 +188,9 @@ static void get(struct slack_call *call)
     slack_find_item(call, describe);
 }
 
-static const struct slack_error remove_errors[] = {{"TARGET_NOT_FOUND", "no_reaction"}, {0}};
-
 const struct slack_method slack_reactions_methods[] = {
     {"reactions.add", add, .required = {"name"}},
-    {"reactions.remove", remove_reaction, .required = {"name"}, .errors = remove_errors},
+    {"reactions.remove", remove_reaction, .required = {"name"}},
     {.name = "reactions.get", .start = get},
     {0},
 };
