@@ -5,6 +5,7 @@
 #include "markup/markup.h"
 #include "markup/plain.h"
 #include "slack/buttons.h"
+#include "json/json_repair.h"
 
 #include <ctype.h>
 
@@ -112,8 +113,9 @@ static json_t *read_list(json_t *value)
     json_t *list = NULL;
     if (json_string_length(value) == 0) {
         list = json_is_string(value) || value == NULL ? json_null() : json_incref(value);
-    } else if (json_parse((struct bytes){json_string_value(value), json_string_length(value)},
-                          &list, NULL) != 0) {
+    } else if (json_parse_repaired(
+                   (struct bytes){json_string_value(value), json_string_length(value)}, &list) !=
+               0) {
         return NULL;
     }
     if (json_is_null(list)) {

@@ -3,6 +3,7 @@
 #include "base/errors.h"
 #include "http1/http_form.h"
 #include "http1/http_head.h"
+#include "json/json_repair.h"
 
 #include <ctype.h>
 #include <strings.h>
@@ -205,7 +206,7 @@ static struct slack_problem read_json(struct bytes text, json_t *out)
 {
     struct slack_problem problem = NO_PROBLEM;
     json_t *root = NULL;
-    const int rc = json_parse(text, &root, NULL);
+    const int rc = json_parse_repaired(text, &root);
     if (rc == ERR_NOMEM) {
         problem = NO_MEMORY;
     } else if (rc != 0) {
@@ -243,7 +244,7 @@ static json_t *normal_value(const char *name, json_t *value)
         if (text.size == 0) {
             return json_null();
         }
-        const int rc = json_parse(text, &parsed, NULL);
+        const int rc = json_parse_repaired(text, &parsed);
         if (rc == ERR_NOMEM || json_is_array(parsed) || json_is_object(parsed) ||
             json_is_null(parsed)) {
             return parsed;

@@ -4,6 +4,7 @@
 #include "common/jsonrpc.h"
 #include "slack/respond.h"
 #include "slack/socket/socket_internal.h"
+#include "json/json_repair.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -117,9 +118,8 @@ static bool answer(struct socket *socket, const struct interaction *interaction,
 void acks_take(struct socket *socket, struct bytes text)
 {
     json_t *ack = NULL;
-    struct json_error error;
     struct slack_event_key key;
-    const char *id = json_parse(text, &ack, &error) == 0
+    const char *id = json_parse_repaired(text, &ack) == 0
                          ? json_string_value(json_object_get(ack, "envelope_id"))
                          : NULL;
     if (id == NULL || !envelope_read_id(id, &key)) {
