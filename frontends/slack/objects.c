@@ -182,9 +182,23 @@ static json_t *name_json(const Raftogram__V1__Channel *channel)
     return slack_take_string(&name);
 }
 
+static bool refer_to_nothing(void *context, char sign, struct bytes name, struct buf *out)
+{
+    (void)context;
+    (void)sign;
+    (void)name;
+    (void)out;
+    return false;
+}
+
+/* Nothing records whom a topic mentions, so its names stay as they are written. */
 static json_t *topic_json(const char *text)
 {
-    return json_pack("{so,ss,si}", "value", slack_plain_json(text), "creator", "", "last_set", 0);
+    struct buf topic = {0};
+    mrkdwn_from_markup(bytes_of_text(text), &(struct mrkdwn_references){refer_to_nothing, NULL},
+                       &topic);
+    return json_pack("{so,ss,si}", "value", slack_take_string(&topic), "creator", "", "last_set",
+                     0);
 }
 
 json_t *slack_conversation_json(const Raftogram__V1__Channel *channel, const char *self_id,

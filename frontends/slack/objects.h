@@ -24,7 +24,7 @@ const char *slack_channel_type(const Raftogram__V1__Channel *channel);
 /* `message` is the one that has the file, or NULL. */
 json_t *slack_file_json(const Raftogram__V1__File *file,
                         const Raftogram__V1__StoredMessage *message, const char *base_url);
-/* A text without markup, such as a command's or a topic, with "&", "<" and ">" escaped. */
+/* A text without markup, such as a command's, with "&", "<" and ">" escaped. */
 json_t *slack_plain_json(const char *text);
 /* A string of any bytes. What is not UTF-8 becomes U+FFFD. */
 json_t *slack_string_json(struct bytes text);

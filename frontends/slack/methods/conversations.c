@@ -1,7 +1,7 @@
 /* The conversations methods that are about one channel. history.c has those about its messages. */
 #include "base/unconst.h"
-#include "markup/markup.h"
 #include "slack/call.h"
+#include "slack/content.h"
 #include "slack/objects.h"
 #include "slack/place.h"
 
@@ -344,18 +344,20 @@ static void start_invite(struct slack_call *call)
 
 static void set_topic(struct slack_call *call)
 {
-    struct buf topic = {0};
-    mrkdwn_unescape(bytes_of_text(slack_text(call, "topic")), &topic);
+    struct slack_content topic = {0};
+    json_t *message = json_pack("{sO}", "text", json_object_get(call->arguments, "topic"));
+    (void)slack_content_read(&topic, message);
     Raftogram__V1__SetTopicRequest request = RAFTOGRAM__V1__SET_TOPIC_REQUEST__INIT;
     request.channel_id = channel_of(call)->channel_id;
-    request.topic = unconst(buf_text(&topic));
-    call->lacks_memory |= buf_failed(&topic);
+    request.topic = unconst(buf_text(&topic.text));
+    call->lacks_memory |= message == NULL || topic.lacks_memory || buf_failed(&topic.text);
     if (slack_count_characters(request.topic) > TOPIC_CHARACTERS_MAX) {
         slack_fail(call, "too_long", NULL);
     } else {
         slack_request(call, DISPATCH_SET_TOPIC, &request.base, end_with_changed);
     }
-    buf_finish(&topic);
+    slack_content_finish(&topic);
+    json_decref(message);
 }
 
 static void start_set_topic(struct slack_call *call)

@@ -306,10 +306,20 @@ static void find_range(struct slack_call *call)
                on_oldest);
 }
 
+/* As in Slack, a reply's ts gives that reply alone. Programs fetch a reaction's message this way.
+ */
 static void on_root(struct slack_call *call)
 {
     struct history *history = slack_state(call, &kind);
-    history->root = history->place.sequence;
+    const struct slack_place *place = &history->place;
+    if (place->message != NULL && place->message->sequence != place->sequence &&
+        place->message->sequence % SLACK_TS_MODULUS == place->moment.digits) {
+        history->root = place->message->sequence;
+        add(call, history, place->message);
+        describe(call);
+        return;
+    }
+    history->root = place->sequence;
     find_range(call);
 }
 

@@ -73,6 +73,15 @@ static void on_holder(struct slack_call *call)
 
 static void find_holder(struct slack_call *call)
 {
+    if (call->exchange.status.code == DISPATCH_PERMISSION_DENIED) {
+        slack_fail(call, "missing_scope",
+                   "finding people by address needs a role with the cluster permission users");
+        return;
+    }
+    if (call->exchange.status.code != DISPATCH_OK) {
+        slack_fail_status(call);
+        return;
+    }
     struct buf id = {0};
     buf_printf(&id, "mailto:%s", slack_text(call, "email"));
     Raftogram__V1__GetUsersRequest get = RAFTOGRAM__V1__GET_USERS_REQUEST__INIT;
@@ -84,14 +93,14 @@ static void find_holder(struct slack_call *call)
 }
 
 /* GetUsers finds nobody for a caller who may not see addresses. A filter needs the same permission,
- * so this call gives them the error that says what they lack. */
+ * so this call shows whether they have it. */
 static void start_lookup(struct slack_call *call)
 {
     Raftogram__V1__ListUsersRequest list = RAFTOGRAM__V1__LIST_USERS_REQUEST__INIT;
     list.filter = RAFTOGRAM__V1__LIST_USERS_REQUEST__FILTER__DISABLED;
     list.after_user_id = unconst("~"); /* after every id */
     list.limit = 1;
-    slack_request(call, DISPATCH_LIST_USERS, &list.base, find_holder);
+    slack_try(call, DISPATCH_LIST_USERS, &list.base, find_holder);
 }
 
 const struct slack_method slack_users_methods[] = {

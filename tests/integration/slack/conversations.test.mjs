@@ -179,12 +179,14 @@ test('a thread begins with its root, and outlasts its deletion and its trimming'
   const single = await say('single');
   const read = (args) => textPagesOf('conversations.replies', { channel, ts, ...args });
   assert.deepEqual(await read({ limit: 2 }), [['root', '1'], ['2', '3']]);
-  assert.deepEqual(await read({ limit: 1, ts: tsOf(replies[2]) }), [['root'], ['1'], ['2'], ['3']]);
+  assert.deepEqual(await read({ limit: 1 }), [['root'], ['1'], ['2'], ['3']]);
+  const alone = await slack('conversations.replies', { channel, ts: tsOf(replies[2]) });
+  assert.deepEqual(alone.messages.map(({ text, thread_ts }) => [text, thread_ts]), [['2', ts]]);
   assert.deepEqual(await read({ oldest: tsOf(replies[0]), latest: tsOf(replies[3]) }), [['root', '2']]);
   assert.deepEqual(await read({ oldest: '9999999999' }), [['root']]);
   assert.deepEqual(await read({ ts: tsOf(single) }), [['single']]);
   await say(undefined, { kind: 'DELETE', targetSequence: single.sequence });
-  for (const wrong of ['x', tsOf(single), tsOf(deletion), ts.replace(/^\d+/, (second) => second - 1), ts.replace(/\d+$/, '000099')]) {
+  for (const wrong of ['x', tsOf(single), tsOf(replies[1]), tsOf(deletion), ts.replace(/^\d+/, (second) => second - 1), ts.replace(/\d+$/, '000099')]) {
     assert.equal(await errorOf('conversations.replies', { channel, ts: wrong }), 'thread_not_found', wrong);
   }
 
@@ -251,6 +253,15 @@ test('a channel is created, joined, filled, left and archived', async () => {
   }
 });
 
+test('a topic is converted both ways', async () => {
+  const { channel, channelId } = await newChannel();
+  const rest = '<https://example.org/?a=1&amp;b=2|runbook> *urgent* &amp; more';
+  const changed = await slack('conversations.setTopic', { channel, topic: `On call: <@${ANN}> ${rest}` });
+  assert.equal(changed.channel.topic.value, `On call: @ann ${rest}`);
+  const { channels } = await team.call(ann, 'ListChannels', { prefix: channelId });
+  assert.equal(channels[0].topic, 'On call: @ann [runbook](https://example.org/?a=1&b=2) **urgent** & more');
+});
+
 test('direct channels are opened once', async () => {
   const { channel, no_op } = await slack('conversations.open', { users: ANN });
   assert.deepEqual([channel.id[0], channel.is_im, channel.user, no_op], ['D', true, ANN, undefined]);
@@ -295,6 +306,8 @@ test('users are listed and found, and only an admin sees or finds an address', a
   const { user } = await slack('users.info', { user: slackId('U', 'cy') });
   assert.deepEqual([user.name, user.real_name, user.is_bot, user.profile.email], ['cy', 'Cy Young', false, undefined]);
   for (const wrong of [slackId('U', 'zed'), 'mailto:cy@example.org']) assert.equal(await errorOf('users.info', { user: wrong }), 'user_not_found');
+  const refusal = await slack('users.lookupByEmail', { email: 'cy@example.org' });
+  assert.match(refusal.response_metadata.messages[0], /cluster permission users/);
   const found = (await slack('users.lookupByEmail', { email: 'Cy@example.org' }, 'boss')).user;
   assert.deepEqual([found.id, found.profile.email], [user.id, 'cy@example.org']);
   for (const email of ['cy', 'zed@example.org']) assert.equal(await errorOf('users.lookupByEmail', { email }, 'boss'), 'users_not_found');
