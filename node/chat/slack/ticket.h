@@ -31,6 +31,7 @@ struct ticket_change {
 };
 /* Appends the whole command. */
 void ticket_command_encode(const struct ticket_change *change, struct buf *out);
+void ticket_change_encode(const struct ticket_change *change, struct buf *out);
 /* Returns false if the value is invalid. */
 bool ticket_change_decode(struct bytes value, struct ticket_change *out);
 

@@ -1,5 +1,5 @@
 /* The value of the command of tickets. */
-#include "chat/command.h"
+#include "chat/channels/conversation.h"
 #include "chat/record_codec.h"
 #include "chat/slack/ticket.h"
 
@@ -9,13 +9,9 @@ static const struct record_field fields[] = {
     RECORD_NUMBER(ticket_change, sequence),
 };
 
-void ticket_command_encode(const struct ticket_change *change, struct buf *out)
+void ticket_change_encode(const struct ticket_change *change, struct buf *out)
 {
-    struct buf value = {0};
-    record_encode(fields, RECORD_COUNT(fields), change, &value);
-    command_encode(&(struct command){.kind = COMMAND_TICKET, .value = buf_bytes(&value)}, out);
-    out->failed |= buf_failed(&value);
-    buf_finish(&value);
+    record_encode(fields, RECORD_COUNT(fields), change, out);
 }
 
 bool ticket_change_decode(struct bytes value, struct ticket_change *out)
