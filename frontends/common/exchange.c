@@ -85,6 +85,8 @@ static void conclude(struct exchange *exchange)
     bool may_pass =
         client_is_transient(&exchange->status) ||
         (exchange->waits_for_rate && client_has_reason(&exchange->status, "RATE_LIMITED"));
+    may_pass &= !(exchange->needs_capacity && client_has_reason(&exchange->status, "OVERLOADED"));
+    exchange->needs_capacity = false;
     if (is_wanted && may_pass && retry_ns < exchange->retry_until_ns) {
         net_timer_set(&exchange->timer, retry_ns);
     } else if (is_wanted && exchange->next != NULL) {

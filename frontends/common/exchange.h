@@ -17,6 +17,7 @@ struct exchange {
     bool reads_addressee; /* these two: see dispatch_call */
     bool reads_here;
     bool waits_for_rate; /* a call is also repeated after RATE_LIMITED */
+    bool needs_capacity; /* the next attempt is not repeated after OVERLOADED; it clears this */
     /* The result of the last call. */
     struct dispatch_status status;
     void *response; /* the method's output, until the next call; NULL: it has failed */
