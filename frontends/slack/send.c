@@ -100,6 +100,32 @@ static void read_content(struct slack_call *call)
     sending->error = slack_content_read(&sending->content, call->arguments);
 }
 
+static void warn_of(struct slack_call *call, const char *warning)
+{
+    const char *name = warning + strlen("ignored_");
+    const json_t *value = slack_json(call, name);
+    if (json_string_length(value) + json_array_size(value) + json_object_size(value) > 0) {
+        slack_warn(call, warning);
+    }
+}
+
+/* Of Slack's arguments that would change the message there. */
+static void warn_of_arguments(struct slack_call *call, const struct slack_send *send)
+{
+    warn_of(call, "ignored_username");
+    warn_of(call, "ignored_icon_emoji");
+    warn_of(call, "ignored_icon_url");
+    warn_of(call, "ignored_metadata");
+    warn_of(call, "ignored_file_ids");
+    if (send->only_for != NULL) {
+        warn_of(call, "ignored_thread_ts");
+    }
+    if (send->kind == RAFTOGRAM__V1__MESSAGE_KIND__EDIT &&
+        slack_flag(call, "reply_broadcast", false)) {
+        slack_warn(call, "ignored_reply_broadcast");
+    }
+}
+
 static void on_content(struct slack_call *call)
 {
     struct sending *sending = slack_state(call, &sending_kind);
@@ -113,6 +139,7 @@ static void on_content(struct slack_call *call)
     for (size_t i = 0; i < json_array_size(sending->content.warnings); i++) {
         slack_warn(call, json_string_value(json_array_get(sending->content.warnings, i)));
     }
+    warn_of_arguments(call, &sending->send);
     address(call);
 }
 

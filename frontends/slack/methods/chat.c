@@ -9,6 +9,7 @@ struct post {
     uint64_t sequence;
     struct slack_ts ts; /* of the entry that was sent */
     slack_step *dated;
+    slack_step *found; /* of update and delete */
     struct lookup_member member;
 };
 
@@ -29,7 +30,33 @@ static bool begin(struct slack_call *call)
     return true;
 }
 
+/* A bot that may send but not read gets a ts without a time, which names the whole sequence. */
+static bool is_timeless(const char *ts)
+{
+    struct slack_moment moment;
+    return slack_read_ts(ts, &moment) && moment.second < SLACK_TS_MODULUS &&
+           moment.second + moment.digits > 0;
+}
+
+/* After a search for this ts. If the caller may not read, the target has only its sequence, and the
+ * send decides. False: the call has ended. */
+static bool has_sequence(struct slack_call *call, const char *ts)
+{
+    const int code = call->exchange.status.code;
+    if (code != DISPATCH_OK && !(code == DISPATCH_PERMISSION_DENIED && is_timeless(ts))) {
+        slack_fail_status(call);
+        return false;
+    }
+    return true;
+}
+
 /* ---- responses ---- */
+
+static struct slack_ts target_ts(struct slack_call *call)
+{
+    const struct slack_place *place = slack_target(call);
+    return place->message != NULL ? slack_ts_of(place->message) : slack_ts(0, place->sequence);
+}
 
 /* Of the entry that lookup_before() has read. Without one, a ts has the form for an unknown time.
  */
@@ -143,7 +170,7 @@ static void send_post(struct slack_call *call)
     const struct slack_send send = {
         .channel_id =
             place->channel != NULL ? place->channel->channel_id : post_of(call)->channel_id,
-        .target_sequence = place->message != NULL ? place->message->sequence : 0,
+        .target_sequence = place->message != NULL ? place->message->sequence : place->sequence,
         .is_broadcast = slack_flag(call, "reply_broadcast", false),
         .client_message_id = client_message_id(call),
         .may_fail = true,
@@ -160,8 +187,11 @@ static void on_root_dated(struct slack_call *call)
 static void on_root(struct slack_call *call)
 {
     const struct slack_place *place = slack_target(call);
-    if (place->message->sequence == place->sequence) {
-        post_of(call)->thread_ts = slack_ts_of(place->message);
+    if (!has_sequence(call, slack_text(call, "thread_ts"))) {
+        return;
+    }
+    if (place->message == NULL || place->message->sequence == place->sequence) {
+        post_of(call)->thread_ts = target_ts(call);
         send_post(call);
         return;
     }
@@ -177,6 +207,7 @@ static void on_destination(struct slack_call *call)
         return;
     }
     call->next = on_root;
+    call->may_fail = true;
     slack_find_root(&call->exchange, slack_target(call), thread_ts);
 }
 
@@ -289,6 +320,34 @@ static void post_ephemeral(struct slack_call *call)
 
 /* ---- chat.update and chat.delete ---- */
 
+static void on_timeless(struct slack_call *call)
+{
+    if (has_sequence(call, slack_text(call, "ts"))) {
+        post_of(call)->found(call);
+    }
+}
+
+static void find_timeless(struct slack_call *call)
+{
+    call->next = on_timeless;
+    call->may_fail = true;
+    slack_find_message(&call->exchange, slack_target(call), slack_text(call, "ts"));
+}
+
+static void find_changed(struct slack_call *call, slack_step *next)
+{
+    if (!begin(call)) {
+        return;
+    }
+    if (is_timeless(slack_text(call, "ts"))) {
+        post_of(call)->found = next;
+        call->next = find_timeless;
+        slack_find_destination(&call->exchange, slack_target(call), slack_text(call, "channel"));
+    } else {
+        slack_find_target(call, "ts", next);
+    }
+}
+
 static void change(struct slack_call *call, Raftogram__V1__MessageKind kind, slack_step *next)
 {
     const struct slack_place *place = slack_target(call);
@@ -300,7 +359,8 @@ static void change(struct slack_call *call, Raftogram__V1__MessageKind kind, sla
 static void end_update(struct slack_call *call)
 {
     const Raftogram__V1__StoredMessage *stored = slack_target(call)->message;
-    json_t *message = put_message(call, stored->author_id, slack_ts_of(stored).text);
+    json_t *message = put_message(call, stored != NULL ? stored->author_id : slack_caller_id(call),
+                                  target_ts(call).text);
     json_t *edited = slack_put(call, message, "edited", json_object());
     slack_put_text(call, edited, "user", slack_id('U', slack_caller_id(call)).text);
     slack_put_text(call, edited, "ts", post_of(call)->ts.text);
@@ -320,15 +380,13 @@ static void send_edit(struct slack_call *call)
 
 static void update(struct slack_call *call)
 {
-    if (begin(call)) {
-        slack_find_target(call, "ts", send_edit);
-    }
+    find_changed(call, send_edit);
 }
 
 static void on_deleted(struct slack_call *call)
 {
     put_channel(call);
-    slack_put_text(call, call->result, "ts", slack_ts_of(slack_target(call)->message).text);
+    slack_put_text(call, call->result, "ts", target_ts(call).text);
     slack_ok(call);
 }
 
@@ -339,7 +397,7 @@ static void send_deletion(struct slack_call *call)
 
 static void delete_message(struct slack_call *call)
 {
-    slack_find_target(call, "ts", send_deletion);
+    find_changed(call, send_deletion);
 }
 
 /* ---- chat.getPermalink ---- */

@@ -160,6 +160,30 @@ test('chat.postMessage stores a message by any name of its channel, and returns 
   assert.equal((await history(channelId)).length, 5);
 });
 
+test('a bot that may only send can reply to, update and delete its message', async () => {
+  const { channelId, channel } = await newChannel();
+  const notifier = await newBot('notifier', ['sender']);
+  const { ts } = await slack('chat.postMessage', { channel, text: 'building' }, notifier);
+  assert.equal((await slack('chat.postMessage', { channel, text: 'log', thread_ts: ts }, notifier)).message?.thread_ts, ts);
+  assert.equal((await slack('chat.update', { channel: `#${channelId}`, ts, text: 'built' }, notifier)).ts, ts);
+  assert.deepEqual((await history(channelId)).map((each) => [each.text, each.targetSequence]), [['building', '0'], ['log', '1'], ['built', '1']]);
+  assert.deepEqual(await slack('chat.delete', { channel, ts }, notifier), { ok: true, channel, ts });
+  assert.equal((await history(channelId))[0].isDeleted, true);
+  await annSays(channelId, 'hers');
+  assert.equal(await errorOf('chat.delete', { channel, ts: '0.000005' }, notifier), 'cant_delete_message');
+});
+
+test('an argument that has no effect is named in a warning', async () => {
+  const { channel } = await newChannel();
+  const warned = async (method, args) => (await slack(method, { channel, text: 'x', ...args })).warning;
+  const { ts, warning } = await slack('chat.postMessage', { channel, text: 'x', username: '', as_user: true, reply_broadcast: false });
+  assert.equal(warning, undefined);
+  assert.equal(await warned('chat.postMessage', { username: 'ci', icon_emoji: ':ghost:', icon_url: 'x', metadata: { event_type: 'a' } }),
+    'ignored_username,ignored_icon_emoji,ignored_icon_url,ignored_metadata');
+  assert.equal(await warned('chat.update', { ts, file_ids: ['F1'], reply_broadcast: true }), 'ignored_file_ids,ignored_reply_broadcast');
+  assert.equal(await warned('chat.postEphemeral', { user: 'ann', thread_ts: ts }), 'ignored_thread_ts');
+});
+
 test('replies stay in their thread unless they are broadcast', async () => {
   const { channelId, channel } = await newChannel();
   const root = await annSays(channelId, 'root');
