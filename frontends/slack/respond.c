@@ -147,6 +147,26 @@ static void send_any_content(struct slack_call *call)
     }
 }
 
+static void on_deleted(struct slack_call *call)
+{
+    if (call->exchange.status.code == DISPATCH_OK) {
+        send_any_content(call);
+    } else if (has_content(call)) {
+        fall_back(call);
+    } else {
+        slack_fail_status(call);
+    }
+}
+
+/* Slack replaces the original by default, and its programs rely on that. But a text that names its
+ * readers never goes to others, and neither does an acknowledgement, which Slack does not show. */
+static bool replaces(const struct slack_call *call)
+{
+    return slack_flag(call, "replace_original",
+                      call->http != NULL && slack_text(call, "response_type")[0] == '\0' &&
+                          slack_text(call, "thread_ts")[0] == '\0');
+}
+
 /* A command has no original: its text is no message of the bot. */
 static void start(struct slack_call *call)
 {
@@ -158,8 +178,9 @@ static void start(struct slack_call *call)
         send_any_content(call);
     } else if (deletes) {
         send.kind = RAFTOGRAM__V1__MESSAGE_KIND__DELETE;
-        slack_send(call, &send, send_any_content);
-    } else if (send.target_sequence != 0 && slack_flag(call, "replace_original", false)) {
+        send.may_fail = true;
+        slack_send(call, &send, on_deleted);
+    } else if (send.target_sequence != 0 && replaces(call)) {
         send.kind = RAFTOGRAM__V1__MESSAGE_KIND__EDIT;
         send.may_fail = true;
         slack_send(call, &send, on_sent);
@@ -213,12 +234,21 @@ static void on_counted(struct slack_tickets *tickets)
 static void count_use(struct slack_call *call)
 {
     struct response *response = slack_state(call, &response_kind);
+    response->tickets.done = on_counted;
+    slack_tickets_count_use(&response->tickets, call->session, &response->interaction);
+}
+
+/* Counting is a write that no limit of the bot applies to. So a call of the bot comes first: beyond
+ * its rate, a post then writes nothing, and does not use the URL up. */
+static void on_arguments(struct slack_call *call)
+{
+    const struct response *response = slack_state(call, &response_kind);
     if (!has_content(call) && !slack_flag(call, "delete_original", false)) {
         slack_fail(call, "no_text", NULL);
         return;
     }
-    response->tickets.done = on_counted;
-    slack_tickets_count_use(&response->tickets, call->session, &response->interaction);
+    call->next = count_use;
+    lookup_channel(&call->exchange, response->interaction.direct_channel_id);
 }
 
 static void on_redeemed(struct slack_tickets *tickets)
@@ -235,7 +265,7 @@ static void on_redeemed(struct slack_tickets *tickets)
     }
     net_set_owner(call->http->net, client_owner(session));
     CONTAINER_OF(tickets, struct response, tickets)->interaction = tickets->ticket.response;
-    slack_read_arguments(call, count_use);
+    slack_read_arguments(call, on_arguments);
 }
 
 void slack_respond_to_url(struct slack_call *call, const char *ticket)

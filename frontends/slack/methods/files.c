@@ -184,7 +184,8 @@ static void on_described(struct slack_call *call)
     const size_t position = json_array_size(files->described);
     json_t *title = json_object_get(json_array_get(slack_json(call, "files"), position), "title");
     json_t *file = slack_append(call, files->described, description(call));
-    if (json_string_length(title) > 0) {
+    if (json_string_length(title) > 0 && !json_equal(title, json_object_get(file, "title"))) {
+        slack_warn(call, "ignored_title");
         (void)slack_put(call, file, "title", json_incref(title));
     }
     if (position + 1 < files->count) {

@@ -67,7 +67,7 @@ async function withClock(errorMs, action) {
 }
 
 before(async () => {
-  team = await Team.create({ extra: SETTINGS });
+  team = await Team.create({ extra: SETTINGS, auth: '    keeper: {channels: {"*": [read, manage]}}' });
   nodes = team.cluster.nodes;
   for (const node of nodes) setClock(node, 0);
   await team.start();
@@ -101,8 +101,9 @@ describe('files', () => {
     assert.deepEqual([stored.status, stored.text], [200, 'OK - 1500000']);
 
     const request = { files: [{ id, title: 'Plan' }], channel_id: 'a', thread_ts: ts };
-    assert.deepEqual((await ok('files.completeUploadExternal', request)).files.map((file) => [file.id, file.title]), [[id, 'Plan']]);
-    await ok('files.completeUploadExternal', request);
+    const completed = await ok('files.completeUploadExternal', request);
+    assert.deepEqual([completed.files.map((file) => [file.id, file.title]), completed.warning], [[[id, 'Plan']], 'ignored_title']);
+    assert.equal((await ok('files.completeUploadExternal', { ...request, files: [{ id, title: 'a.png' }] })).warning, undefined);
     const message = await last('a');
     assert.deepEqual([Number(message.sequence), message.targetSequence, message.files.length], [Number(root.sequence) + 1, root.sequence, 1]);
 
@@ -160,6 +161,29 @@ describe('a response_url', () => {
       const entry = await last('a');
       assert.deepEqual([entry.kind, entry.targetSequence, `${entry.payload}`], [kind, original.sequence, body.text ?? '']);
     }
+  });
+
+  test('of a press replaces the original, unless it says where else to go', async () => {
+    await ok('chat.postMessage', { channel: 'a', text: 'choose', blocks: BUTTON });
+    const original = await last('a');
+    const { direct, respond } = await press('a', original);
+    for (const [body, channelId, kind] of [[{ text: 'psst', response_type: 'ephemeral' }, direct, 'MESSAGE'],
+      [{ text: 'aside', replace_original: false }, direct, 'MESSAGE'], [{ text: 'all', response_type: 'in_channel' }, 'a', 'MESSAGE'],
+      [{ text: 'approved' }, 'a', 'EDIT']]) {
+      assert.equal((await respond(body)).status, 200);
+      const entry = await last(channelId);
+      assert.deepEqual([entry.kind, `${entry.payload}`], [kind, body.text]);
+    }
+  });
+
+  test('sends its text although the original cannot be deleted', async () => {
+    await team.call(team.root, 'CreateChannel', { channelId: 'old' });
+    await ok('chat.postMessage', { channel: 'old', text: 'choose', blocks: BUTTON });
+    const pressed = await press('old', await last('old'));
+    await team.call(await team.join('keeper', ['keeper']), 'DeleteChannel', { channelId: 'old' });
+    assert.equal((await pressed.respond({ delete_original: true })).status, 404);
+    assert.equal((await pressed.respond({ delete_original: true, text: 'gone' })).status, 200);
+    assert.equal(`${(await last(pressed.direct)).payload}`, 'gone');
   });
 
   test('of a private answer deletes that, and then sends in its channel', async () => {
