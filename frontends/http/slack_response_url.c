@@ -12,6 +12,7 @@ static void respond(struct client_session *client, struct slack_response respons
     if (response.is_error && response.http_status == 200) {
         response.http_status = response.is_last ? 504 : 404;
     }
+    response.is_last |= !client->seat.is_taken;
     slack_route_respond(client, response);
 }
 

@@ -258,11 +258,10 @@ static void on_redeemed(struct slack_tickets *tickets)
         return;
     }
     struct client_session *session = call->session;
-    if (!dispatch_take_seat(session->host->dispatch, &session->caller, &session->seat,
-                            &call->exchange.status)) {
-        slack_fail_status(call);
-        return;
-    }
+    /* No client repeats this post, and people decide how many come at once. So it is served without
+     * a seat too, and the route then closes the connection. */
+    struct dispatch_status refusal = {0};
+    (void)dispatch_take_seat(session->host->dispatch, &session->caller, &session->seat, &refusal);
     net_set_owner(call->http->net, client_owner(session));
     CONTAINER_OF(tickets, struct response, tickets)->interaction = tickets->ticket.response;
     slack_read_arguments(call, on_arguments);
