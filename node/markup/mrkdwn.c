@@ -354,6 +354,20 @@ static const char *find_mark(struct span span, const char *at, char mark)
     return at;
 }
 
+/* As in count(*) or sum(*), "*" or "*", .*a.* and [a-z]*[0-9]*. These are no emphasis in the web
+ * UI, and a program that parses them must get them without joiners. */
+static bool are_stars_of_code(struct span span, const char *open, const char *close)
+{
+    const char *before = open > span.begin ? open - 1 : " ";
+    if (!is_from_app(span.dialect) || *open != '*' ||
+        (open - span.begin >= (ptrdiff_t)JOINER_BYTES && is_joiner(span, open - JOINER_BYTES))) {
+        return false;
+    }
+    return strchr("),]", open[1]) != NULL ||
+           (strchr("\"'", *before) != NULL && open[1] == *before) ||
+           (strchr(".)]", *before) != NULL && strchr(".)]", close[-1]) != NULL);
+}
+
 /* *bold*, ~struck~ and _italics_. The inner text has no such mark, so the recursion ends at the
  * third level. `searched` has, for each mark, where the last search for it has ended. */
 static const char *take_emphasis(struct span span, const char *at, const char *searched[3],
@@ -371,7 +385,7 @@ static const char *take_emphasis(struct span span, const char *at, const char *s
     }
     const char *close = *last = find_mark(span, at + 1, mark);
     if (close == span.end || *close != mark || close == at + 1 || at[1] == ' ' ||
-        close[-1] == ' ' ||
+        close[-1] == ' ' || are_stars_of_code(span, at, close) ||
         (close + 1 < span.end && (isalnum((unsigned char)close[1]) || close[1] == mark))) {
         return NULL;
     }

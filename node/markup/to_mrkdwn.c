@@ -81,6 +81,13 @@ static void write_link(const char *at, const char *end, struct buf *out)
     buf_append_byte(out, '>');
 }
 
+/* A star between these may be read as a part of code: see are_stars_of_code(). */
+static bool is_like_code(char before, char after)
+{
+    return strchr(".)]", before) != NULL || strchr("),]", after) != NULL ||
+           (strchr("\"'", before) != NULL && after == before);
+}
+
 /* Slack's marks do not count inside a word, and do not nest with their like. */
 static void write_emphasis(struct line *line, const char *at)
 {
@@ -97,7 +104,10 @@ static void write_emphasis(struct line *line, const char *at)
                                (kind == PLAIN_ITALICS && markup_is_letter_before(text, end)))
               : isalnum((uint8_t)at[1]) || (kind == PLAIN_ITALICS && (uint8_t)at[1] < PLAIN_OPENS &&
                                             markup_is_letter_at(at + 1));
-    buf_append_text(line->out, is_touched && opens ? MARKUP_JOINER : "");
+    const bool is_unclear =
+        kind == PLAIN_BOLD &&
+        is_like_code(*(end > text ? end - 1 : " "), at[1 + ((uint8_t)at[1] == PLAIN_ESCAPE)]);
+    buf_append_text(line->out, (is_touched || is_unclear) && opens ? MARKUP_JOINER : "");
     buf_append_byte(line->out, (uint8_t)MARKS[kind]);
     buf_append_text(line->out, is_touched && !opens ? MARKUP_JOINER : "");
 }

@@ -88,6 +88,8 @@ static void test_each_piece_goes_there_and_back(void **state)
         {"| a | b |\n| --- | --- |\n| 1 | 2 |", NULL},
         {":tada: 🎉 10:30:00", NULL},
         {"rm *.o *.a; 2 * 3 * 4; snake_case_name __init__ ~/bin C:\\dir", NULL},
+        {"select count(*), sum(*) from t", NULL},
+        {"a.**b.** (**c**)", "a." J "*b.* (*c*)"},
         {"\\*plain\\*", J "*" J "plain" J "*" J},
         {"~5~", J "~" J "5" J "~" J},
         {"\\`plain\\`", J "`plain" J "`"},
@@ -101,6 +103,8 @@ static void test_other_spellings_keep_their_meaning(void **state)
 {
     static const char *const ours[][2] = {
         {"*a* ***b***", "_a_ *_b_*"},
+        {"grep \".*foo.*\" [a-z]*[0-9]*", NULL},
+        {"\"*\" or \"*\"", NULL},
         {"@Ann @all", "<@" ANN "> <!channel>"},
         {"``a`b``", "```a`b```"},
         {"~~~\ncode\n~~~", "```\ncode\n```"},
