@@ -78,12 +78,20 @@ void exchange_then(struct exchange *exchange, exchange_step *then)
     exchange->then = then;
 }
 
+/* Each of these calls makes another channel, and the first may have taken effect. */
+static bool would_duplicate(const struct exchange *exchange)
+{
+    return exchange->method->id == DISPATCH_CREATE_PRIVATE_CHANNEL &&
+           (exchange->status.code == DISPATCH_ABORTED ||
+            exchange->status.code == DISPATCH_DEADLINE_EXCEEDED);
+}
+
 static void conclude(struct exchange *exchange)
 {
     uint64_t retry_ns = net_now_ns(exchange->session->loop) + RETRY_INTERVAL_NS;
     bool is_wanted = !*exchange->is_abandoned;
     bool may_pass =
-        client_is_transient(&exchange->status) ||
+        (client_is_transient(&exchange->status) && !would_duplicate(exchange)) ||
         (exchange->waits_for_rate && client_has_reason(&exchange->status, "RATE_LIMITED"));
     may_pass &= !(exchange->needs_capacity && client_has_reason(&exchange->status, "OVERLOADED"));
     exchange->needs_capacity = false;
