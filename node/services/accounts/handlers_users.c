@@ -168,10 +168,10 @@ static bool get_users_prepare(struct work *work)
             work_refuse_field(work, "INVALID_FIELD", "user_ids must have 1 to 1000 ids"));
 }
 
-static bool has_row(const struct user_rows *rows, const char *id)
+static bool has_row(const struct user_rows *rows, struct bytes id)
 {
     for (size_t i = 0; i < rows->count; i++) {
-        if (strcmp(rows->list[i]->user_id, id) == 0) {
+        if (bytes_equal(bytes_of_text(rows->list[i]->user_id), id)) {
             return true;
         }
     }
@@ -184,13 +184,13 @@ static int add_named_row(struct user_rows *rows, const char *name)
     static const char scheme[] = "mailto:";
     if (!rows->is_admin || strncmp(name, scheme, strlen(scheme)) != 0 ||
         strchr(name, '@') == NULL) {
-        return has_row(rows, name) ? 0 : add_row(rows, bytes_of_text(name));
+        return has_row(rows, bytes_of_text(name)) ? 0 : add_row(rows, bytes_of_text(name));
     }
     struct buf memory = {0};
     struct account account;
     int rc = chat_find_login(rows->work->dispatch->chat, bytes_of_text(name + strlen(scheme)),
                              &memory, &account);
-    if (rc == 0) {
+    if (rc == 0 && !has_row(rows, account.id)) {
         rc = add_row(rows, account.id);
     }
     buf_finish(&memory);
