@@ -7,6 +7,7 @@
 #include "slack/objects.h"
 
 #define PACKED_PREFIX "slack:"
+#define MADE_UP_PREFIX "button-"   /* of an action_id */
 #define DEFAULT_BLOCK_ID "buttons" /* Slack makes one up too */
 #define ID_CHARACTERS_MAX 255
 #define LABEL_CHARACTERS_MAX 75
@@ -14,6 +15,18 @@
 
 static const char *const styles[] = {[RAFTOGRAM__V1__BUTTON__STYLE__PRIMARY] = "primary",
                                      [RAFTOGRAM__V1__BUTTON__STYLE__DANGER] = "danger"};
+
+static bool has_prefix(const char *text, const char *prefix)
+{
+    return bytes_has_prefix(bytes_of_text(text), bytes_of_text(prefix));
+}
+
+/* `lost_id` is the action_id of a button that has got another, or "". */
+static bool needs_packing(const char *block_id, const char *lost_id, const char *value)
+{
+    return lost_id[0] != '\0' || (block_id[0] != '\0' && strcmp(block_id, DEFAULT_BLOCK_ID) != 0) ||
+           has_prefix(value, PACKED_PREFIX);
+}
 
 /* ---- from Slack's ---- */
 
@@ -56,10 +69,9 @@ static void append_value(struct slack_content *content, struct source *source, b
 {
     const char *block_id = buf_text(&source->block_id);
     const char *value = buf_text(&source->value);
-    if (is_renamed || (block_id[0] != '\0' && strcmp(block_id, DEFAULT_BLOCK_ID) != 0) ||
-        strncmp(value, PACKED_PREFIX, strlen(PACKED_PREFIX)) == 0) {
-        json_t *packed =
-            json_pack("[sss]", block_id, is_renamed ? buf_text(&source->action_id) : "", value);
+    const char *lost_id = is_renamed ? buf_text(&source->action_id) : "";
+    if (needs_packing(block_id, lost_id, value)) {
+        json_t *packed = json_pack("[sss]", block_id, lost_id, value);
         buf_append_text(out, PACKED_PREFIX);
         json_append_value(out, packed);
         json_decref(packed);
@@ -81,7 +93,7 @@ static void add_button(struct slack_content *content, struct source *source, con
     for (size_t n = content->button_count + 1;
          !buf_failed(&action_id) && !is_free(content, buf_text(&action_id)); n++) {
         buf_cut(&action_id, 0);
-        buf_printf(&action_id, "button-%zu", n);
+        buf_printf(&action_id, MADE_UP_PREFIX "%zu", n);
     }
     append_value(content, source, is_renamed, &value);
     Raftogram__V1__Button *button = &content->buttons[content->button_count];
@@ -193,15 +205,18 @@ bool slack_take_buttons(struct slack_content *content, json_t *list)
 
 /* ---- to Slack's ---- */
 
-/* Returns an element with its block_id. `button` may be NULL. */
+/* Returns an element with its block_id. `button` may be NULL. A bot that uses our own API may have
+ * put anybody's text into the value, so only what append_value() could have written is unpacked. */
 static json_t *element_json(const char *action_id, const char *value,
                             const Raftogram__V1__Button *button)
 {
     const char *parts[] = {"", "", value};
     json_t *packed = NULL;
-    if (strncmp(value, PACKED_PREFIX, strlen(PACKED_PREFIX)) == 0 &&
+    if (has_prefix(value, PACKED_PREFIX "[") &&
         json_parse(bytes_of_text(value + strlen(PACKED_PREFIX)), &packed, NULL) == 0 &&
-        json_unpack(packed, "[sss!]", &parts[0], &parts[1], &parts[2]) != 0) {
+        (json_unpack(packed, "[sss!]", &parts[0], &parts[1], &parts[2]) != 0 ||
+         !needs_packing(parts[0], parts[1], parts[2]) ||
+         (parts[1][0] != '\0' && !has_prefix(action_id, MADE_UP_PREFIX)))) {
         parts[0] = parts[1] = "";
         parts[2] = value;
     }

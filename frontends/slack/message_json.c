@@ -99,7 +99,7 @@ static json_t *author_json(const struct slack_draft *draft)
     if (message->source_case == RAFTOGRAM__V1__STORED_MESSAGE__SOURCE_IS_FROM_HOOK) {
         return json_pack("{ss,ss,so}", "subtype", "bot_message", "bot_id",
                          slack_id('B', message->author_id).text, "username",
-                         slack_string_json(bytes_of_text(message->author_id)));
+                         slack_name_json(message->author_id));
     }
     json_t *author =
         json_pack("{ss,ss}", "user", slack_id('U', message->author_id).text, "team", SLACK_TEAM_ID);

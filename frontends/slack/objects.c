@@ -52,9 +52,26 @@ json_t *slack_take_string(struct buf *text)
     return string;
 }
 
-static json_t *string_of(const char *text)
+json_t *slack_name_json(const char *name)
 {
-    return slack_string_json(bytes_of_text(text));
+    struct buf escaped = {0};
+    for (; *name != '\0'; name++) {
+        if (*name == '&') {
+            buf_append_byte(&escaped, '&');
+        } else {
+            mrkdwn_escape((struct bytes){name, 1}, &escaped);
+        }
+    }
+    return slack_take_string(&escaped);
+}
+
+/* As slack_name_json(), and finishes the buffer. */
+static json_t *take_name(struct buf *name)
+{
+    const char *text = buf_text(name);
+    json_t *string = buf_failed(name) ? NULL : slack_name_json(text);
+    buf_finish(name);
+    return string;
 }
 
 json_t *slack_plain_json(const char *text)
@@ -72,7 +89,7 @@ json_t *slack_reaction_json(struct bytes payload)
         const size_t colon = payload.size > 2 && data[0] == ':' && data[payload.size - 1] == ':';
         buf_append(&name, colon > 0 ? data + 1 : data, payload.size - 2 * colon);
     }
-    return slack_take_string(&name);
+    return take_name(&name);
 }
 
 json_t *slack_merge(json_t *object, json_t *more)
@@ -90,15 +107,15 @@ json_t *slack_merge(json_t *object, json_t *more)
 static json_t *profile_json(const Raftogram__V1__User *user, const char *name)
 {
     json_t *profile =
-        json_pack("{so,so,so,so,so,ss,sI,ss,ss,ss}", "real_name", string_of(name),
-                  "real_name_normalized", string_of(name), "display_name", string_of(name),
-                  "display_name_normalized", string_of(name), "status_text",
-                  slack_plain_json(user->status != NULL ? user->status->text : ""), "status_emoji",
-                  "", "status_expiration",
+        json_pack("{so,so,so,so,so,ss,sI,ss,ss,ss}", "real_name", slack_name_json(name),
+                  "real_name_normalized", slack_name_json(name), "display_name",
+                  slack_name_json(name), "display_name_normalized", slack_name_json(name),
+                  "status_text", slack_plain_json(user->status != NULL ? user->status->text : ""),
+                  "status_emoji", "", "status_expiration",
                   (json_int_t)(user->status != NULL ? user->status->until_unix_ms / 1000 : 0),
                   "title", "", "phone", "", "team", SLACK_TEAM_ID);
     if (user->email[0] != '\0') {
-        profile = slack_merge(profile, json_pack("{so}", "email", string_of(user->email)));
+        profile = slack_merge(profile, json_pack("{so}", "email", slack_name_json(user->email)));
     }
     if (user->is_bot) {
         profile =
@@ -108,14 +125,25 @@ static json_t *profile_json(const Raftogram__V1__User *user, const char *name)
     return profile;
 }
 
+/* Only the user and admins see the roles. To others, nobody is an admin. */
+static bool is_admin(const Raftogram__V1__User *user)
+{
+    for (size_t i = 0; i < user->n_roles; i++) {
+        if (strcmp(user->roles[i], "admin") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 json_t *slack_user_json(const Raftogram__V1__User *user)
 {
     const char *name = user->display_name[0] != '\0' ? user->display_name : user->user_id;
     return json_pack("{ss,ss,so,so,sb,sb,sb,sb,sb,sb,sb,sb,sb,si,so}", "id",
                      slack_id('U', user->user_id).text, "team_id", SLACK_TEAM_ID, "name",
-                     string_of(user->user_id), "real_name", string_of(name), "deleted",
+                     slack_name_json(user->user_id), "real_name", slack_name_json(name), "deleted",
                      user->is_disabled, "is_bot", user->is_bot, "is_app_user", false, "is_admin",
-                     false, "is_owner", false, "is_primary_owner", false, "is_restricted",
+                     is_admin(user), "is_owner", false, "is_primary_owner", false, "is_restricted",
                      user->is_guest, "is_ultra_restricted", false, "is_email_confirmed",
                      user->is_email_confirmed, "updated", 0, "profile", profile_json(user, name));
 }
@@ -172,14 +200,14 @@ bool slack_is_member(const Raftogram__V1__Channel *channel, const char *user_id,
 static json_t *name_json(const Raftogram__V1__Channel *channel)
 {
     if (!channel->is_direct) {
-        return string_of(slack_channel_name(channel));
+        return slack_name_json(slack_channel_name(channel));
     }
     struct buf name = {0};
     for (size_t i = 0; i < channel->n_member_ids; i++) {
         buf_printf(&name, "%s%s", i == 0 ? "mpdm-" : "--", channel->member_ids[i]);
     }
     buf_append_text(&name, "-1");
-    return slack_take_string(&name);
+    return take_name(&name);
 }
 
 static bool refer_to_nothing(void *context, char sign, struct bytes name, struct buf *out)
@@ -246,19 +274,19 @@ static json_t *file_type_json(const char *name)
     for (const char *at = dot != NULL && dot[1] != '\0' ? dot + 1 : "binary"; *at != '\0'; at++) {
         buf_append_byte(&type, (uint8_t)tolower((unsigned char)*at));
     }
-    return slack_take_string(&type);
+    return take_name(&type);
 }
 
 json_t *slack_file_json(const Raftogram__V1__File *file,
                         const Raftogram__V1__StoredMessage *message, const char *base_url)
 {
-    json_t *object =
-        json_pack("{ss,so,so,so,so,sI,ss,sb,ss,so,so}", "id", slack_id('F', file->file_id).text,
-                  "name", string_of(file->name), "title", string_of(file->name), "mimetype",
-                  string_of(file->content_type), "filetype", file_type_json(file->name), "size",
-                  (json_int_t)file->size, "mode", "hosted", "is_external", false, "file_access",
-                  "visible", "url_private", file_url_json(file, base_url), "url_private_download",
-                  file_url_json(file, base_url));
+    json_t *object = json_pack(
+        "{ss,so,so,so,so,sI,ss,sb,ss,so,so}", "id", slack_id('F', file->file_id).text, "name",
+        slack_name_json(file->name), "title", slack_name_json(file->name), "mimetype",
+        slack_name_json(file->content_type), "filetype", file_type_json(file->name), "size",
+        (json_int_t)file->size, "mode", "hosted", "is_external", false, "file_access", "visible",
+        "url_private", file_url_json(file, base_url), "url_private_download",
+        file_url_json(file, base_url));
     if (message == NULL) {
         return object;
     }

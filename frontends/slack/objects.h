@@ -26,6 +26,9 @@ json_t *slack_file_json(const Raftogram__V1__File *file,
                         const Raftogram__V1__StoredMessage *message, const char *base_url);
 /* A text without markup, such as a command's, with "&", "<" and ">" escaped. */
 json_t *slack_plain_json(const char *text);
+/* A name that somebody has chosen. Programs put names into their texts, where "<!channel>" would
+ * mention everyone, so "<" and ">" are escaped. An "&" is harmless, and common. */
+json_t *slack_name_json(const char *name);
 /* A string of any bytes. What is not UTF-8 becomes U+FFFD. */
 json_t *slack_string_json(struct bytes text);
 /* A reaction's name, such as "+1::skin-tone-2". One that is no known emoji is its own name. */

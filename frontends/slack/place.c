@@ -81,7 +81,7 @@ static const Raftogram__V1__ListChannelsResponse *listed(struct exchange *exchan
 /* Anybody can give a channel any name, so one that several have finds none. */
 static void on_named(struct exchange *exchange)
 {
-    const struct slack_place *place = exchange->owner;
+    struct slack_place *place = exchange->owner;
     const Raftogram__V1__ListChannelsResponse *list = listed(exchange);
     const Raftogram__V1__Channel *found = NULL;
     size_t count = 0;
@@ -95,6 +95,7 @@ static void on_named(struct exchange *exchange)
             count++;
         }
     }
+    place->has_namesakes = count > 0;
     if (count == 1 && !list->has_more) {
         take_channel(exchange, found);
     } else {

@@ -10,6 +10,7 @@
 /* Zeroed at first. */
 struct slack_place {
     Raftogram__V1__Channel *channel;       /* after slack_find_channel() */
+    bool has_namesakes;                    /* likewise, also if several made it fail */
     uint64_t sequence;                     /* after slack_find_message() */
     Raftogram__V1__StoredMessage *message; /* as it was stored; NULL: see slack_find_root() */
 

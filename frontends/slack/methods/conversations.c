@@ -6,6 +6,8 @@
 #include "slack/place.h"
 
 #include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 #define NAME_CHARACTERS_MAX 80 /* these are Slack's */
 #define TOPIC_CHARACTERS_MAX 250
@@ -20,6 +22,7 @@ struct conversation {
     slack_step *then;
     char *user_ids[INVITED_MAX];
     size_t user_count;
+    size_t member_count; /* the first of those, which are known to be in the channel */
 };
 
 static void finish_conversation(void *state)
@@ -238,7 +241,7 @@ static void create(struct slack_call *call)
     struct conversation *state = slack_state(call, &kind);
     char *name = unconst(slack_text(call, "name"));
     state->is_member = true;
-    if (call->exchange.status.code == DISPATCH_OK) {
+    if (call->exchange.status.code == DISPATCH_OK || state->place.has_namesakes) {
         slack_fail(call, "name_taken", NULL);
     } else if (call->exchange.status.code != DISPATCH_NOT_FOUND) {
         slack_fail_status(call);
@@ -308,12 +311,60 @@ static void start_leave(struct slack_call *call)
 
 static void on_invited(struct slack_call *call)
 {
-    const Raftogram__V1__ChannelResponse *changed = call->exchange.response;
-    if (changed->channel->joined_count == channel_of(call)->joined_count) {
+    const struct conversation *state = slack_state(call, &kind);
+    if (state->member_count == state->user_count) {
         slack_fail(call, "already_in_channel", NULL);
     } else {
         end_with_changed(call);
     }
+}
+
+static slack_step check_invited;
+
+/* The check ends at the first user who is no member. */
+static void on_checked(struct slack_call *call)
+{
+    struct conversation *state = slack_state(call, &kind);
+    const Raftogram__V1__ListChannelMembersResponse *page = call->exchange.response;
+    const size_t before = state->member_count;
+    for (size_t i = 0; page != NULL && i < page->n_members; i++) {
+        while (state->member_count < state->user_count &&
+               strcmp(state->user_ids[state->member_count], page->members[i]->user_id) == 0) {
+            state->member_count++;
+        }
+    }
+    if (state->member_count > before && state->member_count < state->user_count) {
+        check_invited(call);
+        return;
+    }
+    Raftogram__V1__AddChannelMembersRequest add = RAFTOGRAM__V1__ADD_CHANNEL_MEMBERS_REQUEST__INIT;
+    add.channel_id = state->place.channel->channel_id;
+    add.user_ids = state->user_ids;
+    add.n_user_ids = state->user_count;
+    slack_request(call, DISPATCH_ADD_CHANNEL_MEMBERS, &add.base, on_invited);
+}
+
+/* Reads the members from the next user on. No account's id has a "~". */
+static void check_invited(struct slack_call *call)
+{
+    const struct conversation *state = slack_state(call, &kind);
+    const char *id = state->user_ids[state->member_count];
+    const int last = (int)strlen(id) - 1;
+    char after[LOOKUP_ID_BYTES_MAX + 2] = "";
+    if (last >= 0 && isgraph((unsigned char)id[last])) {
+        (void)snprintf(after, sizeof(after), "%.*s%c~", last, id, id[last] - 1);
+    }
+    Raftogram__V1__ListChannelMembersRequest list =
+        RAFTOGRAM__V1__LIST_CHANNEL_MEMBERS_REQUEST__INIT;
+    list.channel_id = state->place.channel->channel_id;
+    list.after_user_id = after;
+    list.limit = state->member_count == 0 ? 1 : MEMBERS_MAX;
+    slack_try(call, DISPATCH_LIST_CHANNEL_MEMBERS, &list.base, on_checked);
+}
+
+static int compare_ids(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
 static void invite(struct slack_call *call)
@@ -328,11 +379,8 @@ static void invite(struct slack_call *call)
             return;
         }
     }
-    Raftogram__V1__AddChannelMembersRequest add = RAFTOGRAM__V1__ADD_CHANNEL_MEMBERS_REQUEST__INIT;
-    add.channel_id = state->place.channel->channel_id;
-    add.user_ids = state->user_ids;
-    add.n_user_ids = state->user_count;
-    slack_request(call, DISPATCH_ADD_CHANNEL_MEMBERS, &add.base, on_invited);
+    qsort((void *)state->user_ids, state->user_count, sizeof(state->user_ids[0]), compare_ids);
+    check_invited(call);
 }
 
 static void start_invite(struct slack_call *call)

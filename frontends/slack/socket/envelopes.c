@@ -190,12 +190,12 @@ static json_t *domain_json(const struct socket *socket)
 static json_t *command_json(const struct socket *socket, const struct slack_batch *batch)
 {
     const Raftogram__V1__StoredMessage *entry = batch->events[0].entry;
-    return json_pack("{s:s, s:o, s:s, s:s, s:s, s:s, s:s+, s:o, s:s}", "team_id", SLACK_TEAM_ID,
-                     "team_domain", domain_json(socket), "channel_id",
-                     slack_channel_id(batch->origin).text, "channel_name", origin_name(batch),
-                     "user_id", slack_id('U', entry->author_id).text, "user_name", entry->author_id,
-                     "command", "/", entry->interaction->command, "text",
-                     slack_plain_json(entry->interaction->text), "is_enterprise_install", "false");
+    return json_pack(
+        "{s:s, s:o, s:s, s:o, s:s, s:s, s:s+, s:o, s:s}", "team_id", SLACK_TEAM_ID, "team_domain",
+        domain_json(socket), "channel_id", slack_channel_id(batch->origin).text, "channel_name",
+        slack_name_json(origin_name(batch)), "user_id", slack_id('U', entry->author_id).text,
+        "user_name", entry->author_id, "command", "/", entry->interaction->command, "text",
+        slack_plain_json(entry->interaction->text), "is_enterprise_install", "false");
 }
 
 /* `message` is NULL if the bot may not read it. Slack leaves a private answer out too. */
@@ -213,13 +213,14 @@ static json_t *press_json(const struct socket *socket, const struct slack_batch 
         json_pack("{s:s, s:s, s:s, s:b, s:O*}", "type", "message", "message_ts",
                   slack_ts(batch->pressed_ms, press->sequence).text, "channel_id", channel.text,
                   "is_ephemeral", is_ephemeral, "thread_ts", json_object_get(message, "thread_ts"));
-    return json_pack("{s:s, s:{s:s, s:s, s:s, s:s}, s:{s:s, s:o}, s:n, s:{s:s, s:s}, s:o, s:O*, "
+    return json_pack("{s:s, s:{s:s, s:s, s:s, s:s}, s:{s:s, s:o}, s:n, s:{s:s, s:o}, s:o, s:O*, "
                      "s:{s:{}}, s:[o]}",
                      "type", "block_actions", "user", "id", slack_id('U', user_id).text, "username",
                      user_id, "name", user_id, "team_id", SLACK_TEAM_ID, "team", "id",
                      SLACK_TEAM_ID, "domain", domain_json(socket), "enterprise", "channel", "id",
-                     channel.text, "name", origin_name(batch), "container", container, "message",
-                     is_ephemeral ? NULL : message, "state", "values", "actions", action);
+                     channel.text, "name", slack_name_json(origin_name(batch)), "container",
+                     container, "message", is_ephemeral ? NULL : message, "state", "values",
+                     "actions", action);
 }
 
 /* ---- envelopes ---- */

@@ -124,6 +124,28 @@ test('an echo mentions whom the original did, and nobody else', async () => {
   }
 });
 
+test('no name that a person can choose mentions anybody when a program repeats it', async () => {
+  const { channelId, channel, say } = await newChannel();
+  const name = 'R&D.<!channel>';
+  await team.call(ann, 'UpdateChannel', { channelId, name: name.toLowerCase() });
+  await team.call(bob, 'SetProfile', { displayName: name });
+  const { fileId } = await upload(node, channelId, 'data', { name, headers: ann });
+  await say('<!here>', { kind: 'REACTION', targetSequence: (await say('file', { fileIds: [fileId] })).sequence });
+  const { user } = await slack('users.info', { user: BOB });
+  assert.equal(user.real_name, 'R&D.&lt;!channel&gt;');
+  const all = [user, await slack('conversations.info', { channel }), await slack('conversations.history', { channel })];
+  assert.doesNotMatch(JSON.stringify(all), /</);
+});
+
+test("a button's value cannot change its action_id", async () => {
+  const { channel, say } = await newChannel();
+  const values = ['slack:["b","delete","v"]', 'slack:["","","v"]', 'slack: ["b","","v"]'];
+  const buttons = values.map((value, i) => ({ actionId: `vote${i}`, label: 'Vote', value }));
+  await say('Poll', { buttons }, { authorization: `Bearer ${tokens.app}` });
+  const [{ blocks }] = (await slack('conversations.history', { channel })).messages;
+  assert.deepEqual(blocks[1].elements.map((each) => [each.action_id, each.value]), buttons.map((each) => [each.actionId, each.value]));
+});
+
 test('pages of history are full, whatever lies between the messages, and new ones do not move them', async () => {
   const { channel, send, say } = await newChannel();
   for (const text of ['1', '2', '3', '4']) {
@@ -212,6 +234,7 @@ test('a channel is found by each of its names, but not by one that two have', as
   assert.equal(await idOf('#twin'), first);
   await create();
   assert.deepEqual([await idOf('#twin'), await idOf(first)], ['channel_not_found', first]);
+  assert.equal(await errorOf('conversations.create', { name: 'twin', is_private: true }), 'name_taken');
 });
 
 test('a channel is created, joined, filled, left and archived', async () => {
@@ -251,6 +274,24 @@ test('a channel is created, joined, filled, left and archived', async () => {
     assert.equal(await errorOf('conversations.archive', { channel }), 'already_archived');
     assert.equal(await errorOf('conversations.setTopic', { channel, topic: 'x' }), 'is_archived');
   }
+});
+
+test('already_in_channel does not depend on who else comes and goes', async () => {
+  const { channelId, channel } = await newChannel();
+  await slack('conversations.join', { channel });
+  let isDone = false;
+  const churn = (async () => {
+    while (!isDone) for (const method of ['JoinChannel', 'RemoveChannelMember']) await team.call(bob, method, { channelId });
+  })();
+  const errors = [];
+  for (let i = 0; i < 15; i++) {
+    for (const users of ['plain,ann', 'ann,plain']) errors.push(await errorOf('conversations.invite', { channel, users }));
+    await slack('conversations.leave', { channel }, 'plain');
+  }
+  isDone = true;
+  await churn;
+  await slack('conversations.leave', { channel });
+  assert.deepEqual(errors, Array(15).fill([undefined, 'already_in_channel']).flat());
 });
 
 test('a topic is converted both ways', async () => {
@@ -310,6 +351,9 @@ test('users are listed and found, and only an admin sees or finds an address', a
   assert.match(refusal.response_metadata.messages[0], /cluster permission users/);
   const found = (await slack('users.lookupByEmail', { email: 'Cy@example.org' }, 'boss')).user;
   assert.deepEqual([found.id, found.profile.email], [user.id, 'cy@example.org']);
+  const isAdmin = async (id, as) => (await slack('users.info', { user: id }, as)).user.is_admin;
+  assert.deepEqual([await isAdmin('root', 'boss'), await isAdmin('cy', 'boss'), await isAdmin('root', 'app')], [true, false, false]);
+  assert.equal((await team.call(team.root, 'GetUsers', { userIds: ['cy', 'mailto:cy@example.org'] })).users.length, 1);
   for (const email of ['cy', 'zed@example.org']) assert.equal(await errorOf('users.lookupByEmail', { email }, 'boss'), 'users_not_found');
   for (const email of ['cy@example.org', 'zed@example.org']) assert.equal(await errorOf('users.lookupByEmail', { email }), 'missing_scope');
 });
