@@ -7,11 +7,15 @@ import (
 	"log"
 	"runtime/debug"
 	"slices"
+	"time"
 
 	"example.com/raftogram/clients/go/pb"
+	"google.golang.org/grpc/codes"
 )
 
 const failureNotice = "That did not work. Please try again, or tell the people who run this app."
+
+const registerPause = 250 * time.Millisecond
 
 // Command is a slash command of an [App].
 type Command struct {
@@ -52,11 +56,30 @@ func (c *Client) Serve(ctx context.Context, app App) error {
 			request.Commands = append(request.Commands,
 				&pb.Command{Name: command.Name, Hint: command.Hint, Description: command.Description})
 		}
-		if _, err := c.messenger.SetCommands(ctx, request); err != nil {
+		if err := c.register(ctx, request); err != nil {
 			return err
 		}
 	}
 	return c.consume(ctx, Consumer{Inbox: true, Direct: true}, app.handle, &app)
+}
+
+// register outlasts any outage once a node has responded. The commands are the app's own, so a repeat undoes nothing.
+func (c *Client) register(ctx context.Context, request *pb.SetCommandsRequest) error {
+	if _, err := pb.NewClusterClient(c).Discover(ctx, &pb.DiscoverRequest{}); err != nil {
+		return err
+	}
+	passing := []codes.Code{codes.DeadlineExceeded, codes.Unavailable, codes.Aborted}
+	for {
+		_, err := c.messenger.SetCommands(ctx, request)
+		if err == nil || hasEnded(ctx) || !slices.Contains(passing, asError(err).Code) {
+			return err
+		}
+		select {
+		case <-time.After(registerPause):
+		case <-ctx.Done():
+			return contextError(ctx, nil)
+		}
+	}
 }
 
 // handle returns an error only if the app must end, with the message unfinished.

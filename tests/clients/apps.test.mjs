@@ -1,7 +1,7 @@
 // Buttons, commands, presses and an app's handlers.
 // Long: it waits for apps that restart.
 import assert from 'node:assert/strict';
-import { describe } from 'node:test';
+import { describe, test } from 'node:test';
 import { until } from '../integration/lib/cluster.mjs';
 import { Driver, assertError } from './lib/drivers.mjs';
 import { Scene, numbered } from './lib/scene.mjs';
@@ -126,5 +126,38 @@ describe('apps', () => {
     } finally {
       await doomed.kill();
     }
+  });
+});
+
+describe('apps in an outage', () => {
+  const scene = new Scene({ size: 3, extra: '  accounts: {enabled: true}' });
+
+  test('an app that starts without a quorum registers its commands once there is one', async () => {
+    const { cluster } = scene;
+    const leader = await cluster.leader();
+    const bots = new Map();
+    await scene.each(async (driver) => {
+      const subject = scene.name('app');
+      await scene.call('CreateBot', { userId: subject, roles: ['member'] });
+      await scene.call('SetCommands', { botId: subject });
+      const { token } = await scene.call('CreateToken', { userId: subject, name: 'test' });
+      bots.set(driver, await scene.connect(driver, { nodes: [leader], subject, token, timeoutMs: 2000 }));
+      await bots.get(driver).call('channels', { timeoutMs: 30000 });
+    });
+    const followers = cluster.nodes.filter((node) => node !== leader);
+    await Promise.all(followers.map(({ process }) => process.pause()));
+    const apps = [...bots.values()].map((bot) => bot.start('serve', { commands: [{ name: bot.subject }], scripts: { [bot.subject]: [] } }));
+    // These take longer than the deadline of an app's first attempt.
+    await Promise.all([...bots.values()].map((bot) => bot.start('channels', { timeoutMs: 4000 }).error()));
+    for (const { process } of followers) process.resume();
+    await cluster.leader();
+    for (const app of apps) await app.until('the commands', async () => (await scene.call('ListCommands')).commands.length === apps.length);
+    await scene.each(async (driver) => { // Commands that were stored late would be listed even if the app had ended.
+      const name = bots.get(driver).subject;
+      await (await scene.connect(driver)).call('runCommand', { channel: await scene.channel(), name });
+      const app = apps[[...bots.keys()].indexOf(driver)];
+      await app.until('the command', () => app.events.some(({ invocation }) => invocation));
+      await app.cancel();
+    });
   });
 });

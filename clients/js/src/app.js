@@ -138,7 +138,7 @@ export async function serve(host, { commands, onPress, onMessage, onError = (err
     reader = opened;
     if (commands) {
       const list = Object.entries(commands).map(([name, { hint, description }]) => ({ name, hint, description }));
-      await reader.client.call('SetCommands', { commands: list }, { timeoutMs, signal: reader.signal });
+      await persist(() => reader.call('SetCommands', { commands: list })); // They are its own, so a repeat undoes nothing.
     }
     return { lanes: new Lanes(reader, handle), readsInbox: Boolean(onMessage) };
   });

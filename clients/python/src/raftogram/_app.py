@@ -9,6 +9,7 @@ from typing import Any, Generic, TypeVar
 from grpc import StatusCode
 
 from raftogram._calls import MESSENGER, call
+from raftogram._cluster import DISCOVER, Cluster
 from raftogram._consumer import AsyncDelivery, BaseDelivery, Intake, reply_id
 from raftogram._consumer_lanes import Lanes
 from raftogram._errors import ClosedError, DeadlineExceededError, Error, NotFoundError
@@ -18,8 +19,11 @@ from raftogram._retry import log
 from raftogram._sender import Sender
 from raftogram._session import Session
 from raftogram.v1 import messaging_pb2 as pb
+from raftogram.v1.cluster_pb2 import DiscoverRequest, DiscoverResponse
 
 _FAILURE_NOTICE = "That did not work. Please try again, or tell the people who run this app."
+_PASSING = (StatusCode.DEADLINE_EXCEEDED, StatusCode.UNAVAILABLE, StatusCode.ABORTED)
+_REGISTER_PAUSE_S = 0.25
 
 V = TypeVar("V", bound="BaseInvocation")
 D = TypeVar("D", bound=BaseDelivery)
@@ -143,6 +147,19 @@ class AsyncApp(BaseApp[AsyncInvocation, AsyncDelivery, Awaitable[object]]):
     """The handlers for `AsyncClient.serve`, which are coroutine functions."""
 
 
+async def _register(cluster: Cluster, request: pb.SetCommandsRequest, timeout: float) -> None:
+    """Outlasts any outage once a node has responded. The commands are the app's own, so a repeat undoes nothing."""
+    await call(cluster, DISCOVER, DiscoverRequest(), DiscoverResponse, timeout)
+    while True:
+        try:
+            await call(cluster, MESSENGER + "SetCommands", request, pb.SetCommandsResponse, timeout)
+            return
+        except Error as error:
+            if isinstance(error, ClosedError) or error.code not in _PASSING:
+                raise
+        await asyncio.sleep(_REGISTER_PAUSE_S)
+
+
 class AppServer(Generic[V, D, R]):
     _session: Session
     _intake: Intake
@@ -165,7 +182,7 @@ class AppServer(Generic[V, D, R]):
         self._session, cluster = session, session.cluster
         if self._app._commands:
             request = pb.SetCommandsRequest(commands=[command for command, _ in self._app._commands.values()])
-            await call(cluster, MESSENGER + "SetCommands", request, pb.SetCommandsResponse, timeout)
+            await _register(cluster, request, timeout)
         self._intake = Intake(cluster, session.consumers, None, "", True, True, False, timeout, self._create_lanes)
         await self._intake.__aenter__()
         raised: BaseException | None = None

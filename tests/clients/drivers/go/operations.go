@@ -9,6 +9,7 @@ import (
 	"iter"
 	"os"
 	"strings"
+	"time"
 
 	raftogram "example.com/raftogram/clients/go"
 	"example.com/raftogram/clients/go/pb"
@@ -133,6 +134,9 @@ func (r *request) connect() error {
 	}
 	if r.Discovery != nil {
 		options = append(options, raftogram.WithDiscovery(*r.Discovery))
+	}
+	if r.TimeoutMs > 0 {
+		options = append(options, raftogram.WithTimeout(time.Duration(r.TimeoutMs)*time.Millisecond))
 	}
 	client, err := raftogram.New(strings.Join(r.Addresses, ","), options...)
 	mu.Lock()

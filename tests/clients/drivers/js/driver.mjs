@@ -75,13 +75,14 @@ async function read({ id, step }, source, eventOf) {
 
 /** @type {Record<string, (client: import('raftogram').Client, request: any, options: {timeoutMs?: number}) => unknown>} */
 const OPS = {
-  connect(_, { client, addresses, caFile, token, tokenFile, discovery }) {
+  connect(_, { client, addresses, caFile, token, tokenFile, discovery, timeoutMs }) {
     const readToken = () => {
       appendFileSync(`${tokenFile}.calls`, '.');
       return readFileSync(tokenFile, 'utf8');
     };
     clients.set(client, connect(addresses, {
       tls: caFile ? { ca: readFileSync(caFile) } : undefined, token: tokenFile ? readToken : token, followPeers: discovery,
+      ...timeoutMs && { callTimeoutMs: timeoutMs },
     }));
   },
   close: (client) => client.close(),

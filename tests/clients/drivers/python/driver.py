@@ -120,6 +120,7 @@ def connect(request: Json) -> None:
         tls=raftogram.TLS(request["caFile"]) if request.get("caFile") else False,
         token=read_token if request.get("tokenFile") else request.get("token"),
         discovery=request.get("discovery"),
+        timeout=request.get("timeoutMs", 30000) / 1000,
     )
 
 
