@@ -727,11 +727,13 @@ export interface Methods {
     matchedForms?: string }];
   SetCommands: [{ botId?: string; commands?: ReadonlyArray<{ name?: string; hint?: string; description?: string;
     botId?: string }> }, Empty];
-  ListCommands: [Empty, { commands: Array<{ name: string; hint: string; description: string; botId: string }> }];
+  ListCommands: [{ withApps?: boolean }, { commands: Array<{ name: string; hint: string; description: string;
+    botId: string }>; apps?: { botIds: Array<string> } }];
   RunCommand: [{ channelId?: string; name?: string; text?: string; clientMessageId?: string }, { channelId: string;
     sequence: string }];
   PressButton: [{ channelId?: string; sequence?: string | number; actionId?: string; clientMessageId?: string },
     { channelId: string; sequence: string }];
+  GetInteraction: [{ channelId?: string; sequence?: string | number }, { isAcknowledged: boolean }];
   ImportUser: [{ sourceKey?: string; userId?: string; displayName?: string; email?: string;
     roles?: ReadonlyArray<string>; isBot?: boolean; isDisabled?: boolean; useExisting?: boolean; dryRun?: boolean;
     isGuest?: boolean }, { userId: string; created: boolean; isErased: boolean }];

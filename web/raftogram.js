@@ -118,11 +118,12 @@ const deadlineTimer = (expire, ms) => setTimeout(expire, Math.min(Math.max(0, ms
 
 // Generated from proto/ by ./do generate. DO NOT EDIT.
 const READS = new Set([
-  'Discover', 'FindImported', 'GetAvatar', 'GetLoginOptions', 'GetLogo', 'GetMailStatus', 'GetNotifications',
-  'GetOnline', 'GetOrganization', 'GetPresence', 'GetThreads', 'GetUsers', 'ListAdminEvents', 'ListChannelMembers',
-  'ListChannels', 'ListCommands', 'ListFileUsage', 'ListGroups', 'ListHandovers', 'ListHooks', 'ListInbox', 'ListKeys',
-  'ListPins', 'ListPreferences', 'ListThreads', 'ListTokens', 'ListTrash', 'ListUnread', 'ListUsers', 'Read',
-  'ReadHistory', 'ReadRelated', 'ReadReplies', 'ReadThread', 'SearchMessages', 'Status', 'SuggestUserId', 'WhoAmI',
+  'Discover', 'FindImported', 'GetAvatar', 'GetInteraction', 'GetLoginOptions', 'GetLogo', 'GetMailStatus',
+  'GetNotifications', 'GetOnline', 'GetOrganization', 'GetPresence', 'GetThreads', 'GetUsers', 'ListAdminEvents',
+  'ListChannelMembers', 'ListChannels', 'ListCommands', 'ListFileUsage', 'ListGroups', 'ListHandovers', 'ListHooks',
+  'ListInbox', 'ListKeys', 'ListPins', 'ListPreferences', 'ListThreads', 'ListTokens', 'ListTrash', 'ListUnread',
+  'ListUsers', 'Read', 'ReadHistory', 'ReadRelated', 'ReadReplies', 'ReadThread', 'SearchMessages', 'Status',
+  'SuggestUserId', 'WhoAmI',
 ]);
 const IDEMPOTENT = new Set([
   'DiscardUpload', 'FinalizeUpgrade', 'FollowThread', 'GetPushKey', 'ImportChannel', 'ImportMessages', 'ImportUser',

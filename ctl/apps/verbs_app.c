@@ -41,10 +41,21 @@ static int call_for_bot(struct cluster *cluster, const struct arguments *argumen
 
 /* ---- commands ---- */
 
+static bool has_commands(const Raftogram__V1__ListCommandsResponse *response, const char *bot_id)
+{
+    for (size_t i = 0; i < response->n_commands; i++) {
+        if (strcmp(response->commands[i]->bot_id, bot_id) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int run_list(struct cluster *cluster, const struct arguments *arguments)
 {
     static const char *const headers[] = {"COMMAND", "BOT", "HINT", "DESCRIPTION"};
     Raftogram__V1__ListCommandsRequest request = RAFTOGRAM__V1__LIST_COMMANDS_REQUEST__INIT;
+    request.with_apps = true;
     const struct cluster_call call = {
         .kind = CALL_READ,
         .path = MESSENGER_PATH("ListCommands"),
@@ -60,6 +71,14 @@ static int run_list(struct cluster *cluster, const struct arguments *arguments)
         output_json(&response->base, NULL);
     } else {
         struct table table = {.headers = headers, .columns = sizeof(headers) / sizeof(headers[0])};
+        for (size_t i = 0; response->apps != NULL && i < response->apps->n_bot_ids; i++) {
+            if (!has_commands(response, response->apps->bot_ids[i])) {
+                table_add_text(&table, "-");
+                table_add_text(&table, response->apps->bot_ids[i]);
+                table_add_text(&table, "");
+                table_add_text(&table, "");
+            }
+        }
         for (size_t i = 0; i < response->n_commands; i++) {
             table_add_text(&table, response->commands[i]->name);
             table_add_text(&table, response->commands[i]->bot_id);
@@ -218,7 +237,7 @@ const struct verb verb_app = {
         "    -roles R[,...]        its roles (default: " DEFAULT_ROLE ")\n"
         "    -ttl DURATION         when the token expires (default: never)\n"
         "  set BOT [COMMAND]...  replaces a bot's commands, and makes it an app\n"
-        "  list                  shows the commands of all enabled apps\n"
+        "  list                  shows all enabled apps and their commands\n"
         "  token BOT [-ttl D]    prints another token, as add does\n"
         "\n"
         "A COMMAND is NAME[:HINT[:DESCRIPTION]]. A bot has at most 50. The token is printed as\n"

@@ -222,7 +222,7 @@ func (x ChannelPolicy_Rule) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ChannelPolicy_Rule.Descriptor instead.
 func (ChannelPolicy_Rule) EnumDescriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{41, 0}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{44, 0}
 }
 
 type SetChannelSettingsRequest_Notify int32
@@ -271,7 +271,7 @@ func (x SetChannelSettingsRequest_Notify) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SetChannelSettingsRequest_Notify.Descriptor instead.
 func (SetChannelSettingsRequest_Notify) EnumDescriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{87, 0}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{90, 0}
 }
 
 // The first that applies.
@@ -324,7 +324,7 @@ func (x InboxItem_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use InboxItem_Reason.Descriptor instead.
 func (InboxItem_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{102, 0}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{105, 0}
 }
 
 type CreateChannelRequest struct {
@@ -1863,6 +1863,7 @@ func (*SetCommandsResponse) Descriptor() ([]byte, []int) {
 
 type ListCommandsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	WithApps      bool                   `protobuf:"varint,1,opt,name=with_apps,json=withApps,proto3" json:"with_apps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1897,16 +1898,71 @@ func (*ListCommandsRequest) Descriptor() ([]byte, []int) {
 	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{19}
 }
 
-type ListCommandsResponse struct {
+func (x *ListCommandsRequest) GetWithApps() bool {
+	if x != nil {
+		return x.WithApps
+	}
+	return false
+}
+
+type AppList struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Commands      []*Command             `protobuf:"bytes,1,rep,name=commands,proto3" json:"commands,omitempty"` // by name
+	BotIds        []string               `protobuf:"bytes,1,rep,name=bot_ids,json=botIds,proto3" json:"bot_ids,omitempty"` // the enabled apps, also those without commands
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AppList) Reset() {
+	*x = AppList{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AppList) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AppList) ProtoMessage() {}
+
+func (x *AppList) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AppList.ProtoReflect.Descriptor instead.
+func (*AppList) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *AppList) GetBotIds() []string {
+	if x != nil {
+		return x.BotIds
+	}
+	return nil
+}
+
+type ListCommandsResponse struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Commands []*Command             `protobuf:"bytes,1,rep,name=commands,proto3" json:"commands,omitempty"` // by name
+	// Types that are valid to be assigned to Listing:
+	//
+	//	*ListCommandsResponse_Apps
+	Listing       isListCommandsResponse_Listing `protobuf_oneof:"listing"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListCommandsResponse) Reset() {
 	*x = ListCommandsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[20]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1918,7 +1974,7 @@ func (x *ListCommandsResponse) String() string {
 func (*ListCommandsResponse) ProtoMessage() {}
 
 func (x *ListCommandsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[20]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1931,7 +1987,7 @@ func (x *ListCommandsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommandsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommandsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{20}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ListCommandsResponse) GetCommands() []*Command {
@@ -1940,6 +1996,32 @@ func (x *ListCommandsResponse) GetCommands() []*Command {
 	}
 	return nil
 }
+
+func (x *ListCommandsResponse) GetListing() isListCommandsResponse_Listing {
+	if x != nil {
+		return x.Listing
+	}
+	return nil
+}
+
+func (x *ListCommandsResponse) GetApps() *AppList {
+	if x != nil {
+		if x, ok := x.Listing.(*ListCommandsResponse_Apps); ok {
+			return x.Apps
+		}
+	}
+	return nil
+}
+
+type isListCommandsResponse_Listing interface {
+	isListCommandsResponse_Listing()
+}
+
+type ListCommandsResponse_Apps struct {
+	Apps *AppList `protobuf:"bytes,2,opt,name=apps,proto3,oneof"` // absent without with_apps
+}
+
+func (*ListCommandsResponse_Apps) isListCommandsResponse_Listing() {}
 
 type RunCommandRequest struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
@@ -1953,7 +2035,7 @@ type RunCommandRequest struct {
 
 func (x *RunCommandRequest) Reset() {
 	*x = RunCommandRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[21]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1965,7 +2047,7 @@ func (x *RunCommandRequest) String() string {
 func (*RunCommandRequest) ProtoMessage() {}
 
 func (x *RunCommandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[21]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1978,7 +2060,7 @@ func (x *RunCommandRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunCommandRequest.ProtoReflect.Descriptor instead.
 func (*RunCommandRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{21}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RunCommandRequest) GetChannelId() string {
@@ -2021,7 +2103,7 @@ type PressButtonRequest struct {
 
 func (x *PressButtonRequest) Reset() {
 	*x = PressButtonRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[22]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2033,7 +2115,7 @@ func (x *PressButtonRequest) String() string {
 func (*PressButtonRequest) ProtoMessage() {}
 
 func (x *PressButtonRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[22]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2046,7 +2128,7 @@ func (x *PressButtonRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PressButtonRequest.ProtoReflect.Descriptor instead.
 func (*PressButtonRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{22}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *PressButtonRequest) GetChannelId() string {
@@ -2088,7 +2170,7 @@ type InteractionResponse struct {
 
 func (x *InteractionResponse) Reset() {
 	*x = InteractionResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[23]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2100,7 +2182,7 @@ func (x *InteractionResponse) String() string {
 func (*InteractionResponse) ProtoMessage() {}
 
 func (x *InteractionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[23]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2113,7 +2195,7 @@ func (x *InteractionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InteractionResponse.ProtoReflect.Descriptor instead.
 func (*InteractionResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{23}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *InteractionResponse) GetChannelId() string {
@@ -2130,6 +2212,103 @@ func (x *InteractionResponse) GetSequence() uint64 {
 	return 0
 }
 
+// As in InteractionResponse.
+type GetInteractionRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ChannelId     string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	Sequence      uint64                 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetInteractionRequest) Reset() {
+	*x = GetInteractionRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetInteractionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetInteractionRequest) ProtoMessage() {}
+
+func (x *GetInteractionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetInteractionRequest.ProtoReflect.Descriptor instead.
+func (*GetInteractionRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *GetInteractionRequest) GetChannelId() string {
+	if x != nil {
+		return x.ChannelId
+	}
+	return ""
+}
+
+func (x *GetInteractionRequest) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+type GetInteractionResponse struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	IsAcknowledged bool                   `protobuf:"varint,1,opt,name=is_acknowledged,json=isAcknowledged,proto3" json:"is_acknowledged,omitempty"` // the bot's read mark, or its position in Socket Mode, has passed it
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *GetInteractionResponse) Reset() {
+	*x = GetInteractionResponse{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetInteractionResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetInteractionResponse) ProtoMessage() {}
+
+func (x *GetInteractionResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetInteractionResponse.ProtoReflect.Descriptor instead.
+func (*GetInteractionResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *GetInteractionResponse) GetIsAcknowledged() bool {
+	if x != nil {
+		return x.IsAcknowledged
+	}
+	return false
+}
+
 type File struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	FileId        string                 `protobuf:"bytes,1,opt,name=file_id,json=fileId,proto3" json:"file_id,omitempty"` // 32 hex digits
@@ -2143,7 +2322,7 @@ type File struct {
 
 func (x *File) Reset() {
 	*x = File{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[24]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2155,7 +2334,7 @@ func (x *File) String() string {
 func (*File) ProtoMessage() {}
 
 func (x *File) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[24]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2168,7 +2347,7 @@ func (x *File) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use File.ProtoReflect.Descriptor instead.
 func (*File) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{24}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *File) GetFileId() string {
@@ -2223,7 +2402,7 @@ type UploadFileRequest struct {
 
 func (x *UploadFileRequest) Reset() {
 	*x = UploadFileRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[25]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2235,7 +2414,7 @@ func (x *UploadFileRequest) String() string {
 func (*UploadFileRequest) ProtoMessage() {}
 
 func (x *UploadFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[25]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2248,7 +2427,7 @@ func (x *UploadFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadFileRequest.ProtoReflect.Descriptor instead.
 func (*UploadFileRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{25}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *UploadFileRequest) GetChannelId() string {
@@ -2303,7 +2482,7 @@ type DiscardUploadRequest struct {
 
 func (x *DiscardUploadRequest) Reset() {
 	*x = DiscardUploadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[26]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2315,7 +2494,7 @@ func (x *DiscardUploadRequest) String() string {
 func (*DiscardUploadRequest) ProtoMessage() {}
 
 func (x *DiscardUploadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[26]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2328,7 +2507,7 @@ func (x *DiscardUploadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardUploadRequest.ProtoReflect.Descriptor instead.
 func (*DiscardUploadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{26}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DiscardUploadRequest) GetChannelId() string {
@@ -2353,7 +2532,7 @@ type DiscardUploadResponse struct {
 
 func (x *DiscardUploadResponse) Reset() {
 	*x = DiscardUploadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[27]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2365,7 +2544,7 @@ func (x *DiscardUploadResponse) String() string {
 func (*DiscardUploadResponse) ProtoMessage() {}
 
 func (x *DiscardUploadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[27]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2378,7 +2557,7 @@ func (x *DiscardUploadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardUploadResponse.ProtoReflect.Descriptor instead.
 func (*DiscardUploadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{27}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{30}
 }
 
 type ListFileUsageRequest struct {
@@ -2390,7 +2569,7 @@ type ListFileUsageRequest struct {
 
 func (x *ListFileUsageRequest) Reset() {
 	*x = ListFileUsageRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[28]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2402,7 +2581,7 @@ func (x *ListFileUsageRequest) String() string {
 func (*ListFileUsageRequest) ProtoMessage() {}
 
 func (x *ListFileUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[28]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2415,7 +2594,7 @@ func (x *ListFileUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFileUsageRequest.ProtoReflect.Descriptor instead.
 func (*ListFileUsageRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{28}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ListFileUsageRequest) GetLimit() uint32 {
@@ -2436,7 +2615,7 @@ type FileUsage struct {
 
 func (x *FileUsage) Reset() {
 	*x = FileUsage{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[29]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2448,7 +2627,7 @@ func (x *FileUsage) String() string {
 func (*FileUsage) ProtoMessage() {}
 
 func (x *FileUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[29]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2461,7 +2640,7 @@ func (x *FileUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileUsage.ProtoReflect.Descriptor instead.
 func (*FileUsage) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{29}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *FileUsage) GetUserId() string {
@@ -2495,7 +2674,7 @@ type ListFileUsageResponse struct {
 
 func (x *ListFileUsageResponse) Reset() {
 	*x = ListFileUsageResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[30]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2507,7 +2686,7 @@ func (x *ListFileUsageResponse) String() string {
 func (*ListFileUsageResponse) ProtoMessage() {}
 
 func (x *ListFileUsageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[30]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2520,7 +2699,7 @@ func (x *ListFileUsageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFileUsageResponse.ProtoReflect.Descriptor instead.
 func (*ListFileUsageResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{30}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListFileUsageResponse) GetUsers() []*FileUsage {
@@ -2547,7 +2726,7 @@ type DeleteUserFilesRequest struct {
 
 func (x *DeleteUserFilesRequest) Reset() {
 	*x = DeleteUserFilesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2559,7 +2738,7 @@ func (x *DeleteUserFilesRequest) String() string {
 func (*DeleteUserFilesRequest) ProtoMessage() {}
 
 func (x *DeleteUserFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2572,7 +2751,7 @@ func (x *DeleteUserFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteUserFilesRequest.ProtoReflect.Descriptor instead.
 func (*DeleteUserFilesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{31}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DeleteUserFilesRequest) GetUserId() string {
@@ -2599,7 +2778,7 @@ type DeleteUserFilesResponse struct {
 
 func (x *DeleteUserFilesResponse) Reset() {
 	*x = DeleteUserFilesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2611,7 +2790,7 @@ func (x *DeleteUserFilesResponse) String() string {
 func (*DeleteUserFilesResponse) ProtoMessage() {}
 
 func (x *DeleteUserFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2624,7 +2803,7 @@ func (x *DeleteUserFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteUserFilesResponse.ProtoReflect.Descriptor instead.
 func (*DeleteUserFilesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{32}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DeleteUserFilesResponse) GetFileCount() uint64 {
@@ -2652,7 +2831,7 @@ type DownloadFileRequest struct {
 
 func (x *DownloadFileRequest) Reset() {
 	*x = DownloadFileRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2664,7 +2843,7 @@ func (x *DownloadFileRequest) String() string {
 func (*DownloadFileRequest) ProtoMessage() {}
 
 func (x *DownloadFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2677,7 +2856,7 @@ func (x *DownloadFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DownloadFileRequest.ProtoReflect.Descriptor instead.
 func (*DownloadFileRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{33}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *DownloadFileRequest) GetFileId() string {
@@ -2711,7 +2890,7 @@ type DownloadFileResponse struct {
 
 func (x *DownloadFileResponse) Reset() {
 	*x = DownloadFileResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2723,7 +2902,7 @@ func (x *DownloadFileResponse) String() string {
 func (*DownloadFileResponse) ProtoMessage() {}
 
 func (x *DownloadFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2736,7 +2915,7 @@ func (x *DownloadFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DownloadFileResponse.ProtoReflect.Descriptor instead.
 func (*DownloadFileResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{34}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DownloadFileResponse) GetFile() *File {
@@ -2773,7 +2952,7 @@ type SearchMessagesRequest struct {
 
 func (x *SearchMessagesRequest) Reset() {
 	*x = SearchMessagesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2785,7 +2964,7 @@ func (x *SearchMessagesRequest) String() string {
 func (*SearchMessagesRequest) ProtoMessage() {}
 
 func (x *SearchMessagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2798,7 +2977,7 @@ func (x *SearchMessagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchMessagesRequest.ProtoReflect.Descriptor instead.
 func (*SearchMessagesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{35}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SearchMessagesRequest) GetQuery() string {
@@ -2888,7 +3067,7 @@ type SearchHit struct {
 
 func (x *SearchHit) Reset() {
 	*x = SearchHit{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2900,7 +3079,7 @@ func (x *SearchHit) String() string {
 func (*SearchHit) ProtoMessage() {}
 
 func (x *SearchHit) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2913,7 +3092,7 @@ func (x *SearchHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchHit.ProtoReflect.Descriptor instead.
 func (*SearchHit) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{36}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *SearchHit) GetChannelId() string {
@@ -2981,7 +3160,7 @@ type SearchMessagesResponse struct {
 
 func (x *SearchMessagesResponse) Reset() {
 	*x = SearchMessagesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2993,7 +3172,7 @@ func (x *SearchMessagesResponse) String() string {
 func (*SearchMessagesResponse) ProtoMessage() {}
 
 func (x *SearchMessagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3006,7 +3185,7 @@ func (x *SearchMessagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchMessagesResponse.ProtoReflect.Descriptor instead.
 func (*SearchMessagesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{37}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SearchMessagesResponse) GetHits() []*SearchHit {
@@ -3070,7 +3249,7 @@ type ListChannelsRequest struct {
 
 func (x *ListChannelsRequest) Reset() {
 	*x = ListChannelsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3082,7 +3261,7 @@ func (x *ListChannelsRequest) String() string {
 func (*ListChannelsRequest) ProtoMessage() {}
 
 func (x *ListChannelsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3095,7 +3274,7 @@ func (x *ListChannelsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelsRequest.ProtoReflect.Descriptor instead.
 func (*ListChannelsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{38}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ListChannelsRequest) GetAfterChannelId() string {
@@ -3150,7 +3329,7 @@ type ListChannelsResponse struct {
 
 func (x *ListChannelsResponse) Reset() {
 	*x = ListChannelsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3162,7 +3341,7 @@ func (x *ListChannelsResponse) String() string {
 func (*ListChannelsResponse) ProtoMessage() {}
 
 func (x *ListChannelsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3175,7 +3354,7 @@ func (x *ListChannelsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelsResponse.ProtoReflect.Descriptor instead.
 func (*ListChannelsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{39}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ListChannelsResponse) GetChannels() []*Channel {
@@ -3245,7 +3424,7 @@ type Channel struct {
 
 func (x *Channel) Reset() {
 	*x = Channel{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3257,7 +3436,7 @@ func (x *Channel) String() string {
 func (*Channel) ProtoMessage() {}
 
 func (x *Channel) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3270,7 +3449,7 @@ func (x *Channel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Channel.ProtoReflect.Descriptor instead.
 func (*Channel) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{40}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Channel) GetChannelId() string {
@@ -3522,7 +3701,7 @@ type ChannelPolicy struct {
 
 func (x *ChannelPolicy) Reset() {
 	*x = ChannelPolicy{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3534,7 +3713,7 @@ func (x *ChannelPolicy) String() string {
 func (*ChannelPolicy) ProtoMessage() {}
 
 func (x *ChannelPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3547,7 +3726,7 @@ func (x *ChannelPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelPolicy.ProtoReflect.Descriptor instead.
 func (*ChannelPolicy) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{41}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ChannelPolicy) GetPosting() ChannelPolicy_Rule {
@@ -3595,7 +3774,7 @@ type SetChannelPolicyRequest struct {
 
 func (x *SetChannelPolicyRequest) Reset() {
 	*x = SetChannelPolicyRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3607,7 +3786,7 @@ func (x *SetChannelPolicyRequest) String() string {
 func (*SetChannelPolicyRequest) ProtoMessage() {}
 
 func (x *SetChannelPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3620,7 +3799,7 @@ func (x *SetChannelPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelPolicyRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{42}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SetChannelPolicyRequest) GetChannelId() string {
@@ -3648,7 +3827,7 @@ type MakeChannelPrivateRequest struct {
 
 func (x *MakeChannelPrivateRequest) Reset() {
 	*x = MakeChannelPrivateRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3660,7 +3839,7 @@ func (x *MakeChannelPrivateRequest) String() string {
 func (*MakeChannelPrivateRequest) ProtoMessage() {}
 
 func (x *MakeChannelPrivateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3673,7 +3852,7 @@ func (x *MakeChannelPrivateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MakeChannelPrivateRequest.ProtoReflect.Descriptor instead.
 func (*MakeChannelPrivateRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{43}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *MakeChannelPrivateRequest) GetChannelId() string {
@@ -3699,7 +3878,7 @@ type TrashChannelRequest struct {
 
 func (x *TrashChannelRequest) Reset() {
 	*x = TrashChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3711,7 +3890,7 @@ func (x *TrashChannelRequest) String() string {
 func (*TrashChannelRequest) ProtoMessage() {}
 
 func (x *TrashChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3724,7 +3903,7 @@ func (x *TrashChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashChannelRequest.ProtoReflect.Descriptor instead.
 func (*TrashChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{44}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *TrashChannelRequest) GetChannelId() string {
@@ -3742,7 +3921,7 @@ type TrashChannelResponse struct {
 
 func (x *TrashChannelResponse) Reset() {
 	*x = TrashChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3754,7 +3933,7 @@ func (x *TrashChannelResponse) String() string {
 func (*TrashChannelResponse) ProtoMessage() {}
 
 func (x *TrashChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3767,7 +3946,7 @@ func (x *TrashChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashChannelResponse.ProtoReflect.Descriptor instead.
 func (*TrashChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{45}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{48}
 }
 
 type RestoreChannelRequest struct {
@@ -3779,7 +3958,7 @@ type RestoreChannelRequest struct {
 
 func (x *RestoreChannelRequest) Reset() {
 	*x = RestoreChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3791,7 +3970,7 @@ func (x *RestoreChannelRequest) String() string {
 func (*RestoreChannelRequest) ProtoMessage() {}
 
 func (x *RestoreChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3804,7 +3983,7 @@ func (x *RestoreChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreChannelRequest.ProtoReflect.Descriptor instead.
 func (*RestoreChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{46}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RestoreChannelRequest) GetChannelId() string {
@@ -3824,7 +4003,7 @@ type ListTrashRequest struct {
 
 func (x *ListTrashRequest) Reset() {
 	*x = ListTrashRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3836,7 +4015,7 @@ func (x *ListTrashRequest) String() string {
 func (*ListTrashRequest) ProtoMessage() {}
 
 func (x *ListTrashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3849,7 +4028,7 @@ func (x *ListTrashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTrashRequest.ProtoReflect.Descriptor instead.
 func (*ListTrashRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{47}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ListTrashRequest) GetAfterChannelId() string {
@@ -3877,7 +4056,7 @@ type TrashedChannel struct {
 
 func (x *TrashedChannel) Reset() {
 	*x = TrashedChannel{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3889,7 +4068,7 @@ func (x *TrashedChannel) String() string {
 func (*TrashedChannel) ProtoMessage() {}
 
 func (x *TrashedChannel) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3902,7 +4081,7 @@ func (x *TrashedChannel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashedChannel.ProtoReflect.Descriptor instead.
 func (*TrashedChannel) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{48}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *TrashedChannel) GetChannel() *Channel {
@@ -3936,7 +4115,7 @@ type ListTrashResponse struct {
 
 func (x *ListTrashResponse) Reset() {
 	*x = ListTrashResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3948,7 +4127,7 @@ func (x *ListTrashResponse) String() string {
 func (*ListTrashResponse) ProtoMessage() {}
 
 func (x *ListTrashResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3961,7 +4140,7 @@ func (x *ListTrashResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTrashResponse.ProtoReflect.Descriptor instead.
 func (*ListTrashResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{49}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ListTrashResponse) GetChannels() []*TrashedChannel {
@@ -3987,7 +4166,7 @@ type ChannelResponse struct {
 
 func (x *ChannelResponse) Reset() {
 	*x = ChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3999,7 +4178,7 @@ func (x *ChannelResponse) String() string {
 func (*ChannelResponse) ProtoMessage() {}
 
 func (x *ChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4012,7 +4191,7 @@ func (x *ChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelResponse.ProtoReflect.Descriptor instead.
 func (*ChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{50}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ChannelResponse) GetChannel() *Channel {
@@ -4035,7 +4214,7 @@ type CreatePrivateChannelRequest struct {
 
 func (x *CreatePrivateChannelRequest) Reset() {
 	*x = CreatePrivateChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4047,7 +4226,7 @@ func (x *CreatePrivateChannelRequest) String() string {
 func (*CreatePrivateChannelRequest) ProtoMessage() {}
 
 func (x *CreatePrivateChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4060,7 +4239,7 @@ func (x *CreatePrivateChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatePrivateChannelRequest.ProtoReflect.Descriptor instead.
 func (*CreatePrivateChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{51}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CreatePrivateChannelRequest) GetName() string {
@@ -4107,7 +4286,7 @@ type OpenDirectRequest struct {
 
 func (x *OpenDirectRequest) Reset() {
 	*x = OpenDirectRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4119,7 +4298,7 @@ func (x *OpenDirectRequest) String() string {
 func (*OpenDirectRequest) ProtoMessage() {}
 
 func (x *OpenDirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4132,7 +4311,7 @@ func (x *OpenDirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenDirectRequest.ProtoReflect.Descriptor instead.
 func (*OpenDirectRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{52}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *OpenDirectRequest) GetUserIds() []string {
@@ -4152,7 +4331,7 @@ type OpenDirectResponse struct {
 
 func (x *OpenDirectResponse) Reset() {
 	*x = OpenDirectResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4164,7 +4343,7 @@ func (x *OpenDirectResponse) String() string {
 func (*OpenDirectResponse) ProtoMessage() {}
 
 func (x *OpenDirectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4177,7 +4356,7 @@ func (x *OpenDirectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenDirectResponse.ProtoReflect.Descriptor instead.
 func (*OpenDirectResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{53}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *OpenDirectResponse) GetChannel() *Channel {
@@ -4204,7 +4383,7 @@ type AddChannelMembersRequest struct {
 
 func (x *AddChannelMembersRequest) Reset() {
 	*x = AddChannelMembersRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4216,7 +4395,7 @@ func (x *AddChannelMembersRequest) String() string {
 func (*AddChannelMembersRequest) ProtoMessage() {}
 
 func (x *AddChannelMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4229,7 +4408,7 @@ func (x *AddChannelMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddChannelMembersRequest.ProtoReflect.Descriptor instead.
 func (*AddChannelMembersRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{54}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *AddChannelMembersRequest) GetChannelId() string {
@@ -4256,7 +4435,7 @@ type RemoveChannelMemberRequest struct {
 
 func (x *RemoveChannelMemberRequest) Reset() {
 	*x = RemoveChannelMemberRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4268,7 +4447,7 @@ func (x *RemoveChannelMemberRequest) String() string {
 func (*RemoveChannelMemberRequest) ProtoMessage() {}
 
 func (x *RemoveChannelMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4281,7 +4460,7 @@ func (x *RemoveChannelMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveChannelMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveChannelMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{55}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RemoveChannelMemberRequest) GetChannelId() string {
@@ -4306,7 +4485,7 @@ type RemoveChannelMemberResponse struct {
 
 func (x *RemoveChannelMemberResponse) Reset() {
 	*x = RemoveChannelMemberResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4318,7 +4497,7 @@ func (x *RemoveChannelMemberResponse) String() string {
 func (*RemoveChannelMemberResponse) ProtoMessage() {}
 
 func (x *RemoveChannelMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4331,7 +4510,7 @@ func (x *RemoveChannelMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveChannelMemberResponse.ProtoReflect.Descriptor instead.
 func (*RemoveChannelMemberResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{56}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{59}
 }
 
 type ListChannelMembersRequest struct {
@@ -4345,7 +4524,7 @@ type ListChannelMembersRequest struct {
 
 func (x *ListChannelMembersRequest) Reset() {
 	*x = ListChannelMembersRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4357,7 +4536,7 @@ func (x *ListChannelMembersRequest) String() string {
 func (*ListChannelMembersRequest) ProtoMessage() {}
 
 func (x *ListChannelMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4370,7 +4549,7 @@ func (x *ListChannelMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelMembersRequest.ProtoReflect.Descriptor instead.
 func (*ListChannelMembersRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{57}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ListChannelMembersRequest) GetChannelId() string {
@@ -4405,7 +4584,7 @@ type ChannelMember struct {
 
 func (x *ChannelMember) Reset() {
 	*x = ChannelMember{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4417,7 +4596,7 @@ func (x *ChannelMember) String() string {
 func (*ChannelMember) ProtoMessage() {}
 
 func (x *ChannelMember) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4430,7 +4609,7 @@ func (x *ChannelMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelMember.ProtoReflect.Descriptor instead.
 func (*ChannelMember) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{58}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ChannelMember) GetUserId() string {
@@ -4464,7 +4643,7 @@ type ListChannelMembersResponse struct {
 
 func (x *ListChannelMembersResponse) Reset() {
 	*x = ListChannelMembersResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4476,7 +4655,7 @@ func (x *ListChannelMembersResponse) String() string {
 func (*ListChannelMembersResponse) ProtoMessage() {}
 
 func (x *ListChannelMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4489,7 +4668,7 @@ func (x *ListChannelMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelMembersResponse.ProtoReflect.Descriptor instead.
 func (*ListChannelMembersResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{59}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ListChannelMembersResponse) GetMembers() []*ChannelMember {
@@ -4516,7 +4695,7 @@ type SetChannelOwnerRequest struct {
 
 func (x *SetChannelOwnerRequest) Reset() {
 	*x = SetChannelOwnerRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4528,7 +4707,7 @@ func (x *SetChannelOwnerRequest) String() string {
 func (*SetChannelOwnerRequest) ProtoMessage() {}
 
 func (x *SetChannelOwnerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4541,7 +4720,7 @@ func (x *SetChannelOwnerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelOwnerRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelOwnerRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{60}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *SetChannelOwnerRequest) GetChannelId() string {
@@ -4568,7 +4747,7 @@ type SetTopicRequest struct {
 
 func (x *SetTopicRequest) Reset() {
 	*x = SetTopicRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4580,7 +4759,7 @@ func (x *SetTopicRequest) String() string {
 func (*SetTopicRequest) ProtoMessage() {}
 
 func (x *SetTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4593,7 +4772,7 @@ func (x *SetTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTopicRequest.ProtoReflect.Descriptor instead.
 func (*SetTopicRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{61}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *SetTopicRequest) GetChannelId() string {
@@ -4625,7 +4804,7 @@ type WatchChannelsRequest struct {
 
 func (x *WatchChannelsRequest) Reset() {
 	*x = WatchChannelsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4637,7 +4816,7 @@ func (x *WatchChannelsRequest) String() string {
 func (*WatchChannelsRequest) ProtoMessage() {}
 
 func (x *WatchChannelsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4650,7 +4829,7 @@ func (x *WatchChannelsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchChannelsRequest.ProtoReflect.Descriptor instead.
 func (*WatchChannelsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{62}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *WatchChannelsRequest) GetReaderId() string {
@@ -4711,7 +4890,7 @@ type ChannelChange struct {
 
 func (x *ChannelChange) Reset() {
 	*x = ChannelChange{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4723,7 +4902,7 @@ func (x *ChannelChange) String() string {
 func (*ChannelChange) ProtoMessage() {}
 
 func (x *ChannelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4736,7 +4915,7 @@ func (x *ChannelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelChange.ProtoReflect.Descriptor instead.
 func (*ChannelChange) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{63}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ChannelChange) GetChannel() *Channel {
@@ -4824,7 +5003,7 @@ type WatchChannelsResponse struct {
 
 func (x *WatchChannelsResponse) Reset() {
 	*x = WatchChannelsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4836,7 +5015,7 @@ func (x *WatchChannelsResponse) String() string {
 func (*WatchChannelsResponse) ProtoMessage() {}
 
 func (x *WatchChannelsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4849,7 +5028,7 @@ func (x *WatchChannelsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchChannelsResponse.ProtoReflect.Descriptor instead.
 func (*WatchChannelsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{64}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *WatchChannelsResponse) GetChanges() []*ChannelChange {
@@ -4888,7 +5067,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4900,7 +5079,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4913,7 +5092,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{65}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Retention) GetMaxMessages() uint64 {
@@ -4962,7 +5141,7 @@ type UpdateChannelRequest struct {
 
 func (x *UpdateChannelRequest) Reset() {
 	*x = UpdateChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[66]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4974,7 +5153,7 @@ func (x *UpdateChannelRequest) String() string {
 func (*UpdateChannelRequest) ProtoMessage() {}
 
 func (x *UpdateChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[66]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4987,7 +5166,7 @@ func (x *UpdateChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateChannelRequest.ProtoReflect.Descriptor instead.
 func (*UpdateChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{66}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *UpdateChannelRequest) GetChannelId() string {
@@ -5020,7 +5199,7 @@ type UpdateChannelResponse struct {
 
 func (x *UpdateChannelResponse) Reset() {
 	*x = UpdateChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[67]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5032,7 +5211,7 @@ func (x *UpdateChannelResponse) String() string {
 func (*UpdateChannelResponse) ProtoMessage() {}
 
 func (x *UpdateChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[67]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5045,7 +5224,7 @@ func (x *UpdateChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateChannelResponse.ProtoReflect.Descriptor instead.
 func (*UpdateChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{67}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *UpdateChannelResponse) GetChannel() *Channel {
@@ -5065,7 +5244,7 @@ type PurgeChannelRequest struct {
 
 func (x *PurgeChannelRequest) Reset() {
 	*x = PurgeChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[68]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5077,7 +5256,7 @@ func (x *PurgeChannelRequest) String() string {
 func (*PurgeChannelRequest) ProtoMessage() {}
 
 func (x *PurgeChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[68]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5090,7 +5269,7 @@ func (x *PurgeChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeChannelRequest.ProtoReflect.Descriptor instead.
 func (*PurgeChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{68}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *PurgeChannelRequest) GetChannelId() string {
@@ -5116,7 +5295,7 @@ type PurgeChannelResponse struct {
 
 func (x *PurgeChannelResponse) Reset() {
 	*x = PurgeChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[69]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5128,7 +5307,7 @@ func (x *PurgeChannelResponse) String() string {
 func (*PurgeChannelResponse) ProtoMessage() {}
 
 func (x *PurgeChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[69]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5141,7 +5320,7 @@ func (x *PurgeChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeChannelResponse.ProtoReflect.Descriptor instead.
 func (*PurgeChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{69}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *PurgeChannelResponse) GetFirstSequence() uint64 {
@@ -5161,7 +5340,7 @@ type DeleteChannelRequest struct {
 
 func (x *DeleteChannelRequest) Reset() {
 	*x = DeleteChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[70]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5173,7 +5352,7 @@ func (x *DeleteChannelRequest) String() string {
 func (*DeleteChannelRequest) ProtoMessage() {}
 
 func (x *DeleteChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[70]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5186,7 +5365,7 @@ func (x *DeleteChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteChannelRequest.ProtoReflect.Descriptor instead.
 func (*DeleteChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{70}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *DeleteChannelRequest) GetChannelId() string {
@@ -5211,7 +5390,7 @@ type DeleteChannelResponse struct {
 
 func (x *DeleteChannelResponse) Reset() {
 	*x = DeleteChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[71]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5223,7 +5402,7 @@ func (x *DeleteChannelResponse) String() string {
 func (*DeleteChannelResponse) ProtoMessage() {}
 
 func (x *DeleteChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[71]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5236,7 +5415,7 @@ func (x *DeleteChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteChannelResponse.ProtoReflect.Descriptor instead.
 func (*DeleteChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{71}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{74}
 }
 
 type GetPresenceRequest struct {
@@ -5248,7 +5427,7 @@ type GetPresenceRequest struct {
 
 func (x *GetPresenceRequest) Reset() {
 	*x = GetPresenceRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[72]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5260,7 +5439,7 @@ func (x *GetPresenceRequest) String() string {
 func (*GetPresenceRequest) ProtoMessage() {}
 
 func (x *GetPresenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[72]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5273,7 +5452,7 @@ func (x *GetPresenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPresenceRequest.ProtoReflect.Descriptor instead.
 func (*GetPresenceRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{72}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *GetPresenceRequest) GetChannelId() string {
@@ -5293,7 +5472,7 @@ type GetPresenceResponse struct {
 
 func (x *GetPresenceResponse) Reset() {
 	*x = GetPresenceResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[73]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5305,7 +5484,7 @@ func (x *GetPresenceResponse) String() string {
 func (*GetPresenceResponse) ProtoMessage() {}
 
 func (x *GetPresenceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[73]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5318,7 +5497,7 @@ func (x *GetPresenceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPresenceResponse.ProtoReflect.Descriptor instead.
 func (*GetPresenceResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{73}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *GetPresenceResponse) GetUserIds() []string {
@@ -5347,7 +5526,7 @@ type SendSignalRequest struct {
 
 func (x *SendSignalRequest) Reset() {
 	*x = SendSignalRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[74]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5359,7 +5538,7 @@ func (x *SendSignalRequest) String() string {
 func (*SendSignalRequest) ProtoMessage() {}
 
 func (x *SendSignalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[74]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5372,7 +5551,7 @@ func (x *SendSignalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendSignalRequest.ProtoReflect.Descriptor instead.
 func (*SendSignalRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{74}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *SendSignalRequest) GetChannelId() string {
@@ -5411,7 +5590,7 @@ type SendSignalResponse struct {
 
 func (x *SendSignalResponse) Reset() {
 	*x = SendSignalResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[75]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5423,7 +5602,7 @@ func (x *SendSignalResponse) String() string {
 func (*SendSignalResponse) ProtoMessage() {}
 
 func (x *SendSignalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[75]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5436,7 +5615,7 @@ func (x *SendSignalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendSignalResponse.ProtoReflect.Descriptor instead.
 func (*SendSignalResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{75}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{78}
 }
 
 type ReadRelatedRequest struct {
@@ -5450,7 +5629,7 @@ type ReadRelatedRequest struct {
 
 func (x *ReadRelatedRequest) Reset() {
 	*x = ReadRelatedRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[76]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5462,7 +5641,7 @@ func (x *ReadRelatedRequest) String() string {
 func (*ReadRelatedRequest) ProtoMessage() {}
 
 func (x *ReadRelatedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[76]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5475,7 +5654,7 @@ func (x *ReadRelatedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRelatedRequest.ProtoReflect.Descriptor instead.
 func (*ReadRelatedRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{76}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ReadRelatedRequest) GetChannelId() string {
@@ -5510,7 +5689,7 @@ type ReadRelatedResponse struct {
 
 func (x *ReadRelatedResponse) Reset() {
 	*x = ReadRelatedResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[77]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5522,7 +5701,7 @@ func (x *ReadRelatedResponse) String() string {
 func (*ReadRelatedResponse) ProtoMessage() {}
 
 func (x *ReadRelatedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[77]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5535,7 +5714,7 @@ func (x *ReadRelatedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRelatedResponse.ProtoReflect.Descriptor instead.
 func (*ReadRelatedResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{77}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ReadRelatedResponse) GetMessages() []*StoredMessage {
@@ -5571,7 +5750,7 @@ type ReadRepliesRequest struct {
 
 func (x *ReadRepliesRequest) Reset() {
 	*x = ReadRepliesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[78]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5583,7 +5762,7 @@ func (x *ReadRepliesRequest) String() string {
 func (*ReadRepliesRequest) ProtoMessage() {}
 
 func (x *ReadRepliesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[78]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5596,7 +5775,7 @@ func (x *ReadRepliesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepliesRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepliesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{78}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ReadRepliesRequest) GetChannelId() string {
@@ -5638,7 +5817,7 @@ type ReadRepliesResponse struct {
 
 func (x *ReadRepliesResponse) Reset() {
 	*x = ReadRepliesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[79]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5650,7 +5829,7 @@ func (x *ReadRepliesResponse) String() string {
 func (*ReadRepliesResponse) ProtoMessage() {}
 
 func (x *ReadRepliesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[79]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5663,7 +5842,7 @@ func (x *ReadRepliesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepliesResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepliesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{79}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ReadRepliesResponse) GetMessages() []*StoredMessage {
@@ -5699,7 +5878,7 @@ type MarkReadRequest struct {
 
 func (x *MarkReadRequest) Reset() {
 	*x = MarkReadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[80]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5711,7 +5890,7 @@ func (x *MarkReadRequest) String() string {
 func (*MarkReadRequest) ProtoMessage() {}
 
 func (x *MarkReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[80]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5724,7 +5903,7 @@ func (x *MarkReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkReadRequest.ProtoReflect.Descriptor instead.
 func (*MarkReadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{80}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *MarkReadRequest) GetChannelId() string {
@@ -5764,7 +5943,7 @@ type MarkReadResponse struct {
 
 func (x *MarkReadResponse) Reset() {
 	*x = MarkReadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[81]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5776,7 +5955,7 @@ func (x *MarkReadResponse) String() string {
 func (*MarkReadResponse) ProtoMessage() {}
 
 func (x *MarkReadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[81]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5789,7 +5968,7 @@ func (x *MarkReadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkReadResponse.ProtoReflect.Descriptor instead.
 func (*MarkReadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{81}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *MarkReadResponse) GetSequence() uint64 {
@@ -5811,7 +5990,7 @@ type ListUnreadRequest struct {
 
 func (x *ListUnreadRequest) Reset() {
 	*x = ListUnreadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[82]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5823,7 +6002,7 @@ func (x *ListUnreadRequest) String() string {
 func (*ListUnreadRequest) ProtoMessage() {}
 
 func (x *ListUnreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[82]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5836,7 +6015,7 @@ func (x *ListUnreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUnreadRequest.ProtoReflect.Descriptor instead.
 func (*ListUnreadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{82}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ListUnreadRequest) GetReaderId() string {
@@ -5877,7 +6056,7 @@ type ListUnreadResponse struct {
 
 func (x *ListUnreadResponse) Reset() {
 	*x = ListUnreadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[83]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5889,7 +6068,7 @@ func (x *ListUnreadResponse) String() string {
 func (*ListUnreadResponse) ProtoMessage() {}
 
 func (x *ListUnreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[83]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5902,7 +6081,7 @@ func (x *ListUnreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUnreadResponse.ProtoReflect.Descriptor instead.
 func (*ListUnreadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{83}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ListUnreadResponse) GetRows() []*UnreadRow {
@@ -5939,7 +6118,7 @@ type UnreadRow struct {
 
 func (x *UnreadRow) Reset() {
 	*x = UnreadRow{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[84]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5951,7 +6130,7 @@ func (x *UnreadRow) String() string {
 func (*UnreadRow) ProtoMessage() {}
 
 func (x *UnreadRow) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[84]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5964,7 +6143,7 @@ func (x *UnreadRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadRow.ProtoReflect.Descriptor instead.
 func (*UnreadRow) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{84}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *UnreadRow) GetChannelId() string {
@@ -6045,7 +6224,7 @@ type JoinChannelRequest struct {
 
 func (x *JoinChannelRequest) Reset() {
 	*x = JoinChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[85]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6057,7 +6236,7 @@ func (x *JoinChannelRequest) String() string {
 func (*JoinChannelRequest) ProtoMessage() {}
 
 func (x *JoinChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[85]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6070,7 +6249,7 @@ func (x *JoinChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinChannelRequest.ProtoReflect.Descriptor instead.
 func (*JoinChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{85}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *JoinChannelRequest) GetChannelId() string {
@@ -6097,7 +6276,7 @@ type LeaveChannelRequest struct {
 
 func (x *LeaveChannelRequest) Reset() {
 	*x = LeaveChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[86]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6109,7 +6288,7 @@ func (x *LeaveChannelRequest) String() string {
 func (*LeaveChannelRequest) ProtoMessage() {}
 
 func (x *LeaveChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[86]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6122,7 +6301,7 @@ func (x *LeaveChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveChannelRequest.ProtoReflect.Descriptor instead.
 func (*LeaveChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{86}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *LeaveChannelRequest) GetChannelId() string {
@@ -6151,7 +6330,7 @@ type SetChannelSettingsRequest struct {
 
 func (x *SetChannelSettingsRequest) Reset() {
 	*x = SetChannelSettingsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[87]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6163,7 +6342,7 @@ func (x *SetChannelSettingsRequest) String() string {
 func (*SetChannelSettingsRequest) ProtoMessage() {}
 
 func (x *SetChannelSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[87]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6176,7 +6355,7 @@ func (x *SetChannelSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelSettingsRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{87}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *SetChannelSettingsRequest) GetChannelId() string {
@@ -6215,7 +6394,7 @@ type SetChannelSettingsResponse struct {
 
 func (x *SetChannelSettingsResponse) Reset() {
 	*x = SetChannelSettingsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[88]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6227,7 +6406,7 @@ func (x *SetChannelSettingsResponse) String() string {
 func (*SetChannelSettingsResponse) ProtoMessage() {}
 
 func (x *SetChannelSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[88]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6240,7 +6419,7 @@ func (x *SetChannelSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelSettingsResponse.ProtoReflect.Descriptor instead.
 func (*SetChannelSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{88}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{91}
 }
 
 type SetChannelDefaultRequest struct {
@@ -6253,7 +6432,7 @@ type SetChannelDefaultRequest struct {
 
 func (x *SetChannelDefaultRequest) Reset() {
 	*x = SetChannelDefaultRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[89]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6265,7 +6444,7 @@ func (x *SetChannelDefaultRequest) String() string {
 func (*SetChannelDefaultRequest) ProtoMessage() {}
 
 func (x *SetChannelDefaultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[89]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6278,7 +6457,7 @@ func (x *SetChannelDefaultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelDefaultRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelDefaultRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{89}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *SetChannelDefaultRequest) GetChannelId() string {
@@ -6305,7 +6484,7 @@ type ArchiveChannelRequest struct {
 
 func (x *ArchiveChannelRequest) Reset() {
 	*x = ArchiveChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[90]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6317,7 +6496,7 @@ func (x *ArchiveChannelRequest) String() string {
 func (*ArchiveChannelRequest) ProtoMessage() {}
 
 func (x *ArchiveChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[90]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6330,7 +6509,7 @@ func (x *ArchiveChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ArchiveChannelRequest.ProtoReflect.Descriptor instead.
 func (*ArchiveChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{90}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *ArchiveChannelRequest) GetChannelId() string {
@@ -6359,7 +6538,7 @@ type ReadThreadRequest struct {
 
 func (x *ReadThreadRequest) Reset() {
 	*x = ReadThreadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[91]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6371,7 +6550,7 @@ func (x *ReadThreadRequest) String() string {
 func (*ReadThreadRequest) ProtoMessage() {}
 
 func (x *ReadThreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[91]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6384,7 +6563,7 @@ func (x *ReadThreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadThreadRequest.ProtoReflect.Descriptor instead.
 func (*ReadThreadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{91}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *ReadThreadRequest) GetChannelId() string {
@@ -6425,7 +6604,7 @@ type ReadThreadResponse struct {
 
 func (x *ReadThreadResponse) Reset() {
 	*x = ReadThreadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[92]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6437,7 +6616,7 @@ func (x *ReadThreadResponse) String() string {
 func (*ReadThreadResponse) ProtoMessage() {}
 
 func (x *ReadThreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[92]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6450,7 +6629,7 @@ func (x *ReadThreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadThreadResponse.ProtoReflect.Descriptor instead.
 func (*ReadThreadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{92}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *ReadThreadResponse) GetMessages() []*StoredMessage {
@@ -6478,7 +6657,7 @@ type GetThreadsRequest struct {
 
 func (x *GetThreadsRequest) Reset() {
 	*x = GetThreadsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[93]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6490,7 +6669,7 @@ func (x *GetThreadsRequest) String() string {
 func (*GetThreadsRequest) ProtoMessage() {}
 
 func (x *GetThreadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[93]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6503,7 +6682,7 @@ func (x *GetThreadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetThreadsRequest.ProtoReflect.Descriptor instead.
 func (*GetThreadsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{93}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *GetThreadsRequest) GetChannelId() string {
@@ -6542,7 +6721,7 @@ type Thread struct {
 
 func (x *Thread) Reset() {
 	*x = Thread{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[94]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6554,7 +6733,7 @@ func (x *Thread) String() string {
 func (*Thread) ProtoMessage() {}
 
 func (x *Thread) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[94]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6567,7 +6746,7 @@ func (x *Thread) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Thread.ProtoReflect.Descriptor instead.
 func (*Thread) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{94}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *Thread) GetRootSequence() uint64 {
@@ -6628,7 +6807,7 @@ type GetThreadsResponse struct {
 
 func (x *GetThreadsResponse) Reset() {
 	*x = GetThreadsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[95]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6640,7 +6819,7 @@ func (x *GetThreadsResponse) String() string {
 func (*GetThreadsResponse) ProtoMessage() {}
 
 func (x *GetThreadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[95]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6653,7 +6832,7 @@ func (x *GetThreadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetThreadsResponse.ProtoReflect.Descriptor instead.
 func (*GetThreadsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{95}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *GetThreadsResponse) GetThreads() []*Thread {
@@ -6675,7 +6854,7 @@ type ListThreadsRequest struct {
 
 func (x *ListThreadsRequest) Reset() {
 	*x = ListThreadsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[96]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6687,7 +6866,7 @@ func (x *ListThreadsRequest) String() string {
 func (*ListThreadsRequest) ProtoMessage() {}
 
 func (x *ListThreadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[96]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6700,7 +6879,7 @@ func (x *ListThreadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListThreadsRequest.ProtoReflect.Descriptor instead.
 func (*ListThreadsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{96}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *ListThreadsRequest) GetReaderId() string {
@@ -6749,7 +6928,7 @@ type FollowedThread struct {
 
 func (x *FollowedThread) Reset() {
 	*x = FollowedThread{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[97]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6761,7 +6940,7 @@ func (x *FollowedThread) String() string {
 func (*FollowedThread) ProtoMessage() {}
 
 func (x *FollowedThread) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[97]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6774,7 +6953,7 @@ func (x *FollowedThread) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowedThread.ProtoReflect.Descriptor instead.
 func (*FollowedThread) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{97}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *FollowedThread) GetChannelId() string {
@@ -6844,7 +7023,7 @@ type ListThreadsResponse struct {
 
 func (x *ListThreadsResponse) Reset() {
 	*x = ListThreadsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[98]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6856,7 +7035,7 @@ func (x *ListThreadsResponse) String() string {
 func (*ListThreadsResponse) ProtoMessage() {}
 
 func (x *ListThreadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[98]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6869,7 +7048,7 @@ func (x *ListThreadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListThreadsResponse.ProtoReflect.Descriptor instead.
 func (*ListThreadsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{98}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *ListThreadsResponse) GetThreads() []*FollowedThread {
@@ -6905,7 +7084,7 @@ type FollowThreadRequest struct {
 
 func (x *FollowThreadRequest) Reset() {
 	*x = FollowThreadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[99]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6917,7 +7096,7 @@ func (x *FollowThreadRequest) String() string {
 func (*FollowThreadRequest) ProtoMessage() {}
 
 func (x *FollowThreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[99]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6930,7 +7109,7 @@ func (x *FollowThreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowThreadRequest.ProtoReflect.Descriptor instead.
 func (*FollowThreadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{99}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *FollowThreadRequest) GetChannelId() string {
@@ -6969,7 +7148,7 @@ type FollowThreadResponse struct {
 
 func (x *FollowThreadResponse) Reset() {
 	*x = FollowThreadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[100]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6981,7 +7160,7 @@ func (x *FollowThreadResponse) String() string {
 func (*FollowThreadResponse) ProtoMessage() {}
 
 func (x *FollowThreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[100]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6994,7 +7173,7 @@ func (x *FollowThreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowThreadResponse.ProtoReflect.Descriptor instead.
 func (*FollowThreadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{100}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{103}
 }
 
 type ListInboxRequest struct {
@@ -7009,7 +7188,7 @@ type ListInboxRequest struct {
 
 func (x *ListInboxRequest) Reset() {
 	*x = ListInboxRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[101]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7021,7 +7200,7 @@ func (x *ListInboxRequest) String() string {
 func (*ListInboxRequest) ProtoMessage() {}
 
 func (x *ListInboxRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[101]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7034,7 +7213,7 @@ func (x *ListInboxRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInboxRequest.ProtoReflect.Descriptor instead.
 func (*ListInboxRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{101}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *ListInboxRequest) GetReaderId() string {
@@ -7084,7 +7263,7 @@ type InboxItem struct {
 
 func (x *InboxItem) Reset() {
 	*x = InboxItem{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[102]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7096,7 +7275,7 @@ func (x *InboxItem) String() string {
 func (*InboxItem) ProtoMessage() {}
 
 func (x *InboxItem) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[102]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7109,7 +7288,7 @@ func (x *InboxItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InboxItem.ProtoReflect.Descriptor instead.
 func (*InboxItem) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{102}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *InboxItem) GetChannelId() string {
@@ -7183,7 +7362,7 @@ type ListInboxResponse struct {
 
 func (x *ListInboxResponse) Reset() {
 	*x = ListInboxResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[103]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7195,7 +7374,7 @@ func (x *ListInboxResponse) String() string {
 func (*ListInboxResponse) ProtoMessage() {}
 
 func (x *ListInboxResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[103]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7208,7 +7387,7 @@ func (x *ListInboxResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInboxResponse.ProtoReflect.Descriptor instead.
 func (*ListInboxResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{103}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *ListInboxResponse) GetItems() []*InboxItem {
@@ -7236,7 +7415,7 @@ type SetPinnedRequest struct {
 
 func (x *SetPinnedRequest) Reset() {
 	*x = SetPinnedRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[104]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7248,7 +7427,7 @@ func (x *SetPinnedRequest) String() string {
 func (*SetPinnedRequest) ProtoMessage() {}
 
 func (x *SetPinnedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[104]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7261,7 +7440,7 @@ func (x *SetPinnedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPinnedRequest.ProtoReflect.Descriptor instead.
 func (*SetPinnedRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{104}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *SetPinnedRequest) GetChannelId() string {
@@ -7293,7 +7472,7 @@ type SetPinnedResponse struct {
 
 func (x *SetPinnedResponse) Reset() {
 	*x = SetPinnedResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[105]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7305,7 +7484,7 @@ func (x *SetPinnedResponse) String() string {
 func (*SetPinnedResponse) ProtoMessage() {}
 
 func (x *SetPinnedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[105]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7318,7 +7497,7 @@ func (x *SetPinnedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPinnedResponse.ProtoReflect.Descriptor instead.
 func (*SetPinnedResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{105}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{108}
 }
 
 type ListPinsRequest struct {
@@ -7330,7 +7509,7 @@ type ListPinsRequest struct {
 
 func (x *ListPinsRequest) Reset() {
 	*x = ListPinsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[106]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7342,7 +7521,7 @@ func (x *ListPinsRequest) String() string {
 func (*ListPinsRequest) ProtoMessage() {}
 
 func (x *ListPinsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[106]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7355,7 +7534,7 @@ func (x *ListPinsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPinsRequest.ProtoReflect.Descriptor instead.
 func (*ListPinsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{106}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *ListPinsRequest) GetChannelId() string {
@@ -7380,7 +7559,7 @@ type Pin struct {
 
 func (x *Pin) Reset() {
 	*x = Pin{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[107]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7392,7 +7571,7 @@ func (x *Pin) String() string {
 func (*Pin) ProtoMessage() {}
 
 func (x *Pin) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[107]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7405,7 +7584,7 @@ func (x *Pin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pin.ProtoReflect.Descriptor instead.
 func (*Pin) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{107}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Pin) GetMessage() *StoredMessage {
@@ -7464,7 +7643,7 @@ type ListPinsResponse struct {
 
 func (x *ListPinsResponse) Reset() {
 	*x = ListPinsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[108]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7476,7 +7655,7 @@ func (x *ListPinsResponse) String() string {
 func (*ListPinsResponse) ProtoMessage() {}
 
 func (x *ListPinsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[108]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7489,7 +7668,7 @@ func (x *ListPinsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPinsResponse.ProtoReflect.Descriptor instead.
 func (*ListPinsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{108}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *ListPinsResponse) GetPins() []*Pin {
@@ -7509,7 +7688,7 @@ type SetPreferenceRequest struct {
 
 func (x *SetPreferenceRequest) Reset() {
 	*x = SetPreferenceRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[109]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7521,7 +7700,7 @@ func (x *SetPreferenceRequest) String() string {
 func (*SetPreferenceRequest) ProtoMessage() {}
 
 func (x *SetPreferenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[109]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7534,7 +7713,7 @@ func (x *SetPreferenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPreferenceRequest.ProtoReflect.Descriptor instead.
 func (*SetPreferenceRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{109}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *SetPreferenceRequest) GetKey() string {
@@ -7559,7 +7738,7 @@ type SetPreferenceResponse struct {
 
 func (x *SetPreferenceResponse) Reset() {
 	*x = SetPreferenceResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[110]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7571,7 +7750,7 @@ func (x *SetPreferenceResponse) String() string {
 func (*SetPreferenceResponse) ProtoMessage() {}
 
 func (x *SetPreferenceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[110]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7584,7 +7763,7 @@ func (x *SetPreferenceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPreferenceResponse.ProtoReflect.Descriptor instead.
 func (*SetPreferenceResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{110}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{113}
 }
 
 type ListPreferencesRequest struct {
@@ -7595,7 +7774,7 @@ type ListPreferencesRequest struct {
 
 func (x *ListPreferencesRequest) Reset() {
 	*x = ListPreferencesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[111]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7607,7 +7786,7 @@ func (x *ListPreferencesRequest) String() string {
 func (*ListPreferencesRequest) ProtoMessage() {}
 
 func (x *ListPreferencesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[111]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7620,7 +7799,7 @@ func (x *ListPreferencesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPreferencesRequest.ProtoReflect.Descriptor instead.
 func (*ListPreferencesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{111}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{114}
 }
 
 type Preference struct {
@@ -7633,7 +7812,7 @@ type Preference struct {
 
 func (x *Preference) Reset() {
 	*x = Preference{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[112]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7645,7 +7824,7 @@ func (x *Preference) String() string {
 func (*Preference) ProtoMessage() {}
 
 func (x *Preference) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[112]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7658,7 +7837,7 @@ func (x *Preference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preference.ProtoReflect.Descriptor instead.
 func (*Preference) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{112}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *Preference) GetKey() string {
@@ -7684,7 +7863,7 @@ type ListPreferencesResponse struct {
 
 func (x *ListPreferencesResponse) Reset() {
 	*x = ListPreferencesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[113]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7696,7 +7875,7 @@ func (x *ListPreferencesResponse) String() string {
 func (*ListPreferencesResponse) ProtoMessage() {}
 
 func (x *ListPreferencesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[113]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7709,7 +7888,7 @@ func (x *ListPreferencesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPreferencesResponse.ProtoReflect.Descriptor instead.
 func (*ListPreferencesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{113}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *ListPreferencesResponse) GetPreferences() []*Preference {
@@ -7730,7 +7909,7 @@ type NotLeader struct {
 
 func (x *NotLeader) Reset() {
 	*x = NotLeader{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[114]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7742,7 +7921,7 @@ func (x *NotLeader) String() string {
 func (*NotLeader) ProtoMessage() {}
 
 func (x *NotLeader) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[114]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7755,7 +7934,7 @@ func (x *NotLeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotLeader.ProtoReflect.Descriptor instead.
 func (*NotLeader) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{114}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *NotLeader) GetLeaderGrpcTarget() string {
@@ -7902,10 +8081,15 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x12SetCommandsRequest\x12\x15\n" +
 	"\x06bot_id\x18\x01 \x01(\tR\x05botId\x121\n" +
 	"\bcommands\x18\x02 \x03(\v2\x15.raftogram.v1.CommandR\bcommands\"\x15\n" +
-	"\x13SetCommandsResponse\"\x15\n" +
-	"\x13ListCommandsRequest\"I\n" +
+	"\x13SetCommandsResponse\"2\n" +
+	"\x13ListCommandsRequest\x12\x1b\n" +
+	"\twith_apps\x18\x01 \x01(\bR\bwithApps\"\"\n" +
+	"\aAppList\x12\x17\n" +
+	"\abot_ids\x18\x01 \x03(\tR\x06botIds\"\x81\x01\n" +
 	"\x14ListCommandsResponse\x121\n" +
-	"\bcommands\x18\x01 \x03(\v2\x15.raftogram.v1.CommandR\bcommands\"\x86\x01\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.raftogram.v1.CommandR\bcommands\x12+\n" +
+	"\x04apps\x18\x02 \x01(\v2\x15.raftogram.v1.AppListH\x00R\x04appsB\t\n" +
+	"\alisting\"\x86\x01\n" +
 	"\x11RunCommandRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x12\n" +
@@ -7921,7 +8105,13 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x13InteractionResponse\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x1a\n" +
-	"\bsequence\x18\x02 \x01(\x04R\bsequence\"\x82\x01\n" +
+	"\bsequence\x18\x02 \x01(\x04R\bsequence\"R\n" +
+	"\x15GetInteractionRequest\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x1a\n" +
+	"\bsequence\x18\x02 \x01(\x04R\bsequence\"A\n" +
+	"\x16GetInteractionResponse\x12'\n" +
+	"\x0fis_acknowledged\x18\x01 \x01(\bR\x0eisAcknowledged\"\x82\x01\n" +
 	"\x04File\x12\x17\n" +
 	"\afile_id\x18\x01 \x01(\tR\x06fileId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
@@ -8384,7 +8574,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\aHistory\x12\a\n" +
 	"\x03ALL\x10\x00\x12\x0e\n" +
 	"\n" +
-	"SINCE_JOIN\x10\x012\xe5$\n" +
+	"SINCE_JOIN\x10\x012\xc7%\n" +
 	"\tMessenger\x12X\n" +
 	"\rCreateChannel\x12\".raftogram.v1.CreateChannelRequest\x1a#.raftogram.v1.CreateChannelResponse\x12R\n" +
 	"\vSendMessage\x12 .raftogram.v1.SendMessageRequest\x1a!.raftogram.v1.SendMessageResponse\x12U\n" +
@@ -8445,7 +8635,8 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\fListCommands\x12!.raftogram.v1.ListCommandsRequest\x1a\".raftogram.v1.ListCommandsResponse\"\x03\x90\x02\x01\x12P\n" +
 	"\n" +
 	"RunCommand\x12\x1f.raftogram.v1.RunCommandRequest\x1a!.raftogram.v1.InteractionResponse\x12R\n" +
-	"\vPressButton\x12 .raftogram.v1.PressButtonRequest\x1a!.raftogram.v1.InteractionResponseB3\n" +
+	"\vPressButton\x12 .raftogram.v1.PressButtonRequest\x1a!.raftogram.v1.InteractionResponse\x12`\n" +
+	"\x0eGetInteraction\x12#.raftogram.v1.GetInteractionRequest\x1a$.raftogram.v1.GetInteractionResponse\"\x03\x90\x02\x01B3\n" +
 	"\fraftogram.v1Z#example.com/raftogram/clients/go/pbb\x06proto3"
 
 var (
@@ -8461,7 +8652,7 @@ func file_raftogram_v1_messaging_proto_rawDescGZIP() []byte {
 }
 
 var file_raftogram_v1_messaging_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_raftogram_v1_messaging_proto_msgTypes = make([]protoimpl.MessageInfo, 115)
+var file_raftogram_v1_messaging_proto_msgTypes = make([]protoimpl.MessageInfo, 118)
 var file_raftogram_v1_messaging_proto_goTypes = []any{
 	(MessageKind)(0),                      // 0: raftogram.v1.MessageKind
 	(History)(0),                          // 1: raftogram.v1.History
@@ -8489,104 +8680,107 @@ var file_raftogram_v1_messaging_proto_goTypes = []any{
 	(*SetCommandsRequest)(nil),            // 23: raftogram.v1.SetCommandsRequest
 	(*SetCommandsResponse)(nil),           // 24: raftogram.v1.SetCommandsResponse
 	(*ListCommandsRequest)(nil),           // 25: raftogram.v1.ListCommandsRequest
-	(*ListCommandsResponse)(nil),          // 26: raftogram.v1.ListCommandsResponse
-	(*RunCommandRequest)(nil),             // 27: raftogram.v1.RunCommandRequest
-	(*PressButtonRequest)(nil),            // 28: raftogram.v1.PressButtonRequest
-	(*InteractionResponse)(nil),           // 29: raftogram.v1.InteractionResponse
-	(*File)(nil),                          // 30: raftogram.v1.File
-	(*UploadFileRequest)(nil),             // 31: raftogram.v1.UploadFileRequest
-	(*DiscardUploadRequest)(nil),          // 32: raftogram.v1.DiscardUploadRequest
-	(*DiscardUploadResponse)(nil),         // 33: raftogram.v1.DiscardUploadResponse
-	(*ListFileUsageRequest)(nil),          // 34: raftogram.v1.ListFileUsageRequest
-	(*FileUsage)(nil),                     // 35: raftogram.v1.FileUsage
-	(*ListFileUsageResponse)(nil),         // 36: raftogram.v1.ListFileUsageResponse
-	(*DeleteUserFilesRequest)(nil),        // 37: raftogram.v1.DeleteUserFilesRequest
-	(*DeleteUserFilesResponse)(nil),       // 38: raftogram.v1.DeleteUserFilesResponse
-	(*DownloadFileRequest)(nil),           // 39: raftogram.v1.DownloadFileRequest
-	(*DownloadFileResponse)(nil),          // 40: raftogram.v1.DownloadFileResponse
-	(*SearchMessagesRequest)(nil),         // 41: raftogram.v1.SearchMessagesRequest
-	(*SearchHit)(nil),                     // 42: raftogram.v1.SearchHit
-	(*SearchMessagesResponse)(nil),        // 43: raftogram.v1.SearchMessagesResponse
-	(*ListChannelsRequest)(nil),           // 44: raftogram.v1.ListChannelsRequest
-	(*ListChannelsResponse)(nil),          // 45: raftogram.v1.ListChannelsResponse
-	(*Channel)(nil),                       // 46: raftogram.v1.Channel
-	(*ChannelPolicy)(nil),                 // 47: raftogram.v1.ChannelPolicy
-	(*SetChannelPolicyRequest)(nil),       // 48: raftogram.v1.SetChannelPolicyRequest
-	(*MakeChannelPrivateRequest)(nil),     // 49: raftogram.v1.MakeChannelPrivateRequest
-	(*TrashChannelRequest)(nil),           // 50: raftogram.v1.TrashChannelRequest
-	(*TrashChannelResponse)(nil),          // 51: raftogram.v1.TrashChannelResponse
-	(*RestoreChannelRequest)(nil),         // 52: raftogram.v1.RestoreChannelRequest
-	(*ListTrashRequest)(nil),              // 53: raftogram.v1.ListTrashRequest
-	(*TrashedChannel)(nil),                // 54: raftogram.v1.TrashedChannel
-	(*ListTrashResponse)(nil),             // 55: raftogram.v1.ListTrashResponse
-	(*ChannelResponse)(nil),               // 56: raftogram.v1.ChannelResponse
-	(*CreatePrivateChannelRequest)(nil),   // 57: raftogram.v1.CreatePrivateChannelRequest
-	(*OpenDirectRequest)(nil),             // 58: raftogram.v1.OpenDirectRequest
-	(*OpenDirectResponse)(nil),            // 59: raftogram.v1.OpenDirectResponse
-	(*AddChannelMembersRequest)(nil),      // 60: raftogram.v1.AddChannelMembersRequest
-	(*RemoveChannelMemberRequest)(nil),    // 61: raftogram.v1.RemoveChannelMemberRequest
-	(*RemoveChannelMemberResponse)(nil),   // 62: raftogram.v1.RemoveChannelMemberResponse
-	(*ListChannelMembersRequest)(nil),     // 63: raftogram.v1.ListChannelMembersRequest
-	(*ChannelMember)(nil),                 // 64: raftogram.v1.ChannelMember
-	(*ListChannelMembersResponse)(nil),    // 65: raftogram.v1.ListChannelMembersResponse
-	(*SetChannelOwnerRequest)(nil),        // 66: raftogram.v1.SetChannelOwnerRequest
-	(*SetTopicRequest)(nil),               // 67: raftogram.v1.SetTopicRequest
-	(*WatchChannelsRequest)(nil),          // 68: raftogram.v1.WatchChannelsRequest
-	(*ChannelChange)(nil),                 // 69: raftogram.v1.ChannelChange
-	(*WatchChannelsResponse)(nil),         // 70: raftogram.v1.WatchChannelsResponse
-	(*Retention)(nil),                     // 71: raftogram.v1.Retention
-	(*UpdateChannelRequest)(nil),          // 72: raftogram.v1.UpdateChannelRequest
-	(*UpdateChannelResponse)(nil),         // 73: raftogram.v1.UpdateChannelResponse
-	(*PurgeChannelRequest)(nil),           // 74: raftogram.v1.PurgeChannelRequest
-	(*PurgeChannelResponse)(nil),          // 75: raftogram.v1.PurgeChannelResponse
-	(*DeleteChannelRequest)(nil),          // 76: raftogram.v1.DeleteChannelRequest
-	(*DeleteChannelResponse)(nil),         // 77: raftogram.v1.DeleteChannelResponse
-	(*GetPresenceRequest)(nil),            // 78: raftogram.v1.GetPresenceRequest
-	(*GetPresenceResponse)(nil),           // 79: raftogram.v1.GetPresenceResponse
-	(*SendSignalRequest)(nil),             // 80: raftogram.v1.SendSignalRequest
-	(*SendSignalResponse)(nil),            // 81: raftogram.v1.SendSignalResponse
-	(*ReadRelatedRequest)(nil),            // 82: raftogram.v1.ReadRelatedRequest
-	(*ReadRelatedResponse)(nil),           // 83: raftogram.v1.ReadRelatedResponse
-	(*ReadRepliesRequest)(nil),            // 84: raftogram.v1.ReadRepliesRequest
-	(*ReadRepliesResponse)(nil),           // 85: raftogram.v1.ReadRepliesResponse
-	(*MarkReadRequest)(nil),               // 86: raftogram.v1.MarkReadRequest
-	(*MarkReadResponse)(nil),              // 87: raftogram.v1.MarkReadResponse
-	(*ListUnreadRequest)(nil),             // 88: raftogram.v1.ListUnreadRequest
-	(*ListUnreadResponse)(nil),            // 89: raftogram.v1.ListUnreadResponse
-	(*UnreadRow)(nil),                     // 90: raftogram.v1.UnreadRow
-	(*JoinChannelRequest)(nil),            // 91: raftogram.v1.JoinChannelRequest
-	(*LeaveChannelRequest)(nil),           // 92: raftogram.v1.LeaveChannelRequest
-	(*SetChannelSettingsRequest)(nil),     // 93: raftogram.v1.SetChannelSettingsRequest
-	(*SetChannelSettingsResponse)(nil),    // 94: raftogram.v1.SetChannelSettingsResponse
-	(*SetChannelDefaultRequest)(nil),      // 95: raftogram.v1.SetChannelDefaultRequest
-	(*ArchiveChannelRequest)(nil),         // 96: raftogram.v1.ArchiveChannelRequest
-	(*ReadThreadRequest)(nil),             // 97: raftogram.v1.ReadThreadRequest
-	(*ReadThreadResponse)(nil),            // 98: raftogram.v1.ReadThreadResponse
-	(*GetThreadsRequest)(nil),             // 99: raftogram.v1.GetThreadsRequest
-	(*Thread)(nil),                        // 100: raftogram.v1.Thread
-	(*GetThreadsResponse)(nil),            // 101: raftogram.v1.GetThreadsResponse
-	(*ListThreadsRequest)(nil),            // 102: raftogram.v1.ListThreadsRequest
-	(*FollowedThread)(nil),                // 103: raftogram.v1.FollowedThread
-	(*ListThreadsResponse)(nil),           // 104: raftogram.v1.ListThreadsResponse
-	(*FollowThreadRequest)(nil),           // 105: raftogram.v1.FollowThreadRequest
-	(*FollowThreadResponse)(nil),          // 106: raftogram.v1.FollowThreadResponse
-	(*ListInboxRequest)(nil),              // 107: raftogram.v1.ListInboxRequest
-	(*InboxItem)(nil),                     // 108: raftogram.v1.InboxItem
-	(*ListInboxResponse)(nil),             // 109: raftogram.v1.ListInboxResponse
-	(*SetPinnedRequest)(nil),              // 110: raftogram.v1.SetPinnedRequest
-	(*SetPinnedResponse)(nil),             // 111: raftogram.v1.SetPinnedResponse
-	(*ListPinsRequest)(nil),               // 112: raftogram.v1.ListPinsRequest
-	(*Pin)(nil),                           // 113: raftogram.v1.Pin
-	(*ListPinsResponse)(nil),              // 114: raftogram.v1.ListPinsResponse
-	(*SetPreferenceRequest)(nil),          // 115: raftogram.v1.SetPreferenceRequest
-	(*SetPreferenceResponse)(nil),         // 116: raftogram.v1.SetPreferenceResponse
-	(*ListPreferencesRequest)(nil),        // 117: raftogram.v1.ListPreferencesRequest
-	(*Preference)(nil),                    // 118: raftogram.v1.Preference
-	(*ListPreferencesResponse)(nil),       // 119: raftogram.v1.ListPreferencesResponse
-	(*NotLeader)(nil),                     // 120: raftogram.v1.NotLeader
+	(*AppList)(nil),                       // 26: raftogram.v1.AppList
+	(*ListCommandsResponse)(nil),          // 27: raftogram.v1.ListCommandsResponse
+	(*RunCommandRequest)(nil),             // 28: raftogram.v1.RunCommandRequest
+	(*PressButtonRequest)(nil),            // 29: raftogram.v1.PressButtonRequest
+	(*InteractionResponse)(nil),           // 30: raftogram.v1.InteractionResponse
+	(*GetInteractionRequest)(nil),         // 31: raftogram.v1.GetInteractionRequest
+	(*GetInteractionResponse)(nil),        // 32: raftogram.v1.GetInteractionResponse
+	(*File)(nil),                          // 33: raftogram.v1.File
+	(*UploadFileRequest)(nil),             // 34: raftogram.v1.UploadFileRequest
+	(*DiscardUploadRequest)(nil),          // 35: raftogram.v1.DiscardUploadRequest
+	(*DiscardUploadResponse)(nil),         // 36: raftogram.v1.DiscardUploadResponse
+	(*ListFileUsageRequest)(nil),          // 37: raftogram.v1.ListFileUsageRequest
+	(*FileUsage)(nil),                     // 38: raftogram.v1.FileUsage
+	(*ListFileUsageResponse)(nil),         // 39: raftogram.v1.ListFileUsageResponse
+	(*DeleteUserFilesRequest)(nil),        // 40: raftogram.v1.DeleteUserFilesRequest
+	(*DeleteUserFilesResponse)(nil),       // 41: raftogram.v1.DeleteUserFilesResponse
+	(*DownloadFileRequest)(nil),           // 42: raftogram.v1.DownloadFileRequest
+	(*DownloadFileResponse)(nil),          // 43: raftogram.v1.DownloadFileResponse
+	(*SearchMessagesRequest)(nil),         // 44: raftogram.v1.SearchMessagesRequest
+	(*SearchHit)(nil),                     // 45: raftogram.v1.SearchHit
+	(*SearchMessagesResponse)(nil),        // 46: raftogram.v1.SearchMessagesResponse
+	(*ListChannelsRequest)(nil),           // 47: raftogram.v1.ListChannelsRequest
+	(*ListChannelsResponse)(nil),          // 48: raftogram.v1.ListChannelsResponse
+	(*Channel)(nil),                       // 49: raftogram.v1.Channel
+	(*ChannelPolicy)(nil),                 // 50: raftogram.v1.ChannelPolicy
+	(*SetChannelPolicyRequest)(nil),       // 51: raftogram.v1.SetChannelPolicyRequest
+	(*MakeChannelPrivateRequest)(nil),     // 52: raftogram.v1.MakeChannelPrivateRequest
+	(*TrashChannelRequest)(nil),           // 53: raftogram.v1.TrashChannelRequest
+	(*TrashChannelResponse)(nil),          // 54: raftogram.v1.TrashChannelResponse
+	(*RestoreChannelRequest)(nil),         // 55: raftogram.v1.RestoreChannelRequest
+	(*ListTrashRequest)(nil),              // 56: raftogram.v1.ListTrashRequest
+	(*TrashedChannel)(nil),                // 57: raftogram.v1.TrashedChannel
+	(*ListTrashResponse)(nil),             // 58: raftogram.v1.ListTrashResponse
+	(*ChannelResponse)(nil),               // 59: raftogram.v1.ChannelResponse
+	(*CreatePrivateChannelRequest)(nil),   // 60: raftogram.v1.CreatePrivateChannelRequest
+	(*OpenDirectRequest)(nil),             // 61: raftogram.v1.OpenDirectRequest
+	(*OpenDirectResponse)(nil),            // 62: raftogram.v1.OpenDirectResponse
+	(*AddChannelMembersRequest)(nil),      // 63: raftogram.v1.AddChannelMembersRequest
+	(*RemoveChannelMemberRequest)(nil),    // 64: raftogram.v1.RemoveChannelMemberRequest
+	(*RemoveChannelMemberResponse)(nil),   // 65: raftogram.v1.RemoveChannelMemberResponse
+	(*ListChannelMembersRequest)(nil),     // 66: raftogram.v1.ListChannelMembersRequest
+	(*ChannelMember)(nil),                 // 67: raftogram.v1.ChannelMember
+	(*ListChannelMembersResponse)(nil),    // 68: raftogram.v1.ListChannelMembersResponse
+	(*SetChannelOwnerRequest)(nil),        // 69: raftogram.v1.SetChannelOwnerRequest
+	(*SetTopicRequest)(nil),               // 70: raftogram.v1.SetTopicRequest
+	(*WatchChannelsRequest)(nil),          // 71: raftogram.v1.WatchChannelsRequest
+	(*ChannelChange)(nil),                 // 72: raftogram.v1.ChannelChange
+	(*WatchChannelsResponse)(nil),         // 73: raftogram.v1.WatchChannelsResponse
+	(*Retention)(nil),                     // 74: raftogram.v1.Retention
+	(*UpdateChannelRequest)(nil),          // 75: raftogram.v1.UpdateChannelRequest
+	(*UpdateChannelResponse)(nil),         // 76: raftogram.v1.UpdateChannelResponse
+	(*PurgeChannelRequest)(nil),           // 77: raftogram.v1.PurgeChannelRequest
+	(*PurgeChannelResponse)(nil),          // 78: raftogram.v1.PurgeChannelResponse
+	(*DeleteChannelRequest)(nil),          // 79: raftogram.v1.DeleteChannelRequest
+	(*DeleteChannelResponse)(nil),         // 80: raftogram.v1.DeleteChannelResponse
+	(*GetPresenceRequest)(nil),            // 81: raftogram.v1.GetPresenceRequest
+	(*GetPresenceResponse)(nil),           // 82: raftogram.v1.GetPresenceResponse
+	(*SendSignalRequest)(nil),             // 83: raftogram.v1.SendSignalRequest
+	(*SendSignalResponse)(nil),            // 84: raftogram.v1.SendSignalResponse
+	(*ReadRelatedRequest)(nil),            // 85: raftogram.v1.ReadRelatedRequest
+	(*ReadRelatedResponse)(nil),           // 86: raftogram.v1.ReadRelatedResponse
+	(*ReadRepliesRequest)(nil),            // 87: raftogram.v1.ReadRepliesRequest
+	(*ReadRepliesResponse)(nil),           // 88: raftogram.v1.ReadRepliesResponse
+	(*MarkReadRequest)(nil),               // 89: raftogram.v1.MarkReadRequest
+	(*MarkReadResponse)(nil),              // 90: raftogram.v1.MarkReadResponse
+	(*ListUnreadRequest)(nil),             // 91: raftogram.v1.ListUnreadRequest
+	(*ListUnreadResponse)(nil),            // 92: raftogram.v1.ListUnreadResponse
+	(*UnreadRow)(nil),                     // 93: raftogram.v1.UnreadRow
+	(*JoinChannelRequest)(nil),            // 94: raftogram.v1.JoinChannelRequest
+	(*LeaveChannelRequest)(nil),           // 95: raftogram.v1.LeaveChannelRequest
+	(*SetChannelSettingsRequest)(nil),     // 96: raftogram.v1.SetChannelSettingsRequest
+	(*SetChannelSettingsResponse)(nil),    // 97: raftogram.v1.SetChannelSettingsResponse
+	(*SetChannelDefaultRequest)(nil),      // 98: raftogram.v1.SetChannelDefaultRequest
+	(*ArchiveChannelRequest)(nil),         // 99: raftogram.v1.ArchiveChannelRequest
+	(*ReadThreadRequest)(nil),             // 100: raftogram.v1.ReadThreadRequest
+	(*ReadThreadResponse)(nil),            // 101: raftogram.v1.ReadThreadResponse
+	(*GetThreadsRequest)(nil),             // 102: raftogram.v1.GetThreadsRequest
+	(*Thread)(nil),                        // 103: raftogram.v1.Thread
+	(*GetThreadsResponse)(nil),            // 104: raftogram.v1.GetThreadsResponse
+	(*ListThreadsRequest)(nil),            // 105: raftogram.v1.ListThreadsRequest
+	(*FollowedThread)(nil),                // 106: raftogram.v1.FollowedThread
+	(*ListThreadsResponse)(nil),           // 107: raftogram.v1.ListThreadsResponse
+	(*FollowThreadRequest)(nil),           // 108: raftogram.v1.FollowThreadRequest
+	(*FollowThreadResponse)(nil),          // 109: raftogram.v1.FollowThreadResponse
+	(*ListInboxRequest)(nil),              // 110: raftogram.v1.ListInboxRequest
+	(*InboxItem)(nil),                     // 111: raftogram.v1.InboxItem
+	(*ListInboxResponse)(nil),             // 112: raftogram.v1.ListInboxResponse
+	(*SetPinnedRequest)(nil),              // 113: raftogram.v1.SetPinnedRequest
+	(*SetPinnedResponse)(nil),             // 114: raftogram.v1.SetPinnedResponse
+	(*ListPinsRequest)(nil),               // 115: raftogram.v1.ListPinsRequest
+	(*Pin)(nil),                           // 116: raftogram.v1.Pin
+	(*ListPinsResponse)(nil),              // 117: raftogram.v1.ListPinsResponse
+	(*SetPreferenceRequest)(nil),          // 118: raftogram.v1.SetPreferenceRequest
+	(*SetPreferenceResponse)(nil),         // 119: raftogram.v1.SetPreferenceResponse
+	(*ListPreferencesRequest)(nil),        // 120: raftogram.v1.ListPreferencesRequest
+	(*Preference)(nil),                    // 121: raftogram.v1.Preference
+	(*ListPreferencesResponse)(nil),       // 122: raftogram.v1.ListPreferencesResponse
+	(*NotLeader)(nil),                     // 123: raftogram.v1.NotLeader
 }
 var file_raftogram_v1_messaging_proto_depIdxs = []int32{
-	71,  // 0: raftogram.v1.CreateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	74,  // 0: raftogram.v1.CreateChannelRequest.retention:type_name -> raftogram.v1.Retention
 	0,   // 1: raftogram.v1.SendMessageRequest.kind:type_name -> raftogram.v1.MessageKind
 	9,   // 2: raftogram.v1.SendMessageRequest.mentioned:type_name -> raftogram.v1.Mentioned
 	20,  // 3: raftogram.v1.SendMessageRequest.buttons:type_name -> raftogram.v1.Button
@@ -8597,164 +8791,167 @@ var file_raftogram_v1_messaging_proto_depIdxs = []int32{
 	19,  // 8: raftogram.v1.ReadHistoryResponse.messages:type_name -> raftogram.v1.StoredMessage
 	19,  // 9: raftogram.v1.SubscribeChunk.messages:type_name -> raftogram.v1.StoredMessage
 	0,   // 10: raftogram.v1.StoredMessage.kind:type_name -> raftogram.v1.MessageKind
-	30,  // 11: raftogram.v1.StoredMessage.files:type_name -> raftogram.v1.File
+	33,  // 11: raftogram.v1.StoredMessage.files:type_name -> raftogram.v1.File
 	9,   // 12: raftogram.v1.StoredMessage.mentioned:type_name -> raftogram.v1.Mentioned
 	20,  // 13: raftogram.v1.StoredMessage.buttons:type_name -> raftogram.v1.Button
 	21,  // 14: raftogram.v1.StoredMessage.interaction:type_name -> raftogram.v1.Interaction
 	2,   // 15: raftogram.v1.Button.style:type_name -> raftogram.v1.Button.Style
 	22,  // 16: raftogram.v1.SetCommandsRequest.commands:type_name -> raftogram.v1.Command
 	22,  // 17: raftogram.v1.ListCommandsResponse.commands:type_name -> raftogram.v1.Command
-	35,  // 18: raftogram.v1.ListFileUsageResponse.users:type_name -> raftogram.v1.FileUsage
-	30,  // 19: raftogram.v1.DownloadFileResponse.file:type_name -> raftogram.v1.File
-	19,  // 20: raftogram.v1.SearchHit.message:type_name -> raftogram.v1.StoredMessage
-	42,  // 21: raftogram.v1.SearchMessagesResponse.hits:type_name -> raftogram.v1.SearchHit
-	46,  // 22: raftogram.v1.ListChannelsResponse.channels:type_name -> raftogram.v1.Channel
-	71,  // 23: raftogram.v1.Channel.retention:type_name -> raftogram.v1.Retention
-	47,  // 24: raftogram.v1.Channel.policy:type_name -> raftogram.v1.ChannelPolicy
-	3,   // 25: raftogram.v1.ChannelPolicy.posting:type_name -> raftogram.v1.ChannelPolicy.Rule
-	3,   // 26: raftogram.v1.ChannelPolicy.replying:type_name -> raftogram.v1.ChannelPolicy.Rule
-	3,   // 27: raftogram.v1.ChannelPolicy.mentioning_everyone:type_name -> raftogram.v1.ChannelPolicy.Rule
-	3,   // 28: raftogram.v1.ChannelPolicy.curating:type_name -> raftogram.v1.ChannelPolicy.Rule
-	47,  // 29: raftogram.v1.SetChannelPolicyRequest.policy:type_name -> raftogram.v1.ChannelPolicy
-	46,  // 30: raftogram.v1.TrashedChannel.channel:type_name -> raftogram.v1.Channel
-	54,  // 31: raftogram.v1.ListTrashResponse.channels:type_name -> raftogram.v1.TrashedChannel
-	46,  // 32: raftogram.v1.ChannelResponse.channel:type_name -> raftogram.v1.Channel
-	1,   // 33: raftogram.v1.CreatePrivateChannelRequest.history:type_name -> raftogram.v1.History
-	71,  // 34: raftogram.v1.CreatePrivateChannelRequest.retention:type_name -> raftogram.v1.Retention
-	46,  // 35: raftogram.v1.OpenDirectResponse.channel:type_name -> raftogram.v1.Channel
-	64,  // 36: raftogram.v1.ListChannelMembersResponse.members:type_name -> raftogram.v1.ChannelMember
-	46,  // 37: raftogram.v1.ChannelChange.channel:type_name -> raftogram.v1.Channel
-	90,  // 38: raftogram.v1.ChannelChange.unread:type_name -> raftogram.v1.UnreadRow
-	69,  // 39: raftogram.v1.WatchChannelsResponse.changes:type_name -> raftogram.v1.ChannelChange
-	71,  // 40: raftogram.v1.UpdateChannelRequest.retention:type_name -> raftogram.v1.Retention
-	46,  // 41: raftogram.v1.UpdateChannelResponse.channel:type_name -> raftogram.v1.Channel
-	19,  // 42: raftogram.v1.ReadRelatedResponse.messages:type_name -> raftogram.v1.StoredMessage
-	19,  // 43: raftogram.v1.ReadRepliesResponse.messages:type_name -> raftogram.v1.StoredMessage
-	90,  // 44: raftogram.v1.ListUnreadResponse.rows:type_name -> raftogram.v1.UnreadRow
-	4,   // 45: raftogram.v1.UnreadRow.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
-	4,   // 46: raftogram.v1.SetChannelSettingsRequest.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
-	19,  // 47: raftogram.v1.ReadThreadResponse.messages:type_name -> raftogram.v1.StoredMessage
-	100, // 48: raftogram.v1.GetThreadsResponse.threads:type_name -> raftogram.v1.Thread
-	19,  // 49: raftogram.v1.FollowedThread.root:type_name -> raftogram.v1.StoredMessage
-	100, // 50: raftogram.v1.FollowedThread.thread:type_name -> raftogram.v1.Thread
-	103, // 51: raftogram.v1.ListThreadsResponse.threads:type_name -> raftogram.v1.FollowedThread
-	19,  // 52: raftogram.v1.InboxItem.message:type_name -> raftogram.v1.StoredMessage
-	5,   // 53: raftogram.v1.InboxItem.reason:type_name -> raftogram.v1.InboxItem.Reason
-	108, // 54: raftogram.v1.ListInboxResponse.items:type_name -> raftogram.v1.InboxItem
-	19,  // 55: raftogram.v1.Pin.message:type_name -> raftogram.v1.StoredMessage
-	113, // 56: raftogram.v1.ListPinsResponse.pins:type_name -> raftogram.v1.Pin
-	118, // 57: raftogram.v1.ListPreferencesResponse.preferences:type_name -> raftogram.v1.Preference
-	6,   // 58: raftogram.v1.Messenger.CreateChannel:input_type -> raftogram.v1.CreateChannelRequest
-	8,   // 59: raftogram.v1.Messenger.SendMessage:input_type -> raftogram.v1.SendMessageRequest
-	11,  // 60: raftogram.v1.Messenger.SendMessages:input_type -> raftogram.v1.SendMessagesRequest
-	13,  // 61: raftogram.v1.Messenger.Publish:input_type -> raftogram.v1.PublishRequest
-	15,  // 62: raftogram.v1.Messenger.ReadHistory:input_type -> raftogram.v1.ReadHistoryRequest
-	44,  // 63: raftogram.v1.Messenger.ListChannels:input_type -> raftogram.v1.ListChannelsRequest
-	17,  // 64: raftogram.v1.Messenger.Subscribe:input_type -> raftogram.v1.SubscribeRequest
-	82,  // 65: raftogram.v1.Messenger.ReadRelated:input_type -> raftogram.v1.ReadRelatedRequest
-	84,  // 66: raftogram.v1.Messenger.ReadReplies:input_type -> raftogram.v1.ReadRepliesRequest
-	86,  // 67: raftogram.v1.Messenger.MarkRead:input_type -> raftogram.v1.MarkReadRequest
-	88,  // 68: raftogram.v1.Messenger.ListUnread:input_type -> raftogram.v1.ListUnreadRequest
-	78,  // 69: raftogram.v1.Messenger.GetPresence:input_type -> raftogram.v1.GetPresenceRequest
-	80,  // 70: raftogram.v1.Messenger.SendSignal:input_type -> raftogram.v1.SendSignalRequest
-	72,  // 71: raftogram.v1.Messenger.UpdateChannel:input_type -> raftogram.v1.UpdateChannelRequest
-	74,  // 72: raftogram.v1.Messenger.PurgeChannel:input_type -> raftogram.v1.PurgeChannelRequest
-	76,  // 73: raftogram.v1.Messenger.DeleteChannel:input_type -> raftogram.v1.DeleteChannelRequest
-	57,  // 74: raftogram.v1.Messenger.CreatePrivateChannel:input_type -> raftogram.v1.CreatePrivateChannelRequest
-	58,  // 75: raftogram.v1.Messenger.OpenDirect:input_type -> raftogram.v1.OpenDirectRequest
-	60,  // 76: raftogram.v1.Messenger.AddChannelMembers:input_type -> raftogram.v1.AddChannelMembersRequest
-	61,  // 77: raftogram.v1.Messenger.RemoveChannelMember:input_type -> raftogram.v1.RemoveChannelMemberRequest
-	63,  // 78: raftogram.v1.Messenger.ListChannelMembers:input_type -> raftogram.v1.ListChannelMembersRequest
-	66,  // 79: raftogram.v1.Messenger.SetChannelOwner:input_type -> raftogram.v1.SetChannelOwnerRequest
-	67,  // 80: raftogram.v1.Messenger.SetTopic:input_type -> raftogram.v1.SetTopicRequest
-	68,  // 81: raftogram.v1.Messenger.WatchChannels:input_type -> raftogram.v1.WatchChannelsRequest
-	91,  // 82: raftogram.v1.Messenger.JoinChannel:input_type -> raftogram.v1.JoinChannelRequest
-	92,  // 83: raftogram.v1.Messenger.LeaveChannel:input_type -> raftogram.v1.LeaveChannelRequest
-	93,  // 84: raftogram.v1.Messenger.SetChannelSettings:input_type -> raftogram.v1.SetChannelSettingsRequest
-	95,  // 85: raftogram.v1.Messenger.SetChannelDefault:input_type -> raftogram.v1.SetChannelDefaultRequest
-	96,  // 86: raftogram.v1.Messenger.ArchiveChannel:input_type -> raftogram.v1.ArchiveChannelRequest
-	48,  // 87: raftogram.v1.Messenger.SetChannelPolicy:input_type -> raftogram.v1.SetChannelPolicyRequest
-	49,  // 88: raftogram.v1.Messenger.MakeChannelPrivate:input_type -> raftogram.v1.MakeChannelPrivateRequest
-	50,  // 89: raftogram.v1.Messenger.TrashChannel:input_type -> raftogram.v1.TrashChannelRequest
-	52,  // 90: raftogram.v1.Messenger.RestoreChannel:input_type -> raftogram.v1.RestoreChannelRequest
-	53,  // 91: raftogram.v1.Messenger.ListTrash:input_type -> raftogram.v1.ListTrashRequest
-	97,  // 92: raftogram.v1.Messenger.ReadThread:input_type -> raftogram.v1.ReadThreadRequest
-	99,  // 93: raftogram.v1.Messenger.GetThreads:input_type -> raftogram.v1.GetThreadsRequest
-	102, // 94: raftogram.v1.Messenger.ListThreads:input_type -> raftogram.v1.ListThreadsRequest
-	105, // 95: raftogram.v1.Messenger.FollowThread:input_type -> raftogram.v1.FollowThreadRequest
-	107, // 96: raftogram.v1.Messenger.ListInbox:input_type -> raftogram.v1.ListInboxRequest
-	110, // 97: raftogram.v1.Messenger.SetPinned:input_type -> raftogram.v1.SetPinnedRequest
-	112, // 98: raftogram.v1.Messenger.ListPins:input_type -> raftogram.v1.ListPinsRequest
-	115, // 99: raftogram.v1.Messenger.SetPreference:input_type -> raftogram.v1.SetPreferenceRequest
-	117, // 100: raftogram.v1.Messenger.ListPreferences:input_type -> raftogram.v1.ListPreferencesRequest
-	31,  // 101: raftogram.v1.Messenger.UploadFile:input_type -> raftogram.v1.UploadFileRequest
-	32,  // 102: raftogram.v1.Messenger.DiscardUpload:input_type -> raftogram.v1.DiscardUploadRequest
-	39,  // 103: raftogram.v1.Messenger.DownloadFile:input_type -> raftogram.v1.DownloadFileRequest
-	34,  // 104: raftogram.v1.Messenger.ListFileUsage:input_type -> raftogram.v1.ListFileUsageRequest
-	37,  // 105: raftogram.v1.Messenger.DeleteUserFiles:input_type -> raftogram.v1.DeleteUserFilesRequest
-	41,  // 106: raftogram.v1.Messenger.SearchMessages:input_type -> raftogram.v1.SearchMessagesRequest
-	23,  // 107: raftogram.v1.Messenger.SetCommands:input_type -> raftogram.v1.SetCommandsRequest
-	25,  // 108: raftogram.v1.Messenger.ListCommands:input_type -> raftogram.v1.ListCommandsRequest
-	27,  // 109: raftogram.v1.Messenger.RunCommand:input_type -> raftogram.v1.RunCommandRequest
-	28,  // 110: raftogram.v1.Messenger.PressButton:input_type -> raftogram.v1.PressButtonRequest
-	7,   // 111: raftogram.v1.Messenger.CreateChannel:output_type -> raftogram.v1.CreateChannelResponse
-	10,  // 112: raftogram.v1.Messenger.SendMessage:output_type -> raftogram.v1.SendMessageResponse
-	12,  // 113: raftogram.v1.Messenger.SendMessages:output_type -> raftogram.v1.SendMessagesResponse
-	14,  // 114: raftogram.v1.Messenger.Publish:output_type -> raftogram.v1.PublishResponse
-	16,  // 115: raftogram.v1.Messenger.ReadHistory:output_type -> raftogram.v1.ReadHistoryResponse
-	45,  // 116: raftogram.v1.Messenger.ListChannels:output_type -> raftogram.v1.ListChannelsResponse
-	18,  // 117: raftogram.v1.Messenger.Subscribe:output_type -> raftogram.v1.SubscribeChunk
-	83,  // 118: raftogram.v1.Messenger.ReadRelated:output_type -> raftogram.v1.ReadRelatedResponse
-	85,  // 119: raftogram.v1.Messenger.ReadReplies:output_type -> raftogram.v1.ReadRepliesResponse
-	87,  // 120: raftogram.v1.Messenger.MarkRead:output_type -> raftogram.v1.MarkReadResponse
-	89,  // 121: raftogram.v1.Messenger.ListUnread:output_type -> raftogram.v1.ListUnreadResponse
-	79,  // 122: raftogram.v1.Messenger.GetPresence:output_type -> raftogram.v1.GetPresenceResponse
-	81,  // 123: raftogram.v1.Messenger.SendSignal:output_type -> raftogram.v1.SendSignalResponse
-	73,  // 124: raftogram.v1.Messenger.UpdateChannel:output_type -> raftogram.v1.UpdateChannelResponse
-	75,  // 125: raftogram.v1.Messenger.PurgeChannel:output_type -> raftogram.v1.PurgeChannelResponse
-	77,  // 126: raftogram.v1.Messenger.DeleteChannel:output_type -> raftogram.v1.DeleteChannelResponse
-	56,  // 127: raftogram.v1.Messenger.CreatePrivateChannel:output_type -> raftogram.v1.ChannelResponse
-	59,  // 128: raftogram.v1.Messenger.OpenDirect:output_type -> raftogram.v1.OpenDirectResponse
-	56,  // 129: raftogram.v1.Messenger.AddChannelMembers:output_type -> raftogram.v1.ChannelResponse
-	62,  // 130: raftogram.v1.Messenger.RemoveChannelMember:output_type -> raftogram.v1.RemoveChannelMemberResponse
-	65,  // 131: raftogram.v1.Messenger.ListChannelMembers:output_type -> raftogram.v1.ListChannelMembersResponse
-	56,  // 132: raftogram.v1.Messenger.SetChannelOwner:output_type -> raftogram.v1.ChannelResponse
-	56,  // 133: raftogram.v1.Messenger.SetTopic:output_type -> raftogram.v1.ChannelResponse
-	70,  // 134: raftogram.v1.Messenger.WatchChannels:output_type -> raftogram.v1.WatchChannelsResponse
-	56,  // 135: raftogram.v1.Messenger.JoinChannel:output_type -> raftogram.v1.ChannelResponse
-	56,  // 136: raftogram.v1.Messenger.LeaveChannel:output_type -> raftogram.v1.ChannelResponse
-	94,  // 137: raftogram.v1.Messenger.SetChannelSettings:output_type -> raftogram.v1.SetChannelSettingsResponse
-	56,  // 138: raftogram.v1.Messenger.SetChannelDefault:output_type -> raftogram.v1.ChannelResponse
-	56,  // 139: raftogram.v1.Messenger.ArchiveChannel:output_type -> raftogram.v1.ChannelResponse
-	56,  // 140: raftogram.v1.Messenger.SetChannelPolicy:output_type -> raftogram.v1.ChannelResponse
-	56,  // 141: raftogram.v1.Messenger.MakeChannelPrivate:output_type -> raftogram.v1.ChannelResponse
-	51,  // 142: raftogram.v1.Messenger.TrashChannel:output_type -> raftogram.v1.TrashChannelResponse
-	56,  // 143: raftogram.v1.Messenger.RestoreChannel:output_type -> raftogram.v1.ChannelResponse
-	55,  // 144: raftogram.v1.Messenger.ListTrash:output_type -> raftogram.v1.ListTrashResponse
-	98,  // 145: raftogram.v1.Messenger.ReadThread:output_type -> raftogram.v1.ReadThreadResponse
-	101, // 146: raftogram.v1.Messenger.GetThreads:output_type -> raftogram.v1.GetThreadsResponse
-	104, // 147: raftogram.v1.Messenger.ListThreads:output_type -> raftogram.v1.ListThreadsResponse
-	106, // 148: raftogram.v1.Messenger.FollowThread:output_type -> raftogram.v1.FollowThreadResponse
-	109, // 149: raftogram.v1.Messenger.ListInbox:output_type -> raftogram.v1.ListInboxResponse
-	111, // 150: raftogram.v1.Messenger.SetPinned:output_type -> raftogram.v1.SetPinnedResponse
-	114, // 151: raftogram.v1.Messenger.ListPins:output_type -> raftogram.v1.ListPinsResponse
-	116, // 152: raftogram.v1.Messenger.SetPreference:output_type -> raftogram.v1.SetPreferenceResponse
-	119, // 153: raftogram.v1.Messenger.ListPreferences:output_type -> raftogram.v1.ListPreferencesResponse
-	30,  // 154: raftogram.v1.Messenger.UploadFile:output_type -> raftogram.v1.File
-	33,  // 155: raftogram.v1.Messenger.DiscardUpload:output_type -> raftogram.v1.DiscardUploadResponse
-	40,  // 156: raftogram.v1.Messenger.DownloadFile:output_type -> raftogram.v1.DownloadFileResponse
-	36,  // 157: raftogram.v1.Messenger.ListFileUsage:output_type -> raftogram.v1.ListFileUsageResponse
-	38,  // 158: raftogram.v1.Messenger.DeleteUserFiles:output_type -> raftogram.v1.DeleteUserFilesResponse
-	43,  // 159: raftogram.v1.Messenger.SearchMessages:output_type -> raftogram.v1.SearchMessagesResponse
-	24,  // 160: raftogram.v1.Messenger.SetCommands:output_type -> raftogram.v1.SetCommandsResponse
-	26,  // 161: raftogram.v1.Messenger.ListCommands:output_type -> raftogram.v1.ListCommandsResponse
-	29,  // 162: raftogram.v1.Messenger.RunCommand:output_type -> raftogram.v1.InteractionResponse
-	29,  // 163: raftogram.v1.Messenger.PressButton:output_type -> raftogram.v1.InteractionResponse
-	111, // [111:164] is the sub-list for method output_type
-	58,  // [58:111] is the sub-list for method input_type
-	58,  // [58:58] is the sub-list for extension type_name
-	58,  // [58:58] is the sub-list for extension extendee
-	0,   // [0:58] is the sub-list for field type_name
+	26,  // 18: raftogram.v1.ListCommandsResponse.apps:type_name -> raftogram.v1.AppList
+	38,  // 19: raftogram.v1.ListFileUsageResponse.users:type_name -> raftogram.v1.FileUsage
+	33,  // 20: raftogram.v1.DownloadFileResponse.file:type_name -> raftogram.v1.File
+	19,  // 21: raftogram.v1.SearchHit.message:type_name -> raftogram.v1.StoredMessage
+	45,  // 22: raftogram.v1.SearchMessagesResponse.hits:type_name -> raftogram.v1.SearchHit
+	49,  // 23: raftogram.v1.ListChannelsResponse.channels:type_name -> raftogram.v1.Channel
+	74,  // 24: raftogram.v1.Channel.retention:type_name -> raftogram.v1.Retention
+	50,  // 25: raftogram.v1.Channel.policy:type_name -> raftogram.v1.ChannelPolicy
+	3,   // 26: raftogram.v1.ChannelPolicy.posting:type_name -> raftogram.v1.ChannelPolicy.Rule
+	3,   // 27: raftogram.v1.ChannelPolicy.replying:type_name -> raftogram.v1.ChannelPolicy.Rule
+	3,   // 28: raftogram.v1.ChannelPolicy.mentioning_everyone:type_name -> raftogram.v1.ChannelPolicy.Rule
+	3,   // 29: raftogram.v1.ChannelPolicy.curating:type_name -> raftogram.v1.ChannelPolicy.Rule
+	50,  // 30: raftogram.v1.SetChannelPolicyRequest.policy:type_name -> raftogram.v1.ChannelPolicy
+	49,  // 31: raftogram.v1.TrashedChannel.channel:type_name -> raftogram.v1.Channel
+	57,  // 32: raftogram.v1.ListTrashResponse.channels:type_name -> raftogram.v1.TrashedChannel
+	49,  // 33: raftogram.v1.ChannelResponse.channel:type_name -> raftogram.v1.Channel
+	1,   // 34: raftogram.v1.CreatePrivateChannelRequest.history:type_name -> raftogram.v1.History
+	74,  // 35: raftogram.v1.CreatePrivateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	49,  // 36: raftogram.v1.OpenDirectResponse.channel:type_name -> raftogram.v1.Channel
+	67,  // 37: raftogram.v1.ListChannelMembersResponse.members:type_name -> raftogram.v1.ChannelMember
+	49,  // 38: raftogram.v1.ChannelChange.channel:type_name -> raftogram.v1.Channel
+	93,  // 39: raftogram.v1.ChannelChange.unread:type_name -> raftogram.v1.UnreadRow
+	72,  // 40: raftogram.v1.WatchChannelsResponse.changes:type_name -> raftogram.v1.ChannelChange
+	74,  // 41: raftogram.v1.UpdateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	49,  // 42: raftogram.v1.UpdateChannelResponse.channel:type_name -> raftogram.v1.Channel
+	19,  // 43: raftogram.v1.ReadRelatedResponse.messages:type_name -> raftogram.v1.StoredMessage
+	19,  // 44: raftogram.v1.ReadRepliesResponse.messages:type_name -> raftogram.v1.StoredMessage
+	93,  // 45: raftogram.v1.ListUnreadResponse.rows:type_name -> raftogram.v1.UnreadRow
+	4,   // 46: raftogram.v1.UnreadRow.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
+	4,   // 47: raftogram.v1.SetChannelSettingsRequest.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
+	19,  // 48: raftogram.v1.ReadThreadResponse.messages:type_name -> raftogram.v1.StoredMessage
+	103, // 49: raftogram.v1.GetThreadsResponse.threads:type_name -> raftogram.v1.Thread
+	19,  // 50: raftogram.v1.FollowedThread.root:type_name -> raftogram.v1.StoredMessage
+	103, // 51: raftogram.v1.FollowedThread.thread:type_name -> raftogram.v1.Thread
+	106, // 52: raftogram.v1.ListThreadsResponse.threads:type_name -> raftogram.v1.FollowedThread
+	19,  // 53: raftogram.v1.InboxItem.message:type_name -> raftogram.v1.StoredMessage
+	5,   // 54: raftogram.v1.InboxItem.reason:type_name -> raftogram.v1.InboxItem.Reason
+	111, // 55: raftogram.v1.ListInboxResponse.items:type_name -> raftogram.v1.InboxItem
+	19,  // 56: raftogram.v1.Pin.message:type_name -> raftogram.v1.StoredMessage
+	116, // 57: raftogram.v1.ListPinsResponse.pins:type_name -> raftogram.v1.Pin
+	121, // 58: raftogram.v1.ListPreferencesResponse.preferences:type_name -> raftogram.v1.Preference
+	6,   // 59: raftogram.v1.Messenger.CreateChannel:input_type -> raftogram.v1.CreateChannelRequest
+	8,   // 60: raftogram.v1.Messenger.SendMessage:input_type -> raftogram.v1.SendMessageRequest
+	11,  // 61: raftogram.v1.Messenger.SendMessages:input_type -> raftogram.v1.SendMessagesRequest
+	13,  // 62: raftogram.v1.Messenger.Publish:input_type -> raftogram.v1.PublishRequest
+	15,  // 63: raftogram.v1.Messenger.ReadHistory:input_type -> raftogram.v1.ReadHistoryRequest
+	47,  // 64: raftogram.v1.Messenger.ListChannels:input_type -> raftogram.v1.ListChannelsRequest
+	17,  // 65: raftogram.v1.Messenger.Subscribe:input_type -> raftogram.v1.SubscribeRequest
+	85,  // 66: raftogram.v1.Messenger.ReadRelated:input_type -> raftogram.v1.ReadRelatedRequest
+	87,  // 67: raftogram.v1.Messenger.ReadReplies:input_type -> raftogram.v1.ReadRepliesRequest
+	89,  // 68: raftogram.v1.Messenger.MarkRead:input_type -> raftogram.v1.MarkReadRequest
+	91,  // 69: raftogram.v1.Messenger.ListUnread:input_type -> raftogram.v1.ListUnreadRequest
+	81,  // 70: raftogram.v1.Messenger.GetPresence:input_type -> raftogram.v1.GetPresenceRequest
+	83,  // 71: raftogram.v1.Messenger.SendSignal:input_type -> raftogram.v1.SendSignalRequest
+	75,  // 72: raftogram.v1.Messenger.UpdateChannel:input_type -> raftogram.v1.UpdateChannelRequest
+	77,  // 73: raftogram.v1.Messenger.PurgeChannel:input_type -> raftogram.v1.PurgeChannelRequest
+	79,  // 74: raftogram.v1.Messenger.DeleteChannel:input_type -> raftogram.v1.DeleteChannelRequest
+	60,  // 75: raftogram.v1.Messenger.CreatePrivateChannel:input_type -> raftogram.v1.CreatePrivateChannelRequest
+	61,  // 76: raftogram.v1.Messenger.OpenDirect:input_type -> raftogram.v1.OpenDirectRequest
+	63,  // 77: raftogram.v1.Messenger.AddChannelMembers:input_type -> raftogram.v1.AddChannelMembersRequest
+	64,  // 78: raftogram.v1.Messenger.RemoveChannelMember:input_type -> raftogram.v1.RemoveChannelMemberRequest
+	66,  // 79: raftogram.v1.Messenger.ListChannelMembers:input_type -> raftogram.v1.ListChannelMembersRequest
+	69,  // 80: raftogram.v1.Messenger.SetChannelOwner:input_type -> raftogram.v1.SetChannelOwnerRequest
+	70,  // 81: raftogram.v1.Messenger.SetTopic:input_type -> raftogram.v1.SetTopicRequest
+	71,  // 82: raftogram.v1.Messenger.WatchChannels:input_type -> raftogram.v1.WatchChannelsRequest
+	94,  // 83: raftogram.v1.Messenger.JoinChannel:input_type -> raftogram.v1.JoinChannelRequest
+	95,  // 84: raftogram.v1.Messenger.LeaveChannel:input_type -> raftogram.v1.LeaveChannelRequest
+	96,  // 85: raftogram.v1.Messenger.SetChannelSettings:input_type -> raftogram.v1.SetChannelSettingsRequest
+	98,  // 86: raftogram.v1.Messenger.SetChannelDefault:input_type -> raftogram.v1.SetChannelDefaultRequest
+	99,  // 87: raftogram.v1.Messenger.ArchiveChannel:input_type -> raftogram.v1.ArchiveChannelRequest
+	51,  // 88: raftogram.v1.Messenger.SetChannelPolicy:input_type -> raftogram.v1.SetChannelPolicyRequest
+	52,  // 89: raftogram.v1.Messenger.MakeChannelPrivate:input_type -> raftogram.v1.MakeChannelPrivateRequest
+	53,  // 90: raftogram.v1.Messenger.TrashChannel:input_type -> raftogram.v1.TrashChannelRequest
+	55,  // 91: raftogram.v1.Messenger.RestoreChannel:input_type -> raftogram.v1.RestoreChannelRequest
+	56,  // 92: raftogram.v1.Messenger.ListTrash:input_type -> raftogram.v1.ListTrashRequest
+	100, // 93: raftogram.v1.Messenger.ReadThread:input_type -> raftogram.v1.ReadThreadRequest
+	102, // 94: raftogram.v1.Messenger.GetThreads:input_type -> raftogram.v1.GetThreadsRequest
+	105, // 95: raftogram.v1.Messenger.ListThreads:input_type -> raftogram.v1.ListThreadsRequest
+	108, // 96: raftogram.v1.Messenger.FollowThread:input_type -> raftogram.v1.FollowThreadRequest
+	110, // 97: raftogram.v1.Messenger.ListInbox:input_type -> raftogram.v1.ListInboxRequest
+	113, // 98: raftogram.v1.Messenger.SetPinned:input_type -> raftogram.v1.SetPinnedRequest
+	115, // 99: raftogram.v1.Messenger.ListPins:input_type -> raftogram.v1.ListPinsRequest
+	118, // 100: raftogram.v1.Messenger.SetPreference:input_type -> raftogram.v1.SetPreferenceRequest
+	120, // 101: raftogram.v1.Messenger.ListPreferences:input_type -> raftogram.v1.ListPreferencesRequest
+	34,  // 102: raftogram.v1.Messenger.UploadFile:input_type -> raftogram.v1.UploadFileRequest
+	35,  // 103: raftogram.v1.Messenger.DiscardUpload:input_type -> raftogram.v1.DiscardUploadRequest
+	42,  // 104: raftogram.v1.Messenger.DownloadFile:input_type -> raftogram.v1.DownloadFileRequest
+	37,  // 105: raftogram.v1.Messenger.ListFileUsage:input_type -> raftogram.v1.ListFileUsageRequest
+	40,  // 106: raftogram.v1.Messenger.DeleteUserFiles:input_type -> raftogram.v1.DeleteUserFilesRequest
+	44,  // 107: raftogram.v1.Messenger.SearchMessages:input_type -> raftogram.v1.SearchMessagesRequest
+	23,  // 108: raftogram.v1.Messenger.SetCommands:input_type -> raftogram.v1.SetCommandsRequest
+	25,  // 109: raftogram.v1.Messenger.ListCommands:input_type -> raftogram.v1.ListCommandsRequest
+	28,  // 110: raftogram.v1.Messenger.RunCommand:input_type -> raftogram.v1.RunCommandRequest
+	29,  // 111: raftogram.v1.Messenger.PressButton:input_type -> raftogram.v1.PressButtonRequest
+	31,  // 112: raftogram.v1.Messenger.GetInteraction:input_type -> raftogram.v1.GetInteractionRequest
+	7,   // 113: raftogram.v1.Messenger.CreateChannel:output_type -> raftogram.v1.CreateChannelResponse
+	10,  // 114: raftogram.v1.Messenger.SendMessage:output_type -> raftogram.v1.SendMessageResponse
+	12,  // 115: raftogram.v1.Messenger.SendMessages:output_type -> raftogram.v1.SendMessagesResponse
+	14,  // 116: raftogram.v1.Messenger.Publish:output_type -> raftogram.v1.PublishResponse
+	16,  // 117: raftogram.v1.Messenger.ReadHistory:output_type -> raftogram.v1.ReadHistoryResponse
+	48,  // 118: raftogram.v1.Messenger.ListChannels:output_type -> raftogram.v1.ListChannelsResponse
+	18,  // 119: raftogram.v1.Messenger.Subscribe:output_type -> raftogram.v1.SubscribeChunk
+	86,  // 120: raftogram.v1.Messenger.ReadRelated:output_type -> raftogram.v1.ReadRelatedResponse
+	88,  // 121: raftogram.v1.Messenger.ReadReplies:output_type -> raftogram.v1.ReadRepliesResponse
+	90,  // 122: raftogram.v1.Messenger.MarkRead:output_type -> raftogram.v1.MarkReadResponse
+	92,  // 123: raftogram.v1.Messenger.ListUnread:output_type -> raftogram.v1.ListUnreadResponse
+	82,  // 124: raftogram.v1.Messenger.GetPresence:output_type -> raftogram.v1.GetPresenceResponse
+	84,  // 125: raftogram.v1.Messenger.SendSignal:output_type -> raftogram.v1.SendSignalResponse
+	76,  // 126: raftogram.v1.Messenger.UpdateChannel:output_type -> raftogram.v1.UpdateChannelResponse
+	78,  // 127: raftogram.v1.Messenger.PurgeChannel:output_type -> raftogram.v1.PurgeChannelResponse
+	80,  // 128: raftogram.v1.Messenger.DeleteChannel:output_type -> raftogram.v1.DeleteChannelResponse
+	59,  // 129: raftogram.v1.Messenger.CreatePrivateChannel:output_type -> raftogram.v1.ChannelResponse
+	62,  // 130: raftogram.v1.Messenger.OpenDirect:output_type -> raftogram.v1.OpenDirectResponse
+	59,  // 131: raftogram.v1.Messenger.AddChannelMembers:output_type -> raftogram.v1.ChannelResponse
+	65,  // 132: raftogram.v1.Messenger.RemoveChannelMember:output_type -> raftogram.v1.RemoveChannelMemberResponse
+	68,  // 133: raftogram.v1.Messenger.ListChannelMembers:output_type -> raftogram.v1.ListChannelMembersResponse
+	59,  // 134: raftogram.v1.Messenger.SetChannelOwner:output_type -> raftogram.v1.ChannelResponse
+	59,  // 135: raftogram.v1.Messenger.SetTopic:output_type -> raftogram.v1.ChannelResponse
+	73,  // 136: raftogram.v1.Messenger.WatchChannels:output_type -> raftogram.v1.WatchChannelsResponse
+	59,  // 137: raftogram.v1.Messenger.JoinChannel:output_type -> raftogram.v1.ChannelResponse
+	59,  // 138: raftogram.v1.Messenger.LeaveChannel:output_type -> raftogram.v1.ChannelResponse
+	97,  // 139: raftogram.v1.Messenger.SetChannelSettings:output_type -> raftogram.v1.SetChannelSettingsResponse
+	59,  // 140: raftogram.v1.Messenger.SetChannelDefault:output_type -> raftogram.v1.ChannelResponse
+	59,  // 141: raftogram.v1.Messenger.ArchiveChannel:output_type -> raftogram.v1.ChannelResponse
+	59,  // 142: raftogram.v1.Messenger.SetChannelPolicy:output_type -> raftogram.v1.ChannelResponse
+	59,  // 143: raftogram.v1.Messenger.MakeChannelPrivate:output_type -> raftogram.v1.ChannelResponse
+	54,  // 144: raftogram.v1.Messenger.TrashChannel:output_type -> raftogram.v1.TrashChannelResponse
+	59,  // 145: raftogram.v1.Messenger.RestoreChannel:output_type -> raftogram.v1.ChannelResponse
+	58,  // 146: raftogram.v1.Messenger.ListTrash:output_type -> raftogram.v1.ListTrashResponse
+	101, // 147: raftogram.v1.Messenger.ReadThread:output_type -> raftogram.v1.ReadThreadResponse
+	104, // 148: raftogram.v1.Messenger.GetThreads:output_type -> raftogram.v1.GetThreadsResponse
+	107, // 149: raftogram.v1.Messenger.ListThreads:output_type -> raftogram.v1.ListThreadsResponse
+	109, // 150: raftogram.v1.Messenger.FollowThread:output_type -> raftogram.v1.FollowThreadResponse
+	112, // 151: raftogram.v1.Messenger.ListInbox:output_type -> raftogram.v1.ListInboxResponse
+	114, // 152: raftogram.v1.Messenger.SetPinned:output_type -> raftogram.v1.SetPinnedResponse
+	117, // 153: raftogram.v1.Messenger.ListPins:output_type -> raftogram.v1.ListPinsResponse
+	119, // 154: raftogram.v1.Messenger.SetPreference:output_type -> raftogram.v1.SetPreferenceResponse
+	122, // 155: raftogram.v1.Messenger.ListPreferences:output_type -> raftogram.v1.ListPreferencesResponse
+	33,  // 156: raftogram.v1.Messenger.UploadFile:output_type -> raftogram.v1.File
+	36,  // 157: raftogram.v1.Messenger.DiscardUpload:output_type -> raftogram.v1.DiscardUploadResponse
+	43,  // 158: raftogram.v1.Messenger.DownloadFile:output_type -> raftogram.v1.DownloadFileResponse
+	39,  // 159: raftogram.v1.Messenger.ListFileUsage:output_type -> raftogram.v1.ListFileUsageResponse
+	41,  // 160: raftogram.v1.Messenger.DeleteUserFiles:output_type -> raftogram.v1.DeleteUserFilesResponse
+	46,  // 161: raftogram.v1.Messenger.SearchMessages:output_type -> raftogram.v1.SearchMessagesResponse
+	24,  // 162: raftogram.v1.Messenger.SetCommands:output_type -> raftogram.v1.SetCommandsResponse
+	27,  // 163: raftogram.v1.Messenger.ListCommands:output_type -> raftogram.v1.ListCommandsResponse
+	30,  // 164: raftogram.v1.Messenger.RunCommand:output_type -> raftogram.v1.InteractionResponse
+	30,  // 165: raftogram.v1.Messenger.PressButton:output_type -> raftogram.v1.InteractionResponse
+	32,  // 166: raftogram.v1.Messenger.GetInteraction:output_type -> raftogram.v1.GetInteractionResponse
+	113, // [113:167] is the sub-list for method output_type
+	59,  // [59:113] is the sub-list for method input_type
+	59,  // [59:59] is the sub-list for extension type_name
+	59,  // [59:59] is the sub-list for extension extendee
+	0,   // [0:59] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_messaging_proto_init() }
@@ -8775,33 +8972,36 @@ func file_raftogram_v1_messaging_proto_init() {
 		(*StoredMessage_Interaction)(nil),
 		(*StoredMessage_AboutChannelId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[36].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[21].OneofWrappers = []any{
+		(*ListCommandsResponse_Apps)(nil),
+	}
+	file_raftogram_v1_messaging_proto_msgTypes[39].OneofWrappers = []any{
 		(*SearchHit_EditorId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[37].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[40].OneofWrappers = []any{
 		(*SearchMessagesResponse_MatchedForms)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[40].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[43].OneofWrappers = []any{
 		(*Channel_LastUnixMs)(nil),
 		(*Channel_Policy)(nil),
 		(*Channel_IsManager)(nil),
 		(*Channel_HasGuests)(nil),
 		(*Channel_FormerId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[63].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[66].OneofWrappers = []any{
 		(*ChannelChange_MovedTo)(nil),
 		(*ChannelChange_IsHidden)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[84].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[87].OneofWrappers = []any{
 		(*UnreadRow_Mentions)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[97].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[100].OneofWrappers = []any{
 		(*FollowedThread_EditorId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[102].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[105].OneofWrappers = []any{
 		(*InboxItem_EditorId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[107].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[110].OneofWrappers = []any{
 		(*Pin_EditorId)(nil),
 	}
 	type x struct{}
@@ -8810,7 +9010,7 @@ func file_raftogram_v1_messaging_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_messaging_proto_rawDesc), len(file_raftogram_v1_messaging_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   115,
+			NumMessages:   118,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

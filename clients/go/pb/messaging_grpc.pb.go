@@ -74,6 +74,7 @@ const (
 	Messenger_ListCommands_FullMethodName         = "/raftogram.v1.Messenger/ListCommands"
 	Messenger_RunCommand_FullMethodName           = "/raftogram.v1.Messenger/RunCommand"
 	Messenger_PressButton_FullMethodName          = "/raftogram.v1.Messenger/PressButton"
+	Messenger_GetInteraction_FullMethodName       = "/raftogram.v1.Messenger/GetInteraction"
 )
 
 // MessengerClient is the client API for Messenger service.
@@ -198,6 +199,8 @@ type MessengerClient interface {
 	// These two send a message with an `interaction` to the caller's direct channel with the bot.
 	RunCommand(ctx context.Context, in *RunCommandRequest, opts ...grpc.CallOption) (*InteractionResponse, error)
 	PressButton(ctx context.Context, in *PressButtonRequest, opts ...grpc.CallOption) (*InteractionResponse, error)
+	// Says whether the bot has acknowledged one of the caller's commands or presses.
+	GetInteraction(ctx context.Context, in *GetInteractionRequest, opts ...grpc.CallOption) (*GetInteractionResponse, error)
 }
 
 type messengerClient struct {
@@ -771,6 +774,16 @@ func (c *messengerClient) PressButton(ctx context.Context, in *PressButtonReques
 	return out, nil
 }
 
+func (c *messengerClient) GetInteraction(ctx context.Context, in *GetInteractionRequest, opts ...grpc.CallOption) (*GetInteractionResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetInteractionResponse)
+	err := c.cc.Invoke(ctx, Messenger_GetInteraction_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // MessengerServer is the server API for Messenger service.
 // All implementations must embed UnimplementedMessengerServer
 // for forward compatibility.
@@ -893,6 +906,8 @@ type MessengerServer interface {
 	// These two send a message with an `interaction` to the caller's direct channel with the bot.
 	RunCommand(context.Context, *RunCommandRequest) (*InteractionResponse, error)
 	PressButton(context.Context, *PressButtonRequest) (*InteractionResponse, error)
+	// Says whether the bot has acknowledged one of the caller's commands or presses.
+	GetInteraction(context.Context, *GetInteractionRequest) (*GetInteractionResponse, error)
 	mustEmbedUnimplementedMessengerServer()
 }
 
@@ -1061,6 +1076,9 @@ func (UnimplementedMessengerServer) RunCommand(context.Context, *RunCommandReque
 }
 func (UnimplementedMessengerServer) PressButton(context.Context, *PressButtonRequest) (*InteractionResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method PressButton not implemented")
+}
+func (UnimplementedMessengerServer) GetInteraction(context.Context, *GetInteractionRequest) (*GetInteractionResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetInteraction not implemented")
 }
 func (UnimplementedMessengerServer) mustEmbedUnimplementedMessengerServer() {}
 func (UnimplementedMessengerServer) testEmbeddedByValue()                   {}
@@ -1994,6 +2012,24 @@ func _Messenger_PressButton_Handler(srv interface{}, ctx context.Context, dec fu
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Messenger_GetInteraction_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetInteractionRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).GetInteraction(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_GetInteraction_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).GetInteraction(ctx, req.(*GetInteractionRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Messenger_ServiceDesc is the grpc.ServiceDesc for Messenger service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -2192,6 +2228,10 @@ var Messenger_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "PressButton",
 			Handler:    _Messenger_PressButton_Handler,
+		},
+		{
+			MethodName: "GetInteraction",
+			Handler:    _Messenger_GetInteraction_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -172,7 +172,7 @@ struct listed_app {
     struct app app; /* views of the record */
 };
 
-/* The enabled apps that have commands. */
+/* The enabled apps. */
 struct listing {
     size_t count;
     struct listed_app apps[APPS_MAX];
@@ -201,7 +201,7 @@ static int load_apps(struct chat *chat, struct listing *listing)
         struct account account = {0};
         rc = chat_next_record(chat, &prefix, &key, &listed->record);
         rc = rc == 0 ? RECORD_DECODE(app_record, buf_bytes(&listed->record), &listed->app) : rc;
-        if (rc != 0 || listed->app.commands.size == 0) {
+        if (rc != 0) {
             continue;
         }
         const struct bytes id = {key.data + prefix.size, key.size - prefix.size};
@@ -218,8 +218,16 @@ static int load_apps(struct chat *chat, struct listing *listing)
 
 static void respond_list(struct work *work, const struct listing *listing)
 {
+    const Raftogram__V1__ListCommandsRequest *request = (const void *)work->call->request;
+    Raftogram__V1__AppList apps = RAFTOGRAM__V1__APP_LIST__INIT;
+    apps.n_bot_ids = listing->visible_count;
+    apps.bot_ids = (char **)unconst((const void *)listing->ids);
     const size_t capacity = listing->visible_count * APP_COMMANDS_MAX + 1;
     Raftogram__V1__ListCommandsResponse response = RAFTOGRAM__V1__LIST_COMMANDS_RESPONSE__INIT;
+    if (request->with_apps) {
+        response.listing_case = RAFTOGRAM__V1__LIST_COMMANDS_RESPONSE__LISTING_APPS;
+        response.apps = &apps;
+    }
     Raftogram__V1__Command *rows = calloc(capacity, sizeof(*rows));
     response.commands = (Raftogram__V1__Command **)calloc(capacity, sizeof(void *));
     const bool has_memory = rows != NULL && response.commands != NULL;

@@ -3,6 +3,7 @@
 #include "dispatch/handler.h"
 #include "services/apps/apps.h"
 
+extern const struct method_row apps_acknowledgement_methods[];
 extern const struct method_row apps_command_methods[];
 extern const struct method_row apps_interaction_methods[];
 
@@ -41,7 +42,7 @@ static const struct refusal_row refusals[] = {
 };
 
 const struct service apps_service = {
-    .methods = {apps_command_methods, apps_interaction_methods},
+    .methods = {apps_command_methods, apps_interaction_methods, apps_acknowledgement_methods},
     .rules = rules,
     .refusals = refusals,
 };

@@ -54,6 +54,7 @@ const TABLE = {
     ListCommands: { right: null, request: {}, on: unary },
     RunCommand: { right: 'send', request: { channelId: 'a', name: 'x' }, on: unary },
     PressButton: { right: 'read', request: { channelId: 'a', sequence: 1, actionId: 'x' }, on: unary },
+    GetInteraction: { right: 'read', request: { channelId: 'a', sequence: 1 }, on: unary },
     UploadFile: { right: 'send', request: { channelId: 'a', name: 'x' }, on: [] },
     DiscardUpload: { right: 'send', request: { channelId: 'a', fileId: '0'.repeat(32) }, on: unary },
     // Of a file that does not exist. files.test.mjs has who may download one.

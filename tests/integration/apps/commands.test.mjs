@@ -134,6 +134,8 @@ test('raftogramctl adds an app, and sets and lists commands, which a backup hold
   assert.deepEqual(JSON.parse((await run(['app', 'list', '-o', 'json'])).stdout).commands.at(-1), { name: 'zip', hint: '', description: 'Packs', botId: 'zed' });
 
   assert.match((await run(['app', 'add', 'late', 'zip'], 1)).stderr, /belongs to zed[^]*late was created; finish with raftogramctl app set and app token/);
+  await run(['app', 'set', 'late']);
+  assert.match((await run(['app', 'list'])).stdout, /^- +late\b/m);
   assert.match((await run(['app', 'token', 'late'])).stdout, /^SLACK_BOT_TOKEN=xoxb-rgt_/m);
   assert.match((await run(['app', 'token', ''], 2)).stderr, /id is empty/);
 

@@ -251,3 +251,17 @@ test('an erasure removes interactions, and the rest survives a restart and is ex
   assert.deepEqual(lines.map((line) => [line.interaction?.text, line.aboutChannelId, line.buttons]), [['kept words', undefined, undefined], [undefined, 'a', [GO]]]);
   assert.doesNotMatch(stdout, /regretted/);
 });
+
+test('only its sender learns whether the bot has acknowledged an interaction', async () => {
+  await Promise.all([addBot('nod', 'person'), addPerson('asker')]);
+  await call('root', 'SetCommands', { botId: 'nod', commands: [{ name: 'nod' }] });
+  const { channelId, sequence } = await run('asker', await create('nodding'), { name: 'nod' });
+  const chat = await say('asker', channelId, 'no command');
+  const isAcknowledged = async () => (await call('asker', 'GetInteraction', { channelId, sequence })).isAcknowledged;
+  assert.equal(await isAcknowledged(), false);
+  await call('nod', 'MarkRead', { channelId, sequence });
+  assert.equal(await isAcknowledged(), true);
+  for (const [who, asked] of [['nod', sequence], ['asker', chat.sequence], ['asker', 0], ['asker', 99]]) {
+    assert.equal(await outcome(who, 'GetInteraction', { channelId, sequence: asked }), NO_TARGET, `${who} ${asked}`);
+  }
+});

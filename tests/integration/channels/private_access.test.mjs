@@ -87,6 +87,7 @@ const ON_CHANNEL = {
   ListPins: [[on(), OK, FORBIDDEN, OK]],
   RunCommand: [[on({ name: 'x' }), NO_COMMAND, FORBIDDEN, NO_COMMAND]],
   PressButton: [[on({ sequence: 1, actionId: 'x' }), NO_TARGET, FORBIDDEN, NO_BUTTON], [on({ sequence: 5, actionId: 'x' }), NO_BUTTON, FORBIDDEN, NO_BUTTON]],
+  GetInteraction: [[on({ sequence: 1 }), NO_TARGET, FORBIDDEN, NO_TARGET], [on({ sequence: 5 }), NO_TARGET, FORBIDDEN, NO_TARGET]],
   GetPresence: [[on(), OK, FORBIDDEN, OK]],
   SendSignal: [[on({ kind: 'typing' }), OK, FORBIDDEN, OK], [on({ kind: 'typing', userId: 'ann' }), MISMATCH, FORBIDDEN, OK]],
   UpdateChannel: [[on({ name: 'New' }), FORBIDDEN, FORBIDDEN, OK]],

@@ -387,6 +387,11 @@ const writes = {
     await newBot(member, 'runner');
     return { request: { channelId: await publicChannel(member, longId()), name: 'runner', text: controls(16384) } };
   },
+  async GetInteraction(member) {
+    await newBot(member, 'acker');
+    const { channelId, sequence } = await member.call('RunCommand', { channelId: await publicChannel(member), name: 'acker', text: controls(16384) });
+    return { request: { channelId, sequence } };
+  },
   async PressButton(member) { // it reads the list of edits and the largest buttons, and stores the largest value
     const bot = await newBot(member, 'presser');
     const channelId = await publicChannel(member, longId());

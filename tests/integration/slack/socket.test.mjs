@@ -207,7 +207,11 @@ test('a command and a press are answered by their acknowledgements, and are no m
   const press = await socket.next('interactive');
   assertHas(press.payload, { type: 'block_actions', user: { id: slackId('U', 'ann') }, channel: { id: slackId('C', id) },
     container: { message_ts: question.ts, is_ephemeral: false }, message: { ts: question.ts }, actions: [{ ...button, block_id: 'ask' }] });
+  const isAcknowledged = async (sequence) => (await call('ann', 'GetInteraction', { channelId: direct, sequence })).isAcknowledged;
+  await until('the command\'s acknowledgement', () => isAcknowledged(1));
+  assert.equal(await isAcknowledged(2), false);
   socket.ack(press, {});
+  await until('the acknowledgement of the press', () => isAcknowledged(2));
   const body = JSON.stringify({ replace_original: false, blocks });
   assert.equal((await fetch(press.payload.response_url, { method: 'POST', headers: { 'content-type': 'application/json' }, body })).status, 200);
   const answer = (await history('ann', direct)).find((row) => row.aboutChannelId === id);

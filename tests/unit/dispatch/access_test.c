@@ -186,6 +186,7 @@ static const struct method_case {
     {DISPATCH_LIST_COMMANDS, "{}", 0},
     {DISPATCH_RUN_COMMAND, "{\"channelId\":\"a\",\"name\":\"x\"}", AUTH_SEND},
     {DISPATCH_PRESS_BUTTON, "{\"channelId\":\"a\",\"sequence\":1,\"actionId\":\"x\"}", AUTH_READ},
+    {DISPATCH_GET_INTERACTION, "{\"channelId\":\"a\",\"sequence\":1}", AUTH_READ},
 };
 
 /* ---- the fixture: roles by name, and callers who have one ---- */

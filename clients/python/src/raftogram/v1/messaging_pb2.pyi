@@ -738,36 +738,70 @@ Global___SetCommandsResponse: _TypeAlias = SetCommandsResponse  # noqa: Y015
 class ListCommandsRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
+    WITH_APPS_FIELD_NUMBER: _builtins.int
+    with_apps: _builtins.bool
     def __init__(
         self,
+        *,
+        with_apps: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["with_apps", b"with_apps"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___ListCommandsRequest: _TypeAlias = ListCommandsRequest  # noqa: Y015
 
 @_typing.final
+class AppList(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    BOT_IDS_FIELD_NUMBER: _builtins.int
+    @_builtins.property
+    def bot_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """the enabled apps, also those without commands"""
+
+    def __init__(
+        self,
+        *,
+        bot_ids: _abc.Iterable[_builtins.str] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["bot_ids", b"bot_ids"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___AppList: _TypeAlias = AppList  # noqa: Y015
+
+@_typing.final
 class ListCommandsResponse(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
     COMMANDS_FIELD_NUMBER: _builtins.int
+    APPS_FIELD_NUMBER: _builtins.int
     @_builtins.property
     def commands(self) -> _containers.RepeatedCompositeFieldContainer[Global___Command]:
         """by name"""
+
+    @_builtins.property
+    def apps(self) -> Global___AppList:
+        """absent without with_apps"""
 
     def __init__(
         self,
         *,
         commands: _abc.Iterable[Global___Command] | None = ...,
+        apps: Global___AppList | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["apps", b"apps", "listing", b"listing"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["commands", b"commands"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["apps", b"apps", "commands", b"commands", "listing", b"listing"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    def WhichOneof(self, oneof_group: _Never) -> None: ...
+    _WhichOneofReturnType_listing: _TypeAlias = _typing.Literal["apps"]  # noqa: Y015
+    _WhichOneofArgType_listing: _TypeAlias = _typing.Literal["listing", b"listing"]  # noqa: Y015
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_listing) -> _WhichOneofReturnType_listing | None: ...
 
 Global___ListCommandsResponse: _TypeAlias = ListCommandsResponse  # noqa: Y015
 
@@ -853,6 +887,50 @@ class InteractionResponse(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___InteractionResponse: _TypeAlias = InteractionResponse  # noqa: Y015
+
+@_typing.final
+class GetInteractionRequest(_message.Message):
+    """As in InteractionResponse."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    SEQUENCE_FIELD_NUMBER: _builtins.int
+    channel_id: _builtins.str
+    sequence: _builtins.int
+    def __init__(
+        self,
+        *,
+        channel_id: _builtins.str = ...,
+        sequence: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "sequence", b"sequence"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___GetInteractionRequest: _TypeAlias = GetInteractionRequest  # noqa: Y015
+
+@_typing.final
+class GetInteractionResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    IS_ACKNOWLEDGED_FIELD_NUMBER: _builtins.int
+    is_acknowledged: _builtins.bool
+    """the bot's read mark, or its position in Socket Mode, has passed it"""
+    def __init__(
+        self,
+        *,
+        is_acknowledged: _builtins.bool = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["is_acknowledged", b"is_acknowledged"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___GetInteractionResponse: _TypeAlias = GetInteractionResponse  # noqa: Y015
 
 @_typing.final
 class File(_message.Message):

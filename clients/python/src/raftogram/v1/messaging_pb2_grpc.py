@@ -281,6 +281,11 @@ class MessengerStub(object):
                 request_serializer=raftogram_dot_v1_dot_messaging__pb2.PressButtonRequest.SerializeToString,
                 response_deserializer=raftogram_dot_v1_dot_messaging__pb2.InteractionResponse.FromString,
                 )
+        self.GetInteraction = channel.unary_unary(
+                '/raftogram.v1.Messenger/GetInteraction',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.GetInteractionRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.GetInteractionResponse.FromString,
+                )
 
 
 class MessengerServicer(object):
@@ -668,6 +673,13 @@ class MessengerServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def GetInteraction(self, request, context):
+        """Says whether the bot has acknowledged one of the caller's commands or presses.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_MessengerServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -935,6 +947,11 @@ def add_MessengerServicer_to_server(servicer, server):
                     servicer.PressButton,
                     request_deserializer=raftogram_dot_v1_dot_messaging__pb2.PressButtonRequest.FromString,
                     response_serializer=raftogram_dot_v1_dot_messaging__pb2.InteractionResponse.SerializeToString,
+            ),
+            'GetInteraction': grpc.unary_unary_rpc_method_handler(
+                    servicer.GetInteraction,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.GetInteractionRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.GetInteractionResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -1846,5 +1863,22 @@ class Messenger(object):
         return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/PressButton',
             raftogram_dot_v1_dot_messaging__pb2.PressButtonRequest.SerializeToString,
             raftogram_dot_v1_dot_messaging__pb2.InteractionResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def GetInteraction(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/GetInteraction',
+            raftogram_dot_v1_dot_messaging__pb2.GetInteractionRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.GetInteractionResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

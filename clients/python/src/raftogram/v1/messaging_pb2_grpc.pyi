@@ -162,6 +162,8 @@ class MessengerStub:
     RunCommand: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.RunCommandRequest, _messaging_pb2.InteractionResponse]
     """These two send a message with an `interaction` to the caller's direct channel with the bot."""
     PressButton: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.PressButtonRequest, _messaging_pb2.InteractionResponse]
+    GetInteraction: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.GetInteractionRequest, _messaging_pb2.GetInteractionResponse]
+    """Says whether the bot has acknowledged one of the caller's commands or presses."""
 
 @_typing.type_check_only
 class MessengerAsyncStub(MessengerStub):
@@ -297,6 +299,8 @@ class MessengerAsyncStub(MessengerStub):
     RunCommand: _aio.UnaryUnaryMultiCallable[_messaging_pb2.RunCommandRequest, _messaging_pb2.InteractionResponse]  # type: ignore[assignment]
     """These two send a message with an `interaction` to the caller's direct channel with the bot."""
     PressButton: _aio.UnaryUnaryMultiCallable[_messaging_pb2.PressButtonRequest, _messaging_pb2.InteractionResponse]  # type: ignore[assignment]
+    GetInteraction: _aio.UnaryUnaryMultiCallable[_messaging_pb2.GetInteractionRequest, _messaging_pb2.GetInteractionResponse]  # type: ignore[assignment]
+    """Says whether the bot has acknowledged one of the caller's commands or presses."""
 
 class MessengerServicer(metaclass=_abc_1.ABCMeta):
     """Clients repeat a write that is marked IDEMPOTENT when its outcome is unknown. So a write has that option only if a
@@ -747,5 +751,13 @@ class MessengerServicer(metaclass=_abc_1.ABCMeta):
         request: _messaging_pb2.PressButtonRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_messaging_pb2.InteractionResponse, _abc.Awaitable[_messaging_pb2.InteractionResponse]]: ...
+
+    @_abc_1.abstractmethod
+    def GetInteraction(
+        self,
+        request: _messaging_pb2.GetInteractionRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.GetInteractionResponse, _abc.Awaitable[_messaging_pb2.GetInteractionResponse]]:
+        """Says whether the bot has acknowledged one of the caller's commands or presses."""
 
 def add_MessengerServicer_to_server(servicer: MessengerServicer, server: _typing.Union[_grpc.Server, _aio.Server]) -> None: ...
