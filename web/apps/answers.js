@@ -2,6 +2,7 @@
 // sidebar's watch reports a change: there is no subscription for a bot, and no call for one that has not answered.
 import { isPassing } from '../raftogram.js';
 import { directory } from '../people/directory.js';
+import { isGuest } from '../guests/guests.js';
 import { memory } from '../lib/memory.js';
 import { Story, isPlain } from '../lib/story.js';
 import { DAY_MS } from '../lib/times.js';
@@ -58,6 +59,12 @@ export class Answers {
       .filter((answer) => answer.shownIn === channelId && answer.channelId !== channelId && !answer.story.isDeleted(answer.message));
   }
 
+  /**
+   * Whether a private answer has followed this interaction.
+   * @param {{channelId: string, sequence: number}} stored
+   */
+  follows({ channelId, sequence }) { return [...this.#feeds.get(channelId)?.answers.values() ?? []].some(({ cause }) => cause === sequence); }
+
   /** @param {import('../raftogram.js').ChannelChange[]} changes */
   watched(changes) {
     for (const change of changes) {
@@ -74,8 +81,9 @@ export class Answers {
   #followBots() {
     for (const [userId, channel] of this.#undecided) {
       const account = directory.account(userId);
-      if (account) this.#undecided.delete(userId);
-      if (account?.isBot) this.#note(channel);
+      const isOfBot = account?.isBot || isGuest(); // a guest is not told who is a bot
+      if (isOfBot || (account && directory.account(memory.subject))) this.#undecided.delete(userId);
+      if (isOfBot) this.#note(channel);
     }
     const oldest = [...this.#feeds.values()].sort((a, b) => b.unixMs - a.unixMs).slice(FEEDS_MAX);
     for (const { channelId } of oldest) this.#feeds.delete(channelId);

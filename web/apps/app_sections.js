@@ -122,14 +122,15 @@ export function appsSection(admin, show, { onBack, onChoose }) {
     if (bot) onChoose(bot);
     else setText(status, 'That account could not be loaded. Try again.');
   };
-  admin.client.call('ListCommands', {}, CALL_OPTIONS).then(({ commands }) => {
-    for (const botId of [...new Set(commands.map((command) => command.botId))].sort()) {
+  admin.client.call('ListCommands', { withApps: true }, CALL_OPTIONS).then(({ commands, apps }) => {
+    const botIds = apps?.botIds ?? [];
+    for (const botId of botIds) {
       const choice = button('', () => choose(botId), 'row-button');
       const names = commands.filter((command) => command.botId === botId).map(({ name }) => `/${name}`);
-      choice.append(avatar(botId), make('span', { class: 'row-text' }, nameElement(botId), ' ', make('small', {}, names.join(' '))));
+      choice.append(avatar(botId), make('span', { class: 'row-text' }, nameElement(botId), ' ', make('small', {}, names.join(' ') || 'No commands')));
       list.append(make('li', {}, choice));
     }
-    setText(status, `${commands.length === 0 ? 'No app has commands yet. ' : ''}An app without commands is listed under “People”.`);
+    setText(status, botIds.length === 0 ? 'There is no app yet.' : '');
   }, (error) => setText(status, `The list could not be loaded. ${describe(error)}`));
   const add = button('Add an app', () => showNewApp(admin, show, onBack), 'button primary');
   add.id = 'add-app-button';

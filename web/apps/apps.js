@@ -33,7 +33,7 @@ export class Apps {
       interactions.sawDirect(channelId, messages);
       onChange();
     });
-    this.#buttons = new Buttons(parts, interactions);
+    this.#buttons = new Buttons(parts, interactions, this.#answers);
     this.commands = new BotCommands(client, interactions);
     const rows = new AnswerRows(timeline, this.#answers, interactions);
     timeline.asidesOf = () => rows.list();

@@ -7,7 +7,7 @@ import { nameText } from '../people/names.js';
 
 /** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */
 /** @typedef {import('./interactions.js').Interaction} Interaction */
-/** @typedef {{channelId: string, shownIn?: string}} Place a private answer is shown in another channel than its own */
+/** @typedef {{channelId: string, shownIn?: string, isCard?: boolean}} Place a private answer is shown in another channel than its own */
 
 /** @type {Record<string, string>} */
 const LOOKS = { PRIMARY: 'button primary', DANGER: 'button danger' };
@@ -28,14 +28,17 @@ export function progressOf({ state, botId, error }) {
 export class Buttons {
   #channels;
   #interactions;
+  #answers;
   /** @type {WeakMap<Element, () => void>} */
   #refreshes = new WeakMap();
 
   /**
    * @param {import('./apps.js').Parts} parts
    * @param {import('./interactions.js').Interactions} interactions
+   * @param {import('./answers.js').Answers} answers
    */
-  constructor({ channels }, interactions) {
+  constructor({ channels }, interactions, answers) {
+    this.#answers = answers;
     this.#channels = channels;
     this.#interactions = interactions;
   }
@@ -68,7 +71,9 @@ export class Buttons {
       }
       const last = this.#interactions.all.findLast((other) => other.key.startsWith(key));
       status.dataset.state = last?.state ?? '';
-      setText(status, last ? progressOf(last) : '');
+      // A card, such as a search result, has no place for the answer.
+      const isElsewhere = last?.stored && place.isCard && this.#answers.follows(last.stored);
+      setText(status, !last ? '' : isElsewhere ? `${nameText(last.botId)} has answered you privately. Open the message to read the answer in its channel.` : progressOf(last));
     };
     this.#refreshes.set(element, refresh);
     refresh();

@@ -1,5 +1,6 @@
 // Sends the commands and presses of this tab, and follows whether their bots respond. A response is anything that the
-// bot then writes, edits or deletes, in the same channel or in its direct channel with the user.
+// bot then writes, edits or deletes, in the same channel or in its direct channel with the user, or else its
+// acknowledgement, which the cluster has to be asked for.
 import { newClientMessageId } from '../raftogram.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { memory } from '../lib/memory.js';
@@ -24,6 +25,7 @@ import { authorOf } from '../lib/story.js';
  */
 
 const SILENCE_MS = 5000;
+const CHECKS_MS = [1500, SILENCE_MS, 10000, 20000, 40000, 80000, 160000]; // after the call, while there is no response
 const RETRY_MS = 10 * 60000; // a later repeat of a failed call is meant as a new one
 const KEPT_MAX = 100;
 const SCANNED_MAX = 200; // messages that came while the channel was not open
@@ -131,17 +133,23 @@ export class Interactions {
     try {
       const { channelId, sequence } = await call(interaction.clientMessageId);
       Object.assign(interaction, { state: 'waiting', stored: { channelId, sequence: Number(sequence) } });
-      setTimeout(() => this.#expire(interaction), SILENCE_MS);
+      for (const ms of CHECKS_MS) setTimeout(() => this.#check(interaction, ms), ms);
     } catch (error) {
       Object.assign(interaction, { state: 'failed', error });
     }
     this.#settle();
   }
 
-  /** @param {Interaction} interaction */
-  async #expire(interaction) {
-    if (interaction.state === 'waiting' && interaction.channelId !== this.#live) await this.#scan(interaction.channelId);
-    if (interaction.state === 'waiting') interaction.state = 'silent';
+  /**
+   * @param {Interaction} interaction
+   * @param {number} ms since it was stored
+   */
+  async #check(interaction, ms) {
+    if (!this.#unansweredIn(interaction.channelId).includes(interaction)) return;
+    const asked = await this.#client.call('GetInteraction', { ...interaction.stored }, { timeoutMs: SILENCE_MS }).catch(() => null);
+    if (asked?.isAcknowledged) interaction.state = 'answered';
+    if (ms === SILENCE_MS && interaction.state === 'waiting' && interaction.channelId !== this.#live) await this.#scan(interaction.channelId);
+    if (ms >= SILENCE_MS && interaction.state === 'waiting') interaction.state = 'silent';
     this.#onChange();
   }
 

@@ -31,5 +31,5 @@ export function hitElement({ channelId, message, text, editorId }, phrases, chan
     nameElement(authorOf(message), { className: 'hit-author' }), ' ', senderNote(message), ' ',
     editorId ? make('span', { class: 'edited' }, 'edited', ...editorNote(editorId)) : null,
     line ? make('span', { class: 'hit-text', dir: 'auto' }, ...snippetNodes(line, marked, message.mentioned)) : null, ...files),
-  message.buttons?.length ? botButtons.elementOf({ channelId }, message) : null);
+  message.buttons?.length ? botButtons.elementOf({ channelId, isCard: true }, message) : null);
 }

@@ -198,7 +198,8 @@ export class SearchResults {
     this.#remove((hit) => shown.has(hit) && !current.has(keyOf(hit)) && timeOf(hit) > coveredMs);
     const reworded = found.hits.filter((hit) => {
       const before = this.#rows.get(keyOf(hit))?.hit;
-      return before && (hit.text !== before.text || (hit.editorId ?? '') !== before.editorId);
+      return before && (hit.text !== before.text || (hit.editorId ?? '') !== before.editorId ||
+        JSON.stringify(hit.message.buttons) !== JSON.stringify(before.message.buttons));
     });
     const hits = await withEditors(this.#client, reworded).catch(() => null);
     if (hits) this.#checked = state;
@@ -206,7 +207,10 @@ export class SearchResults {
       const row = this.#rows.get(keyOf(hit));
       if (!row) continue;
       row.hit = hit;
-      row.element.firstElementChild?.replaceChildren(...hitElement(hit, this.#phrasesIn(found), this.#channels).firstElementChild?.childNodes ?? []);
+      const [link, ...buttons] = hitElement(hit, this.#phrasesIn(found), this.#channels).children;
+      row.element.firstElementChild?.replaceChildren(...link.childNodes);
+      row.element.querySelector('.bot-buttons')?.remove();
+      row.element.append(...buttons);
     }
   }
 

@@ -8,6 +8,7 @@ import { PHONE } from '../lib/demo.mjs';
 import { openDetails } from '../lib/details.mjs';
 import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
 import { checkScreen } from '../lib/screens.mjs';
+import { searchMessages } from '../lib/sidebar.mjs';
 
 const scene = office();
 const APPROVAL = [{ actionId: 'yes', label: 'Approve', value: 'v7', style: 'PRIMARY' },
@@ -67,7 +68,10 @@ test('an admin adds an app in spite of a failed step, gets its variables once, a
   bot = scene.team.connect({ getToken: () => token });
   assert.deepEqual((await bot.call('WhoAmI', {}, RETRY)).user.roles, ['bot']);
 
+  await scene.root.call('CreateBot', { userId: 'quiet', roles: ['bot'] });
+  await scene.root.call('SetCommands', { botId: 'quiet' });
   await press(page, 'Back', '#admin-dialog');
+  await see(page, '#app-list', /quiet.*No commands/);
   await see(page, '#app-list', '/deploy');
   await checkScreen(page, 'apps-list', '#admin-dialog');
   await page.click('#app-list button');
@@ -184,6 +188,35 @@ test('a private answer that arrives out of view is pointed out, and leaves the p
   assert.equal(await page.locator('#timeline').evaluate(({ scrollTop }) => scrollTop), 0);
   await page.click('#jump-button');
   await see(page, '#messages .is-private:last-child', 'Not allowed');
+});
+
+test("a search result's buttons follow an edit, and point to a private answer", async () => {
+  await scene.channel('found');
+  const { sequence } = await bot.send({ channelId: 'found', text: 'zebrafish', buttons: [{ actionId: 'old', label: 'Old' }] });
+  await until('the index', async () => (await scene.ann.call('SearchMessages', { query: 'zebrafish' }, RETRY)).hits.length === 1);
+  const page = await scene.open(scene.ann, '#general');
+  await searchMessages(page, 'zebrafish');
+  await see(page, '#search-hits .bot-buttons', 'Old');
+  await bot.send({ channelId: 'found', kind: 'EDIT', targetSequence: sequence, text: 'zebrafish', buttons: APPROVAL });
+  await press(page, 'Approve', '#search-hits');
+  await until('the press', async () => (await interactionsOf('ann')).all.at(-1)?.channelId === 'found');
+  await bot.send({ channelId: (await interactionsOf('ann')).channelId, text: 'Not allowed', aboutChannelId: 'found' });
+  await see(page, '#search-hits .bot-progress', 'has answered you privately');
+  await scene.root.send({ channelId: 'found', kind: 'EDIT', targetSequence: sequence, text: 'zebrafish, moderated' });
+  await gone(page, '#search-hits .bot-buttons');
+});
+
+test('a guest sees a private answer, and an acknowledgement is a response', async () => {
+  const { channel: { channelId } } = await scene.root.call('CreatePrivateChannel', { name: 'vendors', memberIds: ['deploy'] });
+  const { code } = await scene.root.call('CreateInvite', { isGuest: true, channelIds: [channelId] });
+  const page = await scene.open(await scene.team.register(code, 'gia'), `#${channelId}`);
+  await say(page, '/deploy api');
+  await see(page, '.is-command', 'Waiting for Deploy bot');
+  const direct = await interactionsOf('gia');
+  await bot.call('MarkRead', { channelId: direct.channelId, sequence: 1 }, RETRY);
+  await gone(page, '.is-command');
+  await bot.send({ channelId: direct.channelId, text: 'Not allowed', aboutChannelId: channelId });
+  await see(page, '.is-private', 'Not allowed');
 });
 
 test('a command is chosen and sent by touch', async () => {
