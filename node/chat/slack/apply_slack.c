@@ -6,23 +6,6 @@
 #include "chat/make_private/apply_former_ids.h"
 #include "chat/slack/slack.h"
 
-#define FORGOTTEN_AT_ONCE 8
-
-static void forget_reactions(struct record_access *records, uint64_t life)
-{
-    const struct record_key prefix = RECORD_PREFIX(slack_removed_reaction_record, life);
-    struct record_key key = {0};
-    struct bytes value;
-    for (size_t i = 0; i < FORGOTTEN_AT_ONCE && records_next(records, prefix, &key, &value); i++) {
-        struct slack_removed_reaction removed;
-        records_fail(records, RECORD_DECODE(slack_removed_reaction_record, value, &removed));
-        if (removed.time_ms + SLACK_EVENT_MS >= records->now_ms) {
-            return;
-        }
-        records_put(records, key, (struct bytes){0});
-    }
-}
-
 static void acquire(struct record_access *records, const struct slack_item *item,
                     const struct reader_key *bot, struct slack_lease lease)
 {
@@ -40,7 +23,7 @@ static bool is_behind(const struct slack_position *next, const struct slack_posi
 {
     return next->sequence < stored->sequence ||
            (next->sequence == stored->sequence &&
-            next->unacknowledged.size >= stored->unacknowledged.size);
+            slack_list_count(next->unacknowledged) >= slack_list_count(stored->unacknowledged));
 }
 
 static void advance(struct record_access *records, const struct slack_item *item,
@@ -58,7 +41,6 @@ static void advance(struct record_access *records, const struct slack_item *item
     RECORDS_GET(records, &stored, slack_position_record, item->life, bot, item->lane);
     if (!is_behind(&next, &stored)) {
         RECORDS_PUT(records, &next, slack_position_record, item->life, bot, item->lane);
-        forget_reactions(records, item->life);
     }
 }
 
@@ -98,18 +80,23 @@ int apply_slack(struct chat *chat, const struct command *command, struct command
 int slack_note_deletion(struct chat *chat, const struct overlay_channel *channel,
                         const struct command *deletion, const struct message *target)
 {
-    if (target->kind != MESSAGE_REACTION || target->is_deleted ||
+    const bool is_reaction = target->kind == MESSAGE_REACTION;
+    const bool is_no_event = !is_reaction && (target->is_deleted || message_is_aside(target));
+    if (!(is_no_event || (is_reaction && !target->is_deleted)) ||
         chat->applier.working.command_format < COMMAND_TEAM_FORMAT) {
         return 0;
     }
     struct record_access records = {.chat = chat, .now_ms = (uint64_t)deletion->timestamp_ms};
     struct record_key lease = {0};
-    const struct reader_key author = reader_key_of(message_author_id(target));
+    const struct reader_key author =
+        is_reaction ? reader_key_of(message_author_id(target)) : (struct reader_key){0};
     if (records_next(&records, RECORD_PREFIX(slack_lease_record), &lease, NULL) &&
         records_get(&records, RECORD_KEY(erased_reader_record, &author)).size == 0) {
         const struct slack_removed_reaction removed = {.time_ms = records.now_ms,
-                                                       .text = message_payload(target)};
-        forget_reactions(&records, apply_life_of(channel));
+                                                       .target = target->sequence,
+                                                       .stored_id = channel_id(channel),
+                                                       .text = is_reaction ? message_payload(target)
+                                                                           : (struct bytes){0}};
         RECORDS_PUT(&records, &removed, slack_removed_reaction_record, apply_life_of(channel),
                     channel->state.last_sequence + 1, &author);
     }

@@ -1,6 +1,7 @@
 /* The encoding of a COMMAND_SLACK. An item is its size in two bytes, and its fields. */
 #include "chat/slack/slack.h"
 
+#include "base/bytes_reader.h"
 #include "chat/command.h"
 #include "chat/record_codec.h"
 
@@ -14,21 +15,50 @@ static const struct record_field item_fields[] = {
     RECORD_NUMBER(slack_item, life),
     RECORD_NUMBER(slack_item, lane),
     RECORD_NUMBER(slack_item, sequence),
-    RECORD_BYTES(slack_item, unacknowledged, SLACK_WINDOW_MAX * sizeof(uint64_t)),
+    RECORD_BYTES(slack_item, unacknowledged, SLACK_LIST_BYTES_MAX),
 };
+
+void slack_list_add(struct buf *list, uint64_t previous, uint64_t sequence)
+{
+    uint64_t rest = sequence - previous;
+    do {
+        const uint8_t byte = (uint8_t)((rest & 0x7f) | (rest > 0x7f ? 0x80 : 0));
+        buf_append(list, &byte, 1);
+        rest >>= 7;
+    } while (rest > 0);
+}
+
+bool slack_list_next(struct bytes *list, uint64_t *sequence)
+{
+    struct bytes_reader reader = bytes_reader_of(*list);
+    uint64_t distance = 0;
+    if (!bytes_reader_take_varint(&reader, &distance) || distance == 0 ||
+        distance > UINT64_MAX - *sequence) {
+        return false;
+    }
+    *sequence += distance;
+    *list = (struct bytes){reader.at, bytes_reader_left(&reader)};
+    return true;
+}
+
+size_t slack_list_count(struct bytes list)
+{
+    size_t count = 0;
+    for (uint64_t sequence = 0; slack_list_next(&list, &sequence);) {
+        count++;
+    }
+    return count;
+}
 
 bool slack_position_is_valid(const struct slack_position *position)
 {
-    const struct bytes list = position->unacknowledged;
-    uint64_t previous = 0;
-    for (size_t at = 0; at + sizeof(uint64_t) <= list.size; at += sizeof(uint64_t)) {
-        const uint64_t sequence = load_u64((const uint8_t *)list.data + at);
-        if (sequence <= previous) {
-            return false;
-        }
-        previous = sequence;
+    struct bytes list = position->unacknowledged;
+    uint64_t sequence = 0;
+    size_t count = 0;
+    while (slack_list_next(&list, &sequence)) {
+        count++;
     }
-    return list.size % sizeof(uint64_t) == 0 && previous <= position->sequence;
+    return list.size == 0 && count <= SLACK_UNACKNOWLEDGED_MAX && sequence <= position->sequence;
 }
 
 static bool is_complete(const struct slack_item *item)

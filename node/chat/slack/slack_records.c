@@ -24,8 +24,7 @@ const struct record_type slack_lease_record = {
 
 static const struct record_field position_fields[] = {
     RECORD_NUMBER(slack_position, sequence),
-    RECORD_FIELD(slack_position, unacknowledged, SLACK_WINDOW_MAX * sizeof(uint64_t),
-                 MEANS_NUMBERS),
+    RECORD_BYTES(slack_position, unacknowledged, SLACK_LIST_BYTES_MAX),
 };
 
 static bool is_position(const void *value)
@@ -47,6 +46,8 @@ const struct record_type slack_position_record = {
 
 static const struct record_field reaction_fields[] = {
     RECORD_NUMBER(slack_removed_reaction, time_ms),
+    RECORD_NUMBER(slack_removed_reaction, target),
+    RECORD_INTERNAL(slack_removed_reaction, stored_id, COMMAND_ID_BYTES_MAX),
     RECORD_FIELD(slack_removed_reaction, text, COMMAND_REACTION_BYTES_MAX, MEANS_TEXT),
 };
 

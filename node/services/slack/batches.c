@@ -145,6 +145,18 @@ static int find_removed_reaction(const struct reading *reading, struct candidate
                    : rc;
 }
 
+/* A deletion erases what has made its target an aside, so apply marks it. */
+static int refuse_marked(const struct reading *reading, const struct message *deletion)
+{
+    const struct reader_key nobody = {0};
+    struct buf memory = {0};
+    struct slack_removed_reaction mark;
+    const int rc = CHAT_FIND(bot_chat(reading->bot), &memory, &mark, slack_removed_reaction_record,
+                             channel_info_life(&reading->channel), deletion->sequence, &nobody);
+    buf_finish(&memory);
+    return rc == 0 ? ERR_NOT_FOUND : rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
 static int find_message(const struct reading *reading, struct candidate *candidate)
 {
     const struct message *entry = candidate->entry;
@@ -163,6 +175,8 @@ static int find_message(const struct reading *reading, struct candidate *candida
                         &candidate->target);
     if (rc == 0 && candidate->target->kind == MESSAGE_REACTION) {
         rc = find_removed_reaction(reading, candidate);
+    } else if (rc == 0 && candidate->type == SLACK_EVENT_DELETION) {
+        rc = refuse_marked(reading, entry);
     }
     if (rc != 0) {
         return rc;

@@ -30,9 +30,13 @@ static struct cursor *find(const struct bot *bot, uint64_t life, uint64_t lane)
     return cursor_of(ordered_find(&bot->cursors, (struct bytes){key, sizeof(key)}));
 }
 
+/* A repeated event leaves the window, since a program may never acknowledge what it ignores. */
 static bool has_capacity(const struct cursor *cursor)
 {
-    return cursor->pending_count < SLACK_WINDOW_MAX;
+    const size_t count_max = cursor->bot->pending_count < RELAY_PENDING_MAX
+                                 ? SLACK_UNACKNOWLEDGED_MAX
+                                 : RELAY_WINDOW_MAX;
+    return cursor->fresh_count < RELAY_WINDOW_MAX && cursor->pending_count < count_max;
 }
 
 static void queue_if_ready(struct cursor *cursor)
@@ -57,6 +61,7 @@ static void destroy(struct cursor *cursor)
 {
     ordered_remove(&cursor->bot->cursors, &cursor->node);
     cursor->bot->cursor_counts[cursor->lane]--;
+    cursor->bot->pending_count -= cursor->pending_count;
     list_remove(&cursor->ready_link);
     list_remove(&cursor->report_link);
     free(cursor->pending);
@@ -69,7 +74,7 @@ static int create(struct bot *bot, const struct channel_info *channel, enum slac
     if (bot->cursor_counts[lane] == RELAY_CURSORS_MAX) {
         return ERR_FULL;
     }
-    const size_t count = position->unacknowledged.size / sizeof(uint64_t);
+    const size_t count = slack_list_count(position->unacknowledged);
     struct cursor *cursor = malloc(sizeof(*cursor));
     struct pending *pending = count > 0 ? calloc(count, sizeof(*pending)) : NULL;
     if (cursor == NULL || (count > 0 && pending == NULL)) {
@@ -77,10 +82,10 @@ static int create(struct bot *bot, const struct channel_info *channel, enum slac
         free(pending);
         return ERR_NOMEM;
     }
-    for (size_t i = 0; i < count; i++) {
-        const uint8_t *list = position->unacknowledged.data;
-        pending[i] =
-            (struct pending){.sequence = load_u64(list + i * sizeof(uint64_t)), .attempts = 1};
+    struct bytes list = position->unacknowledged;
+    uint64_t sequence = 0;
+    for (size_t i = 0; i < count && slack_list_next(&list, &sequence); i++) {
+        pending[i] = (struct pending){.sequence = sequence, .attempts = 1};
     }
     *cursor = (struct cursor){.node.key = {cursor->key, sizeof(cursor->key)},
                               .bot = bot,
@@ -90,6 +95,7 @@ static int create(struct bot *bot, const struct channel_info *channel, enum slac
                               .pending = pending,
                               .pending_count = count,
                               .pending_capacity = count,
+                              .fresh_count = count,
                               .due_ns = count > 0 ? 0 : UINT64_MAX,
                               .is_at_end = true};
     write_key(cursor->key, cursor->life, lane);
@@ -97,6 +103,7 @@ static int create(struct bot *bot, const struct channel_info *channel, enum slac
     list_init(&cursor->report_link);
     ordered_insert(&bot->cursors, &cursor->node);
     bot->cursor_counts[lane]++;
+    bot->pending_count += count;
     *out = cursor;
     return 0;
 }
@@ -162,7 +169,9 @@ void cursors_tick(struct bot *bot)
 
 static void remove_pending(struct cursor *cursor, size_t index)
 {
+    cursor->fresh_count -= cursor->pending[index].attempts == 1;
     cursor->pending_count--;
+    cursor->bot->pending_count--;
     memmove(&cursor->pending[index], &cursor->pending[index + 1],
             (cursor->pending_count - index) * sizeof(*cursor->pending));
     cursor_note_change(cursor);
@@ -171,8 +180,12 @@ static void remove_pending(struct cursor *cursor, size_t index)
 /* Nothing up to this sequence is an event any more. */
 static void pass(struct cursor *cursor, uint64_t sequence)
 {
-    while (cursor->pending_count > 0 && cursor->pending[0].sequence <= sequence) {
-        remove_pending(cursor, 0);
+    if (cursor->pending_count > 0 && cursor->pending[0].sequence <= sequence) {
+        for (size_t i = cursor->pending_count; i-- > 0;) {
+            if (cursor->pending[i].sequence <= sequence) {
+                remove_pending(cursor, i);
+            }
+        }
     }
     if (sequence > cursor->after) {
         cursor->after = sequence;
@@ -213,8 +226,7 @@ void cursors_take_back(struct slack_stream *stream)
     }
 }
 
-static void note_sent(const struct cursor *cursor, struct pending *pending,
-                      struct slack_stream *stream)
+static void note_sent(struct cursor *cursor, struct pending *pending, struct slack_stream *stream)
 {
     const uint32_t doublings_max =
         cursor->lane == SLACK_LANE_INTERACTIONS ? INTERACTION_DOUBLINGS_MAX : DOUBLINGS_MAX;
@@ -224,6 +236,7 @@ static void note_sent(const struct cursor *cursor, struct pending *pending,
     pending->due_ns = relay->now_ns + (RELAY_RETRY_NS << MIN(pending->attempts, doublings_max));
     pending->stream = stream;
     pending->serial = ++stream->serial;
+    cursor->fresh_count -= pending->attempts == 1;
     pending->attempts++;
 }
 
@@ -358,6 +371,8 @@ static int take_entry(struct cursor *cursor, struct reading *reading, struct sla
     if (verdict == VERDICT_ADDED) {
         struct pending *pending = &cursor->pending[cursor->pending_count++];
         *pending = (struct pending){.sequence = entry->sequence};
+        cursor->fresh_count++;
+        cursor->bot->pending_count++;
         note_sent(cursor, pending, stream);
     }
     count_expired(cursor->bot, verdict == VERDICT_EXPIRED);

@@ -172,6 +172,10 @@ static void end_useless_streams(struct bot *bot, const struct dispatch_status *s
 static void tick(struct relay *relay)
 {
     struct dispatch_status status = {0};
+    struct node_status node;
+    node_get_status(relay->dispatch->node, &node);
+    relay->now_ms =
+        (uint64_t)(node.log_time_ms != 0 ? node.log_time_ms : clock_wall_ms(clock_system()));
     const bool is_useful = is_serving(relay, &status);
     struct bot *next;
     for (struct bot *bot = bot_of(ordered_first(&relay->bots)); bot != NULL; bot = next) {
@@ -213,7 +217,6 @@ static uint64_t iterate(struct relay *relay)
 {
     enum { CHANGES_AT_ONCE = 1024 };
     relay->now_ns = clock_monotonic_ns(clock_system());
-    relay->now_ms = (uint64_t)clock_wall_ms(clock_system());
     if (atomic_exchange(&relay->has_changes, false) || relay->now_ns >= relay->tick_ns) {
         tick(relay);
     }

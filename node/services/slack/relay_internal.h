@@ -13,8 +13,10 @@
 #include "dispatch/handler.h"
 #include "services/slack/events.h"
 
-#define RELAY_CURSORS_MAX 2048 /* of one bot in one lane; further channels wait for a survey */
-#define RELAY_ACKS_MAX 4096    /* that wait for the thread, from one socket */
+#define RELAY_CURSORS_MAX 2048  /* of one bot in one lane; further channels wait for a survey */
+#define RELAY_WINDOW_MAX 100    /* events in one lane of a channel that await their first repeat */
+#define RELAY_PENDING_MAX 65536 /* of one bot; then each cursor has only its window */
+#define RELAY_ACKS_MAX 4096     /* that wait for the thread, from one socket */
 #define RELAY_RETRY_NS (5 * NS_PER_S) /* until the first repeat */
 
 /* An event that was sent and is not acknowledged. */
@@ -39,7 +41,8 @@ struct cursor {
     struct pending *pending; /* ascending */
     size_t pending_count;
     size_t pending_capacity;
-    uint64_t due_ns; /* no later than any of theirs */
+    size_t fresh_count; /* those that have not been repeated */
+    uint64_t due_ns;    /* no later than any of theirs */
     bool is_at_end;
     bool has_begun;
     struct list ready_link;
@@ -86,6 +89,7 @@ struct bot {
     struct survey survey;
     struct ordered cursors;
     size_t cursor_counts[SLACK_LANES];
+    size_t pending_count; /* of all its cursors */
     struct list ready[SLACK_LANES];
     enum slack_lane lane; /* that was served last */
     struct list busy_link;
@@ -158,7 +162,7 @@ struct relay {
     struct list changed;
 
     uint64_t now_ns;
-    uint64_t now_ms;
+    uint64_t now_ms; /* log time as of the last tick, or this node's while that is unknown */
     struct dispatch_node_status node; /* as of the last tick */
     uint64_t serving_ns;              /* the last tick at which it was of use to clients */
     uint64_t tick_ns;

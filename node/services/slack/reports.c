@@ -101,19 +101,21 @@ static void add_claim(struct bot *bot, struct buf *items)
 
 static void add_position(struct cursor *cursor, struct buf *items)
 {
-    uint8_t list[SLACK_WINDOW_MAX * sizeof(uint64_t)];
+    struct buf list = {0};
     for (size_t i = 0; i < cursor->pending_count; i++) {
-        store_u64(list + i * sizeof(uint64_t), cursor->pending[i].sequence);
+        slack_list_add(&list, i > 0 ? cursor->pending[i - 1].sequence : 0,
+                       cursor->pending[i].sequence);
     }
-    slack_items_add(items, &(struct slack_item){
-                               .operation = SLACK_ADVANCE,
-                               .bot_id = bytes_of_text(cursor->bot->id),
-                               .holder = cursor->bot->holder,
-                               .stored_id = bytes_of_text(cursor->stored_id),
-                               .life = cursor->life,
-                               .lane = cursor->lane,
-                               .sequence = cursor->after,
-                               .unacknowledged = {list, cursor->pending_count * sizeof(uint64_t)}});
+    slack_items_add(items, &(struct slack_item){.operation = SLACK_ADVANCE,
+                                                .bot_id = bytes_of_text(cursor->bot->id),
+                                                .holder = cursor->bot->holder,
+                                                .stored_id = bytes_of_text(cursor->stored_id),
+                                                .life = cursor->life,
+                                                .lane = cursor->lane,
+                                                .sequence = cursor->after,
+                                                .unacknowledged = buf_bytes(&list)});
+    items->failed |= buf_failed(&list);
+    buf_finish(&list);
     cursor->report = cursor->bot->relay->reports.number;
 }
 

@@ -240,7 +240,8 @@ test('a flood that is not acknowledged holds up no command, mention or other cha
   await call(id, 'JoinChannel', { channelId: 'a' });
   await Promise.all([say('ann', id, '@flood'), say('ann', 'a', 'other'), call('ann', 'RunCommand', { channelId: id, name: id })]);
   await Promise.all([socket.next('app_mention'), socket.withText('message', 'other'), socket.next('slash_commands')]);
-  assert.equal(socket.envelopes.filter((envelope) => envelope.retry_attempt === 0).length, 203);
+  const repeat = socket.envelopes.findIndex((envelope) => envelope.retry_attempt > 0);
+  assert.equal(socket.envelopes.slice(0, repeat < 0 ? undefined : repeat).filter((envelope) => /^m\d/.test(textOf(envelope))).length, 200);
   socket.acks = (envelope) => textOf(envelope) !== 'm0';
   socket.envelopes.filter(socket.acks).forEach((envelope) => socket.ack(envelope));
   await until('the rest', () => new Set(socket.envelopes.map(({ payload }) => payload.event_id)).size === 604);
@@ -304,11 +305,16 @@ test('a command expires after 5 minutes and an event after a day, and both are c
   await leave(await connect(t, id));
   await call('ann', 'RunCommand', { channelId: id, name: id });
   await say('ann', id, '@late');
-  for (const [aheadMs, kinds, expired] of [[6 * 60_000, ['app_mention', 'message'], 1], [DAY_MS + 60_000, [], 3]]) {
+  for (const [aheadMs, kinds, expired] of [[6 * 60_000, ['app_mention', 'message'], 1], [DAY_MS + 60_000, [], 2]]) {
+    // A running node does not believe a jump of a day.
+    await node.process.stop();
     setClock(node, aheadMs);
+    node = team.cluster.startNode(0);
+    await team.cluster.ready(node);
     const socket = await connect(t, id, { acks: never });
     await until('the expiry', async () => await read('slack_events_expired_total') === expired && socket.envelopes.length >= kinds.length);
-    await leave(socket);
+    await socket.close();
+    await until('the end of the lease', async () => await read('slack_leases') === 0);
     assert.deepEqual(socket.envelopes.map(kindOf).sort(), kinds);
   }
   await node.process.event('slack_events_expired', { bot: id });

@@ -5,6 +5,7 @@
 #include "chat/messages/records.h"
 #include "chat/records/record_queries.h"
 #include "chat/slack/slack.h"
+#include "chat/slack/stale_reactions.h"
 
 #define BOT "ship"
 #define FIRST 11 /* holders */
@@ -46,7 +47,7 @@ static uint64_t room_life(struct fixture *f)
 }
 
 static struct slack_item step(struct fixture *f, uint64_t holder, uint64_t sequence,
-                              const uint64_t *open, size_t count)
+                              const uint8_t *open, size_t count)
 {
     return (struct slack_item){.operation = SLACK_ADVANCE,
                                .bot_id = bytes_of_text(BOT),
@@ -55,7 +56,7 @@ static struct slack_item step(struct fixture *f, uint64_t holder, uint64_t seque
                                .life = room_life(f),
                                .lane = SLACK_LANE_MESSAGES,
                                .sequence = sequence,
-                               .unacknowledged = {open, count * sizeof(*open)}};
+                               .unacknowledged = {open, count}};
 }
 
 static struct slack_lease lease_of(struct fixture *f, const char *bot_id)
@@ -69,12 +70,14 @@ static struct slack_lease lease_of(struct fixture *f, const char *bot_id)
 static void assert_position(struct fixture *f, uint64_t sequence, size_t open_count)
 {
     const struct reader_key bot = reader_key_of(bytes_of_text(BOT));
+    struct buf memory = {0};
     struct slack_position position;
-    assert_int_equal(CHAT_READ(f->chat, NULL, &position, slack_position_record, room_life(f), &bot,
-                               SLACK_LANE_MESSAGES),
+    assert_int_equal(CHAT_READ(f->chat, &memory, &position, slack_position_record, room_life(f),
+                               &bot, SLACK_LANE_MESSAGES),
                      0);
     assert_int_equal(position.sequence, sequence);
-    assert_int_equal(position.unacknowledged.size, open_count * sizeof(uint64_t));
+    assert_int_equal(slack_list_count(position.unacknowledged), open_count);
+    buf_finish(&memory);
 }
 
 /* The room has five messages. */
@@ -146,7 +149,7 @@ static void test_a_position_needs_the_lease_and_its_channel(void **state)
 static void test_a_late_position_does_not_undo_a_newer_one(void **state)
 {
     struct fixture *f = *state;
-    const uint64_t open[] = {2, 4};
+    const uint8_t open[] = {2, 2}; /* 2 and 4 */
     RUN(f, claim(BOT, FIRST, 0));
     RUN(f, step(f, FIRST, 4, open, 2));
     RUN(f, step(f, FIRST, 3, NULL, 0));
@@ -159,7 +162,7 @@ static void test_a_late_position_does_not_undo_a_newer_one(void **state)
 static void test_a_malformed_list_is_refused_whole(void **state)
 {
     struct fixture *f = *state;
-    const uint64_t unordered[] = {3, 2};
+    const uint8_t unordered[] = {3, 0};
     struct slack_item bad[] = {claim(BOT, 0, 0),
                                claim("No Id", FIRST, 0),
                                step(f, FIRST, 4, unordered, 2),
@@ -196,6 +199,41 @@ static uint64_t react_and_take_back(struct fixture *f)
     return apply(f, deletion).sequence;
 }
 
+/* A round of the job. Returns how many records are left. */
+static size_t forget(struct fixture *f, uint64_t now_ms)
+{
+    struct record_key after = {0};
+    do {
+        struct buf encoded = {0};
+        struct command command;
+        assert_int_equal(slack_find_stale_reactions(f->chat, now_ms, &after, &encoded), 0);
+        if (encoded.size > 0) {
+            assert_int_equal(command_decode(buf_bytes(&encoded), &command), 0);
+            assert_int_equal(apply(f, command).outcome, COMMAND_OK);
+        }
+        buf_finish(&encoded);
+    } while (after.size > 0);
+    return count_records(f, "Sr");
+}
+
+static void test_a_list_keeps_sequences_that_are_far_apart(void **state)
+{
+    const uint64_t sequences[] = {1, 128, 256, UINT64_C(1) << 40, UINT64_MAX};
+    struct buf list = {0};
+    for (size_t i = 0; i < 5; i++) {
+        slack_list_add(&list, i > 0 ? sequences[i - 1] : 0, sequences[i]);
+    }
+    slack_list_add(&list, 0, 1); /* overflows */
+    struct bytes rest = buf_bytes(&list);
+    uint64_t sequence = 0;
+    for (size_t i = 0; i < 5; i++) {
+        assert_true(slack_list_next(&rest, &sequence));
+        assert_int_equal(sequence, sequences[i]);
+    }
+    assert_false(slack_list_next(&rest, &sequence));
+    buf_finish(&list);
+}
+
 static void test_a_removed_reaction_is_kept_for_a_day_once_a_bot_has_connected(void **state)
 {
     struct fixture *f = *state;
@@ -211,11 +249,23 @@ static void test_a_removed_reaction_is_kept_for_a_day_once_a_bot_has_connected(v
                                room_life(f), deletion, &ann),
                      0);
     assert_true(bytes_equal(removed.text, bytes_of_text("+")));
-    assert_int_equal(run(f, step(f, FIRST, 1, NULL, 0), NOW_MS + SLACK_EVENT_MS), COMMAND_OK);
-    assert_int_equal(count_records(f, "Sr"), 1);
-    assert_int_equal(run(f, step(f, FIRST, 2, NULL, 0), NOW_MS + SLACK_EVENT_MS + 1), COMMAND_OK);
-    assert_int_equal(count_records(f, "Sr"), 0);
+    assert_int_equal(forget(f, NOW_MS + SLACK_EVENT_MS), 1);
+    assert_int_equal(forget(f, NOW_MS + SLACK_EVENT_MS + SLACK_INTERACTION_MS), 0);
     buf_finish(&memory);
+}
+
+static void test_a_removed_reaction_goes_when_retention_has_trimmed_it(void **state)
+{
+    struct fixture *f = *state;
+    RUN(f, claim(BOT, FIRST, 0));
+    (void)react_and_take_back(f);
+    struct command update = plain("ann", COMMAND_UPDATE_CHANNEL);
+    update.has_retention = true;
+    for (uint64_t kept = 2; kept > 0; kept--) {
+        update.retention.max_messages = kept;
+        DONE(f, update);
+        assert_int_equal(forget(f, NOW_MS), kept - 1);
+    }
 }
 
 #define WITH_CHAT(test) cmocka_unit_test_setup_teardown(test, open_chat, close_chat)
@@ -228,7 +278,9 @@ int main(void)
         WITH_CHAT(test_a_position_needs_the_lease_and_its_channel),
         WITH_CHAT(test_a_late_position_does_not_undo_a_newer_one),
         WITH_CHAT(test_a_malformed_list_is_refused_whole),
+        cmocka_unit_test(test_a_list_keeps_sequences_that_are_far_apart),
         WITH_CHAT(test_a_removed_reaction_is_kept_for_a_day_once_a_bot_has_connected),
+        WITH_CHAT(test_a_removed_reaction_goes_when_retention_has_trimmed_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
