@@ -2,6 +2,7 @@
 #include "chat/apps/apply_extras.h"
 
 #include "base/errors.h"
+#include "chat/apps/app.h"
 #include "chat/apps/interaction.h"
 #include "chat/messages/apply_kinds.h"
 
@@ -64,12 +65,25 @@ static bool has_interacted(const struct attended *at, struct bytes person, struc
 
 /* ---- hiding ---- */
 
-void extras_hide_channel(const struct attended *at, struct bytes person)
+static void hide_until(const struct attended *at, struct bytes person, uint64_t sequence)
 {
     const struct reader_key reader = reader_key_of(person);
     struct channel_settings settings = joins_get(at, &reader, false);
-    settings.hidden_until = at->last_sequence + 2;
+    settings.hidden_until = sequence;
     joins_put(at, &reader, settings);
+}
+
+void extras_hide_channel(const struct attended *at, struct bytes person)
+{
+    hide_until(at, person, at->last_sequence + 2);
+}
+
+void extras_note_opening(const struct attended *at, struct bytes opener, struct bytes partner)
+{
+    struct app app;
+    if (account_is_id(opener) && RECORDS_FIND(at->records, &app, app_record, opener)) {
+        hide_until(at, partner, at->last_sequence + 1);
+    }
 }
 
 /* Decides as chat_find_hidden() does. */

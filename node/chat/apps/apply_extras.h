@@ -13,6 +13,9 @@ int apply_check_extras(struct chat *chat, struct overlay_channel *channel,
 
 /* Hides a direct channel for the person, until an ordinary message follows the next one. */
 void extras_hide_channel(const struct attended *at, struct bytes person);
+/* For a new direct channel of two. If an app has opened it, the partner sees it only with its first
+ * ordinary message, because the app may want it just for a private answer. */
+void extras_note_opening(const struct attended *at, struct bytes opener, struct bytes partner);
 /* Lets the bot of a direct channel answer the person about this channel, from records->now_ms on.
  */
 void extras_allow_answers(const struct attended *at, struct bytes person, struct bytes channel_id);

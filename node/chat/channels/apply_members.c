@@ -3,6 +3,7 @@
 #include "chat/channels/apply_members.h"
 
 #include "base/errors.h"
+#include "chat/apps/apply_extras.h"
 #include "chat/attention/additions.h"
 #include "chat/attention/apply_attention.h"
 #include "chat/channels/apply_channels.h"
@@ -371,6 +372,19 @@ static int find_own(struct chat *chat, struct step *step, enum command_outcome *
     return store(chat, step);
 }
 
+static void note_opening(struct step *step)
+{
+    const struct members_entry *pair = step->entries;
+    const struct attended at = {.records = &step->members.records,
+                                .life = step->members.life,
+                                .stored_id = step->members.stored_id};
+    for (size_t i = 0; step->entry_count == 2 && i < 2; i++) {
+        if (memcmp(pair[i].key, step->command->guard.subject, sizeof(pair[i].key)) == 0) {
+            extras_note_opening(&at, pair[i].member.subject, pair[1 - i].member.subject);
+        }
+    }
+}
+
 static int create(struct chat *chat, struct step *step, enum command_outcome *outcome)
 {
     const struct command *command = step->command;
@@ -388,6 +402,7 @@ static int create(struct chat *chat, struct step *step, enum command_outcome *ou
         members->conversation.people = command->payload;
         records_put(&members->records, conversation_key_of_direct(command->payload),
                     command->channel_id);
+        note_opening(step);
     } else {
         members->conversation.owner = members->conversation.oldest;
     }
