@@ -228,6 +228,19 @@ test('a direct channel that a bot opens for a private answer stays hidden', asyn
   assert.equal(await rowOf(who, channelId, true), undefined);
 });
 
+test('a direct channel that an app opens appears with its first ordinary message', async () => {
+  const who = await addPerson('gwen');
+  const { channelId } = (await call('bot', 'OpenDirect', { userIds: [who] })).channel;
+  assert.equal(await rowOf(who, channelId, true), undefined);
+  assert.ok(await rowOf('bot', channelId, true));
+  await say('bot', channelId, 'welcome');
+  assert.equal(Number((await rowOf(who, channelId, true)).unread), 1);
+  for (const [opener, partner] of [['mod', who], [await addPerson('gil'), 'bot']]) {
+    const { channel } = await call(opener, 'OpenDirect', { userIds: [partner] });
+    for (const member of [opener, partner]) assert.ok(await rowOf(member, channel.channelId, true), `${member} of ${opener}`);
+  }
+});
+
 test('an erasure removes interactions, and the rest survives a restart and is exported', async () => {
   const who = await addPerson('hal');
   const erased = await run(who, 'a', { text: 'regretted words' });
