@@ -126,7 +126,7 @@ void attempts_note(struct attempts *attempts, const struct attempt *attempt, boo
     struct failures *pair = is_needed ? take(attempts, attempt) : NULL;
     if (pair != NULL && !is_success) {
         pair->attempt = *attempt;
-        pair->count = now_ns - pair->last_ns < ATTEMPTS_FORGOTTEN_NS ? pair->count + 1 : 1;
+        pair->count = now_ns < pair->last_ns + ATTEMPTS_FORGOTTEN_NS ? pair->count + 1 : 1;
         pair->last_ns = now_ns;
         HASH_ADD(hh, attempts->pairs, attempt, sizeof(pair->attempt), pair);
     }

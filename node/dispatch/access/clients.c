@@ -186,11 +186,12 @@ static bool take_request(const struct clients *clients, struct client *client, u
         return true;
     }
     uint64_t full = clients->burst * NS_PER_S;
-    uint64_t passed_ns = now_ns - client->refilled_ns;
+    /* A thread that has read the clock later may have got the lock first. */
+    uint64_t passed_ns = now_ns > client->refilled_ns ? now_ns - client->refilled_ns : 0;
     bool is_full = passed_ns >= (full - client->allowance) / clients->requests_per_second;
     client->allowance =
         is_full ? full : client->allowance + passed_ns * clients->requests_per_second;
-    client->refilled_ns = now_ns;
+    client->refilled_ns += passed_ns;
     if (client->allowance < NS_PER_S) {
         return false;
     }

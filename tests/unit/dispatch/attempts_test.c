@@ -70,6 +70,15 @@ static void test_a_refusal_says_how_long_to_wait(void **state)
     assert_non_null(strstr(status.message, " 2 s"));
 }
 
+/* Each thread reads the clock before it takes the lock. */
+static void test_a_failure_that_is_noted_out_of_order_keeps_the_count(void **state)
+{
+    fail_times("192.0.2.1", "ann", 9);
+    now_ns--;
+    fail_times("192.0.2.1", "ann", 1);
+    assert_false(allows("192.0.2.1", "ann"));
+}
+
 static void test_other_users_and_addresses_are_not_locked_out(void **state)
 {
     fail_times("192.0.2.1", "ann", 10);
@@ -124,6 +133,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_the_lock_starts_at_the_tenth_failure_and_doubles_up_to_15_minutes),
         TEST(test_a_refusal_says_how_long_to_wait),
+        TEST(test_a_failure_that_is_noted_out_of_order_keeps_the_count),
         TEST(test_other_users_and_addresses_are_not_locked_out),
         TEST(test_an_ipv6_address_counts_for_its_64_bit_prefix),
         TEST(test_a_success_or_a_quiet_day_resets_the_count),
