@@ -173,8 +173,13 @@ static int set_up(void **state)
     snprintf(endpoint, sizeof(endpoint), "http://127.0.0.1:%u", server.port);
     CHECK(pthread_create(&server.thread, NULL, accept_connections, NULL) == 0);
     const struct s3_options options = {
-        endpoint, "b",  "us-east-1", "", *state != NULL ? *(uint32_t *)*state : 3600000,
-        true,     false};
+        .endpoint = endpoint,
+        .bucket = "b",
+        .region = "us-east-1",
+        .prefix = "",
+        .patience_ms = *state != NULL ? *(uint32_t *)*state : 3600000,
+        .is_quiet = true,
+    };
     return s3_create(&options, create_secrets("FIRST"), &s3);
 }
 
