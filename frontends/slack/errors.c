@@ -19,6 +19,7 @@ static const struct slack_error errors[] = {
     {"FILE_QUOTA", "storage_limit_reached"},
     {"FILE_TOO_LARGE", "file_upload_size_restricted"},
     {"FORBIDDEN", "missing_scope"},
+    {"MEMBER_DISABLED", "user_disabled"},
     {"NOT_AUTHOR", "restricted_action"},
     {"NOT_MEMBER", "not_in_channel"},
     {"NOT_PRIVATE", "method_not_supported_for_channel_type"},

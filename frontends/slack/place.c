@@ -78,6 +78,22 @@ static const Raftogram__V1__ListChannelsResponse *listed(struct exchange *exchan
     return list;
 }
 
+static bool is_namesake(const struct slack_place *place, const Raftogram__V1__Channel *channel)
+{
+    return !channel->is_direct && strcasecmp(channel->name, place->name) == 0;
+}
+
+static void refuse_ambiguous(struct exchange *exchange)
+{
+    struct slack_place *place = exchange->owner;
+    slack_place_finish(place);
+    place->has_namesakes = true;
+    exchange->status = (struct dispatch_status){0};
+    dispatch_status_set(&exchange->status, DISPATCH_NOT_FOUND, "CHANNEL_NOT_FOUND",
+                        "the name is ambiguous, since it fits several channels: use the C or G id");
+    exchange_end(exchange);
+}
+
 /* Anybody can give a channel any name, so one that several have finds none. */
 static void on_named(struct exchange *exchange)
 {
@@ -89,18 +105,64 @@ static void on_named(struct exchange *exchange)
         return;
     }
     for (size_t i = 0; i < list->n_channels; i++) {
-        if (!list->channels[i]->is_direct &&
-            strcasecmp(list->channels[i]->name, place->name) == 0) {
+        if (is_namesake(place, list->channels[i])) {
             found = list->channels[i];
             count++;
         }
     }
-    place->has_namesakes = count > 0;
     if (count == 1 && !list->has_more) {
         take_channel(exchange, found);
+    } else if (count > 0 || (list->has_more && place->is_destination)) {
+        refuse_ambiguous(exchange);
     } else {
         miss_channel(exchange);
     }
+}
+
+static exchange_step on_own;
+
+/* Anybody who may create a public channel can give it the name of a private one as its id, and
+ * would get what is meant for that one. This searches only what the caller has joined. */
+static void search_own(struct exchange *exchange, const char *after_id)
+{
+    struct slack_place *place = exchange->owner;
+    Raftogram__V1__ListChannelsRequest search = RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__INIT;
+    search.joined_only = true;
+    search.query = place->name;
+    search.after_channel_id = unconst(after_id);
+    exchange_call(exchange, DISPATCH_LIST_CHANNELS, &search.base, on_own);
+}
+
+static void on_own(struct exchange *exchange)
+{
+    const struct slack_place *place = exchange->owner;
+    const Raftogram__V1__ListChannelsResponse *list = listed(exchange);
+    if (list == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < list->n_channels; i++) {
+        if (list->channels[i]->is_private && is_namesake(place, list->channels[i])) {
+            refuse_ambiguous(exchange);
+            return;
+        }
+    }
+    if (list->has_more && list->n_channels > 0) {
+        search_own(exchange, list->channels[list->n_channels - 1]->channel_id);
+    } else {
+        succeed(exchange, place->channel);
+    }
+}
+
+/* What was asked for by our id may be meant as a name. */
+static void take_listed(struct exchange *exchange, const Raftogram__V1__Channel *channel)
+{
+    struct slack_place *place = exchange->owner;
+    if (channel->is_private || exchange->channel_id == place->id) {
+        take_channel(exchange, channel);
+        return;
+    }
+    place->channel = (Raftogram__V1__Channel *)client_copy_message(&channel->base);
+    search_own(exchange, "");
 }
 
 static exchange_step on_listed;
@@ -123,7 +185,7 @@ static void on_listed(struct exchange *exchange)
         return;
     }
     if (list->n_channels > 0 && strcmp(list->channels[0]->channel_id, exchange->channel_id) == 0) {
-        take_channel(exchange, list->channels[0]);
+        take_listed(exchange, list->channels[0]);
     } else if (exchange->channel_id == place->id) {
         look_up_id(exchange, place->name);
     } else if (place->id[0] != '\0' || place->name[0] == '\0') {
@@ -171,6 +233,32 @@ static void on_direct(struct exchange *exchange)
     }
 }
 
+bool slack_may_open_direct(struct exchange *exchange)
+{
+    const Raftogram__V1__GetUsersResponse *found = exchange->response;
+    for (size_t i = 0; found != NULL && i < found->n_users; i++) {
+        if (found->users[i]->is_disabled) {
+            dispatch_status_set(&exchange->status, DISPATCH_FAILED_PRECONDITION, "MEMBER_DISABLED",
+                                "the user %s is disabled", found->users[i]->user_id);
+            return false;
+        }
+    }
+    return !client_is_transient(&exchange->status);
+}
+
+static void on_partner(struct exchange *exchange)
+{
+    struct slack_place *place = exchange->owner;
+    Raftogram__V1__OpenDirectRequest open = RAFTOGRAM__V1__OPEN_DIRECT_REQUEST__INIT;
+    open.user_ids = (char *[]){place->id};
+    open.n_user_ids = 1;
+    if (slack_may_open_direct(exchange)) {
+        exchange_call(exchange, DISPATCH_OPEN_DIRECT, &open.base, on_direct);
+    } else {
+        exchange_end(exchange);
+    }
+}
+
 void slack_find_destination(struct exchange *exchange, struct slack_place *place, const char *text)
 {
     begin_channel(exchange, place);
@@ -178,10 +266,8 @@ void slack_find_destination(struct exchange *exchange, struct slack_place *place
     text = text != NULL ? text : "";
     if (text[0] == '@' ? slack_read_user(bytes_of_text(text), place->id)
                        : slack_read_id(bytes_of_text(text), "U", place->id)) {
-        Raftogram__V1__OpenDirectRequest open = RAFTOGRAM__V1__OPEN_DIRECT_REQUEST__INIT;
-        open.user_ids = (char *[]){place->id};
-        open.n_user_ids = 1;
-        exchange_call(exchange, DISPATCH_OPEN_DIRECT, &open.base, on_direct);
+        exchange_then(exchange, on_partner);
+        lookup_users(exchange, (char *[]){place->id}, 1);
     } else {
         find_channel(exchange, place, text);
     }

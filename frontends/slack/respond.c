@@ -125,7 +125,8 @@ static void send_new(struct slack_call *call)
     } else {
         call->next = find_thread;
         call->may_fail = true;
-        slack_find_channel(&call->exchange, &response->place, shown_in(&response->interaction));
+        slack_find_channel(&call->exchange, &response->place,
+                           slack_id('C', shown_in(&response->interaction)).text);
     }
 }
 

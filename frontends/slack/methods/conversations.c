@@ -189,16 +189,28 @@ static void resume(struct slack_call *call)
     }
 }
 
+static void open_direct(struct slack_call *call)
+{
+    struct conversation *state = slack_state(call, &kind);
+    Raftogram__V1__OpenDirectRequest open = RAFTOGRAM__V1__OPEN_DIRECT_REQUEST__INIT;
+    open.user_ids = state->user_ids;
+    open.n_user_ids = state->user_count;
+    if (slack_may_open_direct(&call->exchange)) {
+        slack_request(call, DISPATCH_OPEN_DIRECT, &open.base, on_opened);
+    } else {
+        slack_fail_status(call);
+    }
+}
+
 static void start_open(struct slack_call *call)
 {
     if (slack_text(call, "channel")[0] != '\0') {
         find(call, resume);
     } else if (read_users(call, DIRECT_USERS_MAX, "users_list_not_supplied")) {
         struct conversation *state = slack_state(call, &kind);
-        Raftogram__V1__OpenDirectRequest open = RAFTOGRAM__V1__OPEN_DIRECT_REQUEST__INIT;
-        open.user_ids = state->user_ids;
-        open.n_user_ids = state->user_count;
-        slack_request(call, DISPATCH_OPEN_DIRECT, &open.base, on_opened);
+        call->next = open_direct;
+        call->may_fail = true;
+        lookup_users(&call->exchange, state->user_ids, state->user_count);
     }
 }
 
@@ -434,12 +446,10 @@ static void start_archive(struct slack_call *call)
     find_named(call, slack_text(call, "channel"), archive);
 }
 
-static const struct slack_error member_errors[] = {{"MEMBER_DISABLED", "user_disabled"}, {0}};
-
 const struct slack_method slack_conversations_methods[] = {
     {.name = "conversations.info", .start = start_info, .required = {"channel"}},
     {.name = "conversations.members", .start = start_members, .required = {"channel"}},
-    {.name = "conversations.open", .start = start_open, .errors = member_errors},
+    {.name = "conversations.open", .start = start_open},
     {.name = "conversations.create", .start = start_create},
     {.name = "conversations.join", .start = start_join, .required = {"channel"}},
     {.name = "conversations.leave", .start = start_leave, .required = {"channel"}},

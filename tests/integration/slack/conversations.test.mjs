@@ -21,7 +21,8 @@ let channelCount = 0;
 before(async () => {
   team = await (await Team.create({
     size: 1,
-    auth: '    maker: {channels: {"*": [read, send, create]}, conversations: [create]}',
+    auth: `    maker: {channels: {"*": [read, send, create]}, conversations: [create]}
+    sender: {channels: {"*": [send]}, conversations: [create]}`,
     extra: 'slack: {enabled: true}\nfiles: {quota: 1MiB}\nlimits: {max_payload_bytes: 512KiB}',
   })).start();
   [node] = team.cluster.nodes;
@@ -356,4 +357,42 @@ test('users are listed and found, and only an admin sees or finds an address', a
   assert.equal((await team.call(team.root, 'GetUsers', { userIds: ['cy', 'mailto:cy@example.org'] })).users.length, 1);
   for (const email of ['cy', 'zed@example.org']) assert.equal(await errorOf('users.lookupByEmail', { email }, 'boss'), 'users_not_found');
   for (const email of ['cy@example.org', 'zed@example.org']) assert.equal(await errorOf('users.lookupByEmail', { email }), 'missing_scope');
+});
+
+test('a public channel does not take the posts for a private one whose name is its id', async () => {
+  const createPrivate = async (name, memberIds) => (await team.call(ann, 'CreatePrivateChannel', { name, memberIds })).channel.channelId;
+  const post = (channel, as) => slack('chat.postMessage', { channel, text: 'secret' }, as);
+  const channelId = await createPrivate('Payroll', ['app']);
+  await createPrivate('payroll of old', ['plain']);
+  assert.equal((await post('#payroll')).channel, slackId('G', channelId));
+  await team.call(ann, 'CreateChannel', { channelId: 'payroll', name: 'other' });
+  for (const name of ['#payroll', 'payroll']) {
+    const refused = await post(name);
+    assert.equal(refused.error, 'channel_not_found');
+    assert.match(JSON.stringify(refused), /ambiguous/);
+  }
+  assert.deepEqual(textsOf(await slack('conversations.history', { channel: slackId('C', 'payroll') })), []);
+  for (const id of [slackId('G', channelId), channelId]) assert.equal((await post(id)).channel, slackId('G', channelId));
+  assert.equal((await slack('conversations.info', { channel: slackId('C', 'payroll') })).channel.is_private, false);
+  assert.equal((await post('#payroll', 'plain')).channel, slackId('C', 'payroll'));
+  assert.equal(await errorOf('conversations.create', { name: 'payroll' }), 'name_taken');
+  // A bot that cannot see the public channel could still send there.
+  await team.call(team.root, 'CreateBot', { userId: 'blind', roles: ['sender'] });
+  tokens.blind = (await team.call(team.root, 'CreateToken', { name: 'slack', userId: 'blind' })).token;
+  const own = await createPrivate('payroll', ['blind']);
+  assert.equal((await post('#payroll', 'blind')).channel, slackId('G', own));
+  await createPrivate('payroll', ['blind']);
+  assert.match(JSON.stringify(await post('#payroll', 'blind')), /channel_not_found.*ambiguous/);
+});
+
+test('no direct channel is opened with a disabled or erased user', async () => {
+  await team.join('gone');
+  const GONE = slackId('U', 'gone');
+  const errors = () => Promise.all([errorOf('chat.postMessage', { channel: GONE, text: 'a' }), errorOf('chat.postMessage', { channel: '@gone', text: 'a' }),
+    errorOf('conversations.open', { users: `${ANN},${GONE}` })]);
+  assert.deepEqual(await errors(), Array(3).fill(undefined));
+  for (const [method, more] of [['SetDisabled', { isDisabled: true }], ['EraseUser']]) {
+    await team.call(team.root, method, { userId: 'gone', ...more });
+    assert.deepEqual(await errors(), Array(3).fill('user_disabled'));
+  }
 });
