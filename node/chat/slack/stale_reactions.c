@@ -6,7 +6,10 @@
 #include "chat/records/record_type.h"
 #include "chat/slack/slack.h"
 
-#define GRACE_MS 60000 /* for a node whose idea of the time is behind the leader's */
+/* The minute is for a node whose idea of the time is behind the leader's. */
+#ifndef SLACK_REACTION_KEPT_MS
+#define SLACK_REACTION_KEPT_MS (SLACK_EVENT_MS + 60000)
+#endif
 
 struct search {
     struct chat *chat;
@@ -23,7 +26,7 @@ static int look(void *context, struct bytes key, struct bytes value)
     int rc = record_key_copy(key, &search->last);
     rc = rc == 0 ? RECORD_DECODE(slack_removed_reaction_record, value, &removed) : rc;
     rc = rc == 0 ? chat_find_recorded_channel(search->chat, removed.stored_id, &channel) : rc;
-    if (rc == 0 && (removed.time_ms + SLACK_EVENT_MS + GRACE_MS < search->now_ms ||
+    if (rc == 0 && (removed.time_ms + SLACK_REACTION_KEPT_MS < search->now_ms ||
                     removed.target < channel.first_sequence)) {
         command_trim_add(&search->keys, key);
     }

@@ -3,6 +3,10 @@
 #include "chat/slack/stale_reactions.h"
 #include "services/job_list.h"
 
+#ifndef SLACK_FORGET_INTERVAL_MS
+#define SLACK_FORGET_INTERVAL_MS 30000
+#endif
+
 static bool is_needed(struct chat *chat)
 {
     return chat_has_accounts(chat);
@@ -19,7 +23,7 @@ static int take_step(struct job_step *step)
 
 static const struct leader_job reactions_job = {
     .name = "forget_reactions",
-    .idle_ms = 30000,
+    .idle_ms = SLACK_FORGET_INTERVAL_MS,
     .busy_ms = 4,
     .state_size = sizeof(struct record_key),
     .is_needed = is_needed,

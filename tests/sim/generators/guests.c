@@ -39,11 +39,13 @@ static bool generate(void *model, struct team_draft *draft)
     const bool is_guest =
         !team_has_flag(draft->state, person, ACCOUNT_IS_GUEST) || sim_one_in(sim, 2);
     const uint64_t now_ms = (uint64_t)SIM_EPOCH_MS + sim->now_ns / MS;
+    /* A broken clock may stay years behind, so that an end date never comes. */
+    const bool has_end = sim_one_in(sim, 4) && !sim->levels.has_broken_clock;
     const struct account_change change = {
         .operation = ACCOUNT_SET_GUEST,
         .options = is_guest ? ACCOUNT_WITH_GUEST : 0,
         .user_id = team_person_id(person),
-        .until_ms = sim_one_in(sim, 4) ? now_ms + sim_below(sim, 1000) : 0,
+        .until_ms = has_end ? now_ms + sim_below(sim, 1000) : 0,
         .is_extended = true,
         .is_of_guests = true,
         .channels = buf_bytes(&draft->payload),

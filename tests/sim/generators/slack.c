@@ -55,12 +55,27 @@ static bool generate_ticket(struct team_draft *draft)
     return true;
 }
 
+/* Once a bot has connected, deleting a message again leaves a record for `forget_reactions`. */
+static bool generate_deletion(struct team_draft *draft)
+{
+    const struct channel_info *channel = &draft->state->channels[draft->channel];
+    draft->command.kind = COMMAND_SEND_MESSAGE;
+    draft->command.message_kind = MESSAGE_DELETE;
+    draft->command.is_moderator = true;
+    draft->command.target_sequence = channel->first_sequence;
+    return channel->first_sequence != 0 && channel->first_sequence <= channel->last_sequence;
+}
+
 static bool generate(void *context, struct team_draft *draft)
 {
     const struct model *model = context;
     const int bot = (int)sim_below(draft->sim, TEAM_BOTS);
     if (!draft->state->has_bot[bot] || sim_one_in(draft->sim, 3)) {
         return generate_ticket(draft);
+    }
+    if (model->holders[bot] != 0 && draft->person != TEAM_NONE && draft->channel != TEAM_NONE &&
+        sim_one_in(draft->sim, 2)) {
+        return generate_deletion(draft);
     }
     struct slack_item item = {.bot_id = team_bot_id(bot), .holder = model->holders[bot]};
     if (item.holder == 0 || draft->channel == TEAM_NONE || sim_one_in(draft->sim, 4)) {
@@ -150,7 +165,7 @@ static void compare(const void *context, const struct team_replica *replica)
 }
 
 const struct generator slack_generator = {
-    .weight = 6,
+    .weight = 8,
     .model_bytes = sizeof(struct model),
     .generate = generate,
     .follow = follow,
