@@ -245,8 +245,8 @@ const struct verb verb_app = {
         "but an app may set its own commands.\n"
         "\n"
         "Examples:\n"
-        "  (umask 077; raftogramctl app add deploybot -name Deploy > deploybot.env)\n"
-        "  raftogramctl app set deploybot \"deploy:SERVICE:Deploys a service\" rollback\n",
+        "  (umask 077; raftogramctl app add deployer -name Deploy > deployer.env)\n"
+        "  raftogramctl app set deployer \"deploy:SERVICE:Deploys a service\" rollback\n",
     .operands_min = 1,
     .operands_max = ARGUMENTS_OPERANDS_MAX,
     .options = OPTION(NAME) | OPTION(ROLES) | OPTION(TTL),
