@@ -13,7 +13,7 @@
 
 #define ARGUMENTS_TIMEOUT_MS_DEFAULT 5000
 #define ARGUMENTS_OPERANDS_MAX 52 /* app set, a bot and its 50 commands */
-#define ARGUMENTS_FILES_MAX 10 /* of one message */
+#define ARGUMENTS_FILES_MAX 10    /* of one message */
 
 /* The values of a flag that may be repeated, each of the form FROM=TO. */
 struct mappings {

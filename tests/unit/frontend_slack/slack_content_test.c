@@ -72,15 +72,19 @@ static void test_a_simple_button_is_stored_as_it_is(void **state)
 
 static void test_block_ids_and_repeated_action_ids_come_back(void **state)
 {
-    static const char blocks[] = "[" ACTIONS(",'block_id':'row1'", "{'type':'button','action_id':'"
-                                                                   "ok','value':'1','text':{'type':"
-                                                                   "'plain_text','text':'A','emoji'"
-                                                                   ":true}}") "," ACTIONS(
-        ",'block_id':'row2'",
-        "{'type':'button','action_id':'ok','style':'danger','text':{'type':'plain_text','text':'B',"
-        "'emoji':true}}") "," ACTIONS(",'block_id':'buttons'",
-                                      "{'type':'button','action_id':'odd','value':'slack:[]','text'"
-                                      ":{'type':'plain_text','text':'C','emoji':true}}") "]";
+    static const char blocks[] = "[" ACTIONS(
+        ",'block_id':'row1'",
+        "{'type':'button','action_id':'"
+        "ok','value':'1','text':{'type':"
+        "'plain_text','text':'A','emoji'"
+        ":true}}") "," ACTIONS(",'block_id':'row2'",
+                               "{'type':'button','action_id':'ok','style':'danger','text':{'type':'"
+                               "plain_text','text':'B',"
+                               "'emoji':true}}") "," ACTIONS(",'block_id':'buttons'",
+                                                             "{'type':'button','action_id':'odd','"
+                                                             "value':'slack:[]','text'"
+                                                             ":{'type':'plain_text','text':'C','"
+                                                             "emoji':true}}") "]";
     struct buf body = {0};
     buf_printf(&body, "{'blocks':%s}", blocks);
     assert_string_equal(read_content(buf_text(&body)), "");
