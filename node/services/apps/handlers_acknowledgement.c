@@ -1,5 +1,6 @@
 /* GetInteraction: whether a bot has acknowledged a command or a press. It has no record of its own,
  * but follows from the position that the bot keeps in the direct channel. */
+#include "base/clock.h"
 #include "base/errors.h"
 #include "chat/accounts/account.h"
 #include "chat/messages/content.h"
@@ -7,12 +8,13 @@
 #include "chat/records/record_queries.h"
 #include "chat/slack/slack.h"
 #include "dispatch/handler.h"
+#include "driver/requests/clocks.h"
 #include "services/apps/apps.h"
 
 /* Errors: also ERR_NOT_FOUND, unless that message is an interaction of this person. Nobody can thus
  * ask how far another person has read. */
 static int find_own(struct chat *chat, const struct channel_info *channel, uint64_t sequence,
-                    struct bytes user_id)
+                    struct bytes user_id, uint64_t *time_ms)
 {
     const struct channel_key key = channel_key_of(channel);
     struct content content;
@@ -25,6 +27,7 @@ static int find_own(struct chat *chat, const struct channel_info *channel, uint6
     const bool is_own =
         message_extras_begin_with(message_extras(content.original), EXTRA_INTERACTION) &&
         bytes_equal(message_author_id(content.original), user_id);
+    *time_ms = (uint64_t)content.original->timestamp_ms;
     content_finish(&content);
     return is_own ? 0 : ERR_NOT_FOUND;
 }
@@ -46,29 +49,44 @@ static int find_bot(struct chat *chat, const struct channel_info *channel, struc
 
 static bool has_passed(const struct slack_position *position, uint64_t sequence)
 {
-    const struct bytes list = position->unacknowledged;
-    for (size_t at = 0; at + sizeof(uint64_t) <= list.size; at += sizeof(uint64_t)) {
-        if (load_u64((const uint8_t *)list.data + at) == sequence) {
+    struct bytes list = position->unacknowledged;
+    for (uint64_t listed = 0; slack_list_next(&list, &listed);) {
+        if (listed == sequence) {
             return false;
         }
     }
     return sequence <= position->sequence;
 }
 
-/* A library moves the bot's read mark, and Socket Mode its position. */
-static int ask_positions(struct chat *chat, uint64_t life, struct bytes bot_id, uint64_t sequence,
-                         bool *is_acknowledged)
+/* By the clock of Socket Mode. */
+static bool may_have_expired(const struct dispatch *dispatch, uint64_t time_ms)
 {
+    struct node_status node;
+    node_get_status(dispatch->node, &node);
+    const int64_t now_ms = node.log_time_ms != 0 ? node.log_time_ms : clock_wall_ms(clock_system());
+    return time_ms + SLACK_INTERACTION_MS < (uint64_t)now_ms + NODE_CLOCK_REPORT_NS / NS_PER_MS;
+}
+
+/* A library moves the bot's read mark, and Socket Mode its position. That also passes what has
+ * expired, and what is from before the bot's first connection. */
+static int ask_positions(const struct dispatch *dispatch, uint64_t life, struct bytes bot_id,
+                         uint64_t sequence, uint64_t time_ms, bool *is_acknowledged)
+{
+    struct chat *chat = dispatch->chat;
     const struct reader_key bot = reader_key_of(bot_id);
     struct buf memory = {0};
+    struct slack_lease lease;
     struct slack_position position;
     int rc = chat_read_record(chat, record_of_reader(life, bot_id), &memory);
     *is_acknowledged =
         rc == 0 && memory.size == sizeof(uint64_t) && load_u64(memory.data) >= sequence;
-    if (rc == 0 && !*is_acknowledged) {
-        rc = CHAT_READ(chat, &memory, &position, slack_position_record, life, &bot,
-                       SLACK_LANE_INTERACTIONS);
-        *is_acknowledged = rc == 0 && has_passed(&position, sequence);
+    if (rc == 0 && !*is_acknowledged && !may_have_expired(dispatch, time_ms)) {
+        rc = CHAT_READ(chat, &memory, &lease, slack_lease_record, &bot);
+        if (rc == 0 && time_ms >= lease.first_ms) {
+            rc = CHAT_READ(chat, &memory, &position, slack_position_record, life, &bot,
+                           SLACK_LANE_INTERACTIONS);
+            *is_acknowledged = rc == 0 && has_passed(&position, sequence);
+        }
     }
     buf_finish(&memory);
     return rc;
@@ -95,11 +113,12 @@ static void get_read(struct work *work)
     struct buf memory = {0};
     struct bytes bot_id = {0};
     bool is_acknowledged = false;
-    int rc = find_own(chat, &channel, request->sequence, user_id);
+    uint64_t time_ms = 0;
+    int rc = find_own(chat, &channel, request->sequence, user_id, &time_ms);
     rc = rc == 0 ? find_bot(chat, &channel, user_id, &memory, &bot_id) : rc;
     if (rc == 0) {
-        rc = ask_positions(chat, channel_info_life(&channel), bot_id, request->sequence,
-                           &is_acknowledged);
+        rc = ask_positions(work->dispatch, channel_info_life(&channel), bot_id, request->sequence,
+                           time_ms, &is_acknowledged);
     }
     buf_finish(&memory);
     if (rc == ERR_NOT_FOUND || rc == ERR_TRIMMED) {

@@ -24,6 +24,7 @@ const sayAll = (who, channelId, texts) => call(who, 'SendMessages', { messages: 
 const history = async (who, channelId) => (await team.connect(node, users[who], 'ReadHistory', { channelId, encoding: 'text' })).messages;
 const ts = async (channelId, sequence) => tsOf((await history('ann', channelId)).find((row) => row.sequence === String(sequence)));
 const read = (name) => metric(node, `raftogram_${name}`, users.root);
+const hasAcknowledged = async ({ channelId, sequence }) => (await call('ann', 'GetInteraction', { channelId, sequence })).isAcknowledged;
 const numbered = (count) => Array.from({ length: count }, (_, i) => `m${i}`);
 
 /** Compares only the members that `expected` has, at every level. */
@@ -231,6 +232,19 @@ test('a command and a press are answered by their acknowledgements, and are no m
   assert.equal(socket.texts('message').length, 2);
 });
 
+test('an interaction is not acknowledged by a later one, or by the first connection', async (t) => {
+  const id = await addBot('picky');
+  const run = (text) => call('ann', 'RunCommand', { channelId: id, name: id, text });
+  const early = await run('early');
+  const socket = await connect(t, id, { acks: ({ payload }) => payload?.text !== 'ignored' });
+  await say('ann', id, 'connected');
+  await socket.withText('message', 'connected');
+  const [ignored, taken] = [await run('ignored'), await run('taken')];
+  await until('the acknowledgement', () => hasAcknowledged(taken));
+  assert.deepEqual([await hasAcknowledged(early), await hasAcknowledged(ignored)], [false, false]);
+  await leave(socket);
+});
+
 test('a flood that is not acknowledged holds up no command, mention or other channel', async (t) => {
   const id = await addBot('flood');
   const direct = (await call('ann', 'OpenDirect', { userIds: [id] })).channel.channelId;
@@ -303,7 +317,7 @@ test('a rate limit slows events down, and loses none', async (t) => {
 test('a command expires after 5 minutes and an event after a day, and both are counted', async (t) => {
   const id = await addBot('late');
   await leave(await connect(t, id));
-  await call('ann', 'RunCommand', { channelId: id, name: id });
+  const command = await call('ann', 'RunCommand', { channelId: id, name: id });
   await say('ann', id, '@late');
   for (const [aheadMs, kinds, expired] of [[6 * 60_000, ['app_mention', 'message'], 1], [DAY_MS + 60_000, [], 2]]) {
     // A running node does not believe a jump of a day.
@@ -316,6 +330,7 @@ test('a command expires after 5 minutes and an event after a day, and both are c
     await socket.close();
     await until('the end of the lease', async () => await read('slack_leases') === 0);
     assert.deepEqual(socket.envelopes.map(kindOf).sort(), kinds);
+    assert.equal(await hasAcknowledged(command), false);
   }
   await node.process.event('slack_events_expired', { bot: id });
 });
