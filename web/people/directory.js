@@ -48,6 +48,8 @@ class Directory {
   #loading = null;
   /** @type {Set<() => void>} */
   #listeners = new Set();
+  /** @type {Set<string>} for a guest, whom GetUsers does not tell who is a bot */
+  #appIds = new Set();
   ownUserId = '';
 
   get client() { return this.#client; }
@@ -85,7 +87,7 @@ class Directory {
     const showsId = user === null ? withoutControls(userId) !== userId : this.#needsId(user, entry);
     const lacksAccount = this.lacksAccount(userId) && userId !== this.ownUserId;
     const state = user?.isErased ? 'Erased' : user?.isDisabled ? 'Disabled' : '';
-    return { name, showsId, isBot: user?.isBot ?? false, isGuest: user?.isGuest ?? false, state, lacksAccount };
+    return { name, showsId, isBot: user?.isBot || this.#appIds.has(userId), isGuest: user?.isGuest ?? false, state, lacksAccount };
   }
 
   /**
@@ -245,8 +247,10 @@ class Directory {
     while (this.#due.size > 0) {
       const userIds = [...this.#due].slice(0, BATCH_MAX);
       for (const userId of userIds) this.#due.delete(userId);
+      const hasNew = userIds.some((userId) => !this.account(userId));
       try {
         this.learn((await client.call('GetUsers', { userIds }, { timeoutMs: LOAD_MS })).users);
+        if (hasNew && this.account(this.ownUserId)?.isGuest) this.#loadApps(client);
       } catch {
         break; // the next poll or connection asks again
       }
@@ -254,6 +258,14 @@ class Directory {
       if (this.#due.size > 0) await new Promise((done) => { setTimeout(done, BATCH_PAUSE_MS); });
     }
     this.#loading = null;
+  }
+
+  /** @param {Client} client */
+  async #loadApps(client) {
+    const listed = await client.call('ListCommands', { withApps: true }, { retry: true }).catch(() => null);
+    if (!listed) return; // the next new name asks again
+    this.#appIds = new Set(listed.apps?.botIds);
+    this.#notify();
   }
 
   // An author without an account, such as the subject of a JWT, can be imitated too.

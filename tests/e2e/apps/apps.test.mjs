@@ -217,6 +217,7 @@ test('a guest sees a private answer, and an acknowledgement is a response', asyn
   await gone(page, '.is-command');
   await bot.send({ channelId: direct.channelId, text: 'Not allowed', aboutChannelId: channelId });
   await see(page, '.is-private', 'Not allowed');
+  await see(page, '.is-private .name-bot', 'Bot');
 });
 
 test('a command is chosen and sent by touch', async () => {
