@@ -17,6 +17,8 @@ const failureNotice = "That did not work. Please try again, or tell the people w
 
 const registerPause = 250 * time.Millisecond
 
+const servedKey = "raftogram.serve" // a preference, whose value is the bot's ID
+
 // Command is a slash command of an [App].
 type Command struct {
 	Name        string // without a slash
@@ -31,7 +33,7 @@ type App struct {
 	Commands []Command
 	OnPress  func(context.Context, *Invocation) error
 
-	// OnMessage gets what a [Consumer] with Inbox and Direct would. Do not run one of those beside the app.
+	// OnMessage gets what a [Consumer] with Inbox and Direct would. Such a consumer fails with SERVED_BY_APP.
 	OnMessage func(context.Context, *Delivery) error
 
 	// OnError is told when a handler has returned an error or panicked. The default logs it.
@@ -80,6 +82,36 @@ func (c *Client) register(ctx context.Context, request *pb.SetCommandsRequest) e
 			return contextError(ctx, nil)
 		}
 	}
+}
+
+// claimMarks tells all other consumers that the bot's read marks are the position of an app.
+func (k *consumer) claimMarks(ctx context.Context) error {
+	return persist(ctx, func() error {
+		_, err := k.client.messenger.SetPreference(ctx, &pb.SetPreferenceRequest{Key: servedKey, Value: k.Name})
+		return err
+	})
+}
+
+// refuseIfServed asks the cluster, because the app may run in another process, or be down.
+func (k *consumer) refuseIfServed(ctx context.Context) error {
+	if k.app != nil || !k.hasAccount {
+		return nil
+	}
+	var list *pb.ListPreferencesResponse
+	err := persist(ctx, func() (err error) {
+		list, err = k.client.messenger.ListPreferences(ctx, &pb.ListPreferencesRequest{})
+		return err
+	})
+	if err != nil && !slices.Contains(noAccounts, asError(err).Code) {
+		return err
+	}
+	for _, preference := range list.GetPreferences() {
+		if preference.Key == servedKey && preference.Value == k.Name {
+			return &Error{Code: codes.FailedPrecondition, Reason: "SERVED_BY_APP", Message: fmt.Sprintf(
+				"%q is run by Serve, and this consumer would mark its commands as read: use App.OnMessage instead", k.Name)}
+		}
+	}
+	return nil
 }
 
 // handle returns an error only if the app must end, with the message unfinished.

@@ -154,6 +154,14 @@ func (c *Client) consume(ctx context.Context, settings Consumer, handler func(co
 	if err := k.findAccount(ctx); err != nil {
 		return err
 	}
+	if app != nil {
+		err = k.claimMarks(ctx)
+	} else if k.Channel == "" {
+		err = k.refuseIfServed(ctx)
+	}
+	if err != nil {
+		return err
+	}
 	if k.FromNow {
 		if err := k.skipBacklog(ctx); err != nil {
 			return err
@@ -174,11 +182,13 @@ func (c *Client) consume(ctx context.Context, settings Consumer, handler func(co
 	return err
 }
 
+// noAccounts are the responses where there are no accounts, or none for this caller.
+var noAccounts = []codes.Code{codes.FailedPrecondition, codes.InvalidArgument, codes.PermissionDenied, codes.Unimplemented}
+
 // findAccount learns whether stored mentions can name the reader, since they name only accounts.
 func (k *consumer) findAccount(ctx context.Context) error {
 	found, err := pb.NewAccountsClient(k.client).GetUsers(ctx, &pb.GetUsersRequest{UserIds: []string{k.Name}})
-	refusals := []codes.Code{codes.FailedPrecondition, codes.InvalidArgument, codes.PermissionDenied, codes.Unimplemented}
-	if err != nil && !slices.Contains(refusals, asError(err).Code) {
+	if err != nil && !slices.Contains(noAccounts, asError(err).Code) {
 		return err
 	}
 	k.hasAccount = len(found.GetUsers()) > 0
@@ -239,6 +249,11 @@ func (k *consumer) deliver(ctx context.Context, delivery *Delivery, at place) er
 	firstID, err := k.firstID(ctx, at.channel)
 	if err != nil {
 		return err
+	}
+	if delivery.Interaction != nil || k.Inbox && privateID.MatchString(at.channel) {
+		if err := k.refuseIfServed(ctx); err != nil {
+			return err
+		}
 	}
 	delivery.consumer, delivery.place, delivery.firstID = k, at, firstID
 	sequence := delivery.Sequence

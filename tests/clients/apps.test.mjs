@@ -127,6 +127,28 @@ describe('apps', () => {
       await doomed.kill();
     }
   });
+
+  scene.test('no consumer marks the commands of an app as read', async (driver) => {
+    const [ann, channel] = [await scene.connect(driver), await scene.channel()];
+    for (const kind of [{}, { inbox: true }, { inbox: true, direct: true }]) {
+      const bot = await createApp(driver);
+      const connect = () => scene.connect(driver, { subject: bot.subject, token: bot.token });
+      const early = bot.start('consume', kind);
+      await ann.send({ channel, text: `@${bot.subject} first` });
+      await early.received(`@${bot.subject} first`);
+
+      const app = await serve(bot, await connect(), { idle: [] });
+      const headers = { authorization: `Bearer ${bot.token}` };
+      await app.until('its claim', async () => (await scene.stock.call(scene.stock.stubs.find((stub) => stub.ListPreferences), 'ListPreferences', {}, { metadata: headers })).preferences.length === 1);
+      await app.cancel();
+      const { channel: direct } = await ann.call('runCommand', { channel, name: `${bot.subject}-idle`, text: 'waiting' });
+      await ann.send({ channel: direct, text: `@${bot.subject} chat` });
+      for (const consumer of [early, bot.start('consume', { ...kind, fromNow: true })]) assertError(await consumer.error(), { reason: 'SERVED_BY_APP' });
+      const next = await serve(bot, await connect(), { idle: [] });
+      await next.until('the command', () => invocations(next).at(-1)?.text === 'waiting');
+      await next.cancel();
+    }
+  });
 });
 
 describe('apps in an outage', () => {

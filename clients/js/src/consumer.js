@@ -23,6 +23,7 @@ import { persist } from './waiting.js';
 
 const REPLY_ID_BYTES = 16;
 const PRIVATE_ID = /^pv[0-9a-f]{32}$/;
+const SERVED_KEY = 'raftogram.serve'; // a preference, whose value is the bot's id
 const FIRST_IDS_MAX = 1024;
 // What GetUsers responds where there are no accounts, or none for this caller. The last is JSON-RPC's unknown method.
 const NO_ACCOUNTS = [Status.FAILED_PRECONDITION, Status.INVALID_ARGUMENT, Status.PERMISSION_DENIED, Status.UNIMPLEMENTED, -32601];
@@ -104,6 +105,19 @@ export class Consumer {
     if (this.#options.inbox && !this.#hasAccount) throw invalidError(`"${this.#name}" has no account, and so no inbox`);
   }
 
+  // An app keeps its position in the bot's read marks. It may run in another process, or be down.
+  async #refuseIfServed() {
+    if (this.#openApp || !this.#hasAccount) return;
+    const { preferences = [] } = await persist(() => this.#call('ListPreferences', {}, this.#controller.signal)).catch((error) => {
+      if (!(error instanceof RpcError && NO_ACCOUNTS.includes(error.code))) throw error;
+      return {};
+    });
+    if (preferences.some((/** @type {{key: string, value: string}} */ { key, value }) => key === SERVED_KEY && value === this.#name)) {
+      throw new ConnectionError(`"${this.#name}" is run by serve, and this consumer would mark its commands as read: give the app a handler of messages instead`,
+        Status.FAILED_PRECONDITION, 'SERVED_BY_APP');
+    }
+  }
+
   /**
    * Reply ids are made of the id that a channel has had first, so that they stay the same when it is made private.
    * @param {string} channelId of a private channel
@@ -150,7 +164,9 @@ export class Consumer {
         return cursor;
       },
     };
-    if (this.#options.inbox) return inbox(reader, await this.#openApp?.(reader));
+    const app = await this.#openApp?.(reader);
+    if (app) await persist(() => reader.call('SetPreference', { key: SERVED_KEY, value: reader.name }));
+    if (this.#options.inbox) return inbox(reader, app);
     return channelId === undefined ? allChannels(reader) : oneChannel(reader, channelId);
   }
 
@@ -168,8 +184,10 @@ export class Consumer {
       // Only this has a deadline. Once a node has responded, the consumer outlasts any outage.
       await this.#host.client.call('Discover', {}, { timeoutMs, signal: this.#controller.signal });
       await this.#findAccount();
+      if (this.#options.channelId === undefined) await this.#refuseIfServed();
       for await (const [place, message] of await this.#source()) {
         if (PRIVATE_ID.test(place.channelId) && !this.#firstIds.has(place.channelId)) await this.#findFirstId(place.channelId);
+        if (message.interaction || (this.#options.inbox && PRIVATE_ID.test(place.channelId))) await this.#refuseIfServed();
         if (isStopped()) break;
         // A loop that ends with break or an exception does not return here, so its message comes again.
         yield this.#delivery(place, message);

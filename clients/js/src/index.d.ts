@@ -156,7 +156,7 @@ export interface App {
   /** By name, without a slash. If it is given, it replaces the bot's registered commands. */
   commands?: Record<string, { hint?: string; description?: string; run(command: Invocation): unknown }>;
   onPress?(press: Invocation): unknown;
-  /** Gets what a consumer with `inbox` and `direct` would. Do not run one of those beside the app. */
+  /** Gets what a consumer with `inbox` and `direct` would. Such a consumer fails with SERVED_BY_APP. */
   onMessage?(message: Delivery): unknown;
   /** Is told when a handler has thrown. If it throws too, the app ends. Default: console.error(). */
   onError?(error: unknown, about: Invocation | Delivery): unknown;

@@ -133,7 +133,7 @@ class BaseApp(Generic[V, D, R]):
         return handler
 
     def on_message(self, handler: Callable[[D], R]) -> Callable[[D], R]:
-        """Decorates the handler of what a consumer with `inbox` and `direct` would get. Run none beside the app."""
+        """Decorates the handler of what a consumer with `inbox` and `direct` would get. Such a consumer is refused."""
         self._on_message = handler
         return handler
 

@@ -10,7 +10,7 @@ from typing import Self
 
 from grpc import StatusCode
 
-from raftogram._calls import call
+from raftogram._calls import MESSENGER, call
 from raftogram._cluster import DISCOVER, Cluster
 from raftogram._consumer_direct import Directs
 from raftogram._consumer_inbox import Inbox
@@ -23,6 +23,7 @@ from raftogram._messages import InboxItem, Kind, Message, Reason, fields_of, men
 from raftogram._process import INTERRUPTED_CLOSE_S
 from raftogram._retry import log
 from raftogram._sender import Future, Sender
+from raftogram.v1 import messaging_pb2 as pb
 from raftogram.v1.accounts_pb2 import GetUsersRequest, GetUsersResponse
 from raftogram.v1.cluster_pb2 import DiscoverRequest, DiscoverResponse
 from raftogram.v1.messaging_pb2 import Button, File
@@ -34,6 +35,7 @@ _NO_ACCOUNTS = (
     StatusCode.PERMISSION_DENIED,
     StatusCode.UNIMPLEMENTED,
 )
+_SERVED_KEY = "raftogram.serve"  # a preference, whose value is the bot's id
 
 
 def close_timeout(raised: BaseException | None) -> float | None:
@@ -193,6 +195,11 @@ class Intake(AsyncFeed[Message | Gap]):
             text = f"{name!r} has no account, and so no inbox"
             raise InvalidArgumentError(text, StatusCode.INVALID_ARGUMENT, "INVALID_FIELD")
         self._opened.add(self)
+        if self._lanes:
+            claim = pb.SetPreferenceRequest(key=_SERVED_KEY, value=name)
+            await call(cluster, MESSENGER + "SetPreference", claim, pb.SetPreferenceResponse, None)
+        elif channel_id is None:
+            await self._refuse_if_served(timeout)
         if channel_id is None:
             marks = self.marks
             directs = self._lanes(marks) if self._lanes else Directs(cluster, marks) if direct else None
@@ -204,9 +211,27 @@ class Intake(AsyncFeed[Message | Gap]):
             source = one_channel(cluster, self.marks, channel_id, from_now, timeout)
         async with contextlib.aclosing(source):
             async for batch in source:
-                for each in {item.channel_id for item in batch if isinstance(item, Message)}:
+                messages = [item for item in batch if isinstance(item, Message)]
+                for each in {message.channel_id for message in messages}:
                     await self.first_ids.learn(each, self.marks.cluster_id)
+                if messages and (inbox or any(message.interaction is not None for message in messages)):
+                    await self._refuse_if_served(None)
                 yield batch
+
+    async def _refuse_if_served(self, timeout: float | None) -> None:
+        """An app keeps its position in the bot's read marks. It may run in another process, or be down."""
+        if self._lanes or not self.marks.has_account:
+            return
+        name, path = self.marks.reader_id, MESSENGER + "ListPreferences"
+        try:
+            found = await call(self._cluster, path, pb.ListPreferencesRequest(), pb.ListPreferencesResponse, timeout)
+        except Error as error:
+            if error.code in _NO_ACCOUNTS:
+                return
+            raise
+        if any(each.key == _SERVED_KEY and each.value == name for each in found.preferences):
+            text = f"{name!r} is run by serve, and this consumer would mark its commands as read: use App.on_message"
+            raise Error(text, StatusCode.FAILED_PRECONDITION, "SERVED_BY_APP")
 
 
 class AsyncConsumer:
