@@ -177,3 +177,11 @@ describe('docs/websocket.md', () => {
         .flatMap((argument) => captures(argument, /"(\w+)"/g))));
   });
 });
+
+test('no example adds an app under the id of an account of the demo', () => {
+  const taken = captures(read(join(ROOT, 'scripts/demo/company.txt')), /^(?:bot|person)\|([^|]+)/gm);
+  const added = [...currentPages(), ...filesBelow(join(ROOT, 'examples'), /\.md$/), ...filesBelow(join(ROOT, 'ctl'), /\.c$/)]
+    .flatMap((path) => captures(read(path), /raftogramctl app add ([a-z][\w-]*)/g));
+  assert.ok(taken.length > 0 && added.length > 0);
+  assert.deepEqual(added.filter((id) => taken.includes(id)), []);
+});
