@@ -110,7 +110,10 @@ static void on_named(struct exchange *exchange)
             count++;
         }
     }
-    if (count == 1 && !list->has_more) {
+    if (count == 1 && found->is_private && !place->has_sign) {
+        place->has_namesakes = true; /* a later public channel with this id would get its posts */
+        miss_channel(exchange);
+    } else if (count == 1 && !list->has_more) {
         take_channel(exchange, found);
     } else if (count > 0 || (list->has_more && place->is_destination)) {
         refuse_ambiguous(exchange);
@@ -153,11 +156,11 @@ static void on_own(struct exchange *exchange)
     }
 }
 
-/* What was asked for by our id may be meant as a name. */
+/* Behind "#", our id may be meant as a name. Without it, nobody can make an id ambiguous. */
 static void take_listed(struct exchange *exchange, const Raftogram__V1__Channel *channel)
 {
     struct slack_place *place = exchange->owner;
-    if (channel->is_private || exchange->channel_id == place->id) {
+    if (channel->is_private || !place->has_sign) {
         take_channel(exchange, channel);
         return;
     }
@@ -208,7 +211,8 @@ static void begin_channel(struct exchange *exchange, struct slack_place *place)
 static void find_channel(struct exchange *exchange, struct slack_place *place, const char *text)
 {
     const bool is_id = slack_read_id(bytes_of_text(text), "CGD", place->id);
-    text += text[0] == '#';
+    place->has_sign = text[0] == '#';
+    text += place->has_sign;
     if ((is_id || strlen(text) <= LOOKUP_ID_BYTES_MAX) && bytes_is_utf8(bytes_of_text(text))) {
         (void)snprintf(place->name, sizeof(place->name), "%s", text);
     }

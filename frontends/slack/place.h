@@ -15,6 +15,7 @@ struct slack_place {
     Raftogram__V1__StoredMessage *message; /* as it was stored; NULL: see slack_find_root() */
 
     char name[SLACK_ID_BYTES_MAX + 1];
+    bool has_sign; /* the name came with "#" */
     char id[LOOKUP_ID_BYTES_MAX + 1];
     struct slack_moment moment;
     uint64_t first; /* the first sequence of that second, or of a later one */

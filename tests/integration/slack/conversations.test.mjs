@@ -365,13 +365,11 @@ test('a public channel does not take the posts for a private one whose name is i
   const channelId = await createPrivate('Payroll', ['app']);
   await createPrivate('payroll of old', ['plain']);
   assert.equal((await post('#payroll')).channel, slackId('G', channelId));
+  assert.equal((await post('payroll')).error, 'channel_not_found');
   await team.call(ann, 'CreateChannel', { channelId: 'payroll', name: 'other' });
-  for (const name of ['#payroll', 'payroll']) {
-    const refused = await post(name);
-    assert.equal(refused.error, 'channel_not_found');
-    assert.match(JSON.stringify(refused), /ambiguous/);
-  }
+  assert.match(JSON.stringify(await post('#payroll')), /channel_not_found.*ambiguous/);
   assert.deepEqual(textsOf(await slack('conversations.history', { channel: slackId('C', 'payroll') })), []);
+  assert.equal((await post('payroll')).channel, slackId('C', 'payroll'));
   for (const id of [slackId('G', channelId), channelId]) assert.equal((await post(id)).channel, slackId('G', channelId));
   assert.equal((await slack('conversations.info', { channel: slackId('C', 'payroll') })).channel.is_private, false);
   assert.equal((await post('#payroll', 'plain')).channel, slackId('C', 'payroll'));
