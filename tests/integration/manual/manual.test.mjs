@@ -154,7 +154,8 @@ describe('docs/errors.md', () => {
 
   test('lists exactly the reasons that raftogram.js adds', () => {
     const daemon = reasonsOf(rowsOf('Reasons'));
-    const added = [...read(join(ROOT, 'web/raftogram.js')).matchAll(/Status\.(\w+),\s*'([A-Z_]+)'/g)]
+    const sources = ['web/raftogram.js', 'clients/js/src/consumer.js'].map((path) => read(join(ROOT, path)));
+    const added = [...sources.join('\n').matchAll(/Status\.(\w+),\s*'([A-Z_]+)'/g)]
       .filter(([, , reason]) => !daemon.includes(reason)).map(([, status, reason]) => `${reason} ${status}`);
     assert.ok(added.length > 0);
     assert.deepEqual(distinct(rowsOf('Reasons from raftogram.js').map(pairOf)), distinct(added));
