@@ -75,7 +75,7 @@ describe('calls to a follower', { concurrency: 4 }, () => {
     for (const [i, message] of sent.entries()) await client.send({ channel, id: `id${i}`, ...message });
     sent[1] = { target: 1, isDeleted: true };
     assert.deepEqual((await client.call('history', { channel })).map(({ files: _files, mentioned: _mentioned, ...message }) => message),
-      sent.map((message, i) => ({ channel, sequence: i + 1, author: client.subject, id: `id${i}`, kind: 'MESSAGE', ...message })));
+      sent.map((message, i) => ({ channel, sequence: i + 1, author: client.subject, id: `id${i}`, kind: 'MESSAGE', buttons: [], ...message })));
     assert.equal((await scene.stored(channel))[0], text);
   });
 
