@@ -121,6 +121,12 @@ bool records_get_account(struct record_access *records, struct bytes id, struct 
     return RECORDS_FIND(records, out, account_record, id);
 }
 
+bool records_is_erased(struct record_access *records, struct bytes id)
+{
+    struct account account;
+    return records_get_account(records, id, &account) && (account.flags & ACCOUNT_IS_ERASED) != 0;
+}
+
 uint64_t records_count_role(struct record_access *records, struct bytes role)
 {
     struct bytes value = records_get(records, RECORD_KEY(role_count_record, role));

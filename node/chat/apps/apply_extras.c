@@ -118,13 +118,6 @@ static struct bytes find_partner(const struct attended *at, struct bytes member)
                                          : (struct bytes){0};
 }
 
-static bool is_erased(const struct attended *at, struct bytes person)
-{
-    struct account account;
-    return account_is_id(person) && records_get_account(at->records, person, &account) &&
-           (account.flags & ACCOUNT_IS_ERASED) != 0;
-}
-
 /* The next message is this aside, or edits, deletes or reacts to it. A bot that has opened the
  * channel only for a private answer must not make it appear either. */
 static void keep_hidden(const struct attended *at, struct bytes extras, struct bytes author_id)
@@ -132,7 +125,7 @@ static void keep_hidden(const struct attended *at, struct bytes extras, struct b
     const bool is_answer = message_extras_begin_with(extras, EXTRA_ABOUT);
     const struct bytes person = is_answer ? find_partner(at, author_id) : author_id;
     if (person.size > 0 && ((is_answer && at->last_sequence == 0) || is_hidden(at, person)) &&
-        !is_erased(at, person)) {
+        !records_is_erased(at->records, person)) {
         extras_hide_channel(at, person);
     }
 }

@@ -20,13 +20,6 @@ struct step {
 
 /* ---- look-ups ---- */
 
-static bool is_erased(struct step *step, struct bytes id)
-{
-    struct account account;
-    return records_get_account(&step->records, id, &account) &&
-           (account.flags & ACCOUNT_IS_ERASED) != 0;
-}
-
 /* Returns the sequence of the entry with this id, which may be trimmed; 0: none. */
 static uint64_t find_entry(struct step *step, struct bytes id, struct client_id_digest *digest)
 {
@@ -112,7 +105,7 @@ static enum import_outcome add_message(struct step *step, const struct import_me
                             .payload = message->payload,
                             .mentions = message->mentions,
                             .file_ids = message->file_ids};
-    if (is_erased(step, message->author_id)) {
+    if (records_is_erased(&step->records, message->author_id)) {
         return IMPORT_AUTHOR_ERASED;
     }
     if (message->file_ids.size > 0 &&
@@ -139,7 +132,7 @@ static bool add_reaction(struct step *step, const struct message *target, struct
     if (find_entry(step, import_id_bytes(&id), &digest) != 0) {
         return true;
     }
-    if (is_erased(step, author_id) || step->records.rc != 0) {
+    if (records_is_erased(&step->records, author_id) || step->records.rc != 0) {
         return false;
     }
     const struct command entry = {.kind = COMMAND_SEND_MESSAGE,

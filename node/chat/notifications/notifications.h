@@ -73,13 +73,12 @@ struct notifications_change {
     uint64_t position_ms;
     struct bytes people; /* a list, by missed_mail_add() */
 };
-#define NOTIFICATIONS_PERSON_BYTES (sizeof(struct reader_key) + sizeof(struct missed_mail))
+#define NOTIFICATIONS_PERSON_BYTES (sizeof(struct missed_mail) + ACCOUNT_ID_BYTES_MAX)
 #define NOTIFICATIONS_PEOPLE_BYTES_MAX (NOTIFICATIONS_REPORTED_MAX * NOTIFICATIONS_PERSON_BYTES)
 
-void missed_mail_add(struct buf *list, const struct reader_key *reader,
-                     const struct missed_mail *mail);
+void missed_mail_add(struct buf *list, struct bytes user_id, const struct missed_mail *mail);
 /* Takes the next item from the front. Returns false at the end. */
-bool missed_mail_next(struct bytes *list, struct reader_key *reader, struct missed_mail *out);
+bool missed_mail_next(struct bytes *list, struct bytes *user_id, struct missed_mail *out);
 
 /* Appends the whole command. */
 void notifications_encode_command(const struct notifications_change *change, struct buf *out);

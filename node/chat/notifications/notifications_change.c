@@ -1,4 +1,5 @@
 /* The value of the command of notifications, its lists, and unsubscribe secrets. */
+#include "base/check.h"
 #include "base/errors.h"
 #include "chat/notifications/notifications.h"
 #include "chat/record_codec.h"
@@ -38,21 +39,24 @@ bool notification_hours_next(struct bytes *list, struct notification_hours *out)
     return at != NULL;
 }
 
-void missed_mail_add(struct buf *list, const struct reader_key *reader,
-                     const struct missed_mail *mail)
+void missed_mail_add(struct buf *list, struct bytes user_id, const struct missed_mail *mail)
 {
+    uint8_t padded[ACCOUNT_ID_BYTES_MAX] = {0};
+    CHECK(user_id.size <= sizeof(padded));
+    memcpy(padded, user_id.data, user_id.size);
     buf_append_u64(list, mail->done_ms);
     buf_append_u64(list, mail->planned_ms);
     buf_append_u64(list, mail->mailed_ms);
-    buf_append(list, reader, sizeof(*reader));
+    buf_append(list, padded, sizeof(padded));
 }
 
-bool missed_mail_next(struct bytes *list, struct reader_key *reader, struct missed_mail *out)
+bool missed_mail_next(struct bytes *list, struct bytes *user_id, struct missed_mail *out)
 {
     const uint8_t *at = take(list, NOTIFICATIONS_PERSON_BYTES);
     if (at != NULL) {
         *out = (struct missed_mail){load_u64(at), load_u64(at + 8), load_u64(at + 16)};
-        memcpy(reader, at + sizeof(*out), sizeof(*reader));
+        const char *id = (const char *)at + sizeof(*out);
+        *user_id = (struct bytes){id, strnlen(id, ACCOUNT_ID_BYTES_MAX)};
     }
     return at != NULL;
 }

@@ -47,13 +47,14 @@ static enum command_outcome stop_mail(struct record_access *records,
 static void advance(struct record_access *records, const struct notifications_change *change)
 {
     const struct missed_position position = {change->position_ms};
-    struct reader_key reader;
+    struct bytes user_id;
     struct missed_mail mail;
     if (change->key.size > 0 && records_get(records, RECORD_KEY(missed_key_record)).size == 0) {
         records_put(records, RECORD_KEY(missed_key_record), change->key);
     }
-    for (struct bytes rest = change->people; missed_mail_next(&rest, &reader, &mail);) {
-        if (records_get(records, RECORD_KEY(erased_reader_record, &reader)).size == 0) {
+    for (struct bytes rest = change->people; missed_mail_next(&rest, &user_id, &mail);) {
+        if (!records_is_erased(records, user_id)) {
+            const struct reader_key reader = reader_key_of(user_id);
             RECORDS_PUT(records, &mail, missed_mail_record, &reader);
         }
     }

@@ -91,7 +91,7 @@ int slack_note_deletion(struct chat *chat, const struct overlay_channel *channel
     const struct reader_key author =
         is_reaction ? reader_key_of(message_author_id(target)) : (struct reader_key){0};
     if (records_next(&records, RECORD_PREFIX(slack_lease_record), &lease, NULL) &&
-        records_get(&records, RECORD_KEY(erased_reader_record, &author)).size == 0) {
+        !(is_reaction && records_is_erased(&records, message_author_id(target)))) {
         const struct slack_removed_reaction removed = {.time_ms = records.now_ms,
                                                        .target = target->sequence,
                                                        .stored_id = channel_id(channel),

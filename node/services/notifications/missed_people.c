@@ -478,7 +478,7 @@ void missed_people_report(struct missed_people *people, struct buf *list)
     for (size_t i = 0; i < NOTIFICATIONS_REPORTED_MAX && !list_is_empty(&people->changed); i++) {
         struct list *link = list_pop_front(&people->changed);
         const struct person *person = LIST_ENTRY(link, struct person, change_link);
-        missed_mail_add(list, &person->reader, &person->mail);
+        missed_mail_add(list, bytes_of_text(person->user_id), &person->mail);
         list_push_back(&people->reported, link);
     }
 }

@@ -30,7 +30,6 @@ static bool generate(void *model, struct team_draft *draft)
 {
     struct sim *sim = draft->sim;
     const struct bytes id = team_person_id((int)sim_below(sim, TEAM_PEOPLE));
-    const struct reader_key reader = reader_key_of(id);
     struct notifications_change change = {.operation = 1 + sim_below(sim, 3), .user_id = id};
     uint8_t memory[NOTIFICATIONS_KEY_BYTES] = {(uint8_t)sim_below(sim, 256)};
     if (change.operation == NOTIFICATIONS_SET) {
@@ -46,7 +45,7 @@ static bool generate(void *model, struct team_draft *draft)
         }
         change.proof = (struct bytes){memory, ACCOUNT_KEY_BYTES};
     } else {
-        missed_mail_add(&draft->payload, &reader,
+        missed_mail_add(&draft->payload, id,
                         &(struct missed_mail){.done_ms = 1 + sim_below(sim, 1000)});
         change.people = buf_bytes(&draft->payload);
         change.position_ms = sim_below(sim, 4);

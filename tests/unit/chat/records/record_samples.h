@@ -239,11 +239,10 @@ static inline void samples_set_notifications(struct chat *chat)
 {
     static const uint8_t key[NOTIFICATIONS_KEY_BYTES] = {1};
     const struct bytes id = bytes_of_text("visitor");
-    const struct reader_key reader = reader_key_of(id);
     struct buf hours = {0};
     struct buf people = {0};
     notification_hours_add(&hours, &(struct notification_hours){1, 540, 1020});
-    missed_mail_add(&people, &reader, &(struct missed_mail){1, 2, 3});
+    missed_mail_add(&people, id, &(struct missed_mail){1, 2, 3});
     const struct notifications_change changes[] = {
         {.operation = NOTIFICATIONS_SET,
          .user_id = id,
