@@ -178,7 +178,7 @@ describe('wrong usage is exit code 2 and says what is wrong', () => {
 });
 
 describe('help teaches', () => {
-  const verbs = ['status', 'channels', 'channel', 'create', 'send', 'dm', 'history', 'tail', 'search', 'inbox', 'pin', 'file', 'hook', 'get', 'put', 'del', 'keys', 'transfer-leader', 'member', 'backup', 'verify', 'compact', 'upgrade', 'login', 'logout', 'whoami', 'totp', 'user', 'group', 'invite', 'mail', 'events', 'organization', 'notifications', 'import', 'token', 'init', 'completion', 'version', 'help'];
+  const verbs = ['status', 'channels', 'channel', 'create', 'send', 'dm', 'history', 'tail', 'search', 'inbox', 'pin', 'file', 'hook', 'app', 'get', 'put', 'del', 'keys', 'transfer-leader', 'member', 'backup', 'verify', 'compact', 'upgrade', 'login', 'logout', 'whoami', 'totp', 'user', 'group', 'invite', 'mail', 'events', 'organization', 'notifications', 'import', 'token', 'init', 'completion', 'version', 'help'];
   test('the overview names every verb and the exit codes', async () => {
     for (const args of [['-h'], ['--help'], ['help']]) {
       const { text } = await succeed(args);
@@ -192,7 +192,7 @@ describe('help teaches', () => {
     for (const [verb, own] of flags) {
       const { text } = await succeed([verb, '-h']);
       // The parts of these verbs have flags of their own, which stand beside them.
-      const hasParts = ['channel', 'send', 'backup', 'login', 'totp', 'user', 'group', 'invite', 'import', 'token', 'init'].includes(verb);
+      const hasParts = ['app', 'channel', 'send', 'backup', 'login', 'totp', 'user', 'group', 'invite', 'import', 'token', 'init'].includes(verb);
       const usage = hasParts ? text.split('Examples:')[0] : text.split('\n')[0];
       const pattern = hasParts ? /(?<!raftogram)[\s[](-[a-z][a-z\d-]*)/g : /[[|](-[a-z-]+)/g;
       for (const [, flag] of usage.matchAll(pattern)) own.add(flag.slice(1));
