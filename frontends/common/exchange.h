@@ -18,6 +18,9 @@ struct exchange {
     bool reads_here;
     bool waits_for_rate; /* a call is also repeated after RATE_LIMITED */
     bool needs_capacity; /* the next attempt is not repeated after OVERLOADED; it clears this */
+    /* A read whose response finds no memory is not repeated: chains that hold memory would wait for
+     * each other. */
+    bool holds_pages;
     /* The result of the last call. */
     struct dispatch_status status;
     void *response; /* the method's output, until the next call; NULL: it has failed */

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 
 #define PATIENCE_NS (DISPATCH_DEADLINE_MAX_MS * NS_PER_MS) /* of each call to dispatch */
+#define SMALL_BYTES_MAX (64u << 10)
+#define ROOM_PART 8 /* of limits.memory, at most: even the largest page must fit */
 
 struct slack_state {
     struct slack_state *next;
@@ -99,6 +101,22 @@ void slack_charge(struct slack_call *call, size_t size_bytes)
 {
     budget_take_over(call->session->host->memory, size_bytes);
     call->charged_bytes += size_bytes;
+}
+
+bool slack_has_room(struct slack_call *call, size_t size_bytes)
+{
+    struct budget *memory = call->session->host->memory;
+    const uint64_t bytes_max = memory->limit_bytes / ROOM_PART;
+    const uint64_t bytes = size_bytes < bytes_max ? size_bytes : bytes_max;
+    if (bytes <= SMALL_BYTES_MAX) {
+        return true;
+    }
+    if (!budget_take_for(memory, client_owner(call->session), BUDGET_BULK, bytes)) {
+        slack_fail(call, "ratelimited", "this node has no memory left for this caller");
+        return false;
+    }
+    budget_give(memory, bytes);
+    return true;
 }
 
 void *slack_state(struct slack_call *call, const struct slack_state_kind *kind)

@@ -136,6 +136,9 @@ json_t *slack_hold(struct slack_call *call, json_t *value);
 const char *slack_copy(struct slack_call *call, struct bytes text);
 /* Takes from the caller's share of the node's memory until the call ends. */
 void slack_charge(struct slack_call *call, size_t size_bytes);
+/* For a call without effects, before it turns a page into JSON of this size: dispatch has admitted
+ * only the page. False: the caller's share has no room, and the call has ended. */
+bool slack_has_room(struct slack_call *call, size_t size_bytes);
 
 /* ---- the result: response.c ---- */
 

@@ -4,6 +4,7 @@
  * move it. */
 #include "slack/call.h"
 #include "slack/messages.h"
+#include "slack/objects.h"
 #include "slack/place.h"
 
 #include <inttypes.h>
@@ -81,6 +82,9 @@ static void describe(struct slack_call *call)
         end_page(call);
         return;
     }
+    if (!slack_has_room(call, history->count * SLACK_OBJECT_BYTES + 4 * history->size_bytes)) {
+        return;
+    }
     history->messages.base_url = call->base_url;
     history->messages.channel = history->place.channel;
     history->messages.as_of = UINT64_MAX;
@@ -97,6 +101,7 @@ static void add(struct slack_call *call, struct history *history,
     if (copy != NULL) {
         history->entries[history->count++] = (Raftogram__V1__StoredMessage *)copy;
         history->size_bytes += size_bytes;
+        call->exchange.holds_pages = true;
         slack_charge(call, sizeof(*entry) + size_bytes);
     }
 }

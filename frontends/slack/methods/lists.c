@@ -49,6 +49,7 @@ static void read_page(struct slack_call *call, bool is_joined_only, slack_step *
     list.limit = listing->read_count == 0 ? (uint32_t)listing->limit + 1 : LIMIT_MAX;
     list.joined_only = is_joined_only;
     list.reader_id = is_joined_only ? listing->user_id : list.reader_id;
+    call->exchange.holds_pages = true;
     slack_request(call, DISPATCH_LIST_CHANNELS, &list.base, next);
 }
 
@@ -62,6 +63,11 @@ static void take_page(struct slack_call *call)
     const Raftogram__V1__ListChannelsResponse *page =
         listing->is_joined_only ? joined : call->exchange.kept;
     bool is_full = false;
+    const size_t count = page->n_channels < listing->limit ? page->n_channels : listing->limit;
+    if (!slack_has_room(call, count * SLACK_OBJECT_BYTES +
+                                  2 * protobuf_c_message_get_packed_size(&page->base))) {
+        return;
+    }
     for (size_t i = 0; i < page->n_channels; i++) {
         const Raftogram__V1__Channel *channel = page->channels[i];
         if (is_wanted(call, listing, channel)) {
