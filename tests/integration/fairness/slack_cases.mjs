@@ -15,7 +15,7 @@ async function itemOf(member, channelId, sequence) {
   return { channel: slackId('C', channelId), ts, timestamp: ts, message_ts: ts };
 }
 
-const isOk = ({ ok }) => ok;
+const isOk = (response) => response.ok || assert.fail(JSON.stringify(response));
 const constant = async () => ({ request: {}, check: isOk, calls: CALLS });
 
 /** The response repeats the blocks, most of which are not stored. */
@@ -35,7 +35,7 @@ const onOwnMessages = (fields) => async (member) => {
 /** Message 1 has a page of the largest edits, and the channel as many pins as it may have. */
 const onLargeMessage = (sequence, fields, error) => async (member) => ({
   request: { ...await itemOf(member, await largeMessages(member), sequence), ...fields },
-  check: (response) => response.error === error,
+  check: (response) => response.error === error || assert.fail(JSON.stringify(response).slice(0, 200)),
   calls: CALLS,
 });
 
@@ -68,7 +68,7 @@ const byUnknownName = async (member) => {
 const listOfLargeChannels = (method) => async (member) => {
   const ids = await largeChannels(member);
   if (method === 'users.conversations') await member.callAll('JoinChannel', ids.map((channelId) => ({ channelId })));
-  return { request: { limit: 1000 }, check: (page) => assert.ifError(page.error) ?? page.response_metadata.next_cursor, calls: CALLS };
+  return { request: { limit: 1000 }, check: (page) => isOk(page) && page.response_metadata.next_cursor, calls: CALLS };
 };
 
 /** @type {import('./worst_cases.mjs').Cases} */

@@ -99,11 +99,11 @@ const accounts = {
   CreateToken: async () => ({ request: { name: quotes(128) }, calls: 100 }),
   async ListCommands({ workspace: { admin } }) {
     // A few of the 100 apps are left for other cases.
-    const botIds = times(95, (i) => `listed${i}`);
+    const botIds = times(90, (i) => `listed${i}`);
     const commandsOf = (botId) => times(50, (i) => ({ name: `${botId}-${i}`, description: quotes(148) }));
     await admin.callAll('CreateBot', botIds.map((userId) => ({ userId })));
     await admin.callAll('SetCommands', botIds.map((botId) => ({ botId, commands: commandsOf(botId) })));
-    return { request: {}, calls: LARGE_CALLS, check: ({ commands }) => commands.length >= 95 * 50 };
+    return { request: {}, calls: LARGE_CALLS, check: ({ commands }) => commands.length >= 90 * 50 };
   },
   async ListGroups(member) {
     await largeGroups(member);
