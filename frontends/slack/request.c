@@ -40,8 +40,9 @@ static struct bytes trim(struct bytes text)
 /* Takes what comes before `sign`, and the sign. Without one, it takes all. */
 static struct bytes take_until(struct bytes *text, struct bytes sign)
 {
-    const char *found =
-        text->size > 0 ? memmem(text->data, text->size, sign.data, sign.size) : NULL;
+    const char *found = text->size > 0 && sign.data != NULL
+                            ? memmem(text->data, text->size, sign.data, sign.size)
+                            : NULL;
     const struct bytes taken = {
         text->data, found != NULL ? (size_t)(found - (const char *)text->data) : text->size};
     *text = drop(*text, taken.size + sign.size);

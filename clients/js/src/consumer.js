@@ -110,7 +110,7 @@ export class Consumer {
     if (this.#openApp || !this.#hasAccount) return;
     const { preferences = [] } = await persist(() => this.#call('ListPreferences', {}, this.#controller.signal)).catch((error) => {
       if (!(error instanceof RpcError && NO_ACCOUNTS.includes(error.code))) throw error;
-      return {};
+      return { preferences: [] };
     });
     if (preferences.some((/** @type {{key: string, value: string}} */ { key, value }) => key === SERVED_KEY && value === this.#name)) {
       throw new ConnectionError(`"${this.#name}" is run by serve, and this consumer would mark its commands as read: give the app a handler of messages instead`,

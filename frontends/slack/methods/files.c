@@ -208,7 +208,10 @@ static void complete_upload(struct slack_call *call)
         const char *id = json_string_value(json_object_get(json_array_get(list, i), "id"));
         if (id == NULL) {
             files->count = 0;
-        } else if ((files->ids[i] = read_file_id(call, id)) == NULL) {
+            break;
+        }
+        files->ids[i] = read_file_id(call, id);
+        if (files->ids[i] == NULL) {
             return;
         }
     }

@@ -260,7 +260,7 @@ static void open_and_send(struct step *step, struct command_result *out)
         .retention = step->command->retention,
         .guard = step->command->guard,
     };
-    struct command_result opened = {0};
+    struct command_result opened = {.kind = creation.kind};
     const bool had_conversations = atomic_load(&chat->has_conversations);
     const uint64_t count = chat->applier.working.channel_count;
     records_fail(&step->records, apply_create_private(chat, apply_index(chat), &creation, &opened));
