@@ -69,7 +69,7 @@ struct slack_call {
     struct budget_claim claim;
 };
 
-/* ---- beginning: call.c, serve.c ---- */
+/* ---- beginning: call.c, slack.c ---- */
 
 /* Opens a call that has no HTTP request, for a session that has logged in. `ended` runs once, just
  * before the call is freed. It may read `error`, `result` and the exchange's status. Returns NULL

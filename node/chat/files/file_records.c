@@ -95,8 +95,9 @@ static bool is_obsolete(struct checker *checker, const struct record *record)
     if (file.state == FILE_DISCARDED || (channel == NULL && !file_is_unbound(&file))) {
         return true;
     }
-    return file.state == FILE_ATTACHED ? file.sequence <= channel->trimmed_sequence
-                                       : checker_is_erased(checker, MEANS_SUBJECT_KEY, file.owner);
+    return file.state == FILE_ATTACHED
+               ? channel == NULL || file.sequence <= channel->trimmed_sequence
+               : checker_is_erased(checker, MEANS_SUBJECT_KEY, file.owner);
 }
 
 const struct record_type file_record = {
