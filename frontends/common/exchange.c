@@ -118,6 +118,7 @@ static void finish_call(struct client_call *call)
     struct attempt *attempt = CONTAINER_OF(call, struct attempt, call);
     struct exchange *exchange = attempt->exchange;
     exchange->status = call->dispatch.status;
+    exchange->holds_pages &= !exchange->method->has_effects;
     exchange->needs_capacity |= exchange->holds_pages && call->dispatch.is_response_refused;
     if (exchange->status.code == DISPATCH_OK) {
         exchange->response = unpack(exchange->method->output, &attempt->response);

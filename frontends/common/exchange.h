@@ -19,7 +19,7 @@ struct exchange {
     bool waits_for_rate; /* a call is also repeated after RATE_LIMITED */
     bool needs_capacity; /* the next attempt is not repeated after OVERLOADED; it clears this */
     /* A read whose response finds no memory is not repeated: chains that hold memory would wait for
-     * each other. */
+     * each other. A call with effects clears this. */
     bool holds_pages;
     /* The result of the last call. */
     struct dispatch_status status;

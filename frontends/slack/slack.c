@@ -90,6 +90,7 @@ struct slack_call *slack_open_http(struct slack_service *service, struct client_
     /* A limit refuses a request at its first step. Later ones wait, since it may have had effects.
      */
     call->exchange.needs_capacity = true;
+    call->exchange.holds_pages = true;
     call->base_url = slack_copy(call, bytes_of_text(base_url));
     service->calls_total++;
     served->call = call;

@@ -101,7 +101,6 @@ static void add(struct slack_call *call, struct history *history,
     if (copy != NULL) {
         history->entries[history->count++] = (Raftogram__V1__StoredMessage *)copy;
         history->size_bytes += size_bytes;
-        call->exchange.holds_pages = true;
         slack_charge(call, sizeof(*entry) + size_bytes);
     }
 }

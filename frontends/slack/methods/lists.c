@@ -49,7 +49,6 @@ static void read_page(struct slack_call *call, bool is_joined_only, slack_step *
     list.limit = listing->read_count == 0 ? (uint32_t)listing->limit + 1 : LIMIT_MAX;
     list.joined_only = is_joined_only;
     list.reader_id = is_joined_only ? listing->user_id : list.reader_id;
-    call->exchange.holds_pages = true;
     slack_request(call, DISPATCH_LIST_CHANNELS, &list.base, next);
 }
 
