@@ -44,7 +44,7 @@ async function hardTexts(member) {
   const channelId = await publicChannel(member);
   const payload = base64(times(PAYLOAD_BYTES / 16, (i) => `~a~ #c${i % 100} *b*\n`).join(''));
   await send(member, channelId, [{ payload }, ...Array(24).fill({ payload, targetSequence: 1, inThread: true, alsoInChannel: true })], 10);
-  return { request: await itemOf(member, channelId, 1), check: (page) => page.has_more, calls: CALLS };
+  return { request: await itemOf(member, channelId, 1), check: (page) => isOk(page) && page.has_more, calls: CALLS };
 }
 
 const onLargeTeam = (fields, check = isOk) => async (member) => {

@@ -6,6 +6,7 @@ import { after, before, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { DAEMON } from '../lib/paths.mjs';
 import { callSlack } from '../lib/slack.mjs';
+import { until } from '../lib/cluster.mjs';
 import { WsClient } from '../lib/websocket.mjs';
 import { RESPONSE_MS, flood } from './calls.mjs';
 import { SLACK_CASES } from './slack_cases.mjs';
@@ -114,6 +115,8 @@ for (const [name, build] of Object.entries({ ...SLACK_CASES, ...WORST_CASES })) 
       if (refusals.size === 0) (await probe(ws)).forEach((error) => refusals.add(error));
     });
     disconnect();
+    // A chain of calls goes on until it responds, and holds memory that the next case needs.
+    if (isSlack) await until('the flood to end', async () => (await workspace.metrics()).http_connections <= metricsBefore.http_connections, { timeout: 60_000 });
     await workspace.idle();
     const stored = await workspace.storeBytes() - storeBefore;
     const metrics = await workspace.metrics();
