@@ -32,7 +32,8 @@ void extras_rows_fill(const struct message_extras *extras, void *space,
     }
     Raftogram__V1__Button *buttons = space;
     row->n_buttons = extras->button_count;
-    row->buttons = (Raftogram__V1__Button **)(void *)(buttons + extras->button_count);
+    void *pointers = buttons + extras->button_count;
+    row->buttons = pointers;
     for (size_t i = 0; i < extras->button_count; i++) {
         Raftogram__V1__Button *button = row->buttons[i] = &buttons[i];
         raftogram__v1__button__init(button);
