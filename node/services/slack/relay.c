@@ -24,8 +24,12 @@ static struct bot *find_or_add_bot(struct relay *relay, const char *id)
 {
     const struct reader_key key = reader_key_of(bytes_of_text(id));
     struct bot *bot = bot_of(ordered_find(&relay->bots, (struct bytes){&key, sizeof(key)}));
-    if (bot != NULL || (bot = calloc(1, sizeof(*bot))) == NULL) {
+    if (bot != NULL) {
         return bot;
+    }
+    bot = calloc(1, sizeof(*bot));
+    if (bot == NULL) {
+        return NULL;
     }
     bot->relay = relay;
     bot->key = key;

@@ -1,4 +1,4 @@
-/* The life of the thread behind events.h, for service.c. It starts with the first socket. */
+/* The life of the thread behind streams.h, for service.c. It starts with the first socket. */
 #ifndef RAFTOGRAM_SERVICES_SLACK_RELAY_H
 #define RAFTOGRAM_SERVICES_SLACK_RELAY_H
 

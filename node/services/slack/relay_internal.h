@@ -11,7 +11,7 @@
 #include "chat/ordered.h"
 #include "chat/slack/slack.h"
 #include "dispatch/handler.h"
-#include "services/slack/events.h"
+#include "services/slack/streams.h"
 
 #define RELAY_CURSORS_MAX 2048  /* of one bot in one lane; further channels wait for a survey */
 #define RELAY_WINDOW_MAX 100    /* events in one lane of a channel that await their first repeat */
@@ -173,9 +173,11 @@ struct relay {
     struct log_limit error_log;
 };
 
+/* NOLINTBEGIN(bugprone-macro-parentheses): the argument is declared */
 #define RELAY_EACH_BOT(relay, bot_)                                                \
     for (struct bot *bot_ = bot_of(ordered_first(&(relay)->bots)); (bot_) != NULL; \
          (bot_) = bot_of(ordered_next(&(bot_)->node)))
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 static inline struct bot *bot_of(struct ordered_node *node)
 {
@@ -253,9 +255,11 @@ static inline struct cursor *cursor_of(struct ordered_node *node)
     return node != NULL ? CONTAINER_OF(node, struct cursor, node) : NULL;
 }
 
+/* NOLINTBEGIN(bugprone-macro-parentheses): the argument is declared */
 #define BOT_EACH_CURSOR(bot, cursor_)                                                           \
     for (struct cursor *cursor_ = cursor_of(ordered_first(&(bot)->cursors)); (cursor_) != NULL; \
          (cursor_) = cursor_of(ordered_next(&(cursor_)->node)))
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 /* ---- arrivals.c ---- */
 

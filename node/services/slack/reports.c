@@ -127,10 +127,11 @@ static void submit(struct relay *relay)
     for (size_t count = 0; count < SLACK_CHANGE_ITEMS_MAX &&
                            items.size + SLACK_ITEM_BYTES_MAX <= SLACK_CHANGE_BYTES_MAX;
          count++) {
-        struct list *link;
-        if ((link = list_pop_front(&reports->claims)) != NULL) {
+        if (!list_is_empty(&reports->claims)) {
+            struct list *link = list_pop_front(&reports->claims);
             add_claim(LIST_ENTRY(link, struct bot, claim_link), &items);
-        } else if ((link = list_pop_front(&reports->due)) != NULL) {
+        } else if (!list_is_empty(&reports->due)) {
+            struct list *link = list_pop_front(&reports->due);
             add_position(LIST_ENTRY(link, struct cursor, report_link), &items);
         } else {
             break;

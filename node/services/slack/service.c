@@ -1,4 +1,4 @@
-/* The service `slack` has no methods: its frontend calls events.h and ticket.h. */
+/* The service `slack` has no methods: its frontend calls streams.h and ticket.h. */
 #include "chat/slack/ticket.h"
 #include "dispatch/command_rows.h"
 #include "services/slack/relay.h"

@@ -2,7 +2,7 @@
 #ifndef RAFTOGRAM_SERVICES_SLACK_H
 #define RAFTOGRAM_SERVICES_SLACK_H
 
-#include "services/slack/events.h"
+#include "services/slack/streams.h"
 #include "services/slack/ticket.h"
 
 extern const struct service slack_service;

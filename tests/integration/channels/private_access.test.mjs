@@ -428,7 +428,7 @@ describe('a private channel', () => {
     const tables = readdirSync(join(ROOT, 'frontends/slack/methods')).map((file) => read('frontends/slack/methods', file).split('const struct slack_method ').at(-1));
     const rows = [...Object.keys({ ...SLACK_ON_CHANNEL, ...SLACK_LISTS, ...ON_PART }).filter((name) => name.includes('.')), ...SLACK_OF_APP, ...SLACK_UNRELATED];
     assert.deepEqual(rows.sort(), [...tables.join('').matchAll(/"(\w+\.[\w.]+)"/g)].map(([, name]) => name).sort());
-    assert.deepEqual(Object.keys(SOCKET_EVENTS), [...read('node/services/slack/events.h').matchAll(/^ +SLACK_EVENT_(\w+),/gm)].map(([, name]) => name));
+    assert.deepEqual(Object.keys(SOCKET_EVENTS), [...read('node/services/slack/streams.h').matchAll(/^ +SLACK_EVENT_(\w+),/gm)].map(([, name]) => name));
   });
 
   test('is absent for outsiders and removed members, who change nothing and are not noticed', async (t) => {

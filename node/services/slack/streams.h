@@ -3,8 +3,8 @@
  * The frontend opens a stream, and calls slack_stream_take() after each `wake`. It asks for one
  * batch at a time, and reports acknowledgements. What is not acknowledged comes again, in any
  * stream of the bot. One thread at a time may use a stream. */
-#ifndef RAFTOGRAM_SERVICES_SLACK_EVENTS_H
-#define RAFTOGRAM_SERVICES_SLACK_EVENTS_H
+#ifndef RAFTOGRAM_SERVICES_SLACK_STREAMS_H
+#define RAFTOGRAM_SERVICES_SLACK_STREAMS_H
 
 #include "dispatch/dispatch.h"
 #include "raftogram/v1/messaging.pb-c.h"
