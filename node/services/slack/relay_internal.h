@@ -11,6 +11,7 @@
 #include "chat/ordered.h"
 #include "chat/slack/slack.h"
 #include "dispatch/handler.h"
+#include "raftogram/v1/messaging.pb-c.h"
 #include "services/slack/streams.h"
 
 #define RELAY_CURSORS_MAX 2048  /* of one bot in one lane; further channels wait for a survey */

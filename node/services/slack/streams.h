@@ -7,7 +7,6 @@
 #define RAFTOGRAM_SERVICES_SLACK_STREAMS_H
 
 #include "dispatch/dispatch.h"
-#include "raftogram/v1/messaging.pb-c.h"
 
 #define SLACK_BATCH_EVENTS_MAX 32
 
@@ -36,10 +35,10 @@ struct slack_event {
     enum slack_event_type type;
     struct slack_event_key key;
     uint32_t attempt; /* 0 at first; a node that takes over may count again */
-    Raftogram__V1__StoredMessage *entry;
+    struct Raftogram__V1__StoredMessage *entry;
     /* The message that was changed, deleted or reacted to. For a press, the one with the button,
      * unless that is gone or the bot may not read it. Otherwise NULL. */
-    Raftogram__V1__StoredMessage *target;
+    struct Raftogram__V1__StoredMessage *target;
     /* Of both events about reactions. */
     struct bytes reaction;
     struct bytes reactor_id;
@@ -48,17 +47,17 @@ struct slack_event {
 /* Events of one channel, which the bot may read at this moment. Either all are of the type
  * SLACK_EVENT_MENTION or none is, and a command or a press is alone. */
 struct slack_batch {
-    const Raftogram__V1__Channel *channel;
+    const struct Raftogram__V1__Channel *channel;
     size_t count;
     struct slack_event events[SLACK_BATCH_EVENTS_MAX];
     size_t bytes; /* about what it holds */
     /* Where a command or a press has happened, or for a button of a private answer, where that is
      * shown. Unless `is_origin_readable`, it has only its id and what decides Slack's letter. */
-    const Raftogram__V1__Channel *origin;
+    const struct Raftogram__V1__Channel *origin;
     bool is_origin_readable;
     int64_t pressed_ms; /* the time of the message with the button; 0: it is gone */
     /* Those that the press's `target` has now. */
-    Raftogram__V1__Button *const *buttons;
+    struct Raftogram__V1__Button *const *buttons;
     size_t button_count;
 };
 
