@@ -116,6 +116,17 @@ static void count_loaded_loops(int change)
     pthread_mutex_unlock(&lock);
 }
 
+/* One loop at a time. Under a sanitizer, the first call initializes glibc's allocator, and a second
+ * one beside it crashes. */
+static void trim(void)
+{
+    static atomic_flag is_trimming = ATOMIC_FLAG_INIT;
+    if (!atomic_flag_test_and_set(&is_trimming)) {
+        (void)malloc_trim(0);
+        atomic_flag_clear(&is_trimming);
+    }
+}
+
 /* One small block in use keeps malloc from returning the free memory below it, and other threads
  * cannot use that. A flood on one port would then add to an earlier one on another. */
 static void trim_on_growth(const struct budget *memory, uint64_t used_bytes, bool is_loaded)
@@ -126,7 +137,7 @@ static void trim_on_growth(const struct budget *memory, uint64_t used_bytes, boo
         atomic_store(&least_bytes, used_bytes);
     } else if (is_loaded && used_bytes - least > memory->limit_bytes / TRIM_GROWTH_PART &&
                atomic_compare_exchange_strong(&least_bytes, &least, used_bytes)) {
-        (void)malloc_trim(0);
+        trim();
     }
 }
 
@@ -154,7 +165,7 @@ void net_trim_memory(struct net_port *port, bool may_trim)
     if (used > port->peak_bytes) {
         port->peak_bytes = used;
     } else if (may_trim && port->peak_bytes >= TRIM_BYTES_MIN && used < port->peak_bytes / 4) {
-        (void)malloc_trim(0);
+        trim();
         port->peak_bytes = used;
     }
 }
