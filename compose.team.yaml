@@ -13,7 +13,7 @@ x-node: &node
   environment:
     RAFTOGRAM_HTTP__PROBE_BIND_ADDR: "127.0.0.1:8090"
     # Backups go where compose.yaml says. For a bucket, also set RAFTOGRAM_BACKUPS__DIR: "" here.
-    # For mail (docs/mail.md), mount a file with USER:PASSWORD, and set:
+    # For mail (docs/admin/mail.md), mount a file with USER:PASSWORD, and set:
     #   RAFTOGRAM_HTTP__PUBLIC_URL: https://chat.example.com/
     #   RAFTOGRAM_MAIL__URL: smtp://smtp.example.com:587
     #   RAFTOGRAM_MAIL__FROM: Chat <chat@example.com>
@@ -38,7 +38,7 @@ services:
   node1: *node
   node2: *node
   node3: *node
-  # These do not start, because Prometheus would need a token: see docs/metrics.md.
+  # These do not start, because Prometheus would need a token: see docs/reference/metrics.md.
   prometheus: {profiles: [monitoring]}
   alerts-hook: {profiles: [monitoring]}
   alertmanager: {profiles: [monitoring]}

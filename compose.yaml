@@ -27,7 +27,7 @@ x-peers: &peers
   RAFTOGRAM_HTTP__ALLOWED_HOSTS: "[node1, node2, node3, nodes]" # for Prometheus and Alertmanager
   RAFTOGRAM_IRC__BIND_ADDR: "0.0.0.0:6667"
   # Hourly backups, each node's in a volume of its own, which is lost with this machine's disk. For a bucket, mount its
-  # credentials and replace this line with (docs/backup.md):
+  # credentials and replace this line with (docs/operate/backup.md):
   #   RAFTOGRAM_BACKUPS__S3__ENDPOINT: https://s3.example.com
   #   RAFTOGRAM_BACKUPS__S3__BUCKET: chat-backups
   #   RAFTOGRAM_BACKUPS__S3__CREDENTIALS_FILE: /run/secrets/backups

@@ -15,7 +15,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.job }}: no node leads, so nothing can be written"
-          description: A majority of the voters must run and reach each other. See "Without a quorum" in docs/operating.md.
+          description: A majority of the voters must run and reach each other. See "Without a quorum" in docs/operate/operating.md.
 
       - alert: RaftogramNodeDown
         expr: up{job=~".*raftogram.*"} == 0 unless on (job, instance) last_over_time(raftogram_replica[7d]) == 1
@@ -70,7 +70,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} has a certificate that expires within two weeks"
-          description: Replace its files; the node takes them without a restart. See "Rotation" in docs/security.md.
+          description: Replace its files; the node takes them without a restart. See "Rotation" in docs/operate/security.md.
 
       # A renewal begins with a third of the lifetime left, so this fires long before the certificate expires.
       - alert: RaftogramAcmeFailing
@@ -79,7 +79,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} cannot get its certificate from the ACME CA"
-          description: Run `raftogramctl status` for the reason. See "When an order fails" in docs/certificates.md.
+          description: Run `raftogramctl status` for the reason. See "When an order fails" in docs/operate/certificates.md.
 
       - alert: RaftogramAcmeCertificateExpires
         expr: >-
@@ -89,7 +89,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} cannot renew a certificate that expires within a day"
-          description: Run `raftogramctl status` for the reason. See "When an order fails" in docs/certificates.md.
+          description: Run `raftogramctl status` for the reason. See "When an order fails" in docs/operate/certificates.md.
 
       - alert: RaftogramReloadFailed
         expr: increase(raftogram_file_reloads_failed_total[1h]) > 0
@@ -152,7 +152,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }}: the background job {{ $labels.name }} keeps failing"
-          description: The log event job_failed has the reason. See "Background jobs" in docs/metrics.md.
+          description: The log event job_failed has the reason. See "Background jobs" in docs/reference/metrics.md.
 
       - alert: RaftogramPeerDisconnected
         expr: raftogram_peer_connected == 0
@@ -309,4 +309,4 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.job }}: an outgoing webhook has skipped messages"
-          description: Its receiver rejected them, or retention removed them first. See docs/webhooks.md.
+          description: Its receiver rejected them, or retention removed them first. See docs/develop/webhooks.md.

@@ -1,5 +1,5 @@
 # One node alone on 127.0.0.1, to try raftogram or for a small machine: it serves at once, and nobody else reaches it.
-# docs/install.md says how to run three, which survive the loss of one. conf/config.yaml.dist explains every key.
+# docs/start/install.md says how to run three, which survive the loss of one. conf/config.yaml.dist explains every key.
 cluster:
   node_id: node1
   raft_bind_addr: 127.0.0.1:7000

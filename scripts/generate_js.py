@@ -25,7 +25,7 @@ NAMED = {
     "LoginResponse": "LoginResult", "Retention": "Retention", "SearchHit": "SearchHit",
     "StoredMessage": "StoredMessage", "Token": "Token", "UnreadRow": "UnreadRow", "User": "User",
 }
-# What the JSON form adds to a request (docs/http-api.md).
+# What the JSON form adds to a request (docs/develop/http-api.md).
 ENCODING = ["encoding?: string"]
 EXTENSIONS = {
     "ProposeRequest": ["op?: 'SET' | 'DELETE'", "key?: string", "value?: string"],

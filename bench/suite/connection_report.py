@@ -145,7 +145,7 @@ def print_all(document: Result) -> None:
 
 
 def write(session: Result, root: pathlib.Path) -> None:
-    """Replaces the section's results in docs/performance.md. `session` is the document of the whole run."""
+    """Replaces the section's results in docs/operate/performance.md. `session` is the document of the whole run."""
     parts = [figures.wrapped(f"{figures.machine_text(session)} The servers and the clients share the cores. "
                              f"{figures.run_text(session)}")]
     # The page has the fan-out load once, in its first section.
@@ -154,4 +154,4 @@ def write(session: Result, root: pathlib.Path) -> None:
         if rows:
             parts += [figures.wrapped(f"{title}."), figures.table(headings, rows)]
     parts += [figures.wrapped(f"{text}.") for text in problems(session["connections"])]
-    figures.replace_between(root / "docs/performance.md", BEGIN, END, "\n".join(parts))
+    figures.replace_between(root / "docs/operate/performance.md", BEGIN, END, "\n".join(parts))

@@ -1,4 +1,4 @@
-"""Writes the figures of a run into docs/performance.md and README.md, so that documents and
+"""Writes the figures of a run into docs/operate/performance.md and README.md, so that documents and
 measurements agree: `./do bench --docs` on a machine that has nothing else to do."""
 
 import re
@@ -278,5 +278,5 @@ class Figures:
 
 def write(document, root):
     figures = Figures(document)
-    replace_between(root / "docs/performance.md", BEGIN, END, figures.section())
+    replace_between(root / "docs/operate/performance.md", BEGIN, END, figures.section())
     replace_between(root / "README.md", BEGIN, END, figures.short())

@@ -107,7 +107,7 @@ class Report(NamedTuple):
     section: str
     title: Callable[[Result], str]  # of the section's document
     lines: Iterable[Comparison | Amount]
-    page: str = "features.md"  # in docs/performance/
+    page: str = "features.md"  # in docs/operate/performance/
 
     def rows(self, document: Result) -> list[list[str]]:
         return [line.cells(document["rows"][line.row]) for line in self.lines if line.row in document["rows"]]
@@ -126,6 +126,6 @@ class Report(NamedTuple):
                                  f"{figures.run_text(session)}"),
                  figures.wrapped(f"{self.title(document)}."), figures.table(HEADINGS, self.rows(document)),
                  *(figures.wrapped(f"{text}.") for text in document["failures"])]
-        figures.replace_between(root / "docs/performance" / self.page,
+        figures.replace_between(root / "docs/operate/performance" / self.page,
                                 f"<!-- {self.section} of `./do bench --docs`: begin -->\n",
                                 f"<!-- {self.section}: end -->\n", "\n".join(parts))

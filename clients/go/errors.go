@@ -25,7 +25,7 @@ var (
 // Error describes a failed call.
 type Error struct {
 	Code    codes.Code
-	Reason  string // the server's reason, such as CHANNEL_NOT_FOUND, if there is one; docs/errors.md lists them
+	Reason  string // the server's reason, such as CHANNEL_NOT_FOUND, if there is one; docs/reference/errors.md lists them
 	Message string // for people; it may change
 
 	// OutcomeUnknown is set if any attempt of a write may have been stored, even if the last one was rejected.

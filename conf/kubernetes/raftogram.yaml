@@ -3,7 +3,7 @@
 #   kubectl apply -f conf/kubernetes/raftogram.yaml
 #
 # Put your image's name below first; the repository's Containerfile makes it. chart/ makes the same with
-# values of your own, and docs/install.md explains both. These manifests have no TLS and no logins; the chart
+# values of your own, and docs/start/install.md explains both. These manifests have no TLS and no logins; the chart
 # can switch both on.
 apiVersion: v1
 kind: Namespace

@@ -189,7 +189,7 @@ static void print_trust(const struct init_result *result)
     fputs("\n2. Import ", stdout);
     print_path(result, INIT_BROWSER_CA_FILE);
     puts(" into your browser as a trusted authority. Every user needs this file.\n"
-         "   It is valid only for this cluster's names; see docs/certificates.md for each browser "
+         "   It is valid only for this cluster's names; see docs/operate/certificates.md for each browser "
          "and phone.\n");
 }
 
@@ -219,7 +219,7 @@ static void print_backups(const struct init_result *result)
     }
     fputs("No backup has the keys or the configuration, so keep a copy of ", stdout);
     print_path(result, "");
-    puts(" on another machine: see docs/backup.md.");
+    puts(" on another machine: see docs/operate/backup.md.");
 }
 
 static void print_created(const struct init_result *result)

@@ -117,7 +117,7 @@ describe('attention', () => {
   });
 
   test('the manual\'s bot answers a direct message, and a mention in a thread', async (t) => {
-    const [code] = /^for message in client\.consume\(inbox=True[^]*?(?=^```)/m.exec(readFileSync(join(ROOT, 'docs/clients.md'), 'utf8'));
+    const [code] = /^for message in client\.consume\(inbox=True[^]*?(?=^```)/m.exec(readFileSync(join(ROOT, 'docs/develop/clients.md'), 'utf8'));
     const { subject, token } = await bot(scene.drivers[0]);
     const start = `import os, raftogram\nclient = raftogram.Client("${scene.cluster.knownLeader.grpc}", token=os.environ["TOKEN"])\n`;
     const program = new Process('bot', ['-c', start + code], { program: 'python3', env: { ...PYTHON_ENV, TOKEN: token } });

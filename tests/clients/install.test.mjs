@@ -141,7 +141,7 @@ describe('outside the checkout', { concurrency: 3 }, () => {
         const program = await install(cwd, isFromGit);
         await runExample(firstBlock(`clients/${language}/README.md`, language), cwd, program);
         if (isFromGit) return;
-        const snippet = firstBlock('docs/clients.md', language);
+        const snippet = firstBlock('docs/develop/clients.md', language);
         await runExample(language === 'go' ? goProgramOf(snippet) : snippet, cwd, program, { isSnippet: true });
       });
     }

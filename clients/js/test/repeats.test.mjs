@@ -23,8 +23,8 @@ const CONDITIONAL = {
   SendMessages: { messages: [{ clientMessageId: 'i' }] },
 };
 
-test('docs/errors.md allows exactly the marked writes, and those that carry an id', () => {
-  const rows = read('docs/errors.md').split('retry only these calls')[1].split('\n\n')[1].split('\n');
+test('docs/reference/errors.md allows exactly the marked writes, and those that carry an id', () => {
+  const rows = read('docs/reference/errors.md').split('retry only these calls')[1].split('\n\n')[1].split('\n');
   const methodsOf = (isMeant) => captures(rows.filter(isMeant).map((row) => row.split('|')[1]).join(), /`(\w+)`/g);
   assert.deepEqual(methodsOf((row) => row.includes('IDEMPOTENT')), IDEMPOTENT);
   assert.deepEqual(methodsOf((row) => !row.includes('IDEMPOTENT')), Object.keys(CONDITIONAL));

@@ -7,7 +7,7 @@ imagePullSecrets: []
 # later it cannot be changed here.
 replicas: 3
 
-# More pods that serve clients and never vote, behind the service RELEASE-replica: docs/replicas.md.
+# More pods that serve clients and never vote, behind the service RELEASE-replica: docs/operate/replicas.md.
 readReplicas:
   enabled: false # before you switch it off, upgrade with count 0
   count: 2 # can be changed at any time; the volume of a removed replica is deleted
@@ -55,7 +55,7 @@ s3:
   credentialsSecret: ""
   caSecret: ""
 
-# Hourly backups (docs/backup.md), to a bucket or to a second volume of each voter. `every` and `keep` are in
+# Hourly backups (docs/operate/backup.md), to a bucket or to a second volume of each voter. `every` and `keep` are in
 # config.backups.
 backups:
   # As for s3. Set endpoint, bucket and region in config.backups.s3.
@@ -72,7 +72,7 @@ mail:
   credentialsSecret: ""
   caSecret: ""
 
-# Anything else of the configuration: docs/configuration.md. Wins over what the chart writes.
+# Anything else of the configuration: docs/reference/configuration.md. Wins over what the chart writes.
 config:
   files: {quota: 5GiB, quota_per_user: 1GiB} # a quarter of storage.size: backups and snapshots copy the store
   webhooks: {max_incoming_per_user: 500, max_outgoing_per_user: 100}
@@ -98,5 +98,5 @@ tolerations: []
 podAnnotations: {}
 
 # true: the pods run without the daemon, and with room in /tmp, to fill new volumes from a backup
-# (docs/install.md).
+# (docs/start/install.md).
 maintenance: false

@@ -12,7 +12,7 @@ test('a name in the table of links can neither be a formula nor begin another ce
 });
 
 test('every event in the manual has a sentence', () => {
-  const manual = readFileSync(new URL('../../../docs/admin-events.md', import.meta.url), 'utf8');
+  const manual = readFileSync(new URL('../../../docs/admin/admin-events.md', import.meta.url), 'utf8');
   const methods = manual.match(/^\| target \| methods \|\n(?:\|.*\n)+/m)[0].match(/(?<=`)\w+(?=`)/g);
   assert.deepEqual(methods.filter((method) => wordsOf({ actorId: 'ann', method, target: 'x' }).kind === 'none'), []);
 });

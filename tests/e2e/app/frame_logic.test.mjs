@@ -10,7 +10,7 @@ import { ranked } from '../../../web/channels/switcher_rank.js';
 import { until } from '../../integration/lib/cluster.mjs';
 
 test('no documented error is explained by a code', () => {
-  const rows = [...readFileSync(new URL('../../../docs/errors.md', import.meta.url), 'utf8').matchAll(/^\| `([A-Z_]+)` \| ([A-Z_]+) /gm)];
+  const rows = [...readFileSync(new URL('../../../docs/reference/errors.md', import.meta.url), 'utf8').matchAll(/^\| `([A-Z_]+)` \| ([A-Z_]+) /gm)];
   assert.ok(rows.length > 50);
   for (const [, reason, status] of rows) {
     for (const message of [reason, `the subscription ended: ${status}`]) {

@@ -1,4 +1,4 @@
-// JWTs as identity providers issue them, against the settings in docs/identity-providers.md.
+// JWTs as identity providers issue them, against the settings in docs/admin/identity-providers.md.
 import assert from 'node:assert/strict';
 import { constants, generateKeyPairSync, randomUUID, sign } from 'node:crypto';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { Client, grpc, refusal } from '../lib/messenger.mjs';
 import { inSeconds } from '../lib/tokens.mjs';
 import { WsClient } from '../lib/websocket.mjs';
 
-const MANUAL = readFileSync(join(ROOT, 'docs/identity-providers.md'), 'utf8');
+const MANUAL = readFileSync(join(ROOT, 'docs/admin/identity-providers.md'), 'utf8');
 const dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
 const jwksFile = join(dir, 'jwks.json');
 const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 });

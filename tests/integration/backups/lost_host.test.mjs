@@ -1,4 +1,4 @@
-// docs/backup.md, word for word: init, use it, lose the host, and come back from the bucket and what the page says to keep.
+// docs/operate/backup.md, word for word: init, use it, lose the host, and come back from the bucket and what the page says to keep.
 // A folder stands for each host's file system, and functions for ssh, sudo, runuser and systemctl.
 // Long: it waits for SeaweedFS.
 import assert from 'node:assert/strict';
@@ -12,7 +12,7 @@ import { promisify } from 'node:util';
 import { BUILD, Process, ROOT, freePorts } from '../lib/cluster.mjs';
 import { S3Server, needsS3 } from '../lib/s3.mjs';
 
-const PAGE = readFileSync(join(ROOT, 'docs/backup.md'), 'utf8');
+const PAGE = readFileSync(join(ROOT, 'docs/operate/backup.md'), 'utf8');
 const UNIT = readFileSync(join(ROOT, 'conf/raftogram.service'), 'utf8');
 const PASSWORD = 'a long password\n';
 const STAND_INS = `

@@ -1,4 +1,4 @@
-// What one person may add to the store in a day (docs/configuration.md, "Per-client limits").
+// What one person may add to the store in a day (docs/reference/configuration.md, "Per-client limits").
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
@@ -168,7 +168,7 @@ describe('daily allowances', () => {
     const dir = mkdtempSync(join(team.cluster.dir, 'admin-'));
     writeFileSync(join(dir, 'node1.log'), node.process.stderr);
     writeFileSync(join(dir, 'token'), manager.authorization.replace('Bearer ', ''), { mode: 0o600 });
-    const [script] = /^jq .*channel_created[^`]*/m.exec(readFileSync(join(ROOT, 'docs/configuration.md'), 'utf8'));
+    const [script] = /^jq .*channel_created[^`]*/m.exec(readFileSync(join(ROOT, 'docs/reference/configuration.md'), 'utf8'));
     const env = { PATH: `${BUILD}:${process.env.PATH}`, RAFTOGRAM_ADDR: team.cluster.knownLeader.grpc, RAFTOGRAM_TOKEN_FILE: 'token' };
     const { stdout } = await promisify(execFile)('sh', ['-ec', script.replace('mallory', 'vandal')], { cwd: dir, env });
     assert.match(stdout, new RegExp(`^ *${CHANNELS} vandal$`, 'm'));

@@ -558,7 +558,7 @@ test("files are off until a quota is set, and then the manual's example works", 
   cluster.extra = 'files: {quota: 100MiB}';
   cluster.writeConfigs();
   await cluster.ready(cluster.startNode(0));
-  const [, example] = /```sh\n([^]*?)```/.exec(readFileSync(join(ROOT, 'docs/files.md'), 'utf8'));
+  const [, example] = /```sh\n([^]*?)```/.exec(readFileSync(join(ROOT, 'docs/develop/files.md'), 'utf8'));
   const { stdout } = await promisify(execFile)('bash', ['-ec', example.replace('127.0.0.1:8080', node.http)], { cwd: cluster.dir });
   assert.match(stdout, /"sequence":"1".*\n?Minutes of the meeting\n$/);
   assert.equal(verdictOf(await beginUpload(node, 'general', { size: 25 * MIB + 1 }).response), '413 FILE_TOO_LARGE');

@@ -1,4 +1,4 @@
-// Nobody can keep all of a port's memory for uploads (docs/limits.md).
+// Nobody can keep all of a port's memory for uploads (docs/reference/limits.md).
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Team } from '../lib/accounts.mjs';

@@ -1,4 +1,4 @@
-// raftogramctl hook, the recipes of docs/webhooks.md as they stand, and the alerts of compose.yaml. Only addresses
+// raftogramctl hook, the recipes of docs/develop/webhooks.md as they stand, and the alerts of compose.yaml. Only addresses
 // and waiting times are replaced.
 // Long: it needs Alertmanager.
 import assert from 'node:assert/strict';
@@ -15,7 +15,7 @@ import { needs, runs } from '../lib/needs.mjs';
 
 const ALERTMANAGER = 'prometheus-alertmanager';
 const HAS_ALERTMANAGER = needs(runs(ALERTMANAGER, '--version'), 'no Alertmanager');
-const MANUAL = readFileSync(join(ROOT, 'docs/webhooks.md'), 'utf8');
+const MANUAL = readFileSync(join(ROOT, 'docs/develop/webhooks.md'), 'utf8');
 
 function blocksOf(heading) {
   const section = MANUAL.split(/^## /m).find((text) => text.startsWith(`${heading}\n`));

@@ -1,4 +1,4 @@
-// The example of docs/applications.md, as it stands, against a node on free ports.
+// The example of docs/develop/applications.md, as it stands, against a node on free ports.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { exchange } from '../lib/http.mjs';
 import { Issuer } from '../lib/tokens.mjs';
 
 test('a back end manages a private channel, and its user connects directly', async (t) => {
-  const page = readFileSync(join(ROOT, 'docs/applications.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/develop/applications.md'), 'utf8');
   const [yaml, backend, client, output] = [...page.matchAll(/^```\w+\n([^]*?)^```$/gm)].map(([, text]) => text);
   const dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
   const issuer = new Issuer(dir, '2026-12');

@@ -104,7 +104,7 @@ describe('the pages', () => {
 
   test('name only log events and metrics that exist, in troubleshooting.md', () => {
     const code = ['node', 'frontends'].flatMap((folder) => filesBelow(join(ROOT, folder), /\.c$/)).map(read).join('\n');
-    const names = captures(proseOf(join(ROOT, 'docs/troubleshooting.md')), /`([a-z]+(?:_[a-z]+)+)`/g);
+    const names = captures(proseOf(join(ROOT, 'docs/operate/troubleshooting.md')), /`([a-z]+(?:_[a-z]+)+)`/g);
     assert.ok(names.length > 30, `only ${names.length} names`);
     assert.deepEqual(names.filter((name) => !code.includes(`"${name.replace(/^raftogram_/, '')}"`)), []);
   });
@@ -122,13 +122,13 @@ function section(page, heading) {
   return rest.split('\n## ')[0];
 }
 
-// The rows of a table in docs/errors.md. A reason has one row for each of its statuses.
-const rowsOf = (heading) => [...section('docs/errors.md', heading).matchAll(/^\| `([A-Z_]+)` \| ([A-Z_]+) \|/gm)]
+// The rows of a table in docs/reference/errors.md. A reason has one row for each of its statuses.
+const rowsOf = (heading) => [...section('docs/reference/errors.md', heading).matchAll(/^\| `([A-Z_]+)` \| ([A-Z_]+) \|/gm)]
   .map(([, reason, status]) => ({ reason, status }));
 const reasonsOf = (rows) => rows.map(({ reason }) => reason);
 const pairOf = ({ reason, status }) => `${reason} ${status}`;
 
-describe('docs/errors.md', () => {
+describe('docs/reference/errors.md', () => {
   const folders = ['node/dispatch', 'node/services', 'frontends'];
   const code = [...folders.flatMap((folder) => filesBelow(join(ROOT, folder), /\.[ch]$/)),
     join(ROOT, 'node/auth/identity.c')].map(read).join('\n');
@@ -141,7 +141,7 @@ describe('docs/errors.md', () => {
   test('lists exactly the reasons that the daemon has', () => {
     // Some reasons get there through a macro or a variable, so every "UPPER_CASE" string counts too.
     const statuses = captures(code, /\bDISPATCH_(\w+) = \d+,/g);
-    const ircCodes = captures(section('docs/errors.md', 'Codes in IRC'), /^\| `(\w+)` \|/gm);
+    const ircCodes = captures(section('docs/reference/errors.md', 'Codes in IRC'), /^\| `(\w+)` \|/gm);
     const strings = captures(code, /"([A-Z]+(?:_[A-Z]+)+)"/g).filter((name) => ![...statuses, ...ircCodes].includes(name));
     assert.deepEqual(distinct(reasonsOf(rowsOf('Reasons'))), distinct([...strings, ...reasonsOf(uses)]));
   });
@@ -162,17 +162,17 @@ describe('docs/errors.md', () => {
   });
 });
 
-describe('docs/websocket.md', () => {
+describe('docs/develop/websocket.md', () => {
   const code = [...filesBelow(join(ROOT, 'frontends/ws'), /\.[ch]$/), join(ROOT, 'node/presence/notices.c')]
     .map(read).join('\n');
 
   test('lists exactly the close codes that the daemon has', () => {
-    assert.deepEqual(distinct(captures(section('docs/websocket.md', 'Close codes'), /^\| (\d+) \|/gm)),
+    assert.deepEqual(distinct(captures(section('docs/develop/websocket.md', 'Close codes'), /^\| (\d+) \|/gm)),
       distinct(captures(code, /\bWS_CLOSE_\w+ = (\d+)/g)));
   });
 
   test('lists exactly the notifications that the daemon sends', () => {
-    const [table] = section('docs/websocket.md', 'Notifications').trim().split('\n\n');
+    const [table] = section('docs/develop/websocket.md', 'Notifications').trim().split('\n\n');
     assert.deepEqual(distinct(captures(table, /^\| `(\w+)` \|/gm)),
       distinct(captures(code, /(?:jsonrpc_open_notification\([^,]+, |create_notice\()([^,)]+)/g)
         .flatMap((argument) => captures(argument, /"(\w+)"/g))));

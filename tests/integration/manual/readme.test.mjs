@@ -100,7 +100,7 @@ describe('the documents', () => {
   });
 
   example('the walk with grpcurl', without('grpcurl', runs('grpcurl', '-version')), async () => {
-    const { stdout, stderr } = await shell(blocks('grpc', '## grpcurl', 'sh').join(''));
+    const { stdout, stderr } = await shell(blocks('develop/grpc', '## grpcurl', 'sh').join(''));
     assert.match(stdout, /raftogram\.v1\.Messenger\.SendMessage/);
     assert.match(stdout, /"channelId": "channel-\d+"/);
     assert.match(stdout, /"payload": "SGVsbG8="/);
@@ -112,23 +112,23 @@ describe('the documents', () => {
   });
 
   test('curl', async () => {
-    const { code, stdout } = await shell(blocks('operating', '## Probes', 'sh').join(''));
+    const { code, stdout } = await shell(blocks('operate/operating', '## Probes', 'sh').join(''));
     assert.equal(code, 0);
     for (const pattern of [/"is_leader":/, /\[\+\]quorum ok/, /"kv_data":/, /^raftogram_is_ready 1$/m]) assert.match(stdout, pattern);
   });
 
   example('the calls of http-api.md', {}, async () => {
-    const { code, stdout } = await shell(blocks('http-api', '## Calls', 'sh').join('').replaceAll('curl -s', 'curl -sS -f -w "\\n"'));
+    const { code, stdout } = await shell(blocks('develop/http-api', '## Calls', 'sh').join('').replaceAll('curl -s', 'curl -sS -f -w "\\n"'));
     assert.equal(code, 0);
     for (const pattern of [/"created":/, /"text":"Hello"/, /"results":\[/, /"nodeId":/, /"keys":\["color"/, /"value":"blue","found":true/]) assert.match(stdout, pattern);
   });
 
   example('the event stream and the Connect client of http-api.md', without('protoc', runs('protoc', '--version')), async () => {
-    const [curl] = blocks('http-api', '## Events', 'sh');
+    const [curl] = blocks('develop/http-api', '## Events', 'sh');
     await shell('raftogramctl create general; raftogramctl create random; raftogramctl send general one; raftogramctl send general two');
     const { stdout } = await shell(curl.replace(/^curl/, `stays '"channelId":"general","sequence":"2"' $&`));
     assert.match(stdout, /^event: message\nid: [0-9a-f]{32};general=2;random=\d+\ndata: \{"channelId":"general","sequence":"2",/m);
-    const [client] = blocks('http-api', '## Connect clients', 'js');
+    const [client] = blocks('develop/http-api', '## Connect clients', 'js');
     writeFileSync(join(folder, 'connect.mjs'), localise(client));
     const made = await run('bash', ['-c', /^\/\/ (protoc .*)$/m.exec(client)[1]]);
     assert.equal(made.code, 0, made.stderr);
@@ -148,7 +148,7 @@ describe('the documents', () => {
     const cwd = join(folder, 'pki');
     mkdirSync(cwd);
     const type = (text) => run('bash', ['-ec', here(text)], { cwd, env: { RAFTOGRAM_ADDR: '', XDG_CONFIG_HOME: join(cwd, 'config') } });
-    const [init, login, token, later] = blocks('security', '## Securing three hosts', 'sh');
+    const [init, login, token, later] = blocks('operate/security', '## Securing three hosts', 'sh');
     const made = await type(init);
     assert.equal(made.code, 0, made.stderr);
     secure = { here, type, later, nodes: [1, 2, 3].map((n) => new Process(`secure${n}`, ['-config', 'raftogram.yaml'], { cwd: join(cwd, `cluster/node${n}`) })) };
@@ -166,7 +166,7 @@ describe('the documents', () => {
     assert.match(used.stdout, /led by node\d[^]*#invite=rgi_[^]*"node_id":"node2"/);
     const grown = await type(later);
     assert.equal(grown.code, 0, grown.stderr);
-    const [own] = blocks('security', '### Using your own CA', 'yaml');
+    const [own] = blocks('operate/security', '### Using your own CA', 'yaml');
     const path = join(folder, 'own-ca.yaml');
     writeFileSync(path, `${read('conf/local/node1.yaml')}\n${own.replaceAll('/etc/raftogram', join(folder, 'pki/cluster/node1'))}`);
     const checked = await run('raftogram', ['-check-config', '-config', path]);
@@ -177,20 +177,20 @@ describe('the documents', () => {
     const cwd = join(folder, 'go-connect');
     mkdirSync(cwd, { recursive: true });
     await shell('raftogramctl create general');
-    writeFileSync(join(cwd, 'main.go'), localise(blocks('http-api', '## Connect clients', 'go')[0]));
+    writeFileSync(join(cwd, 'main.go'), localise(blocks('develop/http-api', '## Connect clients', 'go')[0]));
     // `go mod tidy` would take the newest versions.
-    const script = blocks('http-api', '## Connect clients', 'sh')[0].replace('RAFTOGRAM/', `${ROOT}/`)
+    const script = blocks('develop/http-api', '## Connect clients', 'sh')[0].replace('RAFTOGRAM/', `${ROOT}/`)
       .replace('go mod tidy', 'go get connectrpc.com/connect@v1.21.1 google.golang.org/protobuf@v1.36.12 && $&');
     const { stdout, stderr } = await run('bash', ['-ec', script], { cwd, timeout: 600000 });
     assert.match(stdout, /^\d+: hello from Go$/m, stderr);
   });
 
   test('keys, tokens and roles of authentication.md', async () => {
-    const { code, stdout, stderr } = await shell(blocks('authentication', '## Token keys', 'sh').join(''));
+    const { code, stdout, stderr } = await shell(blocks('admin/authentication', '## Token keys', 'sh').join(''));
     assert.equal(code, 0, stderr);
     assert.match(stdout, /^kid +2026-12$/m);
     assert.match(stdout, /^signature +valid$/m);
-    const [yaml] = blocks('authentication', '## Roles', 'yaml');
+    const [yaml] = blocks('admin/authentication', '## Roles', 'yaml');
     const path = join(folder, 'secure.yaml');
     writeFileSync(path, `${readFileSync(join(ROOT, 'conf/local/node1.yaml'), 'utf8')}\n${yaml.replaceAll('/etc/raftogram', folder)}`);
     writeFileSync(join(folder, 'users'), '', { mode: 0o600 }); // -check-config opens every file
@@ -199,24 +199,24 @@ describe('the documents', () => {
   });
 
   test('the users file of authentication.md', without('argon2', runs('sh', '-c', 'command -v argon2')), async () => {
-    const { code, stderr } = await shell(`${blocks('authentication', '## Users', 'sh')[0]}\ncp users users.made`);
+    const { code, stderr } = await shell(`${blocks('admin/authentication', '## Users', 'sh')[0]}\ncp users users.made`);
     assert.equal(code, 0, stderr);
     assert.match(readFileSync(join(folder, 'users.made'), 'utf8'), /^bot:\$argon2id\$v=19\$m=65536,t=3,p=4\$[^:]+:service\n$/);
   });
 
   test('Node.js', async () => {
-    writeFileSync(join(folder, 'client.mjs'), localise(blocks('grpc', '## Node.js', 'js')[0]));
+    writeFileSync(join(folder, 'client.mjs'), localise(blocks('develop/grpc', '## Node.js', 'js')[0]));
     const { code, stdout, stderr } = await run('node', ['client.mjs']);
     assert.equal(code, 0, stderr);
     assert.match(stdout, /stored as \d+\n.*'node', 'hello'/);
   });
 
   test('Python with TLS and a token', without('grpcio for python3', hasPython), async () => {
-    const [generate] = blocks('grpc', '## Generating stubs', 'sh')[0].match(/^python -m grpc_tools.*$/m);
+    const [generate] = blocks('develop/grpc', '## Generating stubs', 'sh')[0].match(/^python -m grpc_tools.*$/m);
     const generated = await run('bash', ['-c', generate.replace('python ', 'python3 ')]);
     assert.equal(generated.code, 0, generated.stderr);
     const { here } = await secureHosts();
-    writeFileSync(join(folder, 'pki/client.py'), here(blocks('grpc', '## With TLS and a token', 'python')[0]));
+    writeFileSync(join(folder, 'pki/client.py'), here(blocks('develop/grpc', '## With TLS and a token', 'python')[0]));
     const secured = await run('python3', ['client.py'], { cwd: join(folder, 'pki'), env: { PYTHONPATH: folder } });
     assert.match(secured.stdout, /^stored as \d+$/m, secured.stderr);
   });
@@ -225,14 +225,14 @@ describe('the documents', () => {
     const cwd = join(folder, 'go');
     mkdirSync(cwd);
     for (const name of ['go.mod', 'go.sum']) copyFileSync(join(ROOT, 'clients/go', name), join(cwd, name)); // for grpc-go
-    writeFileSync(join(cwd, 'main.go'), localise(blocks('grpc', '## Go with JSON', 'go')[0]));
+    writeFileSync(join(cwd, 'main.go'), localise(blocks('develop/grpc', '## Go with JSON', 'go')[0]));
     const { stdout, stderr } = await run('go', ['run', '.'], { cwd, timeout: 600000 });
     assert.match(stdout, /^\{true .*\n\{false myvalue true/, stderr);
   });
 
   test('a backup, and the disaster drill', async () => {
-    const [save] = blocks('backup', '## Backup', 'sh');
-    const [drill] = blocks('backup', '## Restore', 'sh');
+    const [save] = blocks('operate/backup', '## Backup', 'sh');
+    const [drill] = blocks('operate/backup', '## Restore', 'sh');
     await shell("raftogramctl create 'with space' -name 'A name' && printf 'a\\0b' | raftogramctl send 'with space' - -author 'the author'");
     const saved = await shell(save);
     assert.equal(saved.code, 0, saved.stderr);
@@ -270,7 +270,7 @@ describe('the documents', () => {
     });
     assert.ok(keys.length >= 20, JSON.stringify(keys));
     for (const [key, value] of keys) {
-      const [, given] = new RegExp(`^\\| \`${key.replace('.', '\\.')}\` \\| (.*?) \\|`, 'm').exec(page('configuration')) ?? [];
+      const [, given] = new RegExp(`^\\| \`${key.replace('.', '\\.')}\` \\| (.*?) \\|`, 'm').exec(page('reference/configuration')) ?? [];
       assert.equal(given, key.startsWith('cluster.') ? 'required' : value, key);
     }
   });

@@ -1,4 +1,4 @@
-// No caller can take all the reactions of a message (docs/limits.md).
+// No caller can take all the reactions of a message (docs/reference/limits.md).
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';

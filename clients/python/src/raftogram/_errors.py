@@ -1,4 +1,4 @@
-"""The library's exceptions, and what a gRPC status says about retrying (docs/errors.md)."""
+"""The library's exceptions, and what a gRPC status says about retrying (docs/reference/errors.md)."""
 
 import copyreg
 import re

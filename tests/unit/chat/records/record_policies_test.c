@@ -210,17 +210,17 @@ static void assert_has_table(const char *path, const char *heading,
 
 static void test_the_manual_says_what_salvage_does(void **state)
 {
-    assert_has_table(TESTS_DIR "/../docs/backup.md", "if it is lost", describe_loss);
+    assert_has_table(TESTS_DIR "/../docs/operate/backup.md", "if it is lost", describe_loss);
 }
 
 static void test_the_manual_says_what_a_restore_voids(void **state)
 {
-    assert_has_table(TESTS_DIR "/../docs/backup.md", "after a restore", describe_restore);
+    assert_has_table(TESTS_DIR "/../docs/operate/backup.md", "after a restore", describe_restore);
 }
 
 static void test_the_manual_says_what_an_erasure_leaves(void **state)
 {
-    assert_has_table(TESTS_DIR "/../docs/leavers.md", "after an erasure", describe_erasure);
+    assert_has_table(TESTS_DIR "/../docs/admin/leavers.md", "after an erasure", describe_erasure);
 }
 
 int main(void)
