@@ -1,5 +1,6 @@
 /* The lines that `backup export -all` adds: one for each record whose type's row says EXPORTED.
- * Names and forms follow from the rows (chat/records/record_type.h); docs/operate/backup.md has the rules.
+ * Names and forms follow from the rows (chat/records/record_type.h); docs/operate/backup.md has the
+ * rules.
  */
 #ifndef RAFTOGRAM_CTL_BACKUP_RECORDS_H
 #define RAFTOGRAM_CTL_BACKUP_RECORDS_H

@@ -189,7 +189,8 @@ static void print_trust(const struct init_result *result)
     fputs("\n2. Import ", stdout);
     print_path(result, INIT_BROWSER_CA_FILE);
     puts(" into your browser as a trusted authority. Every user needs this file.\n"
-         "   It is valid only for this cluster's names; see docs/operate/certificates.md for each browser "
+         "   It is valid only for this cluster's names; see docs/operate/certificates.md for each "
+         "browser "
          "and phone.\n");
 }
 

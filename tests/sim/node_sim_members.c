@@ -1,6 +1,6 @@
 /* The operator: writes the nodes' configurations, asks for changes of members, and then starts,
- * moves and empties nodes as docs/operate/operating.md says. A member that has its data gets no help: it
- * must find the others by itself. */
+ * moves and empties nodes as docs/operate/operating.md says. A member that has its data gets no
+ * help: it must find the others by itself. */
 #include "base/check.h"
 #include "driver/node_internal.h"
 #include "node_sim.h"

@@ -57,16 +57,16 @@ static void check_documented(void *manual, const struct config_leaf *leaf)
     }
     if (row == NULL || sscanf(row + strlen(start), "%*[^|]| %15s", word) != 1 ||
         strcmp(word, words[leaf->key->reload]) != 0) {
-        fail_msg("docs/reference/configuration.md: %s must have \"%s\" under reloads, not \"%s\"", leaf->name,
-                 words[leaf->key->reload], word);
+        fail_msg("docs/reference/configuration.md: %s must have \"%s\" under reloads, not \"%s\"",
+                 leaf->name, words[leaf->key->reload], word);
     }
 }
 
 static void test_the_manual_agrees_with_the_rows(void **state)
 {
     struct buf manual = {0};
-    assert_int_equal(text_file_read(TESTS_DIR "/../docs/reference/configuration.md", CONFIG_FILE_BYTES_MAX,
-                                    &manual, error, sizeof(error)),
+    assert_int_equal(text_file_read(TESTS_DIR "/../docs/reference/configuration.md",
+                                    CONFIG_FILE_BYTES_MAX, &manual, error, sizeof(error)),
                      0);
     config_walk_keys(check_documented, unconst(buf_text(&manual)));
     buf_finish(&manual);
