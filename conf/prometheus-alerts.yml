@@ -15,7 +15,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.job }}: no node leads, so nothing can be written"
-          description: A majority of the voters must run and reach each other. See "Without a quorum" in docs/operate/operating.md.
+          description: A majority of the voters must run and reach each other. See "Without a quorum" in docs/operate/nodes.md.
 
       - alert: RaftogramNodeDown
         expr: up{job=~".*raftogram.*"} == 0 unless on (job, instance) last_over_time(raftogram_replica[7d]) == 1

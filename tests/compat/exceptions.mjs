@@ -1,5 +1,5 @@
 // The known differences from a release that cannot be undone, because the next release has shipped them. Each `subject`
-// is a row of docs/operate/upgrading.md. `facts` matches the names of the facts (lib/facts.mjs) that differ; a difference
+// is a row of docs/reference/compatibility.md. `facts` matches the names of the facts (lib/facts.mjs) that differ; a difference
 // that programs.test.mjs does not observe has none.
 export const EXCEPTIONS = {
   e902af4: [

@@ -65,8 +65,8 @@ describe('releases', { concurrency: 2 }, () => {
       });
     });
 
-    test(`docs/operate/upgrading.md lists the exceptions for ${release.name}`, () => {
-      const section = TODAY.read('docs/operate/upgrading.md').split(/^## /m).find((text) => text.startsWith(`Incompatible changes since ${release.name}`));
+    test(`docs/reference/compatibility.md lists the exceptions for ${release.name}`, () => {
+      const section = TODAY.read('docs/reference/compatibility.md').split(/^## /m).find((text) => text.startsWith(`Incompatible changes since ${release.name}`));
       const subjects = [...(section ?? '').matchAll(/^\| (.+?) \|/gm)].map(([, subject]) => subject).slice(1);
       assert.deepEqual(subjects, exceptions.map(({ subject }) => subject));
     });

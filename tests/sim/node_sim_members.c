@@ -1,5 +1,5 @@
 /* The operator: writes the nodes' configurations, asks for changes of members, and then starts,
- * moves and empties nodes as docs/operate/operating.md says. A member that has its data gets no
+ * moves and empties nodes as docs/operate/nodes.md says. A member that has its data gets no
  * help: it must find the others by itself. */
 #include "base/check.h"
 #include "driver/node_internal.h"

@@ -1,4 +1,5 @@
-// docs/operate/backup.md, word for word: init, use it, lose the host, and come back from the bucket and what the page says to keep.
+// docs/operate/backup.md and restore.md, word for word: init, use it, lose the host, and come back from the bucket and
+// what the page says to keep.
 // A folder stands for each host's file system, and functions for ssh, sudo, runuser and systemctl.
 // Long: it waits for SeaweedFS.
 import assert from 'node:assert/strict';
@@ -12,7 +13,7 @@ import { promisify } from 'node:util';
 import { BUILD, Process, ROOT, freePorts } from '../lib/cluster.mjs';
 import { S3Server, needsS3 } from '../lib/s3.mjs';
 
-const PAGE = readFileSync(join(ROOT, 'docs/operate/backup.md'), 'utf8');
+const PAGES = ['backup', 'restore'].map((name) => readFileSync(join(ROOT, `docs/operate/${name}.md`), 'utf8')).join('');
 const UNIT = readFileSync(join(ROOT, 'conf/raftogram.service'), 'utf8');
 const PASSWORD = 'a long password\n';
 const STAND_INS = `
@@ -24,7 +25,7 @@ systemctl() { [ "$*" = "restart raftogram" ] && touch "$HOST/started"; }`;
 
 // The blocks of commands between a heading and the next one.
 function blocks(heading) {
-  const [section] = PAGE.split(`\n${heading}\n`)[1].split(/^#+ /m);
+  const [section] = PAGES.split(`\n${heading}\n`)[1].split(/^#+ /m);
   return [...section.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, text]) => text);
 }
 

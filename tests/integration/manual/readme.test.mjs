@@ -112,7 +112,7 @@ describe('the documents', () => {
   });
 
   test('curl', async () => {
-    const { code, stdout } = await shell(blocks('operate/operating', '## Probes', 'sh').join(''));
+    const { code, stdout } = await shell(blocks('operate/monitoring', '## Probes', 'sh').join(''));
     assert.equal(code, 0);
     for (const pattern of [/"is_leader":/, /\[\+\]quorum ok/, /"kv_data":/, /^raftogram_is_ready 1$/m]) assert.match(stdout, pattern);
   });
@@ -231,8 +231,8 @@ describe('the documents', () => {
   });
 
   test('a backup, and the disaster drill', async () => {
-    const [save] = blocks('operate/backup', '## Backup', 'sh');
-    const [drill] = blocks('operate/backup', '## Restore', 'sh');
+    const [save] = blocks('operate/backup', '## Saving a backup file', 'sh');
+    const [drill] = blocks('operate/restore', '## Restoring a backup file', 'sh');
     await shell("raftogramctl create 'with space' -name 'A name' && printf 'a\\0b' | raftogramctl send 'with space' - -author 'the author'");
     const saved = await shell(save);
     assert.equal(saved.code, 0, saved.stderr);

@@ -210,12 +210,12 @@ static void assert_has_table(const char *path, const char *heading,
 
 static void test_the_manual_says_what_salvage_does(void **state)
 {
-    assert_has_table(TESTS_DIR "/../docs/operate/backup.md", "if it is lost", describe_loss);
+    assert_has_table(TESTS_DIR "/../docs/reference/salvage.md", "if it is lost", describe_loss);
 }
 
 static void test_the_manual_says_what_a_restore_voids(void **state)
 {
-    assert_has_table(TESTS_DIR "/../docs/operate/backup.md", "after a restore", describe_restore);
+    assert_has_table(TESTS_DIR "/../docs/operate/restore.md", "after a restore", describe_restore);
 }
 
 static void test_the_manual_says_what_an_erasure_leaves(void **state)
