@@ -1,6 +1,6 @@
-"""Writes the Go and Python stubs in clients/, and parts of web/raftogram.js and its types, from proto/. If the module
-path in clients/go/go.mod has changed, it is first replaced in all files that git tracks. Paths are relative to the root
-of the repository."""
+"""Writes the Go and Python stubs in clients/, parts of web/raftogram.js and its types, and the API reference, from
+proto/ and the methods' rows. If the module path in clients/go/go.mod has changed, it is first replaced in all files
+that git tracks. Paths are relative to the root of the repository."""
 
 import argparse
 import re
@@ -10,11 +10,13 @@ import sys
 import tempfile
 from pathlib import Path
 
+import generate_api
 import generate_js
 
 GO = Path("clients/go")
 PYTHON = Path("clients/python/src/raftogram")
 PROTOS = [*sorted(Path("proto/raftogram/v1").glob("*.proto")), Path("proto/phalanx/kv.proto")]
+API = Path("docs/reference/api.md")
 JS_TYPES = Path("web/raftogram.d.ts")
 # One part of each of these files is generated.
 JS_PARTS = {Path("web/raftogram.js"): generate_js.script, JS_TYPES: generate_js.types}
@@ -54,7 +56,7 @@ def generate_python(root: Path) -> None:
     out.mkdir(parents=True)
     run("protoc", "-Iproto", f"--plugin=protoc-gen-grpc_python={shutil.which('grpc_python_plugin')}",
         f"--python_out={out}", f"--grpc_python_out={out}", f"--mypy_out=quiet:{out}", f"--mypy_grpc_out=quiet:{out}",
-        f"--descriptor_set_out={root / 'descriptors'}", *PROTOS)
+        "--include_source_info", f"--descriptor_set_out={root / 'descriptors'}", *PROTOS)
     # The distribution claims only one top-level name.
     for file in (out / "phalanx").rename(root / PYTHON / "phalanx").iterdir():
         file.write_text(re.sub(r"(?<=from )phalanx(?= import )|\bphalanx(?=\.kv_pb2\b)", "raftogram.phalanx",
@@ -84,14 +86,16 @@ def main() -> int:
         run("buf", "generate", "--output", scratch)
         generate_python(Path(scratch))
         wanted = read_stubs(Path(scratch))
-        schema = generate_js.Schema(Path(scratch, "descriptors").read_bytes())
+        descriptors = Path(scratch, "descriptors").read_bytes()
+    schema = generate_js.Schema(descriptors)
     if missing := generate_js.missing_fields(schema, JS_TYPES.read_text("utf-8")):
         sys.exit(f"generate: add {', '.join(missing)} to {JS_TYPES}")
     wanted |= {file: generate_js.with_part(file.read_text("utf-8"), part(schema)) for file, part in JS_PARTS.items()}
-    present = read_stubs(Path()) | {file: file.read_bytes() for file in JS_PARTS}
+    wanted[API] = generate_api.page(API.read_text("utf-8"), descriptors)
+    present = read_stubs(Path()) | {file: file.read_bytes() for file in (*JS_PARTS, API)}
     stale = sorted(file for file in wanted.keys() | present.keys() if wanted.get(file) != present.get(file))
     if is_check and stale:
-        sys.exit("generate: these files do not match proto/; run ./do generate\n" + "\n".join(map(str, stale)))
+        sys.exit("generate: these files are out of date; run ./do generate\n" + "\n".join(map(str, stale)))
     for file in stale:
         if file in wanted:
             file.parent.mkdir(parents=True, exist_ok=True)

@@ -48,6 +48,14 @@ describe('generated code', needs(runs('buf', '--version'), 'buf is missing'), ()
     assert.equal(await changes(), before);
   });
 
+  test("the API reference follows a method's row", async () => {
+    edit('node/services/attention/handlers_pins.c', '"SetPinned", AUTH_SEND, ', '"SetPinned", AUTH_MODERATE, METHOD_NO_GUESTS | ');
+    await assert.rejects(generate('--check'), /docs\/reference\/api\.md/);
+    assert.equal((await generate()).trim(), 'docs/reference/api.md');
+    assert.match(readFileSync(join(dir, 'docs/reference/api.md'), 'utf8'),
+      /### SetPinned\n[^#]*Permission:\*\* `moderate` on the channel\n- \*\*Guests:\*\* no\n/);
+  });
+
   for (const module of [GO_MODULE.replace(/^[^/]+/, 'example.invalid/Someone'), `${GO_MODULE}lang`]) {
     test(`the module path ${module} is carried from go.mod into every file`, async () => {
       const uses = (path) => inCopy('git', 'grep', '--count', '-F', path);
