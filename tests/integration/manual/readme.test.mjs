@@ -186,11 +186,11 @@ describe('the documents', () => {
   });
 
   test('keys, tokens and roles of authentication.md', async () => {
-    const { code, stdout, stderr } = await shell(blocks('admin/authentication', '## Token keys', 'sh').join(''));
+    const { code, stdout, stderr } = await shell(blocks('reference/authentication', '## Token keys', 'sh').join(''));
     assert.equal(code, 0, stderr);
     assert.match(stdout, /^kid +2026-12$/m);
     assert.match(stdout, /^signature +valid$/m);
-    const [yaml] = blocks('admin/authentication', '## Roles', 'yaml');
+    const [yaml] = blocks('reference/permissions', '## Defining roles', 'yaml');
     const path = join(folder, 'secure.yaml');
     writeFileSync(path, `${readFileSync(join(ROOT, 'conf/local/node1.yaml'), 'utf8')}\n${yaml.replaceAll('/etc/raftogram', folder)}`);
     writeFileSync(join(folder, 'users'), '', { mode: 0o600 }); // -check-config opens every file
@@ -199,7 +199,7 @@ describe('the documents', () => {
   });
 
   test('the users file of authentication.md', without('argon2', runs('sh', '-c', 'command -v argon2')), async () => {
-    const { code, stderr } = await shell(`${blocks('admin/authentication', '## Users', 'sh')[0]}\ncp users users.made`);
+    const { code, stderr } = await shell(`${blocks('reference/authentication', '## Users', 'sh')[0]}\ncp users users.made`);
     assert.equal(code, 0, stderr);
     assert.match(readFileSync(join(folder, 'users.made'), 'utf8'), /^bot:\$argon2id\$v=19\$m=65536,t=3,p=4\$[^:]+:service\n$/);
   });

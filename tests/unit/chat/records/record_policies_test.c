@@ -220,7 +220,8 @@ static void test_the_manual_says_what_a_restore_voids(void **state)
 
 static void test_the_manual_says_what_an_erasure_leaves(void **state)
 {
-    assert_has_table(TESTS_DIR "/../docs/admin/leavers.md", "after an erasure", describe_erasure);
+    assert_has_table(TESTS_DIR "/../docs/reference/erasure.md", "after an erasure",
+                     describe_erasure);
 }
 
 int main(void)
