@@ -8,9 +8,9 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { launch } from '../lib/browser.mjs';
-import { Demo, settled } from '../lib/demo.mjs';
+import { Demo } from '../lib/demo.mjs';
+import { perform } from '../lib/steps.mjs';
 
-const STEP_TIMEOUT_MS = 15000;
 const PHONE_WIDTH_MAX = 600;
 
 const { values, positionals: [folder, ...screens] } = parseArgs({
@@ -22,22 +22,12 @@ if (folder === undefined) {
   process.exit(2);
 }
 
-function perform(page, step) {
-  if (step.startsWith('key=')) return page.keyboard.press(step.slice('key='.length));
-  if (step.startsWith('type=')) return page.keyboard.type(step.slice('type='.length));
-  return page.locator(step).filter({ visible: true }).first().click({ timeout: STEP_TIMEOUT_MS });
-}
-
 async function shoot(screen, size, name) {
   const [address, ...steps] = screen.split(' >> ');
   const [width, height] = size.split('x').map(Number);
   const page = await demo.visit(browser, address, { viewport: { width, height }, hasTouch: width <= PHONE_WIDTH_MAX });
   try {
-    await settled(page);
-    for (const step of steps) {
-      await perform(page, step);
-      await settled(page);
-    }
+    await perform(page, steps);
   } catch (error) {
     console.error(`${screen} at ${size}: ${error.message}`);
     process.exitCode = 1;
