@@ -69,7 +69,7 @@ test('a team comes back on a new host', needsS3(), async (t) => {
   writeFileSync(join(laptop, 'plan.bin'), plan);
   await type('raftogramctl create general; raftogramctl send general "Før brannen" -file plan.bin; raftogramctl channel create -private secret');
   assert.match(await type(check), /stored backup[^]*last backup .* ago, in s3:/);
-  await type(blocks('### What to keep besides the bucket')[0]);
+  await type(blocks('## What to keep besides the bucket')[0]);
 
   await node.stop('SIGKILL');
   const old = { host, laptop };
@@ -94,6 +94,6 @@ test('a team comes back on a new host', needsS3(), async (t) => {
   const [, clusterId] = /"clusterId": *"(\w+)"/.exec(await type('raftogramctl status -o json'));
   for (const object of await store.list()) if (folderOf(object) !== clusterId) await store.delete(object.key);
   await type('raftogramctl channel delete general');
-  assert.match(await type(blocks('### Erased data')[0]), /^removed [1-9]\d*, kept 1,/m);
+  assert.match(await type(blocks('## Erased data')[0]), /^removed [1-9]\d*, kept 1,/m);
   assert.ok((await store.list()).reduce((sum, { size }) => sum + size, 0) < plan.length);
 });

@@ -148,10 +148,10 @@ describe('the documents', () => {
     const cwd = join(folder, 'pki');
     mkdirSync(cwd);
     const type = (text) => run('bash', ['-ec', here(text)], { cwd, env: { RAFTOGRAM_ADDR: '', XDG_CONFIG_HOME: join(cwd, 'config') } });
-    const [init, login, token, later] = blocks('operate/security', '## Securing three hosts', 'sh');
+    const [init, login, token] = blocks('operate/security', '## Securing three hosts', 'sh');
     const made = await type(init);
     assert.equal(made.code, 0, made.stderr);
-    secure = { here, type, later, nodes: [1, 2, 3].map((n) => new Process(`secure${n}`, ['-config', 'raftogram.yaml'], { cwd: join(cwd, `cluster/node${n}`) })) };
+    secure = { here, type, nodes: [1, 2, 3].map((n) => new Process(`secure${n}`, ['-config', 'raftogram.yaml'], { cwd: join(cwd, `cluster/node${n}`) })) };
     const probes = [1, 2, 3].map((n) => `curl -fs --cacert cluster/ca.pem https://chat${n}.example.com:8080/readyz`).join('\n');
     await until('the three hosts', async () => (await type(probes)).code === 0);
     secure.used = await type(`${login.replace(/^raftogramctl login.*/, "$& <<< 'long enough'")}\n${token}`);
@@ -162,11 +162,13 @@ describe('the documents', () => {
   }
 
   test('the three hosts of security.md, step by step', async () => {
-    const { type, used, later } = await secureHosts();
+    const { type, used } = await secureHosts();
     assert.match(used.stdout, /led by node\d[^]*#invite=rgi_[^]*"node_id":"node2"/);
-    const grown = await type(later);
+    const [renew] = blocks('operate/security', '## Renewing certificates', 'sh');
+    const [add] = blocks('operate/nodes', '## Adding and removing nodes', 'sh');
+    const grown = await type(renew + add);
     assert.equal(grown.code, 0, grown.stderr);
-    const [own] = blocks('operate/security', '### Using your own CA', 'yaml');
+    const [own] = blocks('operate/security', '## Using your own CA', 'yaml');
     const path = join(folder, 'own-ca.yaml');
     writeFileSync(path, `${read('conf/local/node1.yaml')}\n${own.replaceAll('/etc/raftogram', join(folder, 'pki/cluster/node1'))}`);
     const checked = await run('raftogram', ['-check-config', '-config', path]);
@@ -232,7 +234,7 @@ describe('the documents', () => {
 
   test('a backup, and the disaster drill', async () => {
     const [save] = blocks('operate/backup', '## Saving a backup file', 'sh');
-    const [drill] = blocks('operate/restore', '## Restoring a backup file', 'sh');
+    const [drill] = blocks('operate/restore', '## Rehearsing a restore', 'sh');
     await shell("raftogramctl create 'with space' -name 'A name' && printf 'a\\0b' | raftogramctl send 'with space' - -author 'the author'");
     const saved = await shell(save);
     assert.equal(saved.code, 0, saved.stderr);

@@ -215,7 +215,8 @@ static void test_the_manual_says_what_salvage_does(void **state)
 
 static void test_the_manual_says_what_a_restore_voids(void **state)
 {
-    assert_has_table(TESTS_DIR "/../docs/operate/restore.md", "after a restore", describe_restore);
+    assert_has_table(TESTS_DIR "/../docs/reference/backups.md", "after a restore",
+                     describe_restore);
 }
 
 static void test_the_manual_says_what_an_erasure_leaves(void **state)
