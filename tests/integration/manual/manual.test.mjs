@@ -162,17 +162,17 @@ describe('docs/reference/errors.md', () => {
   });
 });
 
-describe('docs/develop/websocket.md', () => {
+describe('docs/reference/websocket.md', () => {
   const code = [...filesBelow(join(ROOT, 'frontends/ws'), /\.[ch]$/), join(ROOT, 'node/presence/notices.c')]
     .map(read).join('\n');
 
   test('lists exactly the close codes that the daemon has', () => {
-    assert.deepEqual(distinct(captures(section('docs/develop/websocket.md', 'Close codes'), /^\| (\d+) \|/gm)),
+    assert.deepEqual(distinct(captures(section('docs/reference/websocket.md', 'Close codes'), /^\| (\d+) \|/gm)),
       distinct(captures(code, /\bWS_CLOSE_\w+ = (\d+)/g)));
   });
 
   test('lists exactly the notifications that the daemon sends', () => {
-    const [table] = section('docs/develop/websocket.md', 'Notifications').trim().split('\n\n');
+    const [table] = section('docs/reference/websocket.md', 'Notifications').trim().split('\n\n');
     assert.deepEqual(distinct(captures(table, /^\| `(\w+)` \|/gm)),
       distinct(captures(code, /(?:jsonrpc_open_notification\([^,]+, |create_notice\()([^,)]+)/g)
         .flatMap((argument) => captures(argument, /"(\w+)"/g))));
