@@ -58,11 +58,6 @@ static size_t on_body(char *data, size_t size, size_t count, void *context)
 static bool set_options(CURL *easy, const struct fetch_request *request, struct sink *sink)
 {
     long timeout_ms = (long)request->timeout_ms;
-    /* libcurl leaves this variable to the program. */
-    const char *ca_file = getenv("SSL_CERT_FILE");
-    if (ca_file != NULL && ca_file[0] != '\0' && !EASY_SET(CURLOPT_CAINFO, ca_file)) {
-        return false;
-    }
     return EASY_SET(CURLOPT_WRITEFUNCTION, on_body) && EASY_SET(CURLOPT_WRITEDATA, sink) &&
            EASY_SET(CURLOPT_ERRORBUFFER, sink->error) && EASY_SET(CURLOPT_TIMEOUT_MS, 0L) &&
            EASY_SET(CURLOPT_CONNECTTIMEOUT_MS, timeout_ms) &&

@@ -6,6 +6,7 @@
 #include "base/version.h"
 #include "fetch/url.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 static int add_headers(const struct fetch_request *request, struct curl_slist **headers)
@@ -23,6 +24,18 @@ static int add_headers(const struct fetch_request *request, struct curl_slist **
     return 0;
 }
 
+bool easy_use_system_cas(CURL *easy)
+{
+    /* libcurl leaves this variable to the program. */
+    const char *file = getenv("SSL_CERT_FILE");
+    if (file != NULL && file[0] != '\0' &&
+        (!EASY_SET(CURLOPT_CAINFO, file) || !EASY_SET(CURLOPT_PROXY_CAINFO, file))) {
+        return false;
+    }
+    /* The CAs are then read from the bundle alone, which libcurl caches. */
+    return EASY_SET(CURLOPT_CAPATH, NULL);
+}
+
 int easy_prepare(CURL *easy, const struct fetch_request *request, struct curl_slist **headers)
 {
     int rc = add_headers(request, headers);
@@ -38,9 +51,7 @@ int easy_prepare(CURL *easy, const struct fetch_request *request, struct curl_sl
         /* With HTTP/2, requests would share a connection, and one could stall the others. */
         EASY_SET(CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) &&
         /* Otherwise a request that times out blocks the thread until its DNS lookup returns. */
-        EASY_SET(CURLOPT_QUICK_EXIT, 1L) &&
-        /* The system's CAs are then read from their bundle alone, which libcurl caches. */
-        EASY_SET(CURLOPT_CAPATH, NULL);
+        EASY_SET(CURLOPT_QUICK_EXIT, 1L) && easy_use_system_cas(easy);
     if (is_set && url_is_loopback(request->url)) {
         is_set = EASY_SET(CURLOPT_PROXY, "");
     }

@@ -9,6 +9,9 @@
 /* For functions that have a handle named `easy`. */
 #define EASY_SET(option, value) (curl_easy_setopt(easy, option, value) == CURLE_OK)
 
+/* Trusts the system's bundle of CAs, or the file that $SSL_CERT_FILE names. False: no memory. */
+bool easy_use_system_cas(CURL *easy);
+
 /* Sets all but what concerns the response. The caller frees `*headers` after the handle, also on
  * error. Errors: ERR_INVALID (a header has a line break), ERR_NOMEM. */
 int easy_prepare(CURL *easy, const struct fetch_request *request, struct curl_slist **headers);

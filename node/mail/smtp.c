@@ -171,7 +171,7 @@ static bool set_relay(CURL *easy, const struct mail_relay *relay)
            EASY_SET(CURLOPT_NOSIGNAL, 1L) && EASY_SET(CURLOPT_QUICK_EXIT, 1L) &&
            EASY_SET(CURLOPT_USE_SSL, (long)(relay->needs_tls ? CURLUSESSL_ALL : CURLUSESSL_TRY)) &&
            EASY_SET(CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) &&
-           EASY_SET(CURLOPT_CAPATH, NULL) &&
+           easy_use_system_cas(easy) &&
            (ca.len == 0 ||
             (EASY_SET(CURLOPT_CAINFO, NULL) && EASY_SET(CURLOPT_CAINFO_BLOB, &ca))) &&
            (relay->user.size == 0 || (EASY_SET(CURLOPT_USERNAME, relay->user.data) &&

@@ -8,12 +8,14 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
-#define ZONE_DIRECTORY "/usr/share/zoneinfo/"
+#define ZONE_DIRECTORY "/usr/share/zoneinfo" /* unless $TZDIR is set, as for the C library */
 #define ZONE_FILE_BYTES_MAX (1u << 20)
 #define HEADER_BYTES 44
 #define TYPE_BYTES 6
@@ -208,10 +210,16 @@ static bool is_name(struct bytes name)
 
 static int read_file(struct bytes name, struct buf *out)
 {
-    char path[sizeof(ZONE_DIRECTORY) + NOTIFICATIONS_ZONE_BYTES_MAX];
+    const char *directory = getenv("TZDIR");
+    if (directory == NULL || directory[0] == '\0') {
+        directory = ZONE_DIRECTORY;
+    }
+    char path[PATH_MAX];
     char error[256];
-    (void)snprintf(path, sizeof(path), ZONE_DIRECTORY "%.*s", (int)name.size,
-                   (const char *)name.data);
+    if (snprintf(path, sizeof(path), "%s/%.*s", directory, (int)name.size,
+                 (const char *)name.data) >= PATH_MAX) {
+        return ERR_IO;
+    }
     const int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
         return errno == ENOENT || errno == ENOTDIR ? ERR_NOT_FOUND : ERR_IO;

@@ -121,6 +121,17 @@ static void test_a_former_name_works_and_no_name_opens_another_file(void **state
     assert_int_equal(offset_s, 19800);
 }
 
+static void test_zones_are_read_from_tzdir(void **state)
+{
+    (void)state;
+    int32_t offset_s = 0;
+    assert_int_equal(setenv("TZDIR", "/usr/share/zoneinfo/Asia", 1), 0);
+    const int rc = zone_find_offset(bytes_of_text("Tokyo"), 1750000000, &offset_s);
+    assert_int_equal(unsetenv("TZDIR"), 0);
+    assert_int_equal(rc, 0);
+    assert_int_equal(offset_s, 9 * 3600);
+}
+
 static void test_a_truncated_file_is_never_read_beyond_its_end(void **state)
 {
     uint8_t data[8192];
@@ -144,6 +155,7 @@ int main(void)
         cmocka_unit_test(test_the_weekday_is_that_of_the_zone),
         cmocka_unit_test(test_offsets_are_those_of_the_c_library),
         cmocka_unit_test(test_a_former_name_works_and_no_name_opens_another_file),
+        cmocka_unit_test(test_zones_are_read_from_tzdir),
         cmocka_unit_test(test_a_truncated_file_is_never_read_beyond_its_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
