@@ -54,9 +54,9 @@ usage: ./do COMMAND [ARGUMENT...]
   chaos [ARG...]   real clusters under faults: --minutes M --seed N; see docs/design/chaos.md
   bench [ARG...]   the load generator
   package          Debian packages for this release of Debian, in build-package/
-  release          what is published of this commit, in build-release/: packages, source and binary
-                   archives, client libraries, changes, SBOM (SPDX), checksums. Builds twice, and fails
-                   unless both builds are the same
+  release          what is published of this commit, in build-release/: packages, the archive for any
+                   Linux, the source, client libraries, changes, SBOM (SPDX), checksums. Builds twice, and
+                   fails unless both builds are the same
   release VERSION  gives the unreleased changes a version, in CMakeLists.txt, CHANGELOG.md and the
                    libraries' manifests
   generate [--check]  write the stubs and the generated parts of raftogram.js from proto/, and carry a changed module path

@@ -3,6 +3,10 @@ include(GNUInstallDirs)
 
 install(TARGETS raftogram raftogramctl RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 
+# Only the portable archive has this library; release/portable/make.py takes it from the build.
+add_library(raftogram_nss MODULE release/portable/nss.c)
+target_link_libraries(raftogram_nss PRIVATE raftogram_hardening)
+
 set(DOC_FILES README.md ARCHITECTURE.md CHANGELOG.md CONTRIBUTING.md SECURITY.md)
 install(FILES ${DOC_FILES} DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})

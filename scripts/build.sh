@@ -41,7 +41,7 @@ do_format() {
     [[ -x $program ]] || program=clang-format
     local files
     mapfile -t files < <(
-        find node frontends ctl tests bench -name '*.[ch]' -not -path '*/node_modules/*' 2>/dev/null |
+        find node frontends ctl tests bench release -name '*.[ch]' -not -path '*/node_modules/*' 2>/dev/null |
             sort
     )
     if [[ ${1:-} == --check ]]; then

@@ -59,14 +59,24 @@ missing_packages() {
     done
 }
 
+# cannot_install REASON PACKAGE...
+cannot_install() {
+    fail "cannot install packages: $1.
+These packages of Debian 12 or 13, or their equivalents, are needed:
+  ${*:2}
+To build and run without them, use the container: docker compose up --build
+docs/start/install.md also has the build with CMake alone, and the archive that needs no build."
+}
+
 # ensure [PACKAGE...]: installs what is missing, and says nothing when nothing is.
 ensure() {
     (($# > 0)) || return 0
-    command -v dpkg-query >/dev/null ||
-        fail "setup knows Debian only; install the likes of: $*"
+    command -v apt-get >/dev/null || cannot_install "this system has no apt" "$@"
+    [[ $(id -u) == 0 ]] || sudo true 2>/dev/null || cannot_install "you are not root, and cannot use sudo" "$@"
     say "setup: installing $*"
-    as_root apt-get update
-    as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$@"
+    as_root apt-get update || cannot_install "apt-get update failed" "$@"
+    as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$@" ||
+        cannot_install "apt-get install failed" "$@"
 }
 
 ensure_packages() {
@@ -221,6 +231,18 @@ setup_proxy() {
     rm -rf "$dir"
 }
 
+# The whole of the system on which the portable archive is tested. Installing it would replace the package busybox.
+setup_busybox() {
+    local dir=$TOOLS/busybox
+    [[ ! -x $TOOLS/bin/busybox-static ]] || return 0
+    say "setup: busybox-static"
+    rm -rf "$dir"
+    mkdir -p "$dir" "$TOOLS/bin"
+    (cd "$dir" && apt-get -q -o APT::Sandbox::User=root download busybox-static && dpkg -x ./*.deb .)
+    mv "$(find "$dir" -path '*/bin/busybox' -type f)" "$TOOLS/bin/busybox-static"
+    rm -rf "$dir"
+}
+
 # The S3 store of the long tests, which Debian lacks. conda-forge's package is a zip file with one static program.
 setup_seaweedfs() {
     local stamp=$TOOLS/seaweedfs-version dir=$TOOLS/seaweedfs
@@ -265,6 +287,7 @@ setup_tools() {
     setup_alertmanager
     setup_proxy nginx
     setup_proxy haproxy
+    setup_busybox
     setup_seaweedfs
     setup_slack_apps
 }

@@ -161,8 +161,9 @@ prepare_package() {
     build_release
 }
 
-# The packages do what an operator expects.
+# The packages and the portable archive do what an operator expects.
 stage_package() {
     tests/release "$BUILD_RELEASE"
     as_root tests/packages "$BUILD_PACKAGE"
+    as_root env PATH="$PATH" tests/archive/run "$BUILD_RELEASE"/raftogram-*-linux-*.tar.gz
 }

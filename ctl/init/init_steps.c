@@ -3,6 +3,7 @@
 
 #include "base/buf.h"
 #include "cli/complain.h"
+#include "config/examples.h"
 #include "init/init_acme.h"
 #include "init/init_backups.h"
 #include "init/init_config.h"
@@ -21,13 +22,11 @@
  * A host without that group falls back to 0, and not to a number that means something else. */
 #define SERVICE_OWNER " --owner=root:0 --group=raftogram:0 --mode=g+rX"
 
-/* Prints a path below the directory as one word for a shell. */
-static void print_path(const struct init_result *result, const char *name)
+/* Prints a path as one word for a shell. */
+static void print_quoted(const char *path)
 {
     static const char plain[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-";
-    char path[PATH_MAX];
-    init_path(path, result->directory, name, "");
     const char *quote = path[strspn(path, plain)] == '\0' ? "" : "'";
     printf("%s%s", quote, path[0] == '-' ? "./" : "");
     for (const char *c = path; *c != '\0'; c++) {
@@ -38,6 +37,14 @@ static void print_path(const struct init_result *result, const char *name)
         }
     }
     fputs(quote, stdout);
+}
+
+/* The same for a path below the directory. */
+static void print_path(const struct init_result *result, const char *name)
+{
+    char path[PATH_MAX];
+    init_path(path, result->directory, name, "");
+    print_quoted(path);
 }
 
 /* Prints what makes the rest of the line run on the node's host. */
@@ -73,10 +80,39 @@ static void print_service_start(const struct init_cluster *cluster, const struct
          " && systemctl daemon-reload && systemctl restart raftogram'");
 }
 
+/* If this program is part of the portable archive, its installer takes a node's folder. */
+static void print_installer(const struct init_result *result)
+{
+    const struct init_cluster *cluster = result->cluster;
+    char installer[PATH_MAX];
+    if (!config_find_installed("install", installer)) {
+        return;
+    }
+    size_t count = 0;
+    for (size_t i = cluster->old_count; i < cluster->node_count; i++) {
+        const struct init_node *node = &cluster->nodes[i];
+        if (node->is_in_place) {
+            continue;
+        }
+        if (count++ == 0) {
+            puts("   If you are on a node's host, this installs raftogram and starts that node:\n");
+        }
+        fputs(INDENT "sudo ", stdout);
+        print_quoted(installer);
+        putchar(' ');
+        print_path(result, node->name);
+        printf("    # on %s\n", node->host.text);
+    }
+    if (count > 0) {
+        puts("\n   Otherwise, run the archive's install on the host, and then here:\n");
+    }
+}
+
 static void print_start(const struct init_result *result)
 {
     const struct init_cluster *cluster = result->cluster;
     puts("1. Start each node:\n");
+    print_installer(result);
     for (size_t i = cluster->old_count; i < cluster->node_count; i++) {
         const struct init_node *node = &cluster->nodes[i];
         if (node->is_in_place) {

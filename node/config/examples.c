@@ -1,12 +1,9 @@
-/* Finds the installed examples by the path of the program, so that an installation may be moved. */
+/* Finds installed files by the path of the program, so that an installation may be moved. */
 #include "config/examples.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-
-#define PROGRAMS "/bin"
-#define EXAMPLES "/share/doc/raftogram/examples"
 
 static void cut_last_name(char *path)
 {
@@ -16,20 +13,20 @@ static void cut_last_name(char *path)
     }
 }
 
+bool config_find_installed(const char *name, char out[PATH_MAX])
+{
+    char prefix[PATH_MAX] = "";
+    if (readlink("/proc/self/exe", prefix, sizeof(prefix) - 1) <= 0) {
+        return false;
+    }
+    cut_last_name(prefix);
+    cut_last_name(prefix); /* bin, or libexec in the portable archive */
+    return snprintf(out, PATH_MAX, "%s/%s", prefix, name) < PATH_MAX && access(out, R_OK) == 0;
+}
+
 void config_find_examples(char out[PATH_MAX])
 {
-    char path[PATH_MAX] = "";
-    ssize_t size = readlink("/proc/self/exe", path, sizeof(path) - sizeof(EXAMPLES));
-    path[size > 0 ? size : 0] = '\0';
-    cut_last_name(path);
-    size_t length = strlen(path);
-    if (length >= strlen(PROGRAMS) && strcmp(path + length - strlen(PROGRAMS), PROGRAMS) == 0) {
-        cut_last_name(path);
-        strcat(path, EXAMPLES);
-        if (access(path, R_OK) == 0) {
-            strcpy(out, path);
-            return;
-        }
+    if (!config_find_installed("share/doc/raftogram/examples", out)) {
+        (void)snprintf(out, PATH_MAX, "conf");
     }
-    strcpy(out, "conf");
 }

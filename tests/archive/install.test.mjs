@@ -1,0 +1,165 @@
+// The archive's `install`, from an empty host to https://, through upgrades, to its removal. A script stands for
+// systemctl, and the test starts what the unit names.
+import assert from 'node:assert/strict';
+import { existsSync, readdirSync, readlinkSync, rmSync, statSync } from 'node:fs';
+import { after, before, describe, test } from 'node:test';
+import { Dns, Pebble, ask } from '../integration/acme/pebble.mjs';
+import { Authority } from '../integration/lib/certificates.mjs';
+import { until } from '../integration/lib/cluster.mjs';
+import { Host } from './host.mjs';
+
+const UNIT = '/usr/local/lib/systemd/system/raftogram.service';
+const SUSE_CAS = '/etc/ssl/ca-bundle.pem';
+const SYSTEMCTL = `#!/bin/sh
+case $* in
+--version) echo 'systemd 252 (252.38)' ;;
+*is-active*) [ -e /run/active ] ;;
+start*) echo "$*" >>/run/calls && touch /run/active ;;
+*) echo "$*" >>/run/calls ;;
+esac
+`;
+
+describe('install', () => {
+  const host = new Host('install');
+  let dns;
+  let pebble;
+  let node;
+  let first;
+
+  const link = (name) => readlinkSync(host.path(`/opt/raftogram/${name}`));
+  const versions = () => readdirSync(host.path('/opt/raftogram')).filter((name) => !['current', 'previous'].includes(name)).sort();
+  const configuration = () => host.sh('cd /etc/raftogram && find . -type f | sort | xargs sha256sum');
+  const ctl = (words) => host.sh(`raftogramctl ${words} -timeout 30s`);
+
+  function takeCalls() {
+    const calls = host.read('/run/calls');
+    host.write('/run/calls', '');
+    return calls.trim().split('\n');
+  }
+
+  async function startService() {
+    const user = (await host.sh('echo "$(id -u raftogram):$(id -g raftogram)"')).trim();
+    node = host.start('node1', `cd /var/lib/raftogram && exec ${/^ExecStart=(.*)/m.exec(host.read(UNIT))[1]}`, { user });
+  }
+
+  function upgradeTo(version, options) {
+    host.write('/root/archive/VERSION', `${version}\n`);
+    return host.sh('/root/archive/install', options);
+  }
+
+  before(async () => {
+    const authority = new Authority(host.scratch);
+    dns = await Dns.start();
+    await dns.point('chat.test', '127.0.0.1');
+    pebble = await Pebble.start({ authority, dns, httpPort: 80, lifetimeS: 90 * 86400 });
+    host.write('/etc/hosts', '127.0.0.1 localhost chat.test\n');
+    host.write('/root/acme-ca.pem', authority.pem);
+    host.unpack('/root/archive');
+    first = host.read('/root/archive/VERSION').trim();
+  });
+  after(() => Promise.all([node, dns?.process, pebble?.process].map((process) => process?.stop())));
+
+  test('refuses, and changes nothing, beside another installation or with wrong arguments', async () => {
+    const refuses = async (script, pattern, options) => assert.match(await host.sh(script, { code: 1, ...options }), pattern);
+    host.write('/tmp/debian/dpkg-query', '#!/bin/sh\necho installed\n', 0o755);
+    await refuses('PATH=/tmp/debian:$PATH /root/archive/install', /the Debian package raftogram is installed.*Do not purge/);
+    host.write('/usr/local/bin/raftogram', 'built from source');
+    await refuses('/root/archive/install', /\/usr\/local\/bin\/raftogram belongs to another installation/);
+    rmSync(host.path('/usr/local/bin/raftogram'));
+    await refuses('/root/archive/install /root', /has no raftogram.yaml/);
+    await refuses('cd /tmp && /root/archive/bin/raftogramctl init -in-place c a=chat.test && /root/archive/install c/a', /not for the service/);
+    await refuses('/root/archive/install --uninstall', /no archive is installed/);
+    await refuses('/root/archive/install --purge', /^usage/, { code: 2 });
+    await host.sh('cp /root/archive/install /tmp/');
+    await refuses('/tmp/install', /only root/, { user: '1000:1000' });
+    assert.ok(!existsSync(host.path('/opt/raftogram')));
+  });
+
+  test('creates the user, and says how to start without systemd', async () => {
+    if (!existsSync(host.path('/usr/sbin/useradd'))) {
+      // Debian's BusyBox has no adduser. These stand for Alpine's.
+      assert.match(await host.sh('/root/archive/install', { code: 1 }), /neither useradd nor adduser/);
+      host.write('/sbin/addgroup', '#!/bin/sh\n[ "$*" = "-S raftogram" ] && echo raftogram:x:101: >>/etc/group\n', 0o755);
+      host.write('/sbin/adduser', '#!/bin/sh\n[ "$1" = -S ] && echo raftogram:x:100:101::/:/bin/false >>/etc/passwd\n', 0o755);
+    }
+    const text = await host.sh('umask 077 && /root/archive/install');
+    assert.match(text, /does not run systemd[^]*\/usr\/local\/bin\/raftogram -config/);
+    assert.match(text, /no CA certificates/);
+    assert.equal(await host.sh('stat -c "%U %a" /var/lib/raftogram /var/lib/raftogram-backups'), 'raftogram 700\nraftogram 700\n');
+    await host.sh('raftogramctl -version', { user: '1000:1000' });
+    await host.sh('/opt/raftogram/current/install --uninstall');
+  });
+
+  test('starts a node with the command that init prints', async () => {
+    host.write('/run/systemd/system/.exists', '');
+    host.write('/bin/systemctl', SYSTEMCTL, 0o755);
+    host.write(SUSE_CAS, host.read('/root/acme-ca.pem') + pebble.root);
+    const steps = await host.sh(`cd /root/archive && bin/raftogramctl init -acme admin@example.com ~/cluster node1=chat.test \\
+      -acme-directory https://127.0.0.1:${pebble.port}/dir`);
+    const [, command] = /^ +sudo (.*) # on chat.test$/m.exec(steps);
+    assert.match(await host.sh(`umask 0 && ${command}`), /^raftogram .* is installed[^]*The node is running/);
+    assert.deepEqual(takeCalls(), ['daemon-reload', '--quiet reenable raftogram', 'daemon-reload', 'start raftogram']);
+    assert.match(host.read('/etc/systemd/system/raftogram.service.d/ports.conf'), /CAP_NET_BIND_SERVICE/);
+    for (const name of readdirSync(host.path('/etc/raftogram'), { recursive: true })) {
+      const { uid, mode } = statSync(host.path(`/etc/raftogram/${name}`));
+      assert.deepEqual([name, uid, mode & 0o027], [name, 0, 0]);
+    }
+    await startService();
+    await until('the node', async () => (await ask('https://127.0.0.1/readyz', { rejectUnauthorized: false })).status === 200);
+  });
+
+  test('can be repeated, but never replaces the configuration', async () => {
+    const before = await configuration();
+    assert.match(await host.sh('/root/archive/install /root/cluster/node1'), /The node is running/);
+    await ctl('init /root/second node1=chat.test');
+    assert.match(await host.sh('/root/archive/install /root/second/node1', { code: 1 }), /exists and differs/);
+    assert.equal(await configuration(), before);
+    assert.deepEqual(versions(), [first]);
+    assert.deepEqual(takeCalls(), ['daemon-reload']);
+  });
+
+  test('upgrades beside a running node, and keeps the version that it runs', async () => {
+    const before = await configuration();
+    assert.match(await upgradeTo('8.0.0-a'), /still runs its earlier version/);
+    await upgradeTo('9.0.0-b');
+    assert.deepEqual([link('current'), link('previous'), versions()], ['9.0.0-b', '8.0.0-a', [first, '8.0.0-a', '9.0.0-b']]);
+    assert.ok(host.codeOf(node).every((path) => path.startsWith(`/opt/raftogram/${first}/`) && !path.endsWith('(deleted)')));
+    assert.deepEqual(takeCalls(), ['daemon-reload', 'daemon-reload']);
+    assert.equal(await configuration(), before);
+  });
+
+  test('does not switch to a damaged archive', async () => {
+    host.write('/root/archive/lib/libz.so.1', 'cut off');
+    assert.match(await upgradeTo('9.1.0-c', { code: 1 }), /is damaged/);
+    assert.deepEqual([link('current'), versions()], ['9.0.0-b', [first, '8.0.0-a', '9.0.0-b']]);
+  });
+
+  test('the node gets its certificate by ACME, and serves https://', async () => {
+    const page = await until('a trusted certificate', () => ask('https://127.0.0.1/', { ca: pebble.root, headers: { host: 'chat.test' } }),
+      { timeout: 90000, every: 200 });
+    assert.equal(page.status, 200);
+    await host.sh("echo 'long enough' | raftogramctl login alice -addr chat.test:9000 -ca system -invite-file /root/cluster/node1/setup-code");
+    await ctl('create general');
+    await ctl('send general Kept');
+  });
+
+  test('goes back to the previous version, which has the data after a restart', async () => {
+    assert.equal((await node.stop()).code, 0);
+    await host.sh('/opt/raftogram/previous/install');
+    assert.deepEqual([link('current'), link('previous'), versions()], ['8.0.0-a', '9.0.0-b', ['8.0.0-a', '9.0.0-b']]);
+    await startService();
+    assert.match(await ctl('history general'), /Kept/);
+    assert.ok(host.codeOf(node).includes('/opt/raftogram/8.0.0-a/lib/raftogram'));
+  });
+
+  test('removes the programs once they have stopped, and keeps data and configuration', async () => {
+    const before = await configuration();
+    assert.match(await host.sh('/opt/raftogram/current/install --uninstall', { code: 1 }), /still running/);
+    await node.stop();
+    await host.sh('/opt/raftogram/current/install --uninstall');
+    assert.ok(takeCalls().includes('--quiet disable --now raftogram'));
+    assert.equal(await host.sh('find /opt /usr/local -name "*raftogram*"'), '');
+    assert.equal(await configuration(), before);
+    assert.ok(existsSync(host.path('/var/lib/raftogram/store')));
+  });
+});
