@@ -64,7 +64,7 @@ describe('install', () => {
     host.write('/tmp/debian/dpkg-query', '#!/bin/sh\necho installed\n', 0o755);
     await refuses('PATH=/tmp/debian:$PATH /root/archive/install', /the Debian package raftogram is installed.*Do not purge/);
     host.write('/usr/local/bin/raftogram', 'built from source');
-    await refuses('/root/archive/install', /\/usr\/local\/bin\/raftogram belongs to another installation/);
+    await refuses('/root/archive/install', /another installation.*: \/usr\/local\/bin\/raftogram$/m);
     rmSync(host.path('/usr/local/bin/raftogram'));
     await refuses('/root/archive/install /root', /has no raftogram.yaml/);
     await refuses('cd /tmp && /root/archive/bin/raftogramctl init -in-place c a=chat.test && /root/archive/install c/a', /not for the service/);
