@@ -45,9 +45,11 @@ int grpc_client_open(const struct options *options, uint32_t connections, struct
     }
     size_t wanted = connections * options->address_count;
     wanted = wanted > CHANNELS_MAX ? CHANNELS_MAX : wanted;
+    const struct rpc_client_tls tls = {.ca = options->ca};
     while (client->channel_count < wanted) {
         struct rpc_channel_options channel_options = {
             .address = options->addresses[client->channel_count % options->address_count],
+            .tls = options->ca != NULL ? &tls : NULL,
             .authorization = options->authorization,
             .receive_bytes_max = RECEIVE_BYTES_MAX,
         };

@@ -16,6 +16,7 @@
 #define DEADLINE_MS_MAX 60000
 #define SECONDS_MAX 3600
 #define RATE_MAX 10e6
+#define CA_BYTES_MAX 65536
 
 const char usage_text[] =
     "usage: raftogram-bench WORK -to HOST:PORT[,HOST:PORT...] [FLAG VALUE]...\n"
@@ -53,6 +54,7 @@ const char usage_text[] =
     "  -size N          payload bytes (100)      -no-ids          no client message ids\n"
     "  -text-file FILE  the payloads of send, send-batch and publish are consecutive parts of it\n"
     "  -authorization 'Bearer TOKEN'  of send and send-batch; the channel must exist\n"
+    "  -ca FILE         gRPC uses TLS, and trusts this CA\n"
     "  -forward         ask followers to forward -subscribers N   (200)\n"
     "  -publish ADDRESS where fan-out's messages go in\n"
     "  -since NS        first-write: the monotonic clock when the cluster was started\n";
@@ -73,6 +75,7 @@ enum flag {
     FLAG_SIZE,
     FLAG_TEXT_FILE,
     FLAG_AUTHORIZATION,
+    FLAG_CA,
     FLAG_NO_IDS,
     FLAG_FORWARD,
     FLAG_SUBSCRIBERS,
@@ -98,6 +101,7 @@ static const struct option flags[] = {
     {"size", required_argument, NULL, FLAG_SIZE},
     {"text-file", required_argument, NULL, FLAG_TEXT_FILE},
     {"authorization", required_argument, NULL, FLAG_AUTHORIZATION},
+    {"ca", required_argument, NULL, FLAG_CA},
     {"no-ids", no_argument, NULL, FLAG_NO_IDS},
     {"forward", no_argument, NULL, FLAG_FORWARD},
     {"subscribers", required_argument, NULL, FLAG_SUBSCRIBERS},
@@ -163,6 +167,24 @@ static int read_text(const char *path, struct options *out)
     return 0;
 }
 
+static int read_ca(const char *path, struct options *out)
+{
+    static char pem[CA_BYTES_MAX + 1];
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t size = fd < 0 ? 0 : read(fd, pem, sizeof(pem));
+    if (fd >= 0) {
+        close(fd);
+    }
+    if (size <= 0 || size > CA_BYTES_MAX) {
+        fprintf(stderr, "raftogram-bench: %s is empty, over %d bytes, or cannot be read\n", path,
+                CA_BYTES_MAX);
+        return ERR_INVALID;
+    }
+    pem[size] = '\0';
+    out->ca = pem;
+    return 0;
+}
+
 static int read_flag(int flag, char *value, struct options *out)
 {
     switch (flag) {
@@ -199,6 +221,8 @@ static int read_flag(int flag, char *value, struct options *out)
     case FLAG_AUTHORIZATION:
         out->authorization = value;
         return 0;
+    case FLAG_CA:
+        return read_ca(value, out);
     case FLAG_NO_IDS:
         out->is_without_ids = true;
         return 0;

@@ -28,6 +28,7 @@ struct options {
     const char *text; /* of -text-file, mapped until the process ends; NULL: none */
     size_t text_bytes;
     const char *authorization;       /* NULL: none */
+    const char *ca;                  /* PEM; NULL: no TLS */
     uint32_t messages_per_operation; /* of publish and send-batch; 1 for others */
     double rate;                     /* a second; 0: closed loop */
     double seconds;

@@ -7,6 +7,7 @@ import random
 import shutil
 import signal
 import socket
+import ssl
 import subprocess
 import time
 import urllib.error
@@ -49,11 +50,11 @@ def await_condition(what, condition, seconds=20.0):
     raise Failure(f"timed out waiting for {what}")
 
 
-def http_json(url, body=None, seconds=1.0):
+def http_json(url, body=None, seconds=1.0, tls=None):
     """None if there is no answer that is JSON."""
     data = None if body is None else json.dumps(body).encode()
     try:
-        with urllib.request.urlopen(urllib.request.Request(url, data), timeout=seconds) as answer:
+        with urllib.request.urlopen(urllib.request.Request(url, data), timeout=seconds, context=tls) as answer:
             return json.load(answer)
     except (OSError, ValueError, urllib.error.URLError):
         return None
@@ -93,11 +94,14 @@ class Cluster:
     def data_dir(self, index):
         return self.folder / f"node{index + 1}"
 
+    def work_dir(self, index: int) -> pathlib.Path:
+        return self.folder
+
     def start_node(self, index) -> None:
         log = open(self.folder / f"node{index + 1}.log", "ab")
         self.processes[index] = subprocess.Popen(
             self.command(index), stdout=log, stderr=log, stdin=subprocess.DEVNULL,
-            cwd=self.folder, start_new_session=self.has_own_sessions,
+            cwd=self.work_dir(index), start_new_session=self.has_own_sessions,
             process_group=None if self.has_own_sessions else 0)
         log.close()
 
@@ -198,12 +202,16 @@ def folder_bytes(folder):
 class Raftogram(Cluster):
     name = "raftogram"
     ports_per_node = 3  # gRPC, HTTP, between nodes
+    tls: ssl.SSLContext | None = None  # for its clients
 
     def __init__(self, folder, daemon, name="raftogram", nodes=NODES, settings="") -> None:
         """`settings`: more sections of each node's configuration."""
         self.name = name
         super().__init__(folder, nodes)
         self.daemon = daemon
+        self.configure(settings)
+
+    def configure(self, settings: str) -> None:
         peers = "\n".join(
             f"    - {{node_id: node{i + 1}, raft_addr: \"{HOST}:{p[2]}\", "
             f"grpc_addr: \"{HOST}:{p[0]}\", http_addr: \"{HOST}:{p[1]}\"}}"
@@ -224,17 +232,20 @@ class Raftogram(Cluster):
     def http_addresses(self):
         return ",".join(self.http_address(index) for index in range(len(self.processes)))
 
+    def url(self, index: int, path: str) -> str:
+        return f"{'https' if self.tls else 'http'}://{self.http_address(index)}{path}"
+
     def leader(self):
         for index in range(len(self.processes)):
             if self.processes[index].poll() is None:
-                health = http_json(f"http://{self.http_address(index)}/health")
+                health = http_json(self.url(index, "/health"), tls=self.tls)
                 if health is not None and health.get("is_leader"):
                     return index
         return None
 
     def is_ready(self, index):
         try:
-            with urllib.request.urlopen(f"http://{self.http_address(index)}/readyz", timeout=1):
+            with urllib.request.urlopen(self.url(index, "/readyz"), timeout=1, context=self.tls):
                 return True
         except (OSError, urllib.error.URLError):
             return False

@@ -100,6 +100,7 @@ class Figures:
     def load_rows(self):
         works = [("write", "write", n) for n in (1, 16, 64, 256)]
         works += [("ws-write", "write over WebSocket", 64),
+                  *(("init-write", "write, configured by `init`", n) for n in (64, 256)),
                   ("read", "read (ReadHistory, 1 message)", 1),
                   ("read", "read", 64), ("kv-read", "KV read", 64)]
         rows = []
@@ -107,7 +108,7 @@ class Figures:
             runs = [self.of(work, system, in_flight) for system in ("raftogram", "etcd", "nats")]
             if not runs[0]:
                 continue
-            like = {"ws-write": "write", "kv-read": "read"}.get(work, work)
+            like = {"ws-write": "write", "init-write": "write", "kv-read": "read"}.get(work, work)
             etcd = runs[1] or self.of(like, "etcd", in_flight)
             p50 = [number(ms / 1000) for ms in (middle(r, "latencyUs", "p50") for r in runs) if ms]
             cpu = [number(us) for us in (middle(r, "serverCpuUs") for r in runs) if us]

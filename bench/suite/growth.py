@@ -27,6 +27,7 @@ WRITTEN_CHANNELS = 25_000
 WRITTEN_RATE = 2000
 TEAM_RATE = 1000
 TEAM_IN_FLIGHT = 64
+TEAM_SENDS = 250_000  # fill a shard of the search index, so that each round pays for its merges
 QUICK_PART = 100
 SLICE_SECONDS = 5  # so that a slice includes the stores' work
 FRAME_MESSAGES = 64
@@ -150,18 +151,13 @@ class Section(goals.Section):
                     '  roles: {admin: {channels: {"*": [read, send]}, conversations: [create], '
                     "cluster: [status, users]}}\n")
         with self.service("team", settings) as service:
-            with contextlib.closing(service.client()) as client:
-                request = {"code": code.read_text(), "userId": "bench", "password": secrets.token_urlsafe()}
-                token = client.call("Register", request, "/raftogram.v1.Accounts/")["token"]
-            with contextlib.closing(service.client(token)) as client:
-                channel = client.call("CreatePrivateChannel", {"name": "Private"})["channel"]["channelId"]
-            yield service, token, channel
+            yield service, *service.register_admin(code.read_text())
 
     def cpu_us(self, service: Service, token: str, *flags: object) -> float:
         """Of all nodes for one send, until it is in the store and indexed."""
         indexed = int(max(service.metrics("search_indexed_total", token))) if token else 0
         before = sum(service.cluster.cpu_seconds())
-        result = self.load(service, "send", "-seconds", self.seconds, *flags)
+        result = self.load(service, "send", *flags)
         service.await_flush(token)
         if token:
             search.await_index(service, token, indexed + result["outcomes"]["ok"])
@@ -170,7 +166,9 @@ class Section(goals.Section):
     def team(self) -> list[Result]:
         text = self.folder / "text"
         text.write_bytes(b" ".join(ZipfText().messages(self.scaled(200_000))))
-        paces = {"scheduled": ("-rate", TEAM_RATE), "flat out": ("-in-flight", TEAM_IN_FLIGHT)}
+        paces = {"scheduled": ("-rate", TEAM_RATE, "-seconds", self.seconds),
+                 "flat out": ("-in-flight", TEAM_IN_FLIGHT, "-seconds", LOAD_SECONDS_MAX,
+                              "-count", self.scaled(TEAM_SENDS))}
         rounds: list[Result] = []
         with self.service("plain") as plain, self.team_service() as (team, token, channel):
             private = ("-authorization", f"Bearer {token}", "-channel", channel)
@@ -197,8 +195,8 @@ def rates(run: Result) -> tuple[float, float]:
     return run["empty"], run["large"]
 
 
-def team_line(pace: str, text: str) -> Comparison:
-    return Comparison("team", f"CPU us a send, {text}", lambda run: (run[pace]["plain"], run[pace]["team"]), 1.25, 0)
+def team_line(pace: str, text: str, goal: float) -> Comparison:
+    return Comparison("team", f"CPU us a send, {text}", lambda run: (run[pace]["plain"], run[pace]["team"]), goal, 0)
 
 
 REPORT = goals.Report("growth", title, [
@@ -208,6 +206,6 @@ REPORT = goals.Report("growth", title, [
       for count in DISK_MESSAGES),
     Amount("written", "bytes that a node writes for a message", "bytes", 1500, 0, relation="at most"),
     Amount("written", "log commits for a message", "syncs", digits=2),
-    team_line("scheduled", f"{TEAM_RATE:,} a second"),
-    team_line("flat out", f"{TEAM_IN_FLIGHT} in flight"),
+    team_line("scheduled", f"{TEAM_RATE:,} a second", 1.25),
+    team_line("flat out", f"{TEAM_IN_FLIGHT} in flight", 1.5),
 ], "growth.md")

@@ -4,6 +4,8 @@ import contextlib
 import http.client
 import json
 import pathlib
+import secrets
+import ssl
 import subprocess
 import time
 from collections.abc import Iterator
@@ -20,8 +22,9 @@ MESSENGER = "/raftogram.v1.Messenger/"
 class Client:
     """One connection. A request and its response are separate steps, so one thread can keep several busy."""
 
-    def __init__(self, address: str, token: str = "") -> None:
-        self.connection = http.client.HTTPConnection(address, timeout=CALL_SECONDS)
+    def __init__(self, address: str, token: str = "", tls: ssl.SSLContext | None = None) -> None:
+        self.connection = (http.client.HTTPSConnection(address, timeout=CALL_SECONDS, context=tls) if tls
+                           else http.client.HTTPConnection(address, timeout=CALL_SECONDS))
         self.headers = {"authorization": f"Bearer {token}"} if token else {}
         self.path = ""
 
@@ -80,7 +83,15 @@ class Service:
         self.leader = self.cluster.await_leader()
 
     def client(self, token: str = "", node: int | None = None) -> Client:
-        return Client(self.cluster.http_address(self.leader if node is None else node), token)
+        return Client(self.cluster.http_address(self.leader if node is None else node), token, self.cluster.tls)
+
+    def register_admin(self, setup_code: str) -> tuple[str, str]:
+        """Registers the first account. Returns its session token, and a private channel of it."""
+        with contextlib.closing(self.client()) as client:
+            request = {"code": setup_code, "userId": "bench", "password": secrets.token_urlsafe()}
+            token = client.call("Register", request, "/raftogram.v1.Accounts/")["token"]
+        with contextlib.closing(self.client(token)) as client:
+            return token, client.call("CreatePrivateChannel", {"name": "Private"})["channel"]["channelId"]
 
     def metrics(self, name: str, token: str = "") -> list[float]:
         """Of each node."""

@@ -75,7 +75,7 @@ def load_rows(runs):
     rows = []
     groups = group(runs, "work", "inFlight", "system")
     for (work, in_flight, system), same in groups.items():
-        reference = {"ws-write": "write", "kv-read": "read"}.get(work, work)
+        reference = {"ws-write": "write", "init-write": "write", "kv-read": "read"}.get(work, work)
         etcd = groups.get((reference, in_flight, "etcd"))
         throughput, p50 = medians(same, "throughput"), medians(same, "latencyUs", "p50")
         cells = ["", ""]
@@ -93,7 +93,7 @@ def load_rows(runs):
     return rows
 
 
-LOAD_WORKS = ("write", "ws-write", "read", "kv-read")
+LOAD_WORKS = ("write", "ws-write", "init-write", "read", "kv-read")
 COMPARED = [("messages",), ("latencyUs", "p50"), ("latencyUs", "p99"), ("serverCpuUs",),
             ("leaderCpuUs",)]
 COMPARED_FANOUT = [("deliveries",), ("deliveryUs", "p50"), ("deliveryUs", "p99"),
