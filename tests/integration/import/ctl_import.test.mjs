@@ -225,6 +225,13 @@ test('nor does a text of several batches, or one with more reactions than a batc
   assert.equal(altered.find(({ reason }) => /fewer parts/.test(reason)).count, 7);
 });
 
+test('a message gets 4000 reactions, and the report counts the others as skipped', async () => {
+  const reactions = Array.from({ length: 10_100 }, (_, i) => ({ name: `custom${i}`, users: [idOf('ida')] }));
+  const report = await target.import(target.slack({ users: ['ida'], channels: { loved: { messages: [said('ida', 0, 'Hi', { reactions })] } } }));
+  assert.deepEqual([report.reactions, skipped(report, /reactions/)], [4000, 6100]);
+  assert.equal((await target.history('loved')).filter(({ kind }) => kind === 'REACTION').length, 4000);
+});
+
 test('a huge text that was interrupted is completed', async () => {
   const parts = Array.from({ length: 101 }, (_, i) => `${i}`.padEnd(PAYLOAD_BYTES, 'c'));
   const write = (messages) => target.slack({ users: ['ida'], channels: { resumed: { messages } } });
