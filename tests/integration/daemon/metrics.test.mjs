@@ -219,13 +219,14 @@ describe('metrics', () => {
     const table = readFileSync(join(ROOT, 'docs/reference/metrics.md'), 'utf8');
     for (const name of (await metrics(leader)).keys()) {
       const [, short] = /^(?:raftogram_)?(.*)$/.exec(name);
-      if (!/^(websocket|process)_/.test(short)) assert.match(table, new RegExp(`\`${short}[\`{]`), name);
+      assert.match(table, new RegExp(`\`${short}[\`{]`), name);
     }
   });
 
   test('docs/reference/metrics.md explains none that is gone', async () => {
     const known = new Set([...(await metrics(leader)).keys()].map((name) => name.replace(/^raftogram_/, '')));
-    const items = readFileSync(join(ROOT, 'docs/reference/metrics.md'), 'utf8').matchAll(/^- (`[^:]*`)/gm);
+    const items = readFileSync(join(ROOT, 'docs/reference/metrics.md'), 'utf8').replace(/^\| `name` .*?\n\n/ms, '') // the jobs
+      .matchAll(/^\| (`[^|]*`) \|/gm);
     const named = [...items].flatMap(([, names]) => [...names.matchAll(/`(\w+)[`{]/g)].map(([, name]) => name));
     assert.ok(named.length > 40);
     for (const name of named) assert.ok(known.has(name), name);

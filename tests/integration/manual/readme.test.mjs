@@ -268,7 +268,9 @@ describe('the documents', () => {
       }
       if (indent?.length === 2) subgroup = ['tls.acme', 'files.s3', 'backups.s3', 'backups.keep'].find((key) => key === `${group}.${name}`);
       if (subgroup) return indent?.length === 4 ? [[`${subgroup}.${name}`, value]] : [];
-      return indent?.length === 2 ? [[`${group}.${name}`, value]] : [];
+      if (indent?.length !== 2) return [];
+      if (!/^\{\w+:/.test(value)) return [[`${group}.${name}`, value]];
+      return [...value.matchAll(/(\w+): (\[.*?\]|[^,}]*)/g)].map(([, key, inner]) => [`${group}.${name}.${key}`, inner]);
     });
     assert.ok(keys.length >= 20, JSON.stringify(keys));
     for (const [key, value] of keys) {
