@@ -6,7 +6,7 @@ import textwrap
 from collections import Counter
 from collections.abc import Iterable, Iterator
 
-from generate_js import EXTENSIONS, Field
+from generate_js import ENCODING, EXTENSIONS, Field
 from google.protobuf.descriptor_pb2 import (
     DescriptorProto,
     EnumDescriptorProto,
@@ -23,9 +23,10 @@ FIRST_SERVICES = ["Messenger", "Accounts", "Hooks", "Push", "Import", "Cluster"]
 # The comment of a request's field says so if the field decides whether the call may be repeated.
 MAKES_SAFE = "non-empty: a repeat"
 MAKES_UNSAFE = "never repeat"
+ACRONYMS = {"API", "JSON"}  # also values of enums
 # What a comment leaves bare and the manual sets as code: a path, a name with _ or . inside, a constant, a method.
 CODE = re.compile(r'`[^`]*`|"[^"]*"|(?<![\w/])/[a-z][\w/]*|\b[a-z][a-z0-9/]+(?:[._][a-z0-9]+)+\b'
-                  r"|\b(?:[A-Z][a-z]+\.)?(?:[A-Z][a-z]+){2,}(?:AmI)?\b|\bWhoAmI\b|\b[A-Z]{3,}(?:_[A-Z]+)*\b")
+                  r"|\b(?:[A-Z][a-z]+\.)?(?:[A-Z][a-z]+){2,}[A-Z]?\b|\b[A-Z]{2,}(?:_[A-Z]+)*\b")
 
 
 class Reference:
@@ -39,7 +40,7 @@ class Reference:
         self.methods = {method.name: method for service in self.services.values() for method in service.method}
         self.rows = read_rows(set(self.methods))
         self.json_names = {field.name: field.json_name for message in self.messages.values() for field in message.field}
-        self.constants = {value.name for enum in self.enums.values() for value in enum.value}
+        self.constants = {value.name for enum in self.enums.values() for value in enum.value} - ACRONYMS
         # Such a message has no section of its own.
         self.method_of = {name: method.name for method in reversed(self.methods.values())
                           for name in (method.input_type, method.output_type) if name.endswith(("Request", "Response"))}
@@ -85,9 +86,8 @@ class Reference:
         method = word.rpartition(".")[2]
         if method in self.methods:
             return f"[`{method}`](#{method.lower()})"
-        # An acronym or a product's name stays text. A status precedes its reason.
-        is_status = re.match(r", [A-Z]+_", match.string[match.end():]) is not None
-        is_known = word in self.constants or is_status or any(name.endswith(f".{word}") for name in self.messages)
+        # An acronym or a product's name stays text.
+        is_known = word in self.constants or any(name.endswith(f".{word}") for name in self.messages)
         if match[0].isalpha() and not is_known:
             return word
         return f"`{self.json_names.get(word, word)}`"
@@ -99,11 +99,17 @@ class Reference:
         for paragraph in filter(str.strip, self.comments[name].split("\n\n")):
             items = re.split(r"\n(?= (?:-|\d\.) )", paragraph)
             is_item = [re.match(r" (-|\d\.) ", item) is not None for item in items]
-            lines = [wrap(self.markdown(item), "   " * flag) for item, flag in zip(items, is_item, strict=True)]
+            lines = [wrap(self.markdown(item), " " * (len(item.split()[0]) + 1) * flag)
+                     for item, flag in zip(items, is_item, strict=True)]
             yield from ["\n".join(lines)] if is_item[0] else filter(None, [lines[0], "\n".join(lines[1:])])
 
     def cell(self, name: str) -> str:
         return self.markdown(self.comments[name]).replace("|", r"\|")
+
+    def summary(self, name: str) -> str:
+        if not self.comments[name]:
+            sys.exit(f"generate: describe {name[1:]} in a comment in proto/")
+        return re.split(r"(?<=\.) ", self.cell(name))[0]
 
     def type_of(self, field: Field) -> str:
         if field.type_name:
@@ -115,14 +121,16 @@ class Reference:
             return f"list of {item}"
         return f"optional {item}" if field.HasField("oneof_index") else item
 
-    def fields(self, name: str, title: str) -> Iterator[str]:
-        message = self.messages[name]
-        if message.field:
-            yield table([title, "type", "meaning"], (
-                [f"`{field.json_name}`", self.type_of(field), self.cell(f"{name}.{field.name}")]
-                for field in message.field))
-        if extensions := [f"`{member.partition('?')[0]}`" for member in EXTENSIONS.get(message.name, [])]:
-            yield f"[In JSON](#fields), the {title} may also have {', '.join(extensions)}."
+    def fields(self, name: str, title: str) -> str:
+        return table([title, "type", "meaning"], (
+            [f"`{field.json_name}`", self.type_of(field), self.cell(f"{name}.{field.name}")]
+            for field in self.messages[name].field))
+
+    def json_extensions(self, method: MethodDescriptorProto) -> Iterator[str]:
+        members = [member for member in EXTENSIONS.get(short_name(method.input_type), []) if member not in ENCODING]
+        members += ENCODING * ("TEXT_ENCODING" in self.rows[method.name].flags)
+        if names := [f"`{member.partition('?')[0]}`" for member in members]:
+            yield f"[In JSON](#fields), the request may also have {', '.join(names)}."
 
     def _marked_fields(self, name: str, mark: str) -> list[str]:
         """Also looks into the messages of a batch."""
@@ -149,26 +157,28 @@ class Reference:
         may_get = method.options.idempotency_level == MethodOptions.NO_SIDE_EFFECTS
         yield f"### {method.name}"
         yield from self.paragraphs(f"{service}.{method.name}")
-        facts = {"Permission": row.permission(), "Guests": row.guests(), "Retry": self.retry(method),
-                 "Served by": row.protocols(f"/{service[1:]}/{method.name}", may_get)}
-        yield "\n".join(wrap(f"- **{name}:** {fact}", "  ") for name, fact in facts.items())
-        for title, name, is_stream in (("request", method.input_type, method.client_streaming),
-                                       ("response", method.output_type, method.server_streaming)):
-            if name in self.method_of and self.messages[name].field:
-                yield from self.paragraphs(name)
-                yield from self.fields(name, f"each {title} of the stream" if is_stream else title)
-            elif name in self.method_of:
-                yield f"The {title} is empty."
-            else:
-                link = f"[{short_name(name)}](#{anchor(short_name(name))})"
-                yield f"The {title} is a {'stream of ' * is_stream}{link}."
+        protocols = row.protocols(f"/{service[1:]}/{method.name}", may_get)
+        yield table(["permission", "guests", "retry", "served by"],
+                    [[row.permission(), row.guests(), self.retry(method), protocols]])
+        yield from self.body(method.input_type, "request", method.client_streaming)
+        yield from self.json_extensions(method)
+        yield from self.body(method.output_type, "response", method.server_streaming)
+
+    def body(self, name: str, title: str, is_stream: bool) -> Iterator[str]:
+        if name not in self.method_of:
+            yield f"The {title} is a {'stream of ' * is_stream}[{short_name(name)}](#{anchor(short_name(name))})."
+        elif self.messages[name].field:
+            yield from self.paragraphs(name)
+            yield self.fields(name, f"each {title} of the stream" if is_stream else title)
+        else:
+            yield f"The {title} is empty."
 
     def service(self, name: str) -> Iterator[str]:
         methods = self.services[name].method
         yield f"## {short_name(name)}"
         yield from self.paragraphs(name)
         yield table(["method", "what it does"], (
-            [f"[`{method.name}`](#{anchor(method.name)})", re.split(r"(?<=\.) ", self.cell(f"{name}.{method.name}"))[0]]
+            [f"[`{method.name}`](#{anchor(method.name)})", self.summary(f"{name}.{method.name}")]
             for method in methods))
         for method in methods:
             yield from self.method(name, method)
@@ -179,7 +189,7 @@ class Reference:
             yield f"### {short_name(name)}"
             yield from self.paragraphs(name)
             if name in self.messages:
-                yield from self.fields(name, "field")
+                yield self.fields(name, "field")
             else:
                 yield table(["value", "meaning"], (
                     [f"`{value.name}`", self.cell(f"{name}.{value.name}")] for value in self.enums[name].value))

@@ -30,7 +30,7 @@ ENCODING = ["encoding?: string"]
 EXTENSIONS = {
     "ProposeRequest": ["op?: 'SET' | 'DELETE'", "key?: string", "value?: string"],
     "ReadHistoryRequest": ENCODING, "ReadRelatedRequest": ENCODING, "ReadRepliesRequest": ENCODING,
-    "SearchMessagesRequest": ENCODING, "SendMessageRequest": ["text?: string"], "SubscribeRequest": ENCODING,
+    "SearchMessagesRequest": ENCODING, "SendMessageRequest": ["text?: string"],
 }
 
 

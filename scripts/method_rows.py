@@ -52,10 +52,10 @@ class Row:
 
     def protocols(self, path: str, is_read: bool) -> str:
         if "SUBSCRIBES" in self.flags:
-            return f"gRPC, WebSocket, and as a Connect stream at `POST {path}`"
+            return f"gRPC, WebSocket, and a Connect stream at `{path}`"
         if self.flags & {"STREAMS", "STREAMS_BOTH"}:
             return f"gRPC; over HTTP, use `{self.route}`" if self.route else "gRPC only"
-        return f"gRPC, WebSocket, `POST {path}`" + " or GET" * is_read
+        return f"gRPC, WebSocket, and {'GET or ' * is_read}POST at `{path}`"
 
 
 def read_permissions() -> dict[str, Permission]:

@@ -23,11 +23,9 @@ const CONDITIONAL = {
   SendMessages: { messages: [{ clientMessageId: 'i' }] },
 };
 
-test('docs/reference/errors.md allows exactly the marked writes, and those that carry an id', () => {
-  const rows = read('docs/reference/errors.md').split('retry only these calls')[1].split('\n\n')[1].split('\n');
-  const methodsOf = (isMeant) => captures(rows.filter(isMeant).map((row) => row.split('|')[1]).join(), /`(\w+)`/g);
-  assert.deepEqual(methodsOf((row) => row.includes('IDEMPOTENT')), IDEMPOTENT);
-  assert.deepEqual(methodsOf((row) => !row.includes('IDEMPOTENT')), Object.keys(CONDITIONAL));
+test('docs/reference/api.md allows a repeat with an id for exactly the writes that carry one', () => {
+  const conditional = captures(read('docs/reference/api.md'), /^### (\w+)\n(?:(?!###).*\n)*?.*\| safe only if /gm);
+  assert.deepEqual(conditional.filter((name) => UNARY.includes(name)), Object.keys(CONDITIONAL));
 });
 
 test('the server proposes a command again only for these writes', () => {

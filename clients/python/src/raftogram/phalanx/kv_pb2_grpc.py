@@ -6,7 +6,12 @@ from raftogram.phalanx import kv_pb2 as phalanx_dot_kv__pb2
 
 
 class KVStub(object):
-    """Missing associated documentation comment in .proto file."""
+    """A small linearizable key-value store. ListKeys lists its keys.
+
+    Both methods report most failures in the field `error`, with the status OK. Over gRPC without forwarding, a follower
+    responds to both with `not leader` and the leader's address. Over gRPC with a JSON codec, the fields have their names
+    from the .proto file.
+    """
 
     def __init__(self, channel):
         """Constructor.
@@ -27,16 +32,23 @@ class KVStub(object):
 
 
 class KVServicer(object):
-    """Missing associated documentation comment in .proto file."""
+    """A small linearizable key-value store. ListKeys lists its keys.
+
+    Both methods report most failures in the field `error`, with the status OK. Over gRPC without forwarding, a follower
+    responds to both with `not leader` and the leader's address. Over gRPC with a JSON codec, the fields have their names
+    from the .proto file.
+    """
 
     def Propose(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Sets or deletes a key.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Read(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Returns the value of a key.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
@@ -62,7 +74,12 @@ def add_KVServicer_to_server(servicer, server):
 
  # This class is part of an EXPERIMENTAL API.
 class KV(object):
-    """Missing associated documentation comment in .proto file."""
+    """A small linearizable key-value store. ListKeys lists its keys.
+
+    Both methods report most failures in the field `error`, with the status OK. Over gRPC without forwarding, a follower
+    responds to both with `not leader` and the leader's address. Over gRPC with a JSON codec, the fields have their names
+    from the .proto file.
+    """
 
     @staticmethod
     def Propose(request,

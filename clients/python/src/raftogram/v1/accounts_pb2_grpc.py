@@ -6,8 +6,10 @@ from raftogram.v1 import accounts_pb2 as raftogram_dot_v1_dot_accounts__pb2
 
 
 class AccountsStub(object):
-    """Every method but WhoAmI needs auth.accounts.enabled: FAILED_PRECONDITION, ACCOUNTS_DISABLED.
-    "Admin" below is a caller with the cluster permission `users`.
+    """Logins, users, invites and tokens. An admin is a caller with the permission `cluster: [users]`.
+
+    Without auth.accounts.enabled, every method but WhoAmI fails with ACCOUNTS_DISABLED. A method that sends mail fails
+    with MAIL_DISABLED if mail.url is not set, and with MAIL_FAILED if the relay refuses the mail.
     """
 
     def __init__(self, channel):
@@ -249,27 +251,29 @@ class AccountsStub(object):
 
 
 class AccountsServicer(object):
-    """Every method but WhoAmI needs auth.accounts.enabled: FAILED_PRECONDITION, ACCOUNTS_DISABLED.
-    "Admin" below is a caller with the cluster permission `users`.
+    """Logins, users, invites and tokens. An admin is a caller with the permission `cluster: [users]`.
+
+    Without auth.accounts.enabled, every method but WhoAmI fails with ACCOUNTS_DISABLED. A method that sends mail fails
+    with MAIL_DISABLED if mail.url is not set, and with MAIL_FAILED if the relay refuses the mail.
     """
 
     def Register(self, request, context):
-        """Redeems an invite and logs in. Needs no credential. PERMISSION_DENIED, INVITE_INVALID;
-        ALREADY_EXISTS, USER_EXISTS. A rejected call does not use up the invite.
+        """Redeems an invite or a reset link, and logs in. Fails with INVITE_INVALID or USER_EXISTS. A rejected call does not
+        use up the invite.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Login(self, request, context):
-        """Needs no credential. UNAUTHENTICATED, LOGIN_FAILED; RESOURCE_EXHAUSTED, TOO_MANY_ATTEMPTS.
+        """Exchanges a password for a session token. Fails with LOGIN_FAILED, SECOND_FACTOR_REQUIRED or TOO_MANY_ATTEMPTS.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Logout(self, request, context):
-        """Revokes the calling token.
+        """Revokes the token of this call.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -297,115 +301,117 @@ class AccountsServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def GetUsers(self, request, context):
-        """Any caller. Unknown ids are left out.
+        """Returns accounts by their ids. Unknown ids are left out.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListUsers(self, request, context):
-        """Admins, and those with `private_create`. Ascending by id.
+        """Lists or finds accounts, by id.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def CreateInvite(self, request, context):
-        """Admins. An invite ends when its creator is disabled or is no longer an admin.
+        """Creates an invite, or a link that resets a password. It ends when its creator is disabled or is no longer an admin.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def CreateBot(self, request, context):
-        """Admins. A bot has no password, and uses API tokens.
+        """Creates a bot. A bot has no password, and uses API tokens.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SetRoles(self, request, context):
-        """Admins. FAILED_PRECONDITION, LAST_ADMIN: no enabled account would be an admin.
+        """Replaces an account's roles. Fails with LAST_ADMIN if no enabled admin would be left.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SetDisabled(self, request, context):
-        """Admins. Also works for the subject of a JWT, a certificate or the users file. LAST_ADMIN as above.
+        """Disables or enables a user. It also works for the subject of a JWT, a certificate or the users file. Fails with
+        LAST_ADMIN if no enabled admin would be left.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def CreateToken(self, request, context):
-        """Creates an API token: for the caller, who must be in a session, or, by an admin, for a bot. An account
-        of the OpenID provider gets one only with auth.oidc.token_lifetime, and for at most that long.
+        """Creates an API token for the caller or for a bot. A token for the caller needs a session, and one for a bot needs
+        an admin. An account of the OpenID provider gets one only with auth.oidc.token_lifetime, and for at most that long.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListTokens(self, request, context):
-        """The caller's sessions, API tokens and invites, oldest first. Admins may list anyone's.
+        """Lists the caller's sessions, API tokens and invites, oldest first. Admins may list anybody's.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def RevokeToken(self, request, context):
-        """The token's owner, or an admin. NOT_FOUND, TOKEN_NOT_FOUND.
+        """Ends a session, an API token or an invite. Its owner or an admin may call it. Others get TOKEN_NOT_FOUND.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SuggestUserId(self, request, context):
-        """Needs no credential. Turns a name or an address into a readable user id, for a sign-up form. It does not
-        say whether the id is taken.
+        """Turns a name or a mail address into a readable user id, for a sign-up form. It does not say whether the id is
+        taken.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def GetLoginOptions(self, request, context):
-        """Needs no credential. Tells a program without a browser whether people use single sign-on here.
+        """Says whether the cluster has single sign-on and mail.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def CreateUser(self, request, context):
-        """Admins. Creates a person's account without a password. The person claims it with an invite that has its
-        user_id, or by single sign-on: after LinkIdentity, or with auth.oidc.link_verified_email.
-        ALREADY_EXISTS, USER_EXISTS.
+        """Creates a person's account without a password. Fails with USER_EXISTS if the id is taken. The person claims the
+        account in one of these ways:
+        - with an invite that has its user_id;
+        - by single sign-on, after LinkIdentity or with auth.oidc.link_verified_email.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def LinkIdentity(self, request, context):
-        """Admins. From now on, this subject of auth.oidc.issuer logs in to the account, whose password and tokens
-        end. ALREADY_EXISTS, IDENTITY_TAKEN: the subject has an account. FAILED_PRECONDITION, LAST_ADMIN.
-        PERMISSION_DENIED for a bot.
+        """Lets a subject of the OpenID provider log in to an account. The account's password and tokens end. Fails with
+        IDENTITY_TAKEN if the subject has an account, and with LAST_ADMIN if no enabled admin would be left. A bot cannot
+        be linked.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ConnectIdentity(self, request, context):
-        """The first step of "Connect single sign-on", for a session of an account with a password. A wrong password
-        fails as in ChangePassword; FAILED_PRECONDITION, LAST_ADMIN. The browser goes on as follows:
+        """Begins to connect the caller's account to single sign-on. It needs a session of an account with a password. A wrong
+        password fails as in ChangePassword. It may also fail with LAST_ADMIN. The browser then takes these steps:
 
-        1. POST /login/connect, without a body, with the header `raftogram-ticket: TICKET`, from a page at
-        http.public_url. The response sets a cookie, and is 200 {"url": "..."} or an error {"error": "..."}.
+        1. From a page at http.public_url, it sends `POST /login/connect` with the header `raftogram-ticket: TICKET` and no
+        body. The response sets a cookie. It is `{"url": "..."}` with status 200, or `{"error": "..."}`.
         2. It navigates to that URL, which is the provider's.
-        3. /login/callback changes nothing. Its result, for web/signed_on.js, is {identity, name} or {error}.
-        4. Once the person has confirmed `name`, it repeats steps 1 and 2 with the further header
+        3. The provider returns to /login/callback, which changes nothing yet. Its result, for web/signed_on.js, is
+        `{identity, name}` or `{error}`.
+        4. Once the person has confirmed `name`, the browser repeats steps 1 and 2 with the further header
         `raftogram-identity: IDENTITY`.
-        5. /login/callback connects that identity, and refuses any other. Its result is {token, expiresUnixMs, userId,
-        connected}, after which the password and all earlier tokens have ended, or {error}, after which nothing has
-        changed.
+        5. /login/callback connects that identity, and refuses any other. Its result is `{token, expiresUnixMs, userId,
+        connected}`: the password and all earlier tokens have then ended. After `{error}`, nothing has changed.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -419,186 +425,188 @@ class AccountsServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def SetAvatar(self, request, context):
-        """Sets or removes the caller's picture. Admins may remove another's.
+        """Sets or removes the caller's picture. Admins may remove anybody's.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def GetAvatar(self, request, context):
-        """Any caller. NOT_FOUND, AVATAR_NOT_FOUND. Over HTTP, a GET of User.avatar_url returns the image itself.
+        """Returns a user's picture, or fails with AVATAR_NOT_FOUND. Over HTTP, a GET of the user's avatar_url returns the
+        image itself.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def GetOnline(self, request, context):
-        """An account. Says which of these people have a WebSocket or an IRC client connected to any node. This is
-        not stored, and may be a few seconds old. Nothing announces a change: ask again, about twice a minute.
+        """Says which of some people are online. That means a WebSocket or an IRC client on any node. The caller needs an
+        account. The result may be a few seconds old. Nothing announces a change, so ask again about twice a minute.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def EraseUser(self, request, context):
-        """Admins. Removes the name, address, password, identity, picture, status, tokens, preferences, hooks and
-        memberships of an account. Its id stays, and is never given out again. The leader finishes a long erasure in
-        the background: see User.is_erasing. FAILED_PRECONDITION, USER_ENABLED: disable the account first.
+        """Erases a disabled account. It removes the name, address, password, identity, picture, status, tokens, preferences,
+        hooks and memberships. The id stays, and is never given out again. A long erasure continues in the background,
+        while the user has is_erasing. Fails with USER_ENABLED if the account is not disabled.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListHandovers(self, request, context):
-        """Admins. Lists what has to be handed over when a person leaves. Hooks.ListHooks with `creator_id` has their
-        hooks, and ListTokens their open invites, which end when they are disabled.
+        """Lists the channels and bot tokens to hand over when a person leaves. ListHooks with creator_id has their hooks.
+        ListTokens has their open invites, which end when they are disabled.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SetGuest(self, request, context):
-        """Admins. A guest reads and sends in exactly the channels that they are a member of, and their roles count for
-        nothing. A new guest keeps the public channels that they have joined and may read now. LAST_ADMIN as above.
+        """Makes an account a guest, or a full member again. A guest reads and sends only in the channels of which they are a
+        member, and their roles do not count. A new guest keeps the public channels that they have joined and may read now.
+        Fails with LAST_ADMIN if no enabled admin would be left.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SetGroup(self, request, context):
-        """Admins. Creates or replaces a group, which can be mentioned. Groups and accounts share their ids: ALREADY_EXISTS,
-        USER_EXISTS.
+        """Creates or replaces a group, which can be mentioned. Fails with USER_EXISTS if an account has the id.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DeleteGroup(self, request, context):
-        """Admins. Responds with the group as it was. NOT_FOUND, GROUP_NOT_FOUND.
+        """Deletes a group, and returns it as it was. Fails with GROUP_NOT_FOUND.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListGroups(self, request, context):
-        """Any account but a guest. Ascending by id.
+        """Lists the groups, by id. The caller needs an account.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SetOrganization(self, request, context):
-        """Admins. Replaces the name and the logo, which everybody who can reach the server sees.
+        """Replaces the organization's name and logo. Everybody who can reach the server sees them.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def GetOrganization(self, request, context):
-        """Needs no credential.
+        """Returns the organization's name, and the path of its logo.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def GetLogo(self, request, context):
-        """Needs no credential. NOT_FOUND, AVATAR_NOT_FOUND. Over HTTP, a GET of logo_url returns the image itself.
+        """Returns the organization's logo, or fails with AVATAR_NOT_FOUND. Over HTTP, a GET of logo_url returns the image
+        itself.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListAdminEvents(self, request, context):
-        """Admins. Who has changed roles, accounts, groups and channels, newest first. Linearizable on every node.
+        """Lists who has changed roles, accounts, groups and channels, newest first.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def RenewSession(self, request, context):
-        """A session that began with a password. Exchanges it for a new one of full length, with its push subscriptions, up to
-        auth.accounts.session_max after the login.
+        """Exchanges the caller's session for a new one of full length. The session must have begun with a password. Its push
+        subscriptions carry over. Renewal ends auth.accounts.session_max after the login.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def RequestPasswordReset(self, request, context):
-        """Without mail.url, a method that sends mail fails with FAILED_PRECONDITION, MAIL_DISABLED. A relay's refusal is
-        UNAVAILABLE, MAIL_FAILED, with its words.
-
-        Needs no credential. Mails a link that resets the password, if the account has a confirmed address. The response
-        is the same whether or not it does.
+        """Mails a link that resets the password, if the account has a confirmed address. The response is the same whether or
+        not it has one.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SetEmail(self, request, context):
-        """A session. Mails a link to the address, which counts once it is confirmed.
+        """Mails a confirmation link to the caller's new address. The address counts once it is confirmed. It needs a session.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ConfirmEmail(self, request, context):
-        """Needs no credential. Redeems the code of that link.
+        """Confirms an address, with the code of the link that SetEmail has mailed.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def TestMail(self, request, context):
-        """Admins. Sends a test mail from the asked node, and responds once the relay has accepted it.
+        """Sends a test mail from the asked node. It responds once the relay has accepted the mail.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def GetMailStatus(self, request, context):
-        """Admins. Whether mail is on, and why the latest mails have failed.
+        """Says whether mail is on, and why the latest mails have failed.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SetNotifications(self, request, context):
-        """An account. Replaces the caller's settings for mail about missed messages, and their hours.
+        """Replaces the caller's notification hours, and their setting for mail about missed messages. The caller needs an
+        account.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def GetNotifications(self, request, context):
-        """An account.
+        """Returns the caller's notification settings. The caller needs an account.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def StopMail(self, request, context):
-        """Needs no credential. Sets is_mail_off, with the code of a mail's unsubscribe link.
+        """Turns off mail about missed messages, with the code of an unsubscribe link.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def BeginTotp(self, request, context):
-        """A session of an account with a password and no second factor. Nothing changes before ConfirmTotp.
+        """Begins to set up a second factor. It needs a session of an account that has a password and no second factor.
+        Nothing changes before ConfirmTotp.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ConfirmTotp(self, request, context):
-        """The session that called BeginTotp. Ends the account's other sessions, API tokens, reset links and connect tickets.
+        """Turns the second factor on. It needs the session that called BeginTotp. The account's other sessions, API tokens,
+        reset links and connect tickets end.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def RemoveTotp(self, request, context):
-        """Removes the caller's second factor. Admins may remove another's.
+        """Removes the caller's second factor. Admins may remove anybody's.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -845,8 +853,10 @@ def add_AccountsServicer_to_server(servicer, server):
 
  # This class is part of an EXPERIMENTAL API.
 class Accounts(object):
-    """Every method but WhoAmI needs auth.accounts.enabled: FAILED_PRECONDITION, ACCOUNTS_DISABLED.
-    "Admin" below is a caller with the cluster permission `users`.
+    """Logins, users, invites and tokens. An admin is a caller with the permission `cluster: [users]`.
+
+    Without auth.accounts.enabled, every method but WhoAmI fails with ACCOUNTS_DISABLED. A method that sends mail fails
+    with MAIL_DISABLED if mail.url is not set, and with MAIL_FAILED if the relay refuses the mail.
     """
 
     @staticmethod

@@ -6,7 +6,11 @@ from raftogram.v1 import cluster_pb2 as raftogram_dot_v1_dot_cluster__pb2
 
 
 class ClusterStub(object):
-    """Missing associated documentation comment in .proto file."""
+    """The state, members and maintenance of the cluster.
+
+    Only the leader changes the members, and followers do not forward these calls. The leader responds once a majority
+    has the change on disk. During a change, another one fails with CHANGE_IN_PROGRESS.
+    """
 
     def __init__(self, channel):
         """Constructor.
@@ -112,117 +116,122 @@ class ClusterStub(object):
 
 
 class ClusterServicer(object):
-    """Missing associated documentation comment in .proto file."""
+    """The state, members and maintenance of the cluster.
+
+    Only the leader changes the members, and followers do not forward these calls. The leader responds once a majority
+    has the change on disk. During a change, another one fails with CHANGE_IN_PROGRESS.
+    """
 
     def Status(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Returns the asked node's role, log indexes and view of the members. It needs no quorum.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def TransferLeadership(self, request, context):
-        """Leader only. FAILED_PRECONDITION, TARGET_UNFIT: the target could not take over within an election
-        timeout. Without a target: UNAVAILABLE, NO_QUORUM.
+        """Makes another voter the leader. Only the leader serves it. Fails with TARGET_UNFIT if the target has not taken over
+        within an election timeout. Without a target, that error is NO_QUORUM.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Compact(self, request, context):
-        """Erases deleted data from the asked node, and gives its space back, while the node serves. After
-        the response, no file of the node holds what was deleted, purged or trimmed before the call,
-        except those in damaged_folders. A node that cannot serve a linearizable read only compacts its
-        store, and then fails as that read does.
-        RESOURCE_EXHAUSTED, DISK_FULL: there is no space for a second copy of the live data.
+        """Erases deleted data from the asked node, and returns the space to the file system. The node keeps serving.
+        Afterwards, none of its files holds what was deleted, purged or trimmed before the call, except those in
+        damaged_folders.
+
+        Fails with DISK_FULL if there is no space for a second copy of the live data. A node that cannot serve a
+        linearizable read compacts only its store, and then fails as that read would.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListKeys(self, request, context):
-        """The keys of phalanx.KV, ascending. Linearizable on every node.
+        """Lists the keys of the key-value store, in order.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Backup(self, request, context):
-        """The whole state as of one log index, which covers everything that was acknowledged before the
-        call. The first chunk has the header; all `data` together are the file of `raftogramctl backup
-        save`. One at a time on a node: RESOURCE_EXHAUSTED, BACKUP_RUNNING.
+        """Streams a backup of the whole state at one log index. It covers everything that was acknowledged before the call.
+        The first chunk has the header. All `data` together make up the file of `raftogramctl backup save`. Fails with
+        BACKUP_RUNNING if the node is already streaming one.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def TakeBackup(self, request, context):
-        """Takes a backup into the destination of the section `backups`, and responds once it is complete and verified.
-        FAILED_PRECONDITION, BACKUPS_DISABLED. UNAVAILABLE, BACKUP_FAILED.
+        """Makes the asked node take an automatic backup now. It responds once the backup is complete and verified. Fails with
+        BACKUPS_DISABLED or BACKUP_FAILED.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Verify(self, request, context):
-        """Compares the contents of all members at one common index. By itself this happens after each
-        scrub of a store: the metric raftogram_state_differs tells the result.
+        """Compares the contents of all members at one log index. The cluster also does this by itself after each scrub of a
+        store, and reports the result in the metric raftogram_state_differs.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def MoveFiles(self, request, context):
-        """Moves some files between the store and the bucket of files.s3, while they are served. Call it
-        again until next_page_token is empty. Every node, one call at a time.
+        """Moves some files between the nodes and the bucket of files.s3. They stay available meanwhile. Call it again until
+        next_page_token is empty. Every node serves it, one call at a time.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def OwnFiles(self, request, context):
-        """Makes this cluster the only owner of the bucket and prefix in the asked node's files.s3. A
-        restored, moved or copied cluster deletes no object before this. Every node.
+        """Makes this cluster the only owner of the bucket and prefix in the asked node's files.s3. Until then, a restored,
+        moved or copied cluster deletes no object. Every node serves it.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def VerifyFiles(self, request, context):
-        """Reads the objects of some files in S3, and compares them with their checksums. Call it again
-        until next_page_token is empty. Every node, one call at a time.
+        """Checks some files in S3 against their checksums. Call it again until next_page_token is empty. Every node serves
+        it, one call at a time.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def FinalizeUpgrade(self, request, context):
-        """Makes the cluster use the newest command format of the leader's release. Earlier releases then
-        do not start on any of its data_dirs. Leader only. UNAVAILABLE, MEMBER_TOO_OLD: a voter, learner
-        or replica is not known to support that format.
+        """Makes the cluster use the newest command format of the leader's release. Earlier releases then no longer start on
+        its data. Only the leader serves it. Fails with MEMBER_TOO_OLD if a voter, learner or replica is not known to
+        support that format.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def AddMember(self, request, context):
-        """Adds a node, which was started with cluster.join. It is a learner until it has caught up; then the
-        leader makes it a voter by itself, two at a time while the number of voters is odd. ALREADY_EXISTS,
-        MEMBER_EXISTS.
+        """Adds a node that was started with cluster.join. It is a learner until it has caught up, and then the leader makes
+        it a voter. While the number of voters is odd, learners become voters two at a time. Fails with MEMBER_EXISTS.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def RemoveMember(self, request, context):
-        """Removes a node, which then ends. Its data is refused from then on. FAILED_PRECONDITION,
-        WOULD_LOSE_QUORUM: too few of the others can be heard. NOT_FOUND, MEMBER_UNKNOWN.
+        """Removes a node, which then exits. Its data is refused from then on. Fails with MEMBER_UNKNOWN, or with
+        WOULD_LOSE_QUORUM if too few of the others are reachable.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ReplaceMember(self, request, context):
-        """Adds a node in place of another one, which is removed when the new one has caught up.
+        """Adds a node in place of another one. The old one is removed when the new one has caught up.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -236,31 +245,30 @@ class ClusterServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def AddReplica(self, request, context):
-        """Adds a read replica, which was started with cluster.join. It gets the whole log and serves
-        clients, but does not vote, lead or count toward a quorum. UNAVAILABLE, MEMBER_TOO_OLD: a voter
-        runs a release without replicas.
+        """Adds a read replica that was started with cluster.join. It gets the whole log and serves clients, but does not
+        vote, lead or count toward a quorum. Fails with MEMBER_TOO_OLD if a voter runs a release without replicas.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def PromoteMember(self, request, context):
-        """Makes a replica or a learner a voter. FAILED_PRECONDITION, TARGET_UNFIT: it has not caught up.
+        """Makes a replica or a learner a voter. Fails with TARGET_UNFIT if it has not caught up.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DemoteMember(self, request, context):
-        """Makes a voter or a learner a replica. A leader hands leadership over. FAILED_PRECONDITION,
-        WOULD_LOSE_QUORUM: too few of the other voters can be heard.
+        """Makes a voter or a learner a replica. A leader transfers its leadership. Fails with WOULD_LOSE_QUORUM if too few of
+        the other voters are reachable.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Discover(self, request, context):
-        """Where clients can connect, as far as this node knows. Needs no permission and no quorum.
+        """Lists where clients can connect, as far as the asked node knows. It needs no quorum.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -372,7 +380,11 @@ def add_ClusterServicer_to_server(servicer, server):
 
  # This class is part of an EXPERIMENTAL API.
 class Cluster(object):
-    """Missing associated documentation comment in .proto file."""
+    """The state, members and maintenance of the cluster.
+
+    Only the leader changes the members, and followers do not forward these calls. The leader responds once a majority
+    has the change on disk. During a change, another one fails with CHANGE_IN_PROGRESS.
+    """
 
     @staticmethod
     def Status(request,

@@ -6,8 +6,8 @@ from raftogram.v1 import hooks_pb2 as raftogram_dot_v1_dot_hooks__pb2
 
 
 class HooksStub(object):
-    """In a private channel, only its owner has hooks. A hook ends with its channel, and pauses while its creator is
-    disabled or lacks the permissions that creating it took. Changes are for the leader, as SendMessage.
+    """Incoming and outgoing webhooks. In a private channel, only its owner may have hooks. Guests may have none. A hook
+    ends with its channel. It pauses while its creator is disabled, or lacks the permissions that creating it took.
     """
 
     def __init__(self, channel):
@@ -49,48 +49,49 @@ class HooksStub(object):
 
 
 class HooksServicer(object):
-    """In a private channel, only its owner has hooks. A hook ends with its channel, and pauses while its creator is
-    disabled or lacks the permissions that creating it took. Changes are for the leader, as SendMessage.
+    """Incoming and outgoing webhooks. In a private channel, only its owner may have hooks. Guests may have none. A hook
+    ends with its channel. It pauses while its creator is disabled, or lacks the permissions that creating it took.
     """
 
     def CreateIncomingHook(self, request, context):
-        """Needs `manage` and `send` on the channel.
+        """Creates a URL that posts into a channel.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def CreateOutgoingHook(self, request, context):
-        """Needs `manage` and `read`. PERMISSION_DENIED, HOST_NOT_ALLOWED: the host is not in webhooks.allowed_hosts.
+        """Makes a channel post its messages to a URL. Fails with HOST_NOT_ALLOWED if the host is not in
+        webhooks.allowed_hosts.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListHooks(self, request, context):
-        """Ascending by id. Needs `manage`. Linearizable on every node.
+        """Lists the hooks of a channel or of a person, by id.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DeleteHook(self, request, context):
-        """Needs `manage` on the hook's channel, or `users`.
+        """Deletes a hook. An admin may delete any hook, also without `manage`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def AdoptHook(self, request, context):
-        """Makes the caller the creator of a paused hook, which then runs again with the same path and secret. Needs
-        what creating it would take. FAILED_PRECONDITION, HOOK_NOT_PAUSED.
+        """Makes the caller the creator of a paused hook. It then runs again with the same path and secret. The caller needs
+        the permissions to create such a hook. Fails with HOOK_NOT_PAUSED.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def PostToHook(self, request, context):
-        """What a POST to an incoming hook's path does with its text. Needs no other credential than the secret.
+        """Posts a text through an incoming hook, as a POST to its path does. The hook's secret is the only credential.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -137,8 +138,8 @@ def add_HooksServicer_to_server(servicer, server):
 
  # This class is part of an EXPERIMENTAL API.
 class Hooks(object):
-    """In a private channel, only its owner has hooks. A hook ends with its channel, and pauses while its creator is
-    disabled or lacks the permissions that creating it took. Changes are for the leader, as SendMessage.
+    """Incoming and outgoing webhooks. In a private channel, only its owner may have hooks. Guests may have none. A hook
+    ends with its channel. It pauses while its creator is disabled, or lacks the permissions that creating it took.
     """
 
     @staticmethod

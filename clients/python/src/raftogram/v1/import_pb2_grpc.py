@@ -6,15 +6,15 @@ from raftogram.v1 import import_pb2 as raftogram_dot_v1_dot_import__pb2
 
 
 class ImportStub(object):
-    """Every method needs the permission `users` and auth.accounts.enabled. Changes are for the leader, as SendMessage.
-    UNAVAILABLE, MEMBER_TOO_OLD: a member of the cluster does not support imports yet.
+    """People, channels and history from another chat system. Every method needs auth.accounts.enabled. It fails with
+    MEMBER_TOO_OLD if a member of the cluster does not support imports yet.
 
-    A *source key* names a person, a channel or a message in the other system: 1 to 1024 bytes, the same in every export.
-    The cluster keeps only its hash. Keys of people and of channels count in the whole cluster, so begin them with the
-    system's name. A message's key counts in its channel. A call adds only what is missing, and undoes nothing that
-    people have changed since. So every call may be repeated, and an importer needs no state of its own.
+    A call adds only what is missing, and undoes nothing that people have changed since. So an importer needs no state of
+    its own. It uploads files with UploadFile and is_import. ListUsers shows whose account is still unclaimed.
 
-    Files are uploaded by Messenger.UploadFile with `is_import`. Accounts.ListUsers shows who `is_unclaimed`.
+    A *source key* names a person, a channel or a message in the other system. It has 1 to 1024 bytes, and must be the
+    same in every export. The cluster keeps only its hash. A message's key must be unique in its channel. Keys of people
+    and channels must be unique in the cluster, so begin them with the system's name.
     """
 
     def __init__(self, channel):
@@ -46,54 +46,56 @@ class ImportStub(object):
 
 
 class ImportServicer(object):
-    """Every method needs the permission `users` and auth.accounts.enabled. Changes are for the leader, as SendMessage.
-    UNAVAILABLE, MEMBER_TOO_OLD: a member of the cluster does not support imports yet.
+    """People, channels and history from another chat system. Every method needs auth.accounts.enabled. It fails with
+    MEMBER_TOO_OLD if a member of the cluster does not support imports yet.
 
-    A *source key* names a person, a channel or a message in the other system: 1 to 1024 bytes, the same in every export.
-    The cluster keeps only its hash. Keys of people and of channels count in the whole cluster, so begin them with the
-    system's name. A message's key counts in its channel. A call adds only what is missing, and undoes nothing that
-    people have changed since. So every call may be repeated, and an importer needs no state of its own.
+    A call adds only what is missing, and undoes nothing that people have changed since. So an importer needs no state of
+    its own. It uploads files with UploadFile and is_import. ListUsers shows whose account is still unclaimed.
 
-    Files are uploaded by Messenger.UploadFile with `is_import`. Accounts.ListUsers shows who `is_unclaimed`.
+    A *source key* names a person, a channel or a message in the other system. It has 1 to 1024 bytes, and must be the
+    same in every export. The cluster keeps only its hash. A message's key must be unique in its channel. Keys of people
+    and channels must be unique in the cluster, so begin them with the system's name.
     """
 
     def ImportUser(self, request, context):
         """Finds the account of a source key, or creates it without a password. An account that exists is never changed.
-        Bad fields and unknown roles fail as in CreateUser. NOT_FOUND, USER_NOT_FOUND: see `use_existing`.
+        Invalid fields and unknown roles fail as in CreateUser. With use_existing, it fails with USER_NOT_FOUND if there is
+        no such account.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ImportChannel(self, request, context):
-        """Finds the channel of a source key. Otherwise it takes the public channel with this id, or the direct channel of
-        these people, or creates one with the node's defaults.retention. Then it adds the members.
+        """Finds or creates the channel of a source key, and adds its members. For a new key, it takes the public channel with
+        this id, or the direct channel of these people. If there is none, it creates one with the node's
+        defaults.retention.
 
-        A refusal writes nothing. Call again with another channel_id, or with PRIVATE in place of DIRECT:
-        - FAILED_PRECONDITION, NEWER_MESSAGES: the channel holds messages from after `oldest_unix_ms`. For a direct
-        channel, any message counts.
-        - FAILED_PRECONDITION, RETENTION_TOO_SHORT: its retention, or the default for a new one, would remove history.
-        Once messages were imported under the source key, the channel is no longer refused.
-        NOT_FOUND, USER_NOT_FOUND: one of the people of a direct channel has no account.
+        A refused call writes nothing. After one of the first two errors, call again with another channel_id, or with
+        PRIVATE in place of DIRECT. They no longer occur once messages were imported under the source key.
+        - NEWER_MESSAGES: the channel has messages from after oldest_unix_ms. In a direct channel, any message counts.
+        - RETENTION_TOO_SHORT: its retention, or the default for a new channel, would remove history.
+        - USER_NOT_FOUND: one of the people of a direct channel has no account.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ImportMessages(self, request, context):
-        """Appends messages to a channel that ImportChannel has returned, also an archived one. Send them oldest first, with
-        one call at a time for each channel. Calls for different channels may overlap: about four reach the full rate.
-        A bad message has its own outcome, and does not fail the call. No daily allowance counts them.
-        NOT_FOUND, CHANNEL_NOT_FOUND. NEWER_MESSAGES as above, if somebody has written there before the first batch.
-        INVALID_ARGUMENT, INVALID_FIELD: the batch is beyond its limits.
+        """Appends messages to a channel that ImportChannel has returned. The channel may be archived. Send them oldest first,
+        with one call at a time for each channel. Calls for different channels may overlap, and about four reach the full
+        rate. No daily allowance counts them.
+
+        A bad message has its own outcome, and does not fail the call. The call fails with CHANNEL_NOT_FOUND, with
+        INVALID_FIELD if the batch is too large, or with NEWER_MESSAGES if somebody has written in the channel before the
+        first batch.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def FindImported(self, request, context):
-        """Says which messages ImportMessages would find, so that they and their files need not be sent. It writes nothing.
-        Linearizable on every node.
+        """Says which messages are already imported, so that they and their files need not be sent again.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -130,15 +132,15 @@ def add_ImportServicer_to_server(servicer, server):
 
  # This class is part of an EXPERIMENTAL API.
 class Import(object):
-    """Every method needs the permission `users` and auth.accounts.enabled. Changes are for the leader, as SendMessage.
-    UNAVAILABLE, MEMBER_TOO_OLD: a member of the cluster does not support imports yet.
+    """People, channels and history from another chat system. Every method needs auth.accounts.enabled. It fails with
+    MEMBER_TOO_OLD if a member of the cluster does not support imports yet.
 
-    A *source key* names a person, a channel or a message in the other system: 1 to 1024 bytes, the same in every export.
-    The cluster keeps only its hash. Keys of people and of channels count in the whole cluster, so begin them with the
-    system's name. A message's key counts in its channel. A call adds only what is missing, and undoes nothing that
-    people have changed since. So every call may be repeated, and an importer needs no state of its own.
+    A call adds only what is missing, and undoes nothing that people have changed since. So an importer needs no state of
+    its own. It uploads files with UploadFile and is_import. ListUsers shows whose account is still unclaimed.
 
-    Files are uploaded by Messenger.UploadFile with `is_import`. Accounts.ListUsers shows who `is_unclaimed`.
+    A *source key* names a person, a channel or a message in the other system. It has 1 to 1024 bytes, and must be the
+    same in every export. The cluster keeps only its hash. A message's key must be unique in its channel. Keys of people
+    and channels must be unique in the cluster, so begin them with the system's name.
     """
 
     @staticmethod

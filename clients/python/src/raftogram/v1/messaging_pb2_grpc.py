@@ -8,6 +8,16 @@ from raftogram.v1 import messaging_pb2 as raftogram_dot_v1_dot_messaging__pb2
 class MessengerStub(object):
     """Clients repeat a write that is marked IDEMPOTENT when its outcome is unknown. So a write has that option only if a
     late repeat cannot undo what others have done in between.
+
+    Channels and their messages.
+
+    Some methods are for a channel's managers:
+    - A public channel is managed by holders of `manage`. Its creator manages it too, while they hold `create` and it is
+    not a default channel.
+    - A private channel is managed by its owner, and by holders of `conversations: [manage]`.
+
+    A creator cannot undo what a holder of `manage` has set. Once somebody else has written in a public channel, its
+    creator needs `manage` to trash it, make it private or restrict posting.
     """
 
     def __init__(self, channel):
@@ -291,384 +301,410 @@ class MessengerStub(object):
 class MessengerServicer(object):
     """Clients repeat a write that is marked IDEMPOTENT when its outcome is unknown. So a write has that option only if a
     late repeat cannot undo what others have done in between.
+
+    Channels and their messages.
+
+    Some methods are for a channel's managers:
+    - A public channel is managed by holders of `manage`. Its creator manages it too, while they hold `create` and it is
+    not a default channel.
+    - A private channel is managed by its owner, and by holders of `conversations: [manage]`.
+
+    A creator cannot undo what a holder of `manage` has set. Once somebody else has written in a public channel, its
+    creator needs `manage` to trash it, make it private or restrict posting.
     """
 
     def CreateChannel(self, request, context):
-        """Leader only (a follower forwards when asked to).
+        """Creates a public channel, unless it exists.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SendMessage(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Stores a message, a reply, an edit, a deletion or a reaction. It responds when a majority has it on disk. Editing
+        or deleting somebody else's message also needs `moderate`.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SendMessages(self, request, context):
-        """Stores all messages or none, also over several channels. Leader only, as SendMessage.
+        """Stores a batch: all messages or none, also over several channels.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Publish(self, request_iterator, context):
-        """Frames of messages, many at a time, acknowledged in order.
+        """Stores a stream of batches, called frames, without waiting for each. Frames are acknowledged in order. The first
+        one that fails ends the stream, and no later one is stored.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ReadHistory(self, request, context):
-        """Linearizable on every node.
+        """Returns one page of a channel's messages.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListChannels(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Lists or finds the channels that the caller may read, by id.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Subscribe(self, request, context):
-        """Stored messages first, then new ones as they commit; no gap, no duplicate.
+        """Streams a channel's stored messages, and then new ones as they commit. There are no gaps and no duplicates. `GET
+        /v1/events` serves the same as server-sent events.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ReadRelated(self, request, context):
-        """Edits of messages and reactions to them, for readers of a page in the middle of a channel.
-        Linearizable on every node.
+        """Returns the edits of some messages, and the reactions to them. A page from the middle of a channel lacks the later
+        ones.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ReadReplies(self, request, context):
-        """Replies to messages. It scans the channel, at most 50,000 messages a call. Linearizable on every node.
+        """Returns the replies to some messages. It scans the channel, at most 50,000 messages in a call.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def MarkRead(self, request, context):
-        """Notes how far somebody has read. Leader only, as SendMessage.
+        """Records how far the reader has read a channel or a thread.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListUnread(self, request, context):
-        """How far somebody has read each channel, and what is new there. Linearizable on every node.
+        """Returns the reader's read mark and unread count for each channel.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def GetPresence(self, request, context):
-        """Who is in a channel now, on all nodes. Every node.
+        """Lists who has a channel open now, on any node. The result comes from the asked node's memory.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SendSignal(self, request, context):
-        """Tells the others in a channel something that is not kept, such as "is typing". Every node.
+        """Tells the others in a channel something that is not stored, such as that the user is typing. Every node serves it,
+        and delivery is best effort.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def UpdateChannel(self, request, context):
-        """Changes a channel's name, or what it keeps. Leader only, as the next two.
+        """Changes a channel's name or retention. The creator of a public channel may rename it without `manage`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def PurgeChannel(self, request, context):
-        """Removes the oldest messages.
+        """Removes a channel's oldest messages for good.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DeleteChannel(self, request, context):
-        """Removes messages, client ids and settings. A channel that is created again with the same id goes on
-        after the last sequence.
+        """Removes a channel for good, with its messages, client message ids and settings. If a channel with this id is
+        created again, its sequences continue after the last one.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def CreatePrivateChannel(self, request, context):
-        """Only its members can see a private channel. To everybody else, every method responds as it does for an
-        id that never existed. Creating one needs the permission `conversations: [create]`.
-        FAILED_PRECONDITION, AUTH_REQUIRED: auth.mode is off. Leader only, as the other changes below.
+        """Creates a channel that only its members can see. To everybody else, every method responds as for an id that never
+        existed. Fails with AUTH_REQUIRED if auth.mode is off.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def OpenDirect(self, request, context):
-        """Finds or creates the direct channel of the caller and these people. Its members never change.
+        """Finds or creates the direct channel of the caller and some people. Its members never change.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def AddChannelMembers(self, request, context):
-        """Any member may add others. Each new member gets a JOINED message. In a public channel it needs the permission to
-        send, joins them as JoinChannel does, and writes no message. FAILED_PRECONDITION, CANNOT_READ: one of them is
-        disabled, or has no role that may read it. Adding a guest to a public channel needs `read` and `manage`.
+        """Adds people to a channel.
+        - In a private channel, any member may add others. Each new member gets a JOINED message.
+        - In a public channel, the caller needs `send`. The people join as with JoinChannel, and no message is written.
+        Fails with CANNOT_READ if one of them is disabled, or has no role that may read the channel.
+        - Adding a guest to a public channel needs `read` and `manage`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def RemoveChannelMember(self, request, context):
-        """A member may leave, and the owner may remove others. The channel is deleted with its last member.
-        From a public channel, a holder of manage may remove others, and its creator unless it is a default. It stays.
+        """Removes the caller or somebody else from a channel. Only the channel's managers may remove others. A private
+        channel is deleted when its last member leaves; a public one stays.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListChannelMembers(self, request, context):
-        """Ascending by id. Linearizable on every node. The members of a public channel are those who have joined it.
+        """Lists a channel's members, by id. The members of a public channel are those who have joined it.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SetChannelOwner(self, request, context):
-        """The owner hands the channel to another member. While the owner is a disabled account, the enabled member of
-        longest standing may do so. FAILED_PRECONDITION, MEMBER_DISABLED: the new owner is disabled, and others are not.
+        """Makes another member the owner of a private channel. The owner may call it. While the owner is disabled, so may the
+        enabled member who joined first. Fails with MEMBER_DISABLED if the new owner is disabled and other members are not.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SetTopic(self, request, context):
-        """For public channels too. Needs the permission to send.
+        """Sets the topic of a public or private channel.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def WatchChannels(self, request, context):
-        """Every channel that the reader may read, and then each one that changes. Every node.
+        """Streams every channel that the reader may read, and then each one that changes.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def JoinChannel(self, request, context):
-        """Joining a public channel says what a reader follows. It changes no permission, and writes no message.
+        """Makes the reader follow a public channel. It changes no permission, and writes no message.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def LeaveChannel(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Makes the reader stop following a public channel. To leave a private one, use RemoveChannelMember.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SetChannelSettings(self, request, context):
-        """Replaces a reader's settings for a channel.
+        """Replaces the reader's settings for a channel.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SetChannelDefault(self, request, context):
-        """New accounts join the default channels. For public channels. Needs `manage`.
+        """Sets whether new accounts join a public channel.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ArchiveChannel(self, request, context):
-        """An archived channel can be read and searched. Whatever adds to it gets FAILED_PRECONDITION, CHANNEL_ARCHIVED.
+        """Archives or unarchives a channel. It is for the channel's managers. An archived channel can be read and searched. A
+        call that would add to it fails with CHANNEL_ARCHIVED.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SetChannelPolicy(self, request, context):
-        """The next five are for a channel's managers. Those of a public channel hold `manage`, or have created it and hold
-        `create`, unless it is a default. Those of a private one are its owner and holders of `conversations: [manage]`.
-        A creator cannot undo what a holder of `manage` has set. Without `manage`, a creator may trash a public channel,
-        make it private or restrict its posting only while nobody else has written there.
-
-        Replaces the policy. What it forbids gets PERMISSION_DENIED, CHANNEL_RESTRICTED.
+        """Replaces the rules on who may post in a channel. It is for the channel's managers. A call that the policy forbids
+        fails with CHANNEL_RESTRICTED.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def MakeChannelPrivate(self, request, context):
-        """Gives a public channel a private id, with all its history, and makes the caller its owner. There is no way back.
-        Also needs `read` and `conversations: [create]`. Members who use the old id get NOT_FOUND, CHANNEL_MOVED, with the
-        new one in the metadata `channel_id`. For everybody else it is as if deleted.
+        """Turns a public channel into a private one, for good. It is for the channel's managers, and also needs `read` and
+        `conversations: [create]`.
+
+        The channel keeps its history and gets a new id, and the caller becomes its owner. Members who use the old id get
+        CHANNEL_MOVED, with the new id in the error's metadata. To everybody else the channel looks deleted.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def TrashChannel(self, request, context):
-        """The channel is absent for every caller until it is restored, and is deleted after defaults.trash. Meanwhile
-        CreateChannel with its id gets ALREADY_EXISTS, CHANNEL_IN_TRASH.
+        """Moves a channel to the trash. It is for the channel's managers. The channel is hidden from every caller until it is
+        restored, and is deleted after defaults.trash. Meanwhile, CreateChannel with its id fails with CHANNEL_IN_TRASH.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def RestoreChannel(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Brings a channel back from the trash. It is for the channel's managers.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListTrash(self, request, context):
-        """What the caller could restore, ascending by id. Linearizable on every node.
+        """Lists the trashed channels that the caller could restore, by id.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ReadThread(self, request, context):
-        """The replies of one thread, also after its root was deleted or trimmed. Linearizable on every node.
+        """Returns the replies in one thread. It also works after the root was deleted or trimmed.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def GetThreads(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Returns the reply count and the reader's state of some threads.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListThreads(self, request, context):
-        """The threads of a reader's latest 1000 follows by choice and 1000 by a mention, latest reply first. Linearizable
-        on every node.
+        """Lists the threads that the reader follows, latest reply first. It covers the latest 1000 follows of each kind: by
+        choice, on the reader's own messages, and by a mention.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def FollowThread(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Makes the reader follow a thread, or stop following it.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListInbox(self, request, context):
-        """Mentions of a reader and replies to them, newest first. Linearizable on every node.
+        """Lists the mentions of the reader and the replies to them, newest first.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SetPinned(self, request, context):
-        """Needs the permission to send. A channel has at most 100 pins.
+        """Pins or unpins a message. A channel has at most 100 pins.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListPins(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Lists a channel's pinned messages.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SetPreference(self, request, context):
-        """The caller's own settings, for clients: at most 256 of 4 KiB each.
+        """Stores one of the caller's own settings, such as a client's theme. A caller may have 256, of 4 KiB each.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListPreferences(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Lists the caller's own settings.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def UploadFile(self, request_iterator, context):
-        """Stores a file, for a message to attach. Responds when a majority has all of it on disk. Every node.
-        FAILED_PRECONDITION, FILES_DISABLED: files.quota is not set.
+        """Stores a file, for a message to attach. Every node serves it. It responds when a majority has the whole file on
+        disk. Fails with FILES_DISABLED if files.quota is 0.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DiscardUpload(self, request, context):
-        """Removes an unattached upload of the caller at once; any other file stays. Leader only, as SendMessage.
+        """Removes an unattached upload of the caller at once. Any other file stays.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DownloadFile(self, request, context):
-        """For those who may read the file's message; before it is attached, for the uploader. Every node.
+        """Streams a file, or a part of it. The caller must be able to read the file's message. Until a file is attached, only
+        its uploader can download it.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListFileUsage(self, request, context):
-        """Who holds the file quota, largest first. Needs `users`. Linearizable on every node.
+        """Lists how much of the file quota each person uses, largest first.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DeleteUserFiles(self, request, context):
-        """Deletes a person's files in all channels, also private ones. Their messages stay. Needs `users`. Every node.
+        """Deletes a person's files in all channels, also private ones. Their messages stay. Every node serves it.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SearchMessages(self, request, context):
-        """Newest first, among what the caller may read now. Every node.
-        FAILED_PRECONDITION, SEARCH_DISABLED: search.enabled is off.
+        """Finds messages among those that the caller may read now, newest first. Fails with SEARCH_DISABLED if search.enabled
+        is off.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SetCommands(self, request, context):
-        """Replaces a bot's commands. An admin's first call makes the bot an app, which may then call it too.
+        """Replaces a bot's slash commands. An admin's first call makes the bot an app. The app may then call it for itself.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListCommands(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Lists the slash commands of the apps.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def RunCommand(self, request, context):
-        """These two send a message with an `interaction` to the caller's direct channel with the bot.
+        """Runs an app's slash command. It sends a message with an `interaction` to the caller's direct channel with the bot.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def PressButton(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Presses a button of a bot's message. It sends a message with an `interaction` to the caller's direct channel with
+        the bot.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
@@ -963,6 +999,16 @@ def add_MessengerServicer_to_server(servicer, server):
 class Messenger(object):
     """Clients repeat a write that is marked IDEMPOTENT when its outcome is unknown. So a write has that option only if a
     late repeat cannot undo what others have done in between.
+
+    Channels and their messages.
+
+    Some methods are for a channel's managers:
+    - A public channel is managed by holders of `manage`. Its creator manages it too, while they hold `create` and it is
+    not a default channel.
+    - A private channel is managed by its owner, and by holders of `conversations: [manage]`.
+
+    A creator cannot undo what a holder of `manage` has set. Once somebody else has written in a public channel, its
+    creator needs `manage` to trash it, make it private or restrict posting.
     """
 
     @staticmethod

@@ -6,17 +6,16 @@ from raftogram.v1 import push_pb2 as raftogram_dot_v1_dot_push__pb2
 
 
 class PushStub(object):
-    """Every method needs a session of an account: PERMISSION_DENIED for another credential. Without push.contact, each fails
-    with FAILED_PRECONDITION, PUSH_DISABLED. Changes are for the leader, as SendMessage.
+    """Web Push notifications. Every method needs a session of an account. Without push.contact, each fails with
+    PUSH_DISABLED.
 
     A push message is a JSON object of at most 3993 bytes:
-    channelId    string; "" for TestPush
-    sequence     decimal string, as in every JSON response; "0" for TestPush
-    title, body  plain text, ready to show. With `push.include_text: false`, or after the session has expired, they
-    name neither people nor the channel, and do not quote the message.
-    url          relative to the web UI's root, with the channel's id percent-encoded: "#CHANNEL/SEQUENCE", or
-    "#CHANNEL/ROOT/thread/SEQUENCE" for a thread-only reply; "" for TestPush
-    inboxUnread  number, as in WatchChannelsResponse
+    - `channelId` and `sequence` are strings that name the message. TestPush sends `""` and `"0"`.
+    - `title` and `body` are plain text, ready to show. With `push.include_text: false`, or after the session has
+    expired, they name neither people nor the channel, and do not quote the message.
+    - `url` is relative to the web UI's root: `#CHANNEL/SEQUENCE`, or `#CHANNEL/ROOT/thread/SEQUENCE` for a thread-only
+    reply. The channel's id is percent-encoded. TestPush sends `""`.
+    - `inboxUnread` is a number, as in WatchChannels.
     """
 
     def __init__(self, channel):
@@ -48,45 +47,45 @@ class PushStub(object):
 
 
 class PushServicer(object):
-    """Every method needs a session of an account: PERMISSION_DENIED for another credential. Without push.contact, each fails
-    with FAILED_PRECONDITION, PUSH_DISABLED. Changes are for the leader, as SendMessage.
+    """Web Push notifications. Every method needs a session of an account. Without push.contact, each fails with
+    PUSH_DISABLED.
 
     A push message is a JSON object of at most 3993 bytes:
-    channelId    string; "" for TestPush
-    sequence     decimal string, as in every JSON response; "0" for TestPush
-    title, body  plain text, ready to show. With `push.include_text: false`, or after the session has expired, they
-    name neither people nor the channel, and do not quote the message.
-    url          relative to the web UI's root, with the channel's id percent-encoded: "#CHANNEL/SEQUENCE", or
-    "#CHANNEL/ROOT/thread/SEQUENCE" for a thread-only reply; "" for TestPush
-    inboxUnread  number, as in WatchChannelsResponse
+    - `channelId` and `sequence` are strings that name the message. TestPush sends `""` and `"0"`.
+    - `title` and `body` are plain text, ready to show. With `push.include_text: false`, or after the session has
+    expired, they name neither people nor the channel, and do not quote the message.
+    - `url` is relative to the web UI's root: `#CHANNEL/SEQUENCE`, or `#CHANNEL/ROOT/thread/SEQUENCE` for a thread-only
+    reply. The channel's id is percent-encoded. TestPush sends `""`.
+    - `inboxUnread` is a number, as in WatchChannels.
     """
 
     def GetPushKey(self, request, context):
-        """The key for PushManager.subscribe(). The first call creates it, and it never changes.
+        """Returns the key for the browser's `PushManager.subscribe()`. The first call creates it, and it never changes.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def RegisterPush(self, request, context):
-        """Binds a subscription to the caller's session, and replaces the caller's earlier one with that endpoint. Call it
-        after each login. An account has at most 20, and one more ends the oldest.
-        PERMISSION_DENIED, HOST_NOT_ALLOWED: the endpoint is not at a host of push.allowed_hosts.
+        """Binds a browser's subscription to the caller's session. Call it after each login. It replaces the caller's earlier
+        subscription with that endpoint. An account has at most 20, and one more ends the oldest. Fails with
+        HOST_NOT_ALLOWED if the endpoint's host is not in push.allowed_hosts.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def UnregisterPush(self, request, context):
-        """Also succeeds if the caller has no such subscription. Logout ends the session's subscriptions too.
+        """Ends a subscription. It also succeeds if the caller has no such subscription. `Logout` ends the session's
+        subscriptions too.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def TestPush(self, request, context):
-        """Sends a push message without the delay, also while the caller is quiet. The response does not wait for the push
-        service. NOT_FOUND, PUSH_NOT_REGISTERED. RESOURCE_EXHAUSTED, RATE_LIMITED: an account may call it once in 10 s.
+        """Sends a push message at once, even during do not disturb. The response does not wait for the push service. Fails
+        with PUSH_NOT_REGISTERED, or with RATE_LIMITED after more than one call in 10 s.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -123,17 +122,16 @@ def add_PushServicer_to_server(servicer, server):
 
  # This class is part of an EXPERIMENTAL API.
 class Push(object):
-    """Every method needs a session of an account: PERMISSION_DENIED for another credential. Without push.contact, each fails
-    with FAILED_PRECONDITION, PUSH_DISABLED. Changes are for the leader, as SendMessage.
+    """Web Push notifications. Every method needs a session of an account. Without push.contact, each fails with
+    PUSH_DISABLED.
 
     A push message is a JSON object of at most 3993 bytes:
-    channelId    string; "" for TestPush
-    sequence     decimal string, as in every JSON response; "0" for TestPush
-    title, body  plain text, ready to show. With `push.include_text: false`, or after the session has expired, they
-    name neither people nor the channel, and do not quote the message.
-    url          relative to the web UI's root, with the channel's id percent-encoded: "#CHANNEL/SEQUENCE", or
-    "#CHANNEL/ROOT/thread/SEQUENCE" for a thread-only reply; "" for TestPush
-    inboxUnread  number, as in WatchChannelsResponse
+    - `channelId` and `sequence` are strings that name the message. TestPush sends `""` and `"0"`.
+    - `title` and `body` are plain text, ready to show. With `push.include_text: false`, or after the session has
+    expired, they name neither people nor the channel, and do not quote the message.
+    - `url` is relative to the web UI's root: `#CHANNEL/SEQUENCE`, or `#CHANNEL/ROOT/thread/SEQUENCE` for a thread-only
+    reply. The channel's id is percent-encoded. TestPush sends `""`.
+    - `inboxUnread` is a number, as in WatchChannels.
     """
 
     @staticmethod
