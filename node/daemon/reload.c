@@ -71,6 +71,8 @@ uint64_t daemon_stamp_files(const struct daemon *daemon)
 struct reload_figures {
     uint64_t certificate_expiry;
     uint64_t peer_certificate_expiry;
+    uint64_t tls_full_handshakes;
+    uint64_t tls_resumed_handshakes;
     uint64_t file_reloads;
     uint64_t file_reloads_failed;
 };
@@ -83,6 +85,10 @@ static const struct metric rows[] = {
         METRIC_GAUGE, reload_figures, peer_certificate_expiry,
         "peer_certificate_expiry_timestamp_seconds",
         "When the certificate for other nodes or an issuer expires, since 1970; 0: there is none."),
+    METRIC_ROW(METRIC_COUNTER, reload_figures, tls_full_handshakes, "tls_full_handshakes_total",
+               "TLS handshakes of clients that began a session."),
+    METRIC_ROW(METRIC_COUNTER, reload_figures, tls_resumed_handshakes,
+               "tls_resumed_handshakes_total", "TLS handshakes of clients that resumed a session."),
     METRIC_ROW(METRIC_COUNTER, reload_figures, file_reloads, "file_reloads_total",
                "Reloads of certificates and other files that took effect."),
     METRIC_ROW(METRIC_COUNTER, reload_figures, file_reloads_failed, "file_reloads_failed_total",
@@ -94,9 +100,13 @@ static void read_figures(void *context, void *out)
     const struct daemon *daemon = context;
     int64_t clients_ms = daemon->tls != NULL ? tls_expires_ms(daemon->tls) : 0;
     int64_t nodes_ms = daemon->peer_tls != NULL ? tls_nodes_expires_ms(daemon->peer_tls) : 0;
+    const struct tls_counts handshakes =
+        daemon->tls != NULL ? tls_count_handshakes(daemon->tls) : (struct tls_counts){0};
     *(struct reload_figures *)out = (struct reload_figures){
         .certificate_expiry = (uint64_t)clients_ms / 1000,
         .peer_certificate_expiry = (uint64_t)nodes_ms / 1000,
+        .tls_full_handshakes = handshakes.full,
+        .tls_resumed_handshakes = handshakes.resumed,
         .file_reloads = atomic_load(&daemon->reload.done),
         .file_reloads_failed = atomic_load(&daemon->reload.failed),
     };

@@ -8,6 +8,7 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "base/log_limit.h"
+#include "tls/tickets.h"
 
 #include <errno.h>
 #include <netdb.h>
@@ -156,19 +157,11 @@ static void refuse(struct tls_connection *connection)
 
 static void note_client(struct tls_connection *connection)
 {
-    X509 *cert = SSL_get1_peer_certificate(connection->ssl);
+    const X509 *cert = SSL_get0_peer_certificate(connection->ssl);
     if (cert != NULL) {
         connection->has_client = true;
-        connection->client.expires_ms = tls_time_ms(X509_get0_notAfter(cert));
-        const STACK_OF(X509) *chain = SSL_get0_verified_chain(connection->ssl);
-        for (int i = 0; i < sk_X509_num(chain); i++) {
-            int64_t expires_ms = tls_time_ms(X509_get0_notAfter(sk_X509_value(chain, i)));
-            if (expires_ms < connection->client.expires_ms) {
-                connection->client.expires_ms = expires_ms;
-            }
-        }
+        connection->client.expires_ms = tls_client_expires_ms(connection->ssl);
         tls_first_name(cert, connection->client.name);
-        X509_free(cert);
     }
 }
 
@@ -209,6 +202,7 @@ static bool shake_hands(struct tls_connection *connection)
         connection->state = TLS_OPEN;
         connection->wants_out = false;
         note_client(connection);
+        tls_note_handshake(port->tls, SSL_session_reused(connection->ssl) == 1);
         return true;
     }
     int error = SSL_get_error(connection->ssl, rc);

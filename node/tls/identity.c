@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "base/log.h"
+#include "tls/tickets.h"
 
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
@@ -19,6 +20,11 @@ struct tls {
     pthread_mutex_t lock;
     struct tls_identity *identity;
     struct tls_material named; /* `cert` is NULL without tls_set_named() */
+    /* Counts the changes of the two above. It is the context of sessions, so OpenSSL resumes none
+     * of another generation, also if its handshake was under way during the change. */
+    uint64_t generation;
+    struct tls_tickets tickets; /* zeroed for the peers' port */
+    struct tls_counts counts;
 };
 
 void tls_keep_library_at_exit(void)
@@ -210,15 +216,18 @@ struct tls *tls_create_empty(void)
 int tls_create(const struct tls_files *files, struct tls **out, char *error, size_t error_size)
 {
     struct tls *tls = tls_create_empty();
-    if (tls == NULL) {
+    if (tls == NULL || tls_tickets_init(&tls->tickets) != 0) {
+        tls_destroy(tls);
         snprintf(error, error_size, "%s: out of memory", files->cert_file);
         return ERR_NOMEM;
     }
-    int rc = create_identity(files, false, &tls->identity, error, error_size);
+    struct tls_identity *identity = NULL;
+    int rc = create_identity(files, false, &identity, error, error_size);
     if (rc != 0) {
         tls_destroy(tls);
         return rc;
     }
+    tls_commit(tls, identity);
     *out = tls;
     return 0;
 }
@@ -230,6 +239,7 @@ void tls_destroy(struct tls *tls)
     }
     tls_discard(tls->identity);
     tls_material_finish(&tls->named);
+    tls_tickets_finish(&tls->tickets);
     pthread_mutex_destroy(&tls->lock);
     free(tls);
 }
@@ -242,9 +252,13 @@ int tls_prepare(const struct tls_files *files, struct tls_identity **out, char *
 
 void tls_commit(struct tls *tls, struct tls_identity *identity)
 {
+    if (tls->tickets.cipher != NULL) {
+        tls_tickets_attach(&tls->tickets, identity->context);
+    }
     pthread_mutex_lock(&tls->lock);
     struct tls_identity *before = tls->identity;
     tls->identity = identity;
+    tls->generation++;
     pthread_mutex_unlock(&tls->lock);
     tls_discard(before);
 }
@@ -265,6 +279,22 @@ int64_t tls_expires_ms(struct tls *tls)
     return expires_ms;
 }
 
+void tls_note_handshake(struct tls *tls, bool is_resumed)
+{
+    pthread_mutex_lock(&tls->lock);
+    tls->counts.resumed += is_resumed;
+    tls->counts.full += !is_resumed;
+    pthread_mutex_unlock(&tls->lock);
+}
+
+struct tls_counts tls_count_handshakes(struct tls *tls)
+{
+    pthread_mutex_lock(&tls->lock);
+    const struct tls_counts counts = tls->counts;
+    pthread_mutex_unlock(&tls->lock);
+    return counts;
+}
+
 /* ---- the certificate for certain names ---- */
 
 int tls_set_named(struct tls *tls, struct bytes pem)
@@ -277,6 +307,7 @@ int tls_set_named(struct tls *tls, struct bytes pem)
     pthread_mutex_lock(&tls->lock);
     struct tls_material previous = tls->named;
     tls->named = named;
+    tls->generation++;
     pthread_mutex_unlock(&tls->lock);
     tls_material_finish(&previous); /* connections keep references */
     return 0;
@@ -304,8 +335,11 @@ SSL *tls_new_ssl(struct tls *tls, enum tls_protocol *protocol)
 {
     pthread_mutex_lock(&tls->lock);
     SSL *ssl = SSL_new(tls->identity->context);
+    const uint64_t generation = tls->generation;
     pthread_mutex_unlock(&tls->lock);
     if (ssl != NULL) {
+        (void)SSL_set_session_id_context(ssl, (const unsigned char *)&generation,
+                                         sizeof(generation));
         SSL_set_app_data(ssl, protocol);
         SSL_set_cert_cb(ssl, select_certificate, tls);
     }

@@ -10,10 +10,11 @@
  *
  * Who speaks plain HTTP/1.1 to such a port is told so and hung up on. With HTTP/2 the caller does
  * that (tls_is_plain()), since only it can answer a call. There is no
- * resumption and no renegotiation: each connection verifies anew, by the certificates of now.
+ * renegotiation. Clients may resume a session (tickets.h) until a certificate or CA is reloaded;
+ * other nodes may not.
  *
- * Reading order: material.c (files), chain.c (validity), identity.c (struct tls), connection.c,
- * nodes.c (certificates of nodes). */
+ * Reading order: material.c (files), chain.c (validity), identity.c (struct tls), tickets.c,
+ * connection.c, nodes.c (certificates of nodes). */
 #ifndef RAFTOGRAM_TLS_H
 #define RAFTOGRAM_TLS_H
 
@@ -27,6 +28,7 @@
 #define TLS_HANDSHAKES_MAX 256
 #define TLS_STEPS_MAX 8
 #define TLS_NAME_BYTES_MAX 255
+#define TLS_SESSION_SECONDS (12L * 3600)
 
 /* Stops OpenSSL from freeing its state at exit(). Must come before any other use of OpenSSL. */
 void tls_keep_library_at_exit(void);
@@ -54,16 +56,25 @@ void tls_destroy(struct tls *tls);
  * tls_discard(). */
 int tls_prepare(const struct tls_files *files, struct tls_identity **out, char *error,
                 size_t error_size);
-/* Second half: later connections get `identity`, which it takes. Open ones go on. */
+/* Second half: later connections get `identity`, which it takes. Open ones go on, but no
+ * earlier session is resumed. */
 void tls_commit(struct tls *tls, struct tls_identity *identity);
 /* Accepts NULL. */
 void tls_discard(struct tls_identity *identity);
 /* When the first certificate of the chain in use expires: milliseconds since 1970. Any thread. */
 int64_t tls_expires_ms(struct tls *tls);
 /* Serves a second certificate to later connections that ask for one of its names (SNI). `pem` has
- * its key, and then its chain. It replaces the previous one, and outlasts reloads. Any thread.
- * Errors: ERR_INVALID, also without memory. */
+ * its key, and then its chain. It replaces the previous one, and outlasts reloads. No earlier
+ * session is resumed. Any thread. Errors: ERR_INVALID, also without memory. */
 int tls_set_named(struct tls *tls, struct bytes pem);
+
+/* Finished handshakes. */
+struct tls_counts {
+    uint64_t full;
+    uint64_t resumed;
+};
+/* Any thread. */
+struct tls_counts tls_count_handshakes(struct tls *tls);
 
 /* ---- connections ---- */
 

@@ -78,6 +78,7 @@ struct tls *tls_create_empty(void);
 /* Returns a connection's state with the certificate in use, or NULL if out of memory. `protocol` is
  * what the client has to agree to, and outlives the state. */
 SSL *tls_new_ssl(struct tls *tls, enum tls_protocol *protocol);
+void tls_note_handshake(struct tls *tls, bool is_resumed);
 
 /* ---- connection.c ---- */
 
