@@ -292,6 +292,28 @@ static int find_state(struct chat *chat, struct bytes channel_id, struct channel
     return rc;
 }
 
+int chat_find_import_span(struct chat *chat, const struct channel_info *channel,
+                          struct import_span *out)
+{
+    const uint64_t life = channel_info_life(channel);
+    struct buf value = {0};
+    struct import_state state = {0};
+    int rc = CHAT_READ(chat, &value, &state, import_state_record, life);
+    buf_finish(&value);
+    *out = (struct import_span){0};
+    if (rc != 0 || state.entry_count == 0) {
+        return rc;
+    }
+    /* The channel is read after the state, so an import in between can only raise the count. */
+    struct channel_info now;
+    rc = chat_find_kept_channel(chat, bytes_of_text(channel->id), &now);
+    const uint64_t imported_end = state.base_sequence + state.entry_count;
+    if (rc == 0 && channel_info_life(&now) == life && now.last_sequence >= imported_end) {
+        *out = (struct import_span){state.base_sequence + 1, now.last_sequence - imported_end};
+    }
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
 int chat_begin_import_lookup(struct chat *chat, struct bytes channel_id, int64_t now_ms,
                              struct import_lookup *out)
 {

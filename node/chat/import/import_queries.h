@@ -50,6 +50,14 @@ int chat_find_imported_pin(struct chat *chat, const struct import_lookup *lookup
 int chat_find_missing_files(struct chat *chat, struct bytes channel_id, const struct import_id *id,
                             char *const *names, size_t count, bool *is_missing);
 
+/* The end of a channel since its latest import began. */
+struct import_span {
+    uint64_t first_sequence; /* 0: nothing is known to be imported */
+    uint64_t other_count;    /* at most so many entries from there on are not imported */
+};
+int chat_find_import_span(struct chat *chat, const struct channel_info *channel,
+                          struct import_span *out);
+
 /* What imports have brought to a channel. */
 struct import_summary {
     uint32_t member_count;

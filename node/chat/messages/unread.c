@@ -9,6 +9,7 @@
 #include <string.h>
 
 #define PLACES_PER_COST 128 /* of a cached block */
+#define IMPORTED_MIN 16     /* a shorter count is not worth the look-up of an import */
 
 /* The two bits of a sequence in unread_progress.edited. */
 enum { IS_EDITED = 1, EDIT_MENTIONS = 2 };
@@ -83,15 +84,20 @@ static int count_block(const struct step *step, const struct unread_block *block
         }
     }
     struct unread_counts counts = progress->counts;
+    uint64_t other_count = 0;
     for (uint32_t at = step->begin; at < step->end; at++) {
         uint32_t author = block->authors[at - block->begin];
-        if (author != 0 && author != step->author) {
+        other_count += author != UNREAD_IMPORTED;
+        if (author >= UNREAD_AUTHOR_MIN && author != step->author) {
             unsigned bits = edit_bits(progress, block->key.start + at);
             counts.messages++;
             counts.mentions += bits != 0 ? (bits & EDIT_MENTIONS) != 0 : is_mentioned[at];
         }
     }
     progress->counts = counts;
+    progress->has_met_imported |= other_count < step->end - step->begin;
+    progress->import.other_count -=
+        other_count < progress->import.other_count ? other_count : progress->import.other_count;
     progress->next = block->key.start + step->begin;
     return 0;
 }
@@ -126,12 +132,30 @@ static int take_step(const struct step *step, size_t *cost)
         *cost = 1 + (step->end - step->begin) / PLACES_PER_COST;
         return rc;
     }
-    rc = unread_block_read(unread, step->channel, &key, missing, &step->reader, cost);
+    rc = unread_block_read(unread, step->channel, &key, missing, step->end, &step->reader, cost);
     uint64_t needed = key.start + step->begin;
     if (rc == ERR_TRIMMED && missing < needed) {
-        rc = unread_block_read(unread, step->channel, &key, needed, &step->reader, cost);
+        rc = unread_block_read(unread, step->channel, &key, needed, step->end, &step->reader, cost);
     }
     return rc;
+}
+
+/* Passes over imported entries once no other is left among them. Returns the first sequence of the
+ * next step, which need not reach further back than where that may be so. */
+static uint64_t skip_imported(struct unread_progress *progress, uint64_t first)
+{
+    const struct import_span *import = &progress->import;
+    if (import->first_sequence == 0 || progress->next <= import->first_sequence) {
+        return first;
+    }
+    if (import->other_count == 0) {
+        progress->next = import->first_sequence > first ? import->first_sequence : first;
+        return first;
+    }
+    /* Once an imported entry was met, short steps would each read their block again. */
+    const bool is_short =
+        !progress->has_met_imported && import->other_count < progress->next - first;
+    return is_short ? progress->next - import->other_count : first;
 }
 
 int unread_count(struct unread *unread, const struct channel_info *channel, uint64_t after_sequence,
@@ -150,6 +174,12 @@ int unread_count(struct unread *unread, const struct channel_info *channel, uint
                                              .after_sequence = after_sequence,
                                              .has_account = reader.has_account,
                                              .counts.last_sequence = channel->last_sequence};
+        int rc = progress->next >= first + IMPORTED_MIN
+                     ? chat_find_import_span(unread->chat, channel, &progress->import)
+                     : 0;
+        if (rc != 0) {
+            return rc;
+        }
     }
     struct step step = {.unread = unread,
                         .channel = channel,
@@ -157,13 +187,14 @@ int unread_count(struct unread *unread, const struct channel_info *channel, uint
                         .reader = mention_reader_of(reader.id),
                         .author = reader.id.size > 0 ? unread_author_tag(reader.id) : 0};
     unread_refresh(unread);
-    while (progress->next > first) {
+    for (uint64_t begin = skip_imported(progress, first); progress->next > first;
+         begin = skip_imported(progress, first)) {
         if (*budget == 0) {
             return ERR_BUSY;
         }
         uint64_t start = (progress->next - 1) / UNREAD_BLOCK_MESSAGES * UNREAD_BLOCK_MESSAGES;
         step.key = (struct unread_key){channel->number, start, 0, reader.has_account};
-        step.begin = first > start ? (uint32_t)(first - start) : 0;
+        step.begin = begin > start ? (uint32_t)(begin - start) : 0;
         step.end = (uint32_t)(progress->next - start);
         size_t cost = 0;
         int rc = take_step(&step, &cost);

@@ -4,11 +4,15 @@
  * A node counts for itself, from what it has stored: writing costs nothing. A cache
  * (unread_blocks.h) remembers whose each message is, so that a message is read once, however often
  * and by whomever it is counted. A count goes on in slices and keeps its own progress, so it ends
- * whatever the cache evicts meanwhile. Any thread. */
+ * whatever the cache evicts meanwhile. Any thread.
+ *
+ * Imported history is not read: its import has recorded how long it is, so a count knows when it
+ * has passed the last entry that is not imported. */
 #ifndef RAFTOGRAM_CHAT_UNREAD_H
 #define RAFTOGRAM_CHAT_UNREAD_H
 
 #include "chat/chat.h"
+#include "chat/import/import_queries.h"
 
 #define UNREAD_BYTES_MAX (100u << 20) /* of the cache */
 
@@ -30,6 +34,8 @@ struct unread_progress {
     uint64_t next;  /* the sequences from here on are counted; 0: not begun */
     uint64_t after_sequence;
     struct unread_counts counts;
+    struct import_span import; /* of the sequences before `next` */
+    bool has_met_imported;
     bool has_account;
     uint8_t *edited; /* two bits for each sequence; NULL until an edit is met */
 };

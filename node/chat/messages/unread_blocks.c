@@ -63,7 +63,7 @@ void unread_destroy(struct unread *unread)
 uint32_t unread_author_tag(struct bytes author_id)
 {
     uint32_t hash = table_hash(author_id.data, author_id.size);
-    return hash == 0 ? 1 : hash;
+    return hash < UNREAD_AUTHOR_MIN ? UNREAD_AUTHOR_MIN : hash;
 }
 
 struct unread_block *unread_block_find(struct unread *unread, const struct unread_key *key)
@@ -102,8 +102,9 @@ static void take_erased(struct unread *unread, uint64_t from)
                                  0, 0};
         for (; key.is_for_accounts <= 1; key.is_for_accounts++) {
             struct unread_block *block = unread_block_find(unread, &key);
-            if (block != NULL && at >= block->begin && at < block->end) {
-                block->authors[at - block->begin] = 0;
+            if (block != NULL && at >= block->begin && at < block->end &&
+                block->authors[at - block->begin] != UNREAD_IMPORTED) {
+                block->authors[at - block->begin] = UNREAD_NOT_COUNTED;
             }
         }
     }
@@ -261,8 +262,9 @@ static int add_message(struct unread_block *block, const struct message *message
     if (ARRAY_RESERVE(&block->authors, at - block->begin, &block->authors_max) != 0) {
         return ERR_NOMEM;
     }
+    const uint32_t none = message_is_imported(message) ? UNREAD_IMPORTED : UNREAD_NOT_COUNTED;
     block->authors[at - block->begin] =
-        counts(message) ? unread_author_tag(message_author_id(message)) : 0;
+        counts(message) ? unread_author_tag(message_author_id(message)) : none;
     if ((message->kind != MESSAGE_EDIT && message->kind != MESSAGE_DELETE) ||
         message->is_thread_only) {
         return 0;
@@ -342,7 +344,7 @@ static size_t cost_of(const struct message_page *page, const struct names *names
 }
 
 int unread_block_read(struct unread *unread, const struct channel_info *channel,
-                      const struct unread_key *key, uint64_t sequence,
+                      const struct unread_key *key, uint64_t sequence, uint32_t end,
                       const struct mention_reader *reader, size_t *cost)
 {
     const struct channel_key whole = channel_whole_key_of(channel);
@@ -353,7 +355,7 @@ int unread_block_read(struct unread *unread, const struct channel_info *channel,
     const struct unread_block *before = unread_block_find(unread, key);
     struct names names = {.is_dense = before != NULL && before->filter != NULL};
     pthread_mutex_unlock(&unread->lock);
-    int rc = chat_read_page(unread->chat, &whole, sequence - 1, UNREAD_BLOCK_MESSAGES - at, &page);
+    int rc = chat_read_page(unread->chat, &whole, sequence - 1, end - at, &page);
     if (rc == 0) {
         rc = find_names(page, key->reader != 0 ? reader : NULL, key->is_for_accounts != 0, &names);
         *cost = cost_of(page, &names);

@@ -12,6 +12,9 @@
 
 #define UNREAD_BLOCK_MESSAGES PAGE_MESSAGES_MAX
 
+/* In place of the author of a message that does not count. */
+enum { UNREAD_NOT_COUNTED, UNREAD_IMPORTED, UNREAD_AUTHOR_MIN };
+
 struct unread_key {
     uint64_t channel_number;
     uint64_t start;  /* its first sequence, a multiple of UNREAD_BLOCK_MESSAGES */
@@ -39,7 +42,7 @@ struct unread_block {
     size_t bytes;
     uint32_t begin; /* the places in [begin, end) have been read */
     uint32_t end;
-    uint32_t *authors; /* their tags, from `begin` on; 0: the message does not count */
+    uint32_t *authors; /* their tags, from `begin` on */
     size_t authors_max;
     struct unread_mention *mentions; /* by place */
     size_t mention_count;
@@ -67,11 +70,11 @@ struct unread_block *unread_block_find(struct unread *unread, const struct unrea
 /* True if the block is dense, and may mention the reader by name. */
 bool unread_block_may_name(const struct unread_block *block, const struct mention_reader *reader);
 
-/* Without the lock. Reads one page into the block, from `sequence` on, and returns its cost in
- * `*cost`. A block has one range, so a page that begins apart from it begins it anew.
- * Errors: those of chat_read_page(). */
+/* Without the lock. Reads one page into the block, from `sequence` on and before the place `end`,
+ * and returns its cost in `*cost`. A block has one range, so a page that begins apart from it
+ * begins it anew. Errors: those of chat_read_page(). */
 int unread_block_read(struct unread *unread, const struct channel_info *channel,
-                      const struct unread_key *key, uint64_t sequence,
+                      const struct unread_key *key, uint64_t sequence, uint32_t end,
                       const struct mention_reader *reader, size_t *cost);
 
 #endif

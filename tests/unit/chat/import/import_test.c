@@ -3,6 +3,7 @@
 
 #include "chat/attention/attention_queries.h"
 #include "chat/import/import_queries.h"
+#include "chat/messages/unread.h"
 #include "chat/people/erasure.h"
 #include "chat/records/checker.h"
 #include "lib/failing_malloc.h"
@@ -167,6 +168,105 @@ static void test_a_repeated_batch_adds_only_what_is_missing(void **state)
     assert_int_equal(result.outcome, IMPORT_EXISTS);
     assert_int_equal(result.refused_reaction_count[0], 1);
     assert_int_equal(find_channel(&f, "a").last_sequence, 5);
+    fixture_close(&f);
+}
+
+static void import_history(struct fixture *f, const char *id, unsigned count)
+{
+    static unsigned number;
+    char keys[100][16];
+    struct line lines[100];
+    for (; count > 0; count -= 100) {
+        for (size_t i = 0; i < 100; i++) {
+            (void)snprintf(keys[i], sizeof(keys[i]), "%u", number++);
+            lines[i] = (struct line)LINE(keys[i], NOW_MS);
+        }
+        DONE(f, batch(id, lines, 100));
+    }
+}
+
+static void write_in(struct fixture *f, const char *id, unsigned count)
+{
+    for (; count > 0; count--) {
+        struct command command = send_command(id, "", "@bob");
+        command.author_id = RAW("ann");
+        command.timestamp_ms = NOW_MS;
+        DONE(f, command);
+    }
+}
+
+/* Returns the cost of the count, which is about the number of messages that it reads. */
+static size_t assert_unread_with(struct fixture *f, struct unread *unread, const char *id,
+                                 uint64_t after, uint64_t messages)
+{
+    const struct channel_info info = find_channel(f, id);
+    struct unread_progress progress = {0};
+    struct unread_counts counts;
+    size_t budget = SIZE_MAX;
+    assert_int_equal(unread_count(unread, &info, after, (struct unread_reader){RAW("bob"), false},
+                                  &progress, &budget, &counts),
+                     0);
+    assert_int_equal(counts.messages, messages);
+    assert_int_equal(counts.mentions, messages);
+    return SIZE_MAX - budget;
+}
+
+/* As after a restart. */
+static size_t assert_unread(struct fixture *f, const char *id, uint64_t after, uint64_t messages)
+{
+    struct unread *unread;
+    assert_int_equal(unread_create(f->chat, UNREAD_BYTES_MAX, &unread), 0);
+    const size_t cost = assert_unread_with(f, unread, id, after, messages);
+    unread_destroy(unread);
+    return cost;
+}
+
+static void test_an_unread_count_does_not_read_imported_history(void **state)
+{
+    struct fixture f;
+    open_team(&f);
+    DONE(&f, CHANNEL(1, "short", .oldest_ms = 10));
+    DONE(&f, CHANNEL(2, "long", .oldest_ms = 10));
+    import_history(&f, "short", 100);
+    import_history(&f, "long", 2500);
+    assert_int_equal(assert_unread(&f, "long", 0, 0), 0);
+    write_in(&f, "short", 3);
+    write_in(&f, "long", 3);
+    flush(&f);
+    fixture_restart(&f);
+    assert_int_equal(assert_unread(&f, "long", 0, 3), assert_unread(&f, "short", 0, 3));
+    assert_in_range(assert_unread(&f, "long", 700, 3), 3, 20);
+    (void)assert_unread(&f, "long", 2501, 2);
+    fixture_close(&f);
+}
+
+static void test_messages_before_and_among_imported_ones_are_unread(void **state)
+{
+    struct fixture f;
+    struct unread *unread;
+    open_team(&f);
+    DONE(&f, create_command("a", ""));
+    write_in(&f, "a", 2);
+    DONE(&f, CHANNEL(1, "a", .oldest_ms = NOW_MS));
+    import_history(&f, "a", 2100);
+    assert_in_range(assert_unread(&f, "a", 0, 2), 2, 20);
+    write_in(&f, "a", 1);
+    import_history(&f, "a", 1000);
+    (void)assert_unread(&f, "a", 0, 3);
+    write_in(&f, "a", 4);
+    assert_in_range(assert_unread(&f, "a", 0, 7), 1000, 2000);
+    (void)assert_unread(&f, "a", 2102, 5);
+    (void)assert_unread(&f, "a", 2103, 4);
+
+    /* A deleted imported message must not pass for the one that is still missing. */
+    assert_int_equal(unread_create(f.chat, UNREAD_BYTES_MAX, &unread), 0);
+    (void)assert_unread_with(&f, unread, "a", 0, 7);
+    struct command deletion = about("ann", MESSAGE_DELETE, 3050);
+    deletion.channel_id = RAW("a");
+    DONE(&f, deletion);
+    (void)assert_unread_with(&f, unread, "a", 0, 7);
+    (void)assert_unread(&f, "a", 0, 7);
+    unread_destroy(unread);
     fixture_close(&f);
 }
 
@@ -445,6 +545,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_source_keeps_its_account_and_a_taken_id_gets_a_number),
         cmocka_unit_test(test_a_repeated_batch_adds_only_what_is_missing),
+        cmocka_unit_test(test_an_unread_count_does_not_read_imported_history),
+        cmocka_unit_test(test_messages_before_and_among_imported_ones_are_unread),
         cmocka_unit_test(test_time_never_goes_back_or_into_the_future),
         cmocka_unit_test(test_newer_messages_refuse_a_channel_until_it_has_history),
         cmocka_unit_test(test_a_deleted_public_channel_takes_its_history_again),
