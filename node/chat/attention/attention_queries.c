@@ -72,17 +72,6 @@ int chat_find_hidden(struct chat *chat, const struct channel_info *channel,
     return 0;
 }
 
-int chat_find_archived(struct chat *chat, const struct channel_info *channel, bool *out)
-{
-    struct buf value = {0};
-    struct conversation conversation = {0};
-    int rc = chat_find_conversation(chat, channel, &value);
-    rc = rc == 0 ? RECORD_DECODE(conversation_record, buf_bytes(&value), &conversation) : rc;
-    *out = (conversation.flags & CONVERSATION_IS_ARCHIVED) != 0;
-    buf_finish(&value);
-    return rc;
-}
-
 int chat_find_follower(struct chat *chat, uint64_t life, uint64_t root,
                        const struct reader_key *reader, struct follower *out)
 {

@@ -30,7 +30,6 @@ int chat_find_reader_state(struct chat *chat, const struct channel_info *channel
 /* A few edits, deletions and reactions do not end it. */
 int chat_find_hidden(struct chat *chat, const struct channel_info *channel,
                      const struct reader_state *state, bool *out);
-int chat_find_archived(struct chat *chat, const struct channel_info *channel, bool *out);
 /* Appends the ids of the reader's public channels after `after`, ascending, to a list (account.h):
  * at least `limit` if there are so many. Some may no longer be joined, or have another prefix. */
 int chat_list_joined(struct chat *chat, const struct chat_reader *reader, struct bytes after,

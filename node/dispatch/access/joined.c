@@ -31,17 +31,20 @@ static int find_inactive(struct chat *chat, const struct reach_lister *lister,
 
 int joined_find(struct chat *chat, const struct reach_lister *lister,
                 const struct chat_reader *reader, struct bytes stored_id, struct channel_info *out,
-                bool *is_active)
+                struct joined_details *details)
 {
-    struct reader_state state = {0};
-    bool is_archived = false;
-    int rc = find_inactive(chat, lister, stored_id, out);
-    rc = rc == 0 ? chat_find_reader_state(chat, out, reader, &state) : rc;
-    rc = rc == 0 && !state.is_joined ? ERR_NOT_FOUND : rc;
-    rc = rc == 0 ? chat_find_archived(chat, out, &is_archived) : rc;
+    struct conversation conversation = {0};
     bool is_hidden = false;
-    rc = rc == 0 ? chat_find_hidden(chat, out, &state, &is_hidden) : rc;
-    *is_active = rc == 0 && !out->is_trashed && !is_archived && !is_hidden;
+    int rc = find_inactive(chat, lister, stored_id, out);
+    rc = rc == 0 ? chat_find_reader_state(chat, out, reader, &details->state) : rc;
+    rc = rc == 0 && !details->state.is_joined ? ERR_NOT_FOUND : rc;
+    rc = rc == 0 ? chat_find_conversation(chat, out, &details->conversation) : rc;
+    rc = rc == 0
+             ? RECORD_DECODE(conversation_record, buf_bytes(&details->conversation), &conversation)
+             : rc;
+    rc = rc == 0 ? chat_find_hidden(chat, out, &details->state, &is_hidden) : rc;
+    details->is_active = rc == 0 && !out->is_trashed && !is_hidden &&
+                         (conversation.flags & CONVERSATION_IS_ARCHIVED) == 0;
     return rc;
 }
 
@@ -78,15 +81,21 @@ static int take_head(struct chat *chat, const struct reach_lister *lister, struc
 {
     const struct bytes id = side->head;
     struct private_id memory;
-    bool is_active = false;
     memcpy(side->last, id.data, id.size + 1);
     side->head = (struct bytes){0};
-    int rc = bytes_has_prefix(id, prefix)
-                 ? joined_find(chat, lister, lister->joined_reader,
-                               side->is_private ? conversation_mark_id(id, &memory) : id, out,
-                               &is_active)
-                 : ERR_NOT_FOUND;
-    return rc == 0 && !is_active && !lister->lists_inactive ? ERR_NOT_FOUND : rc;
+    if (!bytes_has_prefix(id, prefix)) {
+        return ERR_NOT_FOUND;
+    }
+    const struct bytes stored_id = side->is_private ? conversation_mark_id(id, &memory) : id;
+    if (lister->lists_candidates) {
+        memcpy(out->id, stored_id.data, stored_id.size);
+        out->id[stored_id.size] = '\0';
+        return 0;
+    }
+    struct joined_details details = {0};
+    int rc = joined_find(chat, lister, lister->joined_reader, stored_id, out, &details);
+    buf_finish(&details.conversation);
+    return rc == 0 && !details.is_active && !lister->lists_inactive ? ERR_NOT_FOUND : rc;
 }
 
 int joined_list(struct chat *chat, const struct reach_lister *lister, struct bytes after,

@@ -7,11 +7,18 @@
 #include "chat/attention/inbox.h"
 #include "dispatch/access/reach.h"
 
-/* Finds a channel that the reader has joined. `*is_active`: it is not archived, hidden or in the
- * trash. Errors: ERR_NOT_FOUND, those of the store. */
+/* What joined_find() has read, so that a row of the channel need not read it again. Zero it before
+ * its first use, and finish `conversation` after its last. */
+struct joined_details {
+    struct reader_state state;
+    struct buf conversation; /* as of chat_find_conversation() */
+    bool is_active;          /* it is not archived, hidden or in the trash */
+};
+
+/* Finds a channel that the reader has joined. Errors: ERR_NOT_FOUND, those of the store. */
 int joined_find(struct chat *chat, const struct reach_lister *lister,
                 const struct chat_reader *reader, struct bytes stored_id, struct channel_info *out,
-                bool *is_active);
+                struct joined_details *details);
 /* reach_list() for a lister with `joined_reader`. */
 int joined_list(struct chat *chat, const struct reach_lister *lister, struct bytes after,
                 struct bytes prefix, size_t limit, struct channel_info *out, size_t *out_count,

@@ -56,6 +56,8 @@ struct reach_lister {
     /* Set by the owner, or NULL: reach_list() has only this reader's own channels (joined.h). */
     const struct chat_reader *joined_reader;
     bool lists_inactive; /* also the archived and hidden ones among them */
+    /* Only their `id` is filled in, and access is not checked: the owner calls joined_find(). */
+    bool lists_candidates;
 };
 
 /* With a `reader_id`, the channels that this reader may read, as far as the caller may know. With

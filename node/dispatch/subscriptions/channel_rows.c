@@ -161,13 +161,22 @@ static int fill_row(const struct channel_info *info, struct bytes record, struct
 int channel_row_load(struct chat *chat, const struct channel_info *info, struct channel_row *out)
 {
     struct buf record = {0};
-    int64_t last_unix_ms = 0;
     int rc = chat_find_conversation(chat, info, &record);
-    if (rc == 0 && info->is_direct && info->last_sequence > 0) {
+    rc = rc == 0 ? channel_row_load_from(chat, info, buf_bytes(&record), out) : rc;
+    buf_finish(&record);
+    return rc;
+}
+
+int channel_row_load_from(struct chat *chat, const struct channel_info *info, struct bytes record,
+                          struct channel_row *out)
+{
+    int64_t last_unix_ms = 0;
+    int rc = 0;
+    if (info->is_direct && info->last_sequence > 0) {
         rc = chat_find_channel_time(chat, bytes_of_text(info->id), &last_unix_ms);
     }
     if (rc == 0) {
-        rc = fill_row(info, buf_bytes(&record), out);
+        rc = fill_row(info, record, out);
     }
     /* It was made private after `info` was read, so the record may be newer than the caller's
      * access. */
@@ -182,7 +191,6 @@ int channel_row_load(struct chat *chat, const struct channel_info *info, struct 
     if (rc == 0 && out->channel.policy != NULL) {
         chat_note_policy(chat, bytes_of_text(info->id));
     }
-    buf_finish(&record);
     return rc;
 }
 
@@ -303,13 +311,14 @@ static int count(struct dispatch *dispatch, const struct channel_info *info, uin
 }
 
 int unread_row_load(struct dispatch *dispatch, struct channel_info *info,
-                    const struct chat_reader *reader, struct unread_tally *tally,
-                    struct unread_progress *progress, size_t *budget, Raftogram__V1__UnreadRow *out)
+                    const struct chat_reader *reader, const struct reader_state *known,
+                    struct unread_tally *tally, struct unread_progress *progress, size_t *budget,
+                    Raftogram__V1__UnreadRow *out)
 {
-    struct reader_state state;
+    struct reader_state state = known != NULL ? *known : (struct reader_state){0};
     struct unread_tally none = {0};
     struct unread_counts unread = {.last_sequence = info->last_sequence};
-    int rc = chat_find_reader_state(dispatch->chat, info, reader, &state);
+    int rc = known != NULL ? 0 : chat_find_reader_state(dispatch->chat, info, reader, &state);
     while (rc == 0 && budget != NULL) {
         rc = count(dispatch, info, state.mark,
                    (struct unread_reader){reader->id, reader->has_account},

@@ -28,6 +28,9 @@ struct store_retention channel_retention_of(const Raftogram__V1__Retention *rete
 /* Reads the rest of the channel. On success, finish the row.
  * Errors: ERR_NOT_FOUND (it was deleted meanwhile), those of the store. */
 int channel_row_load(struct chat *chat, const struct channel_info *info, struct channel_row *out);
+/* The same with the result of chat_find_conversation(). */
+int channel_row_load_from(struct chat *chat, const struct channel_info *info, struct bytes record,
+                          struct channel_row *out);
 /* Completes a loaded row for its caller. NULL: auth.mode is off. */
 void channel_row_show_manager(struct channel_row *row, const struct access_view *view);
 /* The same for the caller of a unary call. */
@@ -47,13 +50,13 @@ struct unread_tally {
     struct unread_counts counts;
 };
 
-/* `tally` may be NULL.
+/* `known` is the reader's state if the caller has just read it. It and `tally` may be NULL.
  * `progress` and `budget` are those of unread_count(); without a budget nothing is counted. After
  * several slices, the row has the last sequence that the channel had at the first.
  * Errors: ERR_NOT_FOUND as above, ERR_BUSY (the budget is spent), those of the store. */
 int unread_row_load(struct dispatch *dispatch, struct channel_info *info,
-                    const struct chat_reader *reader, struct unread_tally *tally,
-                    struct unread_progress *progress, size_t *budget,
+                    const struct chat_reader *reader, const struct reader_state *known,
+                    struct unread_tally *tally, struct unread_progress *progress, size_t *budget,
                     Raftogram__V1__UnreadRow *out);
 
 #endif

@@ -29,7 +29,8 @@ struct draft {
     struct watch *watch;
     struct dispatch *dispatch;
     struct chat_reader reader;
-    size_t budget; /* of unread_count() */
+    struct joined_details joined; /* of the latest channel */
+    size_t budget;                /* of unread_count() */
     size_t bytes;
     size_t count;
     Raftogram__V1__ChannelChange *changes[CHANGES_MAX];
@@ -98,7 +99,8 @@ static int add_gone(struct draft *draft, struct bytes stored_id, bool is_joined)
 }
 
 /* Leaves `unread` out once the channel has used up its time. Errors: as unread_row_load(). */
-static int count_unread(struct draft *draft, struct change *change)
+static int count_unread(struct draft *draft, const struct reader_state *state,
+                        struct change *change)
 {
     struct watch *watch = draft->watch;
     uint64_t life = channel_info_life(&change->info);
@@ -107,7 +109,7 @@ static int count_unread(struct draft *draft, struct change *change)
     const struct bytes id = bytes_of_text(change->info.id);
     struct watch_interest *interest = watch_find_interest(watch, id);
     struct unread_tally tally = {0};
-    int rc = unread_row_load(draft->dispatch, &change->info, &draft->reader,
+    int rc = unread_row_load(draft->dispatch, &change->info, &draft->reader, state,
                              interest != NULL ? &interest->tally : &tally, &watch->progress,
                              watch->lister.is_personal ? NULL : &draft->budget, &change->unread);
     bool is_long = tally.counts.last_sequence >= tally.first_sequence + TALLIED_MESSAGES_MIN;
@@ -130,17 +132,23 @@ static int count_unread(struct draft *draft, struct change *change)
     return watch->counting_ns < WATCH_COUNTING_NS_MAX ? ERR_BUSY : 0;
 }
 
-/* Errors: ERR_NOT_FOUND (it was deleted meanwhile, which the news will say), ERR_BUSY. */
-static int add_channel(struct draft *draft, const struct channel_info *info)
+/* `joined` may be NULL.
+ * Errors: ERR_NOT_FOUND (it was deleted meanwhile, which the news will say), ERR_BUSY. */
+static int add_channel(struct draft *draft, const struct channel_info *info,
+                       const struct joined_details *joined)
 {
     struct change *change = create_change();
     if (change == NULL) {
         return ERR_NOMEM;
     }
     change->info = *info;
-    int rc = watch_reader_id(draft->watch)[0] != '\0' ? count_unread(draft, change) : 0;
+    struct chat *chat = draft->dispatch->chat;
+    const struct reader_state *state = joined != NULL ? &joined->state : NULL;
+    int rc = watch_reader_id(draft->watch)[0] != '\0' ? count_unread(draft, state, change) : 0;
     if (rc == 0) {
-        rc = channel_row_load(draft->dispatch->chat, &change->info, &change->row);
+        rc = joined != NULL ? channel_row_load_from(chat, &change->info,
+                                                    buf_bytes(&joined->conversation), &change->row)
+                            : channel_row_load(chat, &change->info, &change->row);
     }
     if (rc == 0) {
         const struct reach_lister *lister = &draft->watch->lister;
@@ -156,9 +164,8 @@ static int add_channel(struct draft *draft, const struct channel_info *info)
 static int add_joined(struct draft *draft, struct bytes stored_id)
 {
     struct channel_info info;
-    bool is_active = false;
     int rc = joined_find(draft->dispatch->chat, &draft->watch->lister, &draft->reader, stored_id,
-                         &info, &is_active);
+                         &info, &draft->joined);
     if (rc != 0) {
         return rc == ERR_NOT_FOUND ? add_gone(draft, stored_id, false) : rc;
     }
@@ -166,9 +173,10 @@ static int add_joined(struct draft *draft, struct bytes stored_id)
     if (interest == NULL) {
         return ERR_NOMEM;
     }
+    const bool is_active = draft->joined.is_active;
     /* A direct channel is never archived or in the trash. */
     const bool is_sent = is_active || (info.is_direct && draft->watch->subscription->wants_hidden);
-    rc = is_sent ? add_channel(draft, &info) : add_gone(draft, stored_id, true);
+    rc = is_sent ? add_channel(draft, &info, &draft->joined) : add_gone(draft, stored_id, true);
     interest->is_shown |= rc == 0 && is_sent;
     if (rc == 0 && is_sent && !is_active) {
         Raftogram__V1__ChannelChange *change = draft->changes[draft->count - 1];
@@ -186,7 +194,7 @@ static int add_listed(struct draft *draft, const struct channel_info *info)
     struct channel_info now;
     if (watch->phase == WATCH_LISTING) {
         int rc = watch->subscription->is_joined_only ? add_joined(draft, bytes_of_text(info->id))
-                                                     : add_channel(draft, info);
+                                                     : add_channel(draft, info, NULL);
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }
     if (channel_info_life(info) > watch->former_index) {
@@ -214,6 +222,7 @@ static int list_some(struct draft *draft, struct channel_info *found)
     struct reach_lister lister = watch->phase == WATCH_FORMER ? watch->former : watch->lister;
     lister.joined_reader = watch->subscription->is_joined_only ? &draft->reader : NULL;
     lister.lists_inactive = true;
+    lister.lists_candidates = watch->phase == WATCH_LISTING;
     int rc =
         reach_list(draft->dispatch->chat, &lister, buf_bytes(&watch->cursor),
                    bytes_of_text(watch_prefix(watch)), LISTED_AT_ONCE, found, &count, &has_more);
@@ -258,7 +267,7 @@ static int add_changed(struct draft *draft, struct bytes entry)
     struct channel_info info;
     int rc = reach_find_listed(draft->dispatch->chat, &draft->watch->lister, id, &info);
     if (rc == 0) {
-        rc = add_channel(draft, &info);
+        rc = add_channel(draft, &info, NULL);
     }
     if (rc != ERR_NOT_FOUND) {
         return rc;
@@ -321,6 +330,7 @@ int watch_read(struct watch *watch, enum dispatch_page_format format, struct mes
     draft.dispatch = watch->subscription->reader->dispatch;
     draft.budget = UNREAD_SLICE_COST;
     draft.bytes = draft.count = 0;
+    draft.joined = (struct joined_details){0};
     bool was_listing = watch->phase != WATCH_CHANGES;
     bool has_inbox_changed = false;
     int rc = chat_find_reader(draft.dispatch->chat, bytes_of_text(watch_reader_id(watch)),
@@ -329,6 +339,7 @@ int watch_read(struct watch *watch, enum dispatch_page_format format, struct mes
     if (rc == 0) {
         rc = was_listing ? add_listing(&draft) : add_changes(&draft);
     }
+    buf_finish(&draft.joined.conversation);
     rc = watch->has_failed ? ERR_FULL : rc == ERR_BUSY ? 0 : rc;
     Raftogram__V1__WatchChannelsResponse response = RAFTOGRAM__V1__WATCH_CHANNELS_RESPONSE__INIT;
     response.n_changes = draft.count;

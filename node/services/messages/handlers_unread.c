@@ -72,7 +72,8 @@ static int add_row(struct work *work, struct channel_info *info, const struct ch
 {
     struct unread_rows *rows = work->progress;
     Raftogram__V1__UnreadRow row;
-    int rc = unread_row_load(work->dispatch, info, reader, NULL, &rows->progress, budget, &row);
+    int rc =
+        unread_row_load(work->dispatch, info, reader, NULL, NULL, &rows->progress, budget, &row);
     if (rc != 0 && rc != ERR_NOT_FOUND) {
         return rc;
     }
