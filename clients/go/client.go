@@ -46,12 +46,18 @@ type config struct {
 // Option configures a [Client].
 type Option func(*config)
 
-// WithTLS turns TLS on. A nil configuration trusts the system's certificate authorities.
+// WithTLS turns TLS on. A nil configuration trusts the system's certificate authorities. Reconnects
+// resume their sessions, unless the configuration has SessionTicketsDisabled.
 func WithTLS(settings *tls.Config) Option {
 	if settings == nil {
 		settings = &tls.Config{}
 	}
-	return func(c *config) { c.tls = settings }
+	return func(c *config) {
+		c.tls = settings.Clone()
+		if c.tls.ClientSessionCache == nil {
+			c.tls.ClientSessionCache = tls.NewLRUClientSessionCache(0)
+		}
+	}
 }
 
 // WithToken authenticates with a fixed token. Tokens are sent only over TLS or to loopback addresses.

@@ -9,6 +9,7 @@ import { until } from '../integration/lib/cluster.mjs';
 import { grpc } from '../integration/lib/messenger.mjs';
 import { inSeconds } from '../integration/lib/tokens.mjs';
 import { assertError } from './lib/drivers.mjs';
+import { Relay } from './lib/relay.mjs';
 import { Scene, numbered } from './lib/scene.mjs';
 
 describe('over TLS', { concurrency: 4 }, () => {
@@ -153,6 +154,23 @@ describe('over TLS', { concurrency: 4 }, () => {
     // Each message takes a round trip to the driver, so one deadline for all would measure the machine.
     for (let count = 100; count <= 1500; count += 100) await subscription.received(`m${count}`);
     assert.deepEqual(subscription.texts, numbered(1500));
+  });
+
+  scene.test('a reconnect resumes the TLS session', async (driver) => {
+    // RFC 8446 4.2.11: the extension by which a ServerHello, which is not encrypted, accepts the first ticket.
+    const accepted = Buffer.from('002900020000', 'hex');
+    const channel = await scene.channel();
+    const relay = await Relay.open(scene.cluster.knownLeader[driver.port]);
+    const address = `localhost:${relay.port}`;
+    const client = await scene.connect(driver, { nodes: [{ grpc: address, http: address }], discovery: false });
+    const subscription = client.start('subscribe', { channel });
+    await subscription.opened();
+    let isResumed = false;
+    relay.onResponseBytes = (data) => { isResumed ||= data.includes(accepted); };
+    relay.cut();
+    await scene.say(channel, 'm1');
+    await subscription.received('m1');
+    assert.ok(isResumed);
   });
 
   for (const old of [[], ['old']]) {

@@ -1,4 +1,5 @@
 // The WebSocket for Node.js. Unlike the built-in one, ws takes TLS options and shows the bytes of an unfinished frame.
+import { Agent } from 'node:https';
 // @ts-expect-error: ws has no types of its own.
 import WebSocket from 'ws';
 
@@ -22,13 +23,14 @@ function explain(url, error) {
  * @param {import('./client.js').Platform['remotes']} [remotes] is filled in
  */
 export function socketClassWith(tls, remotes) {
+  const agent = new Agent(); // keeps the TLS sessions for reconnects
   return class extends WebSocket {
     /** @type {(() => void) | null} */
     onprogress = null;
 
     /** @param {string} url @param {string[]} protocols */
     constructor(url, protocols) {
-      super(url, protocols, { ...tls, perMessageDeflate: false });
+      super(url, protocols, { agent: url.startsWith('wss:') ? agent : undefined, ...tls, perMessageDeflate: false });
       super.on('error', (/** @type {Error} */ error) => explain(url, error));
       super.once('upgrade', (/** @type {import('node:http').IncomingMessage} */ { socket }) => {
         const { remoteFamily, remoteAddress, remotePort } = socket;

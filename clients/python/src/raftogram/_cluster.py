@@ -16,6 +16,7 @@ from typing import Any, Self, TypeVar
 import grpc
 from google.protobuf.message import Message as Proto
 from grpc import StatusCode
+from grpc.experimental.session_cache import ssl_session_cache_lru
 
 from raftogram import _process
 from raftogram._background import in_thread
@@ -36,6 +37,7 @@ _IDLE_CHECK_MIN_S = 0.01
 _FORK_POLL_S = 0.002
 _CANCELLATION_S = 0.005
 _RESPONSE_BYTES_MAX = 32 << 20
+_TLS_SESSIONS_MAX = 64
 
 
 def _is_not_a_lost_wake_up(record: logging.LogRecord) -> bool:
@@ -99,7 +101,7 @@ class Settings:
 class Node:
     """One connection. It is replaced after a failure, because a reused gRPC channel keeps its reconnect backoff."""
 
-    def __init__(self, address: str, credentials: grpc.ChannelCredentials | None) -> None:
+    def __init__(self, address: str, credentials: grpc.ChannelCredentials | None, sessions: object) -> None:
         options = [
             # In the global pool, a new channel would share the failed connection of another.
             ("grpc.use_local_subchannel_pool", 1),
@@ -111,7 +113,7 @@ class Node:
         if credentials is None:
             self.channel = grpc.aio.insecure_channel(target, options)
         else:
-            self.channel = grpc.aio.secure_channel(target, credentials, options)
+            self.channel = grpc.aio.secure_channel(target, credentials, [*options, ("grpc.ssl_session_cache", sessions)])
         self.address = address
         self.is_up = False
         self.is_retired = False
@@ -287,6 +289,7 @@ class Cluster:
     def __init__(self, settings: Settings, tokens: Tokens, on_first_use: Callable[[], None]) -> None:
         self._given = settings.addresses
         self._credentials = settings.credentials
+        self._tls_sessions: object = None  # It keeps gRPC running, so it ends with the connections.
         self._is_loopback_only = settings.is_loopback_only
         self._on_first_use = on_first_use
         self._binding = threading.Lock()
@@ -364,6 +367,7 @@ class Cluster:
         if self._links() or self._closings:
             return False
         nodes, self._nodes = list(self._nodes.values()), {}
+        self._tls_sessions = None
 
         async def close() -> None:
             for node in nodes:
@@ -452,6 +456,7 @@ class Cluster:
             self._close_channel(node)
         self._nodes.clear()
         self._retired.clear()
+        self._tls_sessions = None
         if pending := self._tasks | self._closings:
             await asyncio.wait(pending)
         # gRPC leaks what it has kept for a cancelled call if the loop ends before it has reported the call's end.
@@ -498,6 +503,7 @@ class Cluster:
         return [link for node in (*self._nodes.values(), *self._retired) for link in node.links]
 
     def _retire_all(self) -> None:
+        self._tls_sessions = None
         for node in list(self._nodes.values()):
             self.retire(node)
 
@@ -537,7 +543,9 @@ class Cluster:
         if address not in self._nodes:
             self.process.has_used_grpc = True
             self._plan_tick(_IDLE_CHECK_MIN_S)
-            self._nodes[address] = Node(address, self._credentials)
+            if self._credentials is not None and self._tls_sessions is None:
+                self._tls_sessions = ssl_session_cache_lru(_TLS_SESSIONS_MAX)
+            self._nodes[address] = Node(address, self._credentials, self._tls_sessions)
         node = self._nodes[address]
         # With one proxy there is nothing to choose, and a probe that it passes to a frozen node costs the connection.
         is_pointless = self._is_behind_proxy and len(self._given) == 1 and node.is_up
