@@ -3,6 +3,7 @@ compares a small node with a large one. People are accounts with API tokens, whi
 
 import argparse
 import asyncio
+import base64
 import collections
 import contextlib
 import gc
@@ -13,9 +14,11 @@ import random
 import resource
 import secrets
 import signal
+import ssl
 import statistics
 import threading
 import time
+import urllib.request
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 
 import clusters
@@ -23,7 +26,7 @@ import goals
 import private_clients
 from clusters import Failure
 from connection_clients import Result
-from connection_servers import SPARE_CONNECTIONS
+from connection_servers import SPARE_CONNECTIONS, make_certificate
 from goals import SETTLE_SECONDS, Amount, Comparison, alternating
 from plain_clients import Client, Service
 from private_channels import Countdown, user_id
@@ -37,6 +40,8 @@ DIRECT = 50
 MESSAGES = 5_000_000
 MESSAGES_MIN = 100_000
 BATCH = 1000
+IMPORT_BATCH = 250
+IMPORTED_SHARE = 5  # a channel of --history / IMPORTED_SHARE messages is imported
 PAUSE_SECONDS = 0.3  # before a timed message: watchers get at most four responses a second
 TIMED_MESSAGES = 16  # of each case in a round
 PROBE_INTERVAL_SECONDS = 0.05
@@ -87,6 +92,7 @@ class Node(Service):
         self.text = "x" * arguments.size
         self.tokens: dict[int, str] = {}
         self.sockets: list[Socket] = []
+        self.tls: ssl.SSLContext | None = None
 
     async def populate(self, people: int, channels: Iterable[str]) -> None:
         with contextlib.closing(Client(self.cluster.http_address(0))) as client:
@@ -102,7 +108,7 @@ class Node(Service):
         await for_each(channels, lambda channel_id: admin.call("CreateChannel", {"channelId": channel_id}))
 
     async def connect(self, person: int) -> Socket:
-        self.sockets.append(await private_clients.connect(self.cluster.http_address(0), self.tokens[person]))
+        self.sockets.append(await private_clients.connect(self.cluster.http_address(0), self.tokens[person], self.tls))
         return self.sockets[-1]
 
     def disconnect(self) -> None:
@@ -116,6 +122,28 @@ class Node(Service):
         await asyncio.sleep(SETTLE_SECONDS)
         self.cluster.signal_node(0, signal.SIGTERM)
         self.restart(0)
+
+    async def start_with_tls(self) -> None:
+        """With a P-256 key, as `raftogramctl init` writes it."""
+        certificate, key = make_certificate(self.cluster.folder)
+        self.disconnect()
+        self.cluster.signal_node(0, signal.SIGTERM)
+        self.cluster.await_end(0)
+        with (self.cluster.folder / "node1.yaml").open("a") as file:
+            file.write(f"tls:\n  cert_file: {certificate}\n  key_file: {key}\n")
+        self.tls = private_clients.Resuming(ssl.PROTOCOL_TLS_CLIENT)
+        self.tls.load_verify_locations(certificate)
+        # About as cheap as the browsers' X25519, which Python cannot choose. A system may prefer a much slower group.
+        self.tls.set_ecdh_curve("prime256v1")
+        self.cluster.start_node(0)
+
+        def is_ready() -> bool:
+            with contextlib.suppress(OSError):
+                urllib.request.urlopen(f"https://{self.cluster.http_address(0)}/readyz", context=self.tls).close()
+                return True
+            return False
+
+        clusters.await_condition("the node to be ready with TLS", is_ready, 120)
 
     def cpu_us(self) -> float:
         return sum(self.cluster.cpu_seconds()) * 1e6
@@ -156,6 +184,7 @@ class Team:
             for channel_id in self.joined[person]:
                 self.readers[channel_id].append(person)
         self.online: dict[int, Socket] = {}
+        self.sessions: dict[int, ssl.SSLSession] = {}
 
     async def fill(self) -> None:
         await self.node.populate(len(self.people), self.channels)
@@ -176,9 +205,12 @@ class Team:
 
     async def come(self, person: int) -> None:
         """What the web UI asks for before it shows a channel."""
+        private_clients.SESSION.set(self.sessions.get(person))
         socket = self.online[person] = await self.node.connect(person)
         await socket.watch(JOINED + DIRECT, SIDEBAR)
         await socket.call("ListPreferences", {})
+        if self.node.tls is not None:
+            self.sessions[person] = socket.transport.get_extra_info("ssl_object").session
 
     async def leave(self) -> None:
         self.node.disconnect()
@@ -190,6 +222,11 @@ class Team:
         cpu = self.node.cpu_us()
         await for_each(self.people, self.come)
         return (self.node.cpu_us() - cpu) / len(self.people), self.received_bytes() / len(self.people)
+
+    async def connect_with_tls(self) -> list[float]:
+        """Returns the CPU time for each person: with a new session, and when they offer it again."""
+        self.sessions = {}
+        return [(await self.connect())[0] for _ in range(2)]
 
     def received_bytes(self) -> int:
         return sum(socket.received_bytes for socket in self.online.values())
@@ -320,10 +357,34 @@ async def open_unread(node: Node, count: int) -> list[Socket]:
         await socket.watch(1, {"joinedOnly": True})
     return [writer, *readers]
 
+async def import_history(node: Node, count: int) -> None:
+    """Person 3 is a member of the channel, and has never opened it."""
+    admin = await node.connect(-1)
+    await admin.call("ImportChannel", {"sourceKey": "bench:old", "channelId": "old", "memberIds": [user_id(3)],
+                                       "oldestUnixMs": 1, "messageCount": count})
+    message = {"authorId": user_id(1), "payload": base64.b64encode(node.text.encode()).decode()}
+    for first in range(0, count, IMPORT_BATCH):
+        await admin.call("ImportMessages", {"channelId": "old", "messages": [
+            {**message, "sourceKey": str(number), "timestampUnixMs": 1 + number}
+            for number in range(first, min(first + IMPORT_BATCH, count))]})
+    [row] = (await (await node.connect(3)).call("ListUnread", {"joinedOnly": True}))["rows"]
+    if int(row["lastSequence"]) != count:
+        raise Failure(f"{row['lastSequence']} messages were imported, not {count}")
+
+
+async def first_watch_cpu_us(node: Node) -> float:
+    await node.start_anew()
+    socket = await node.connect(3)
+    cpu = node.cpu_us()
+    await socket.watch(1, SIDEBAR)
+    return node.cpu_us() - cpu
+
+
 async def fill_history(node: Node, count: int) -> None:
     """Person 1 writes. Person 0 has ITEMS mentions, and message 1 as many replies, evenly spread. Each batch also
     has a thread of its own and a mention of person 2, so that the indexes grow with the channel."""
-    await node.populate(3, ["long"])
+    await node.populate(4, ["long"])
+    await import_history(node, count // IMPORTED_SHARE)
     writer = await node.connect(1)
     plain = {"channelId": "long", "text": node.text}
     size = min(BATCH, count // ITEMS)
@@ -378,7 +439,9 @@ class Section(goals.Section):
                                "messageCpuUs": await medians(lambda case: teams[case].message(), TIMED_MESSAGES),
                                **await teams[1].reconnect(),
                                "presenceBytes": [await team.presence() for team in teams]})
-            return rounds
+            await large.start_with_tls()
+            await teams[1].connect()  # fills the caches
+            return [{**each, "tlsCpuUs": await teams[1].connect_with_tls()} for each in rounds]
 
     async def reaction(self) -> list[Result]:
         async with self.pair("reaction") as nodes:
@@ -411,8 +474,9 @@ class Section(goals.Section):
             async def measure(method: str) -> list[float]:
                 return await medians(lambda case: read_cpu_us(nodes[case], sockets[case], method), SLICES)
 
-            return [{method: await measure(method) for method in ("ReadThread", "ListInbox")}
-                    for _ in range(self.arguments.rounds)]
+            rounds = [{method: await measure(method) for method in ("ReadThread", "ListInbox")}
+                      for _ in range(self.arguments.rounds)]
+            return [{**each, "firstWatch": [await first_watch_cpu_us(node) for node in nodes]} for each in rounds]
 
     def run(self, say: Callable[[str], None]) -> Result:
         files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
@@ -423,7 +487,7 @@ class Section(goals.Section):
         return {"people": self.arguments.people, "history": self.arguments.history,
                 **goals.run_rows("attention", chosen, say)}
 
-def compare(row: str, text: str, key: str, goal: float, digits: int = 0) -> Comparison:
+def compare(row: str, text: str, key: str, goal: float | None, digits: int = 0) -> Comparison:
     return Comparison(row, text, lambda run: (run[key][0], run[key][1]), goal, digits)
 
 def title(document: Result) -> str:
@@ -431,11 +495,13 @@ def title(document: Result) -> str:
     few, many = unread_counts(history)
     return (f"`team` compares {people:,} people and {channel_count(people):,} channels to {people // 10:,} and "
             f"{channel_count(people // 10):,}, `reaction` as many people in one channel, `unread` {many:,} unread "
-            f"messages to {few:,}, and `history` a channel of {history:,} messages to one of {history // 100:,}")
+            f"messages to {few:,}, and `history` a channel of {history:,} messages to one of {history // 100:,}. "
+            f"The first watch lists an imported channel of {history // IMPORTED_SHARE:,} messages, or of a hundredth")
 
 REPORT = goals.Report("attention", title, [
     compare("team", "connect and list, CPU us each", "connectCpuUs", 1.3),
     compare("team", "connect and list, bytes each", "connectBytes", 1.3),
+    compare("team", "connect and list with TLS, a resumed session to a new one, CPU us each", "tlsCpuUs", None),
     compare("team", "a message, CPU us for each reader", "messageCpuUs", 1.3, 1),
     Amount("team", "all reconnect, seconds", "reconnectSeconds"),
     Amount("team", "a direct message's badge meanwhile, p99 ms", "badgeP99Ms", 1000, 0),
@@ -445,4 +511,5 @@ REPORT = goals.Report("attention", title, [
     compare("unread", f"a message and {UNREAD_READERS} badges, CPU us", "cpuUs", 1.5),
     compare("history", "ReadThread, CPU us", "ReadThread", 1.5),
     compare("history", "ListInbox, CPU us", "ListInbox", 1.5),
+    compare("history", "the first watch after a restart, CPU us", "firstWatch", 1.5),
 ], "attention.md")

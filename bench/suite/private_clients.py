@@ -2,11 +2,13 @@
 
 import asyncio
 import base64
+import contextvars
 import ctypes
 import itertools
 import json
 import pathlib
 import secrets
+import ssl
 import time
 from collections.abc import Awaitable, Callable, Iterable
 from typing import Any, TypeVar, cast
@@ -20,6 +22,8 @@ SOURCES = itertools.cycle(f"127.0.0.{number}" for number in range(2, 10))  # one
 TEXT, CLOSE, PING, PONG = 1, 8, 9, 10  # opcodes
 EVP_PKEY_ED25519 = 1087
 ED25519_PUBLIC_DER_PREFIX = bytes.fromhex("302a300506032b6570032100")
+
+SESSION: contextvars.ContextVar[ssl.SSLSession | None] = contextvars.ContextVar("session", default=None)
 
 Item = TypeVar("Item")
 
@@ -174,9 +178,16 @@ class Socket(asyncio.Protocol):
             raise Failure(self.trouble)
 
 
-async def connect(address: str, token: str) -> Socket:
+class Resuming(ssl.SSLContext):
+    """Offers the task's SESSION, for which asyncio has no argument."""
+
+    def wrap_bio(self, *arguments: Any, **options: Any) -> ssl.SSLObject:
+        return super().wrap_bio(*arguments, **{**options, "session": SESSION.get()})
+
+
+async def connect(address: str, token: str, tls: ssl.SSLContext | None = None) -> Socket:
     host, _, port = address.rpartition(":")
-    _, socket = await asyncio.get_running_loop().create_connection(Socket, host, int(port),
+    _, socket = await asyncio.get_running_loop().create_connection(Socket, host, int(port), ssl=tls,
                                                                    local_addr=(next(SOURCES), 0))
     socket.transport.write(
         f"GET /ws HTTP/1.1\r\nhost: {HOST}\r\nupgrade: websocket\r\nconnection: upgrade\r\n"
