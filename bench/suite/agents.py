@@ -116,4 +116,4 @@ def title(document: Result) -> str:
 REPORT = goals.Report("mcp", title, [
     Comparison("sends", "a second", lambda run: (run["connect"], run["mcp"]), 0.8, 0, relation="at least"),
     Amount("waiting", "the node's CPU time, % of a core", "percent", 5),
-], "mcp.md")
+])

@@ -50,5 +50,4 @@ def title(document: Result) -> str:
 METRICS = [("CPU time of the main thread, ms", "mainThreadMs", 1.5),
            ("CPU time of the tab's process, ms", "processMs", 1.5),
            ("until the messages show, ms", "shownMs", None)]
-REPORT = goals.Report("browser", title, [compare(row, *metric) for row in ("read", "unread") for metric in METRICS],
-                      "browser.md")
+REPORT = goals.Report("browser", title, [compare(row, *metric) for row in ("read", "unread") for metric in METRICS])

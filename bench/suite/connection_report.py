@@ -13,8 +13,6 @@ from connections import SENDS_CONNECTIONS
 
 KIB = 1024
 SIZING_COUNTS = (100_000, 1_000_000)
-BEGIN = "<!-- connections of `./do bench --docs`: begin -->\n"
-END = "<!-- connections: end -->\n"
 RELATIONS = {"at most": operator.le, "at least": operator.ge, "under": operator.lt}
 
 
@@ -26,6 +24,7 @@ class Metric(NamedTuple):
     goal: tuple[str, float] | None = None
     is_relative_to_nats: bool = False  # divided by NATS's value of the same round
     is_worst_judged: bool = False  # the goal must hold in every round, not only for the median
+    label: str = ""  # in the manual, which leaves out the metrics without one
 
 
 def sends_metrics(connections: int) -> list[Metric]:
@@ -38,7 +37,8 @@ def sends_metrics(connections: int) -> list[Metric]:
 
 METRICS = [
     Metric("delivery", "alone, p50 ms", lambda run: run["alone"]["p50Us"] / 1000, 3),
-    Metric("delivery", "beside idle, p50 ms", lambda run: run["beside"]["p50Us"] / 1000, 3),
+    Metric("delivery", "beside idle, p50 ms", lambda run: run["beside"]["p50Us"] / 1000, 3,
+           label="one node: a delivery beside the idle connections, p50 ms"),
     Metric("delivery", "beside idle, p99 ms", lambda run: run["beside"]["p99Us"] / 1000, 3),
     Metric("delivery", "alone, CPU ms", lambda run: run["alone"]["cpuUs"] / 1000, 3),
     Metric("delivery", "beside idle, CPU ms", lambda run: run["beside"]["cpuUs"] / 1000, 3),
@@ -46,19 +46,25 @@ METRICS = [
            goal=("at most", 1.3)),
     Metric("delivery", "CPU time, beside idle / alone", lambda run: run["beside"]["cpuUs"] / run["alone"]["cpuUs"],
            goal=("at most", 1.5)),
-    Metric("memory", "KiB of RSS a connection", lambda run: run["bytesEach"] / KIB, 1, ("at most", 4)),
-    Metric("memory-tls", "KiB of RSS a connection", lambda run: run["bytesEach"] / KIB, 1, ("at most", 24)),
-    Metric("connect", "seconds", lambda run: run["seconds"]),
+    Metric("memory", "KiB of RSS a connection", lambda run: run["bytesEach"] / KIB, 1, ("at most", 4),
+           label="one node: memory of a connection, KiB"),
+    Metric("memory-tls", "KiB of RSS a connection", lambda run: run["bytesEach"] / KIB, 1, ("at most", 24),
+           label="one node: the same with TLS, KiB"),
+    Metric("connect", "seconds", lambda run: run["seconds"], label="one node: all connect and subscribe, s"),
     Metric("connect", "CPU us a connection", lambda run: run["serverCpuSeconds"] / run["ready"] * 1e6, 0),
     Metric("connect", "failed attempts", lambda run: run["failedDials"], 0),
     Metric("connect", "time / NATS's", lambda run: run["seconds"], goal=("at most", 1.5), is_relative_to_nats=True),
     Metric("idle", "heartbeats a connection", lambda run: run["heartbeats"] / run["ready"], 1),
     Metric("idle", "pings a connection", lambda run: run["pings"] / run["ready"], 1),
-    Metric("idle", "% of a core", lambda run: run["serverCpuSeconds"] / run["seconds"] * 100, 1, ("under", 10)),
+    Metric("idle", "% of a core", lambda run: run["serverCpuSeconds"] / run["seconds"] * 100, 1, ("under", 10),
+           label="one node: all idle, % of a core"),
     Metric("channels", "deliveries", lambda run: run["deliveryUs"]["count"], 0),
-    Metric("channels", "% of a core, all nodes", lambda run: run["serverCpuSeconds"] / run["seconds"] * 100, 0),
-    Metric("channels", "p50 ms", lambda run: run["deliveryUs"]["p50"] / 1000),
-    Metric("channels", "p99 ms", lambda run: run["deliveryUs"]["p99"] / 1000, goal=("under", 20)),
+    Metric("channels", "% of a core, all nodes", lambda run: run["serverCpuSeconds"] / run["seconds"] * 100, 0,
+           label="three nodes: all under load, % of a core"),
+    Metric("channels", "p50 ms", lambda run: run["deliveryUs"]["p50"] / 1000,
+           label="three nodes: a delivery under load, p50 ms"),
+    Metric("channels", "p99 ms", lambda run: run["deliveryUs"]["p99"] / 1000, goal=("under", 20),
+           label="three nodes: the same, p99 ms"),
     Metric("channels", "missing, repeated or disconnected", lambda run: run["missing"] + run["repeated"] + run["lost"],
            0, ("at most", 0), is_worst_judged=True),
     Metric("reconnect", "subscribers", lambda run: run["ready"], 0),
@@ -66,7 +72,7 @@ METRICS = [
     Metric("reconnect", "failed attempts", lambda run: run["failedDials"], 0),
     Metric("reconnect", "errors", lambda run: run["errors"], 0),
     Metric("reconnect", "seconds until all resumed", lambda run: run["resumedSeconds"], 2, ("at most", 10),
-           is_worst_judged=True),
+           is_worst_judged=True, label="three nodes: a killed node's subscribers resume on the others, s"),
     Metric("reconnect", "elections", lambda run: run["elections"], 0, ("at most", 0), is_worst_judged=True),
     Metric("reconnect", "missing or repeated", lambda run: run["missing"] + run["repeated"], 0, ("at most", 0),
            is_worst_judged=True),
@@ -144,14 +150,19 @@ def print_all(document: Result) -> None:
         print(f"\n{text}")
 
 
-def write(session: Result, root: pathlib.Path) -> None:
-    """Replaces the section's results in docs/operate/performance.md. `session` is the document of the whole run."""
-    parts = [figures.wrapped(f"{figures.machine_text(session)} The servers and the clients share the cores. "
-                             f"{figures.run_text(session)}")]
-    # The page has the fan-out load once, in its first section.
-    runs = [run for run in session["connections"]["runs"] if run["row"] != "fan-out"]
-    for title, headings, rows in tables({**session["connections"], "runs": runs}):
-        if rows:
-            parts += [figures.wrapped(f"{title}."), figures.table(headings, rows)]
-    parts += [figures.wrapped(f"{text}.") for text in problems(session["connections"])]
-    figures.replace_between(root / "docs/operate/performance.md", BEGIN, END, "\n".join(parts))
+def write(session: Result, root: pathlib.Path, say: Callable[[str], None]) -> None:
+    """Replaces the section's table, if the run has all of its rows. `session` is the document of the whole run."""
+    document, rows = session["connections"], []
+    for metric in (metric for metric in METRICS if metric.label):
+        runs = [run for run in document["runs"] if run["row"] == metric.row]
+        if not values(metric, runs, "raftogram"):
+            say(f"{figures.PAGE} keeps its table of connections: this run lacks {metric.row}")
+            return
+        rows.append([metric.label, *(problem(runs, system) or report.spread(values(metric, runs, system), metric.digits)
+                                     for system in ("raftogram", "nats"))])
+    title = (f"{document['connections']:,} WebSocket subscribers. The load is {document['rate']:,} messages a second, "
+             "each for ten of them. NATS stores nothing here.")
+    nats = f"NATS {figures.versions(session).get('nats', '')}".strip()
+    figures.replace_section(root / figures.PAGE, "connections",
+                            figures.wrapped(title) + "\n" + figures.table(["", "raftogram", nats], rows))
+    figures.record_run(root, "connections", session)

@@ -322,4 +322,4 @@ def lines_of(row: str) -> list[Comparison | Amount]:
 
 
 REPORT = goals.Report("fairness", lambda _: "Each row compares another user's latencies beside one member's flood to "
-                      "those without it", [line for row in ROWS for line in lines_of(row)], "fairness.md")
+                      "those without it", [line for row in ROWS for line in lines_of(row)])

@@ -1,14 +1,36 @@
 """Writes the figures of a run into docs/operate/performance.md and README.md, so that documents and
-measurements agree: `./do bench --docs` on a machine that has nothing else to do."""
+measurements agree: `./do bench --docs` on a machine that has nothing else to do. The core's goals are only printed."""
 
+import pathlib
 import re
 import statistics
 import textwrap
+from collections.abc import Callable, Sequence
 
+import goals
+import report
+from connection_clients import Result
 from report import group
 
 WIDTH = 120
-BEGIN, END = "<!-- figures of `./do bench --docs`: begin -->\n", "<!-- figures: end -->\n"
+PAGE = "docs/operate/performance.md"
+METHOD_PAGE = "docs/operate/performance/method.md"
+PLOT = "docs/operate/performance/throughput-latency.svg"
+PEERS = ("etcd", "nats-sync-always", "nats")
+# A name, and the work, the operations in flight and the messages in each.
+LOADS = [("unary sends, 1 in flight", ("write", 1, 1)),
+         ("unary sends, 64 in flight", ("write", 64, 1)),
+         ("the same over WebSocket", ("ws-write", 64, 1)),
+         ("unary sends, 256 in flight", ("write", 256, 1)),
+         ("the same as `init` configures it", ("init-write", 256, 1)),
+         ("Publish, 256 frames of one message", ("publish", 256, 1)),
+         ("Publish, 16 frames of 64", ("publish", 16, 64)),
+         ("linearizable reads, 64 in flight", ("read", 64, 1))]
+README_LOADS = LOADS[3:]
+INIT_TEXT = ("`init` turns on TLS, logins and search, and its row sends to a private channel from a slower client. "
+             "The other rows and the peers have none of these.")
+
+Load = tuple[str, int, int]
 
 
 def values(runs, *path):
@@ -58,25 +80,32 @@ def wrapped(text):
     return textwrap.fill(text, WIDTH, break_long_words=False, break_on_hyphens=False) + "\n"
 
 
-def machine_text(document):
-    about = document["machine"]
-    versions = {name: re.search(r"\d[\d.]+", text).group()
-                for name, text in document["versions"].items() if name != "raftogram"}
-    others = ", ".join(f"{name} {version}" for name, version in versions.items())
-    return (f"{about['cpu']}, {about['cores']} cores, {about['memoryBytes'] / 2**30:.0f} GiB, "
-            f"{about['system']}, Linux {about['kernel'].split('-')[0]}{others and '; '}{others}.")
+def bounds(found: Sequence[float | None], text: Callable[[float], str]) -> str:
+    """The lowest and the highest, or one value if they read the same."""
+    known = [value for value in found if value is not None]
+    return "-".join(dict.fromkeys([text(min(known)), text(max(known))])) if known else ""
 
 
-def run_text(document):
-    about = document["machine"]
-    return (f"One run, {document['options']['rounds']} rounds; median (range), "
-            f"{document['options']['size']}-byte payloads. Load average "
-            f"{about['loadAtStart']:.1f} at the start, {about['loadAtEnd']:.1f} at the end.")
+def versions(document: Result) -> dict[str, str]:
+    return {name: re.findall(r"\d[\d.]+", text)[0] for name, text in document["versions"].items() if name in PEERS}
 
 
-def replace_between(path, begin, end, text):
+def replace_section(path: pathlib.Path, name: str, text: str) -> None:
+    begin, end = f"<!-- {name} of `./do bench --docs`: begin -->\n", f"<!-- {name}: end -->\n"
     before, rest = path.read_text().split(begin)
     path.write_text(before + begin + "\n" + text + "\n" + end + rest.split(end)[1])
+
+
+def record_run(root: pathlib.Path, section: str, document: Result) -> None:
+    """Replaces the section's row in the table of runs, which ends the page, or adds it."""
+    about = document["machine"]
+    system = re.sub(r" GNU/Linux| \(.*\)", "", about["system"])
+    start = f"| `{section}` |"
+    row = (f"{start} {about['cpu']}, {about['cores']} cores, {about['memoryBytes'] / 2**30:.0f} GiB, {system}, "
+           f"Linux {about['kernel'].split('-')[0]} | {document['options']['rounds']} | "
+           f"{about['loadAtStart']:.1f}, {about['loadAtEnd']:.1f} |")
+    lines = [row if line.startswith(start) else line for line in (root / METHOD_PAGE).read_text().splitlines()]
+    (root / METHOD_PAGE).write_text("\n".join(lines if row in lines else [*lines, row]) + "\n")
 
 
 class Figures:
@@ -95,48 +124,37 @@ class Figures:
         return [run for run in self.others.get((work, system), [])
                 if all(run[key] == value for key, value in wanted.items())]
 
+    def of_load(self, load: Load, system: str) -> list[Result]:
+        """A peer has as many messages in flight, each in an operation of its own."""
+        work, in_flight, messages = load
+        if system == "raftogram":
+            return self.of(work, system, in_flight, messages)
+        return self.of("write" if work.endswith("-write") else work, system, in_flight * messages)
+
+    def against(self, load: Load, peer: str, *path: str) -> float | None:
+        return ratio(middle(self.of_load(load, "raftogram"), *path), middle(self.of_load(load, peer), *path))
+
+    def missing(self) -> list[str]:
+        """What the documents show and the run lacks."""
+        wanted = {name: self.of_load(load, "raftogram") for name, load in LOADS}
+        wanted |= {peer: self.of("publish", peer, 256) for peer in PEERS}
+        wanted |= {name: self.other("gap", "raftogram", signal=name) for name in ("SIGKILL", "SIGTERM")}
+        wanted |= {"fan-out": self.fanout("raftogram", 0, "deliveries"), "fill": self.other("fill", "raftogram")}
+        return [name for name, found in wanted.items() if not found]
+
     # ---- the tables
 
-    def load_rows(self):
-        works = [("write", "write", n) for n in (1, 16, 64, 256)]
-        works += [("ws-write", "write over WebSocket", 64),
-                  *(("init-write", "write, configured by `init`", n) for n in (64, 256)),
-                  ("read", "read (ReadHistory, 1 message)", 1),
-                  ("read", "read", 64), ("kv-read", "KV read", 64)]
-        rows = []
-        for work, name, in_flight in works:
-            runs = [self.of(work, system, in_flight) for system in ("raftogram", "etcd", "nats")]
-            if not runs[0]:
-                continue
-            like = {"ws-write": "write", "init-write": "write", "kv-read": "read"}.get(work, work)
-            etcd = runs[1] or self.of(like, "etcd", in_flight)
-            p50 = [number(ms / 1000) for ms in (middle(r, "latencyUs", "p50") for r in runs) if ms]
-            cpu = [number(us) for us in (middle(r, "serverCpuUs") for r in runs) if us]
-            rate = [ranged(r, "throughput") for r in runs]
-            rows.append([name, str(in_flight), *rate,
-                         number(ratio(middle(runs[0], "throughput"), middle(etcd, "throughput"))),
-                         " / ".join(p50), number(middle(runs[0], "latencyUs", "p99") / 1000),
-                         " / ".join(cpu)])
-        return rows
+    def rate_rows(self) -> list[list[str]]:
+        return [[name, *(ranged(self.of_load(load, system), "messages") for system in ("raftogram", *PEERS))]
+                for name, load in LOADS]
 
-    def publish_rows(self):
-        rows = []
-        for in_flight, messages in ((256, 1), (1024, 1), (16, 64)):
-            ours = self.of("publish", "raftogram", in_flight, messages)
-            if not ours:
-                continue
-            total = in_flight * messages
-            etcd, synced, nats = (self.of("publish", system, total)
-                                  for system in ("etcd", "nats-sync-always", "nats"))
-            rate = middle(ours, "messages")
-            rows.append([f"{in_flight} of {messages}", ranged(ours, "messages"),
-                         ranged(etcd, "messages"), ranged(synced, "messages"), ranged(nats, "messages"),
-                         number(ratio(rate, middle(etcd, "messages"))),
-                         number(ratio(rate, middle(synced, "messages"))),
-                         number(ratio(rate, middle(nats, "messages"))),
-                         number(middle(ours, "latencyUs", "p50") / 1000),
-                         number(middle(ours, "serverCpuUs"), 1)])
-        return rows
+    def latency_rows(self) -> list[list[str]]:
+        def cell(load: Load, unit: int, *path: str) -> str:
+            found = (middle(self.of_load(load, system), *path) for system in ("raftogram", "etcd", "nats"))
+            return " / ".join(number(value / unit) if value else "-" for value in found)
+
+        return [[name, cell(load, 1000, "latencyUs", "p50"), cell(load, 1000, "latencyUs", "p99"),
+                 cell(load, 1, "serverCpuUs")] for name, load in LOADS]
 
     def fanout(self, system, rate, *path):
         return middle(self.of("fan-out", system, 4096 if rate else 512, 1, float(rate)), *path)
@@ -188,96 +206,95 @@ class Figures:
                  *(fill(s, disk) for s in systems)]]
         return [row for row in rows if row[1]]
 
-    def goal_rows(self):
-        def against(work, in_flight, other, *path, messages=1):
-            ours = middle(self.of(work, "raftogram", in_flight, messages), *path)
-            return ratio(ours, middle(self.of(work, other, in_flight * messages), *path))
+    def fanout_against(self, peer: str, rate: int, *path: str) -> float | None:
+        return ratio(self.fanout("raftogram", rate, *path), self.fanout(peer, rate, *path))
 
-        def deliveries(other):
-            return ratio(self.fanout("raftogram", 0, "deliveries"),
-                         self.fanout(other, 0, "deliveries"))
-
-        def delay(other, part):
-            return ratio(self.fanout("raftogram", 100, "deliveryUs", part),
-                         self.fanout(other, 100, "deliveryUs", part))
-
-        rate, p50 = ("messages",), ("latencyUs", "p50")
-        goals = [
-            ("Publish rate, 256 in flight, vs etcd Put", against("publish", 256, "etcd", *rate), 3),
-            ("Publish rate, 256 in flight, vs JetStream R3",
-             against("publish", 256, "nats", *rate), 1.1),
-            ("Publish rate, 16 frames of 64, vs JetStream with 1024 in flight",
-             against("publish", 16, "nats", *rate, messages=64), 2.5),
-            ("send rate, 256 in flight, vs etcd Put", against("write", 256, "etcd", *rate), 5),
+    def goal_rows(self) -> list[list[str]]:
+        rate, p50, p99 = ("messages",), ("latencyUs", "p50"), ("latencyUs", "p99")
+        least, most = "at least", "at most"
+        lines = [
+            ("Publish rate, 256 in flight, vs etcd Put", self.against(("publish", 256, 1), "etcd", *rate), least, 3),
+            ("Publish rate, 256 in flight, vs JetStream", self.against(("publish", 256, 1), "nats", *rate), least, 1.1),
+            ("Publish rate, 16 frames of 64, vs JetStream", self.against(("publish", 16, 64), "nats", *rate), least, 3),
+            *((f"Publish p99, {frames} frames of {messages}, vs JetStream",
+               self.against(("publish", frames, messages), "nats", *p99), most, 0.8)
+              for frames, messages in ((256, 1), (1024, 1), (16, 64))),
+            ("send rate, 256 in flight, vs etcd Put", self.against(("write", 256, 1), "etcd", *rate), least, 5),
             ("leader CPU time per send, 256 in flight (us)",
-             middle(self.of("write", "raftogram", 256), "leaderCpuUs"), -35),
-            ("send p50, 1 in flight, vs etcd", against("write", 1, "etcd", *p50), -0.5),
-            ("read rate, 64 in flight, vs etcd", against("read", 64, "etcd", *rate), 4),
-            ("peak fan-out vs NATS core", deliveries("nats"), 1.1),
-            ("peak fan-out vs JetStream", deliveries("jetstream"), 3),
-            ("fan-out p50 at 100/s vs NATS core", delay("nats", "p50"), -1.2),
-            ("fan-out p99 at 100/s vs NATS core", delay("nats", "p99"), -1.2),
-            ("fan-out p50 at 100/s vs JetStream", delay("jetstream", "p50"), -1),
-            ("fan-out p99 at 100/s vs JetStream", delay("jetstream", "p99"), -1),
+             middle(self.of("write", "raftogram", 256), "leaderCpuUs"), most, 35),
+            ("send p50, 1 in flight, vs etcd", self.against(("write", 1, 1), "etcd", *p50), most, 0.5),
+            ("read rate, 64 in flight, vs etcd", self.against(("read", 64, 1), "etcd", *rate), least, 4),
+            ("peak fan-out vs NATS core", self.fanout_against("nats", 0, "deliveries"), least, 1.1),
+            ("peak fan-out vs JetStream", self.fanout_against("jetstream", 0, "deliveries"), least, 3),
+            *((f"fan-out {part} at 100/s vs {name}", self.fanout_against(peer, 100, "deliveryUs", part), most, goal)
+              for peer, name, goal in (("nats", "NATS core", 1.2), ("jetstream", "JetStream", 1))
+              for part in ("p50", "p99")),
         ]
-        rows = []
-        for name, value, goal in goals:
-            if value is not None:
-                is_met = value >= goal if goal > 0 else value <= -goal
-                rows.append([name, number(value),
-                             f"at {'least' if goal > 0 else 'most'} {abs(goal)}",
-                             "met" if is_met else "missed"])
-        return rows
+        return [[name, number(value, 2), *goals.verdict(relation, goal, value)]
+                for name, value, relation, goal in lines if value is not None]
 
     # ---- the texts
 
+    def peer_names(self) -> list[str]:
+        version = versions(self.document)
+        return [f"etcd {version['etcd']}", f"NATS {version['nats']}, syncing", "NATS, not syncing"]
+
     def section(self):
-        parts = [wrapped(
-            f"{machine_text(self.document)} Three nodes of each system and the client share the "
-            f"{self.document['machine']['cores']} cores. {run_text(self.document)}")]
-        parts.append(wrapped(
-            "Rates are per second and latencies in ms. CPU is the CPU time per operation in us, "
-            "summed over the three nodes. Cells with slashes list raftogram / etcd / NATS, and p99 "
-            "is raftogram's. NATS does not sync to disk, except where it says so (`sync_interval: always`)."))
-        tables = [
-            (["workload", "in flight", "raftogram", "etcd", "NATS", "vs etcd", "p50", "p99", "CPU"],
-             self.load_rows()),
-            (["Publish: frames in flight, of messages", "raftogram", "etcd", "NATS, syncing", "NATS",
-              "vs etcd", "vs NATS, syncing", "vs NATS", "p50", "CPU"], self.publish_rows()),
-            (["fan-out to 200 subscribers", "peak deliveries", "CPU per delivery", "p50 at 100/s",
-              "p99"], self.fanout_rows()),
-            (["", "raftogram", "etcd", "NATS"], self.life_rows()),
-            (["comparison", "measured", "goal", ""], self.goal_rows()),
-        ]
-        parts += [table(head, rows) for head, rows in tables if rows]
-        return "\n".join(parts)
+        return "\n".join([
+            wrapped(f"Messages a second, with three nodes and {self.document['options']['size']}-byte payloads: median "
+                    f"(range). {INIT_TEXT}"),
+            table(["workload", "raftogram", *self.peer_names()], self.rate_rows()),
+            wrapped("Each cell below lists raftogram / etcd / NATS without syncing. "
+                    "CPU time is that of all three nodes."),
+            table(["workload", "p50, ms", "p99, ms", "CPU time of a message, us"], self.latency_rows()),
+            table(["fan-out to 200 subscribers", "peak deliveries a second", "CPU time of a delivery, us",
+                   "p50 at 100 messages a second, ms", "p99, ms"], self.fanout_rows()),
+            table(["", "raftogram", "etcd", "NATS"], self.life_rows())])
+
+    def summary(self) -> list[list[float | None]]:
+        """The values of the README's table."""
+        rows = []
+        for _, load in README_LOADS:
+            ours = self.of_load(load, "raftogram")
+            rows.append([middle(ours, "messages"), middle(ours, "latencyUs", "p99"),
+                         *(self.against(load, peer, "messages") for peer in PEERS),
+                         self.against(load, "nats", "latencyUs", "p99")])
+        return [*rows, [self.fanout("raftogram", 0, "deliveries"), self.fanout("raftogram", 0, "deliveryUs", "p99"),
+                        None, None, self.fanout_against("nats", 0, "deliveries"),
+                        self.fanout_against("nats", 0, "deliveryUs", "p99")]]
 
     def short(self):
-        """README's summary: the peers' versions, our ratios to them, and where we are behind."""
-        version = {name: re.search(r"\d[\d.]+", text).group() for name, text in self.document["versions"].items()}
-        peers = {"etcd": f"etcd {version['etcd']}", "nats-sync-always": f"NATS {version['nats']}, syncing",
-                 "nats": "NATS, not syncing"}
-        loads = [("unary sends, 256 in flight", "write", 256, 1), ("streamed sends, one a frame", "publish", 256, 1),
-                 ("streamed sends, 64 a frame", "publish", 16, 64), ("linearizable reads, 64 in flight", "read", 64, 1)]
-        rows = []
-        for name, work, in_flight, messages in loads:
-            ours = middle(self.of(work, "raftogram", in_flight, messages), "messages")
-            ratios = [ratio(ours, middle(self.of(work, peer, in_flight * messages), "messages")) for peer in peers]
-            rows.append([name, f"{round(ours, -2):,.0f}", *(number(value, 2) for value in ratios)])
-        ours = self.fanout("raftogram", 0, "deliveries")
-        rows.append(["deliveries to 200 WebSocket subscribers", f"{ours / 1e6:.1f} million", "", "",
-                     number(ratio(ours, self.fanout("nats", 0, "deliveries")), 2)])
+        """README's summary: the range over the runs of our rate and p99, and of our ratios to the peers."""
+        runs = [Figures({"runs": results}).summary() for results in group(self.document["runs"], "run").values()]
+        texts = [lambda rate: f"{rate / 1000:,.0f}", lambda us: number(us / 1000),
+                 *[lambda value: number(value, 2)] * 4]
+        names = [*(name for name, _ in README_LOADS), "deliveries to 200 WebSocket subscribers"]
+        rows = [[name, *map(bounds, zip(*of_runs), texts)] for name, *of_runs in zip(names, *runs)]
         gaps = {name: middle(self.other("gap", "raftogram", signal=name), "gapMs")
                 for name in ("SIGKILL", "SIGTERM")}
+        extent = f"Each cell is the range over {len(runs)} runs." if len(runs) > 1 else "This is one run."
         return "\n".join([
-            wrapped("Three nodes and the client share two cores. The last three columns are raftogram's rate divided by "
-                    "the peer's: it is behind where they are below 1. Like raftogram, etcd syncs each write. NATS JetStream "
-                    "does not by default, and the NATS of the last row stores nothing. Writes pause for "
-                    f"{gaps['SIGKILL']:.0f} ms after the leader is killed, and {gaps['SIGTERM']:.0f} ms when it stops."),
-            table(["workload", "per second", *peers.values()], rows)])
+            wrapped(f"Three nodes and the client share {self.document['machine']['cores']} cores. {extent} "
+                    "The last four columns divide raftogram's result by the peer's: it is behind with a rate below 1, "
+                    "or a p99 above 1."),
+            table(["workload", "thousands a second", "p99, ms", *(f"rate to {name}" for name in self.peer_names()),
+                   "p99 to NATS, not syncing"], rows),
+            wrapped("Like raftogram, etcd syncs each write. NATS JetStream does not by default, and the NATS of the "
+                    f"last row stores nothing. {INIT_TEXT} Writes pause for {gaps['SIGKILL']:.0f} ms after "
+                    f"the leader is killed, and {gaps['SIGTERM']:.0f} ms when it stops.")])
 
 
-def write(document, root):
+def print_goals(document: Result) -> None:
+    report.print_table("Goals of the core, for the medians of all rounds; JetStream does not sync",
+                       ["comparison", "measured", "goal", "result"], Figures(document).goal_rows())
+
+
+def write(document: Result, root: pathlib.Path, say: Callable[[str], None]) -> None:
     figures = Figures(document)
-    replace_between(root / "docs/operate/performance.md", BEGIN, END, figures.section())
-    replace_between(root / "README.md", BEGIN, END, figures.short())
+    if missing := figures.missing():
+        say(f"{PAGE} and README.md keep the core's tables: this run lacks {'; '.join(missing)}")
+        return
+    replace_section(root / PAGE, "figures", figures.section())
+    replace_section(root / "README.md", "figures", figures.short())
+    (root / PLOT).write_text(report.plot(document))
+    record_run(root, "core", document)

@@ -7,7 +7,6 @@ import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import NamedTuple, TypeVar
 
-import figures
 import report
 from clusters import Failure
 from connection_clients import Result
@@ -107,7 +106,7 @@ class Report(NamedTuple):
     section: str
     title: Callable[[Result], str]  # of the section's document
     lines: Iterable[Comparison | Amount]
-    page: str = "features.md"  # in docs/operate/performance/
+    page: str = ""  # unused
 
     def rows(self, document: Result) -> list[list[str]]:
         return [line.cells(document["rows"][line.row]) for line in self.lines if line.row in document["rows"]]
@@ -116,16 +115,3 @@ class Report(NamedTuple):
         """`session` is the document of the whole run."""
         document = session[self.section]
         report.print_table(self.title(document), HEADINGS, self.rows(document))
-
-    def write(self, session: Result, root: pathlib.Path) -> None:
-        """Replaces the section's results on its page."""
-        document = session[self.section]
-        if self.section != "libraries":  # no other section runs NATS or etcd
-            session = {**session, "versions": {}}
-        parts = [figures.wrapped(f"{figures.machine_text(session)} The servers and the clients share the cores. "
-                                 f"{figures.run_text(session)}"),
-                 figures.wrapped(f"{self.title(document)}."), figures.table(HEADINGS, self.rows(document)),
-                 *(figures.wrapped(f"{text}.") for text in document["failures"])]
-        figures.replace_between(root / "docs/operate/performance" / self.page,
-                                f"<!-- {self.section} of `./do bench --docs`: begin -->\n",
-                                f"<!-- {self.section}: end -->\n", "\n".join(parts))

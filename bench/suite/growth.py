@@ -208,4 +208,4 @@ REPORT = goals.Report("growth", title, [
     Amount("written", "log commits for a message", "syncs", digits=2),
     team_line("scheduled", f"{TEAM_RATE:,} a second", 1.25),
     team_line("flat out", f"{TEAM_IN_FLIGHT} in flight", 1.5),
-], "growth.md")
+])

@@ -153,4 +153,4 @@ REPORT = goals.Report("import", title, [
     to_tenth("the same, to a tenth", "peakMib", 1.25),
     *map(to_quiet, IN_FLIGHT),
     Amount("sends", "elections", "elections", 0, 0, is_once=True, relation="at most"),
-], "import.md")
+])

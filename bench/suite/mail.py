@@ -209,4 +209,4 @@ REPORT = goals.Report("mail", title, [
     Amount("failover", "mails repeated", "repeated", digits=0),
     Amount("failover", "of those, with another Message-ID", "renamed", 0, 0, relation="at most"),
     Amount("failover", "from the send to the last mail, s", "seconds"),
-], "mail.md")
+])

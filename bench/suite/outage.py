@@ -134,4 +134,4 @@ REPORT = goals.Report("outage", title, [
       for case, text in CASES.items()),
     *(Amount("missed", f"seconds from its start until it has caught up with {text}", f"{case}Seconds")
       for case, text in CASES.items()),
-], "outage.md")
+])

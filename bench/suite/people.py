@@ -148,4 +148,4 @@ REPORT = goals.Report("people", title, [
     Amount("online", "three nodes without clients, % of a core", "empty", is_once=True),
     Amount("online", "added by idle people, % of a core", "idle", 5),
     Amount("online", "added while all of them poll, % of a core", "polling", 5),
-], "people.md")
+])

@@ -184,4 +184,4 @@ REPORT = goals.Report("push", title, [
     Amount("failover", "devices missed after kill -9 during the delay", "missed", 0, 0, is_once=True,
            relation="at most"),
     Amount("failover", "from the send to the last request, s", "seconds", digits=2),
-], "push.md")
+])

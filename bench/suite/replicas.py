@@ -122,4 +122,4 @@ REPORT = goals.Report("replicas", title, [
                lambda run: run[f"leader{HIGH_RATE}"], 1.1, 1),
     Amount("cpu", f"{RATE} a second, a replica's us a message", f"replica{RATE}"),
     Amount("cpu", f"{HIGH_RATE:,} a second, a replica's us a message", f"replica{HIGH_RATE}"),
-], "replicas.md")
+])

@@ -156,4 +156,4 @@ REPORT = goals.Report("s3", title, [
     Comparison("sends", "uploads without and beside sends, MiB/s",
                lambda run: (run["aloneBytesPerSecond"] / 2**20, run["nodeBytesPerSecond"] / 2**20), None, 0),
     Amount("growth", "of a node's store for 10 GiB of files, MiB", "bytes", 10, unit=2**20),
-], "s3.md")
+])

@@ -198,4 +198,4 @@ REPORT = goals.Report("slack", title, [
     Comparison("sends", "a second", lambda run: (run["connect"], run["slack"]), 0.5, 0, relation="at least"),
     Amount("sockets", "the node's CPU time, % of a core", "percent", 2),
     Amount("bots", "the node's CPU time, % of a core", "percent", 2),
-], "slack.md")
+])

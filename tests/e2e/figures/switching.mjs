@@ -1,5 +1,5 @@
 // What it costs the browser to switch channels, for an account with many conversations and for one with few. It prints
-// its rounds as JSON, for `./do bench --only browser`; docs/operate/performance/browser.md has the method.
+// its rounds as JSON, for `./do bench --only browser`; bench/README.md has the method.
 //
 //   node tests/e2e/figures/switching.mjs ROUNDS FEW MANY
 import { until } from '../../integration/lib/cluster.mjs';
