@@ -512,4 +512,4 @@ REPORT = goals.Report("attention", title, [
     compare("history", "ReadThread, CPU us", "ReadThread", 1.5),
     compare("history", "ListInbox, CPU us", "ListInbox", 1.5),
     compare("history", "the first watch after a restart, CPU us", "firstWatch", 1.5),
-], "attention.md")
+])

@@ -106,7 +106,6 @@ class Report(NamedTuple):
     section: str
     title: Callable[[Result], str]  # of the section's document
     lines: Iterable[Comparison | Amount]
-    page: str = ""  # unused
 
     def rows(self, document: Result) -> list[list[str]]:
         return [line.cells(document["rows"][line.row]) for line in self.lines if line.row in document["rows"]]
