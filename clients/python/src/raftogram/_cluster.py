@@ -16,7 +16,7 @@ from typing import Any, Self, TypeVar
 import grpc
 from google.protobuf.message import Message as Proto
 from grpc import StatusCode
-from grpc.experimental.session_cache import ssl_session_cache_lru
+from grpc.experimental.session_cache import ssl_session_cache_lru  # type: ignore[import-not-found]
 
 from raftogram import _process
 from raftogram._background import in_thread
@@ -113,7 +113,8 @@ class Node:
         if credentials is None:
             self.channel = grpc.aio.insecure_channel(target, options)
         else:
-            self.channel = grpc.aio.secure_channel(target, credentials, [*options, ("grpc.ssl_session_cache", sessions)])
+            resumption = ("grpc.ssl_session_cache", sessions)
+            self.channel = grpc.aio.secure_channel(target, credentials, [*options, resumption])
         self.address = address
         self.is_up = False
         self.is_retired = False
