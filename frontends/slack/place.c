@@ -1,4 +1,4 @@
-/* The calls that find a channel by its id or name, and a message by its ts. */
+/* The calls that find a channel by its id, and a message by its ts. */
 #include "slack/place.h"
 
 #include "base/unconst.h"
@@ -6,8 +6,7 @@
 #include <stdio.h>
 #include <strings.h>
 
-#define NAMESAKES_READ_MAX 1000 /* channels with the words of a name */
-#define REPLIES_READ_MAX 20     /* in search of one that is not deleted */
+#define REPLIES_READ_MAX 20 /* in search of one that is not deleted */
 #define PAST_THE_END ((uint64_t)INT64_MAX)
 
 static void fail(struct exchange *exchange, const char *reason)
@@ -49,12 +48,22 @@ static void take_channel(struct exchange *exchange, const Raftogram__V1__Channel
     succeed(exchange, place->channel);
 }
 
+void slack_set_no_channel(struct dispatch_status *status)
+{
+    *status = (struct dispatch_status){0};
+    dispatch_status_set(
+        status, DISPATCH_NOT_FOUND, "CHANNEL_NOT_FOUND",
+        "the caller has no channel with this id. A #name works only if it is a public "
+        "channel's id: otherwise pass the id from conversations.list");
+}
+
 /* A bot may be allowed to send where it may not read. The send then decides. */
 static void miss_channel(struct exchange *exchange)
 {
     struct slack_place *place = exchange->owner;
     if (!place->is_destination || place->name[0] == '\0') {
-        fail(exchange, "CHANNEL_NOT_FOUND");
+        slack_set_no_channel(&exchange->status);
+        exchange_end(exchange);
         return;
     }
     Raftogram__V1__Channel channel = RAFTOGRAM__V1__CHANNEL__INIT;
@@ -78,54 +87,80 @@ static const Raftogram__V1__ListChannelsResponse *listed(struct exchange *exchan
     return list;
 }
 
-static bool is_namesake(const struct slack_place *place, const Raftogram__V1__Channel *channel)
+static exchange_step on_listed;
+
+static void look_up_id(struct exchange *exchange, const char *id)
 {
-    return !channel->is_direct && strcasecmp(channel->name, place->name) == 0;
+    Raftogram__V1__ListChannelsRequest list = RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__INIT;
+    list.prefix = unconst(id);
+    list.limit = 1;
+    exchange->channel_id = id;
+    exchange_call(exchange, DISPATCH_LIST_CHANNELS, &list.base, on_listed);
 }
 
-static void refuse_ambiguous(struct exchange *exchange)
+/* A channel that was made private keeps its former id reserved, so that name stays its own. */
+static void on_former(struct exchange *exchange)
 {
     struct slack_place *place = exchange->owner;
-    slack_place_finish(place);
-    place->has_namesakes = true;
-    exchange->status = (struct dispatch_status){0};
-    dispatch_status_set(&exchange->status, DISPATCH_NOT_FOUND, "CHANNEL_NOT_FOUND",
-                        "the name is ambiguous, since it fits several channels: use the C or G id");
-    exchange_end(exchange);
-}
-
-/* Anybody can give a channel any name, so one that several have finds none. */
-static void on_named(struct exchange *exchange)
-{
-    struct slack_place *place = exchange->owner;
-    const Raftogram__V1__ListChannelsResponse *list = listed(exchange);
-    const Raftogram__V1__Channel *found = NULL;
-    size_t count = 0;
-    if (list == NULL) {
-        return;
-    }
-    for (size_t i = 0; i < list->n_channels; i++) {
-        if (is_namesake(place, list->channels[i])) {
-            found = list->channels[i];
-            count++;
-        }
-    }
-    if (count == 1 && found->is_private && !place->has_sign) {
-        place->has_namesakes = true; /* a later public channel with this id would get its posts */
-        miss_channel(exchange);
-    } else if (count == 1 && !list->has_more) {
-        take_channel(exchange, found);
-    } else if (count > 0 || (list->has_more && place->is_destination)) {
-        refuse_ambiguous(exchange);
+    if (client_has_reason(&exchange->status, "CHANNEL_MOVED")) {
+        (void)snprintf(place->name, sizeof(place->name), "%s", exchange->status.moved_to);
+        place->has_sign = false;
+        look_up_id(exchange, place->name);
+    } else if (client_is_transient(&exchange->status)) {
+        exchange_end(exchange);
     } else {
         miss_channel(exchange);
     }
 }
 
+/* One of our ids may look like one of Slack's, so both readings are tried. */
+static void on_listed(struct exchange *exchange)
+{
+    struct slack_place *place = exchange->owner;
+    const Raftogram__V1__ListChannelsResponse *list = listed(exchange);
+    if (list == NULL) {
+        return;
+    }
+    if (list->n_channels > 0 && strcmp(list->channels[0]->channel_id, exchange->channel_id) == 0) {
+        take_channel(exchange, list->channels[0]);
+    } else if (exchange->channel_id == place->id) {
+        look_up_id(exchange, place->name);
+    } else if (place->has_sign && place->name[0] != '\0') {
+        lookup_before(exchange, place->name, 1, 1, on_former);
+    } else {
+        miss_channel(exchange);
+    }
+}
+
+static void begin_channel(struct exchange *exchange, struct slack_place *place)
+{
+    slack_place_finish(place);
+    *place = (struct slack_place){0};
+    exchange->owner = place;
+}
+
+/* Only ids count. Any member can give a channel any name, at any time, and add a bot to it. So no
+ * choice among equal names, not even that of the oldest channel, keeps them from taking its posts.
+ */
+static void find_channel(struct exchange *exchange, struct slack_place *place, const char *text)
+{
+    const bool is_id = slack_read_id(bytes_of_text(text), "CGD", place->id);
+    place->has_sign = text[0] == '#';
+    text += place->has_sign;
+    if ((is_id || strlen(text) <= LOOKUP_ID_BYTES_MAX) && bytes_is_utf8(bytes_of_text(text))) {
+        (void)snprintf(place->name, sizeof(place->name), "%s", text);
+    }
+    look_up_id(exchange, is_id ? place->id : place->name);
+}
+
+void slack_find_channel(struct exchange *exchange, struct slack_place *place, const char *text)
+{
+    begin_channel(exchange, place);
+    find_channel(exchange, place, text != NULL ? text : "");
+}
+
 static exchange_step on_own;
 
-/* Anybody who may create a public channel can give it the name of a private one as its id, and
- * would get what is meant for that one. This searches only what the caller has joined. */
 static void search_own(struct exchange *exchange, const char *after_id)
 {
     struct slack_place *place = exchange->owner;
@@ -144,85 +179,32 @@ static void on_own(struct exchange *exchange)
         return;
     }
     for (size_t i = 0; i < list->n_channels; i++) {
-        if (list->channels[i]->is_private && is_namesake(place, list->channels[i])) {
-            refuse_ambiguous(exchange);
+        if (!list->channels[i]->is_direct &&
+            strcasecmp(list->channels[i]->name, place->name) == 0) {
+            take_channel(exchange, list->channels[i]);
             return;
         }
     }
     if (list->has_more && list->n_channels > 0) {
         search_own(exchange, list->channels[list->n_channels - 1]->channel_id);
     } else {
-        succeed(exchange, place->channel);
-    }
-}
-
-/* Behind "#", our id may be meant as a name. Without it, nobody can make an id ambiguous. */
-static void take_listed(struct exchange *exchange, const Raftogram__V1__Channel *channel)
-{
-    struct slack_place *place = exchange->owner;
-    if (channel->is_private || !place->has_sign) {
-        take_channel(exchange, channel);
-        return;
-    }
-    place->channel = (Raftogram__V1__Channel *)client_copy_message(&channel->base);
-    search_own(exchange, "");
-}
-
-static exchange_step on_listed;
-
-static void look_up_id(struct exchange *exchange, const char *id)
-{
-    Raftogram__V1__ListChannelsRequest list = RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__INIT;
-    list.prefix = unconst(id);
-    list.limit = 1;
-    exchange->channel_id = id;
-    exchange_call(exchange, DISPATCH_LIST_CHANNELS, &list.base, on_listed);
-}
-
-/* One of our ids may look like one of Slack's, so both readings are tried. */
-static void on_listed(struct exchange *exchange)
-{
-    struct slack_place *place = exchange->owner;
-    const Raftogram__V1__ListChannelsResponse *list = listed(exchange);
-    if (list == NULL) {
-        return;
-    }
-    if (list->n_channels > 0 && strcmp(list->channels[0]->channel_id, exchange->channel_id) == 0) {
-        take_listed(exchange, list->channels[0]);
-    } else if (exchange->channel_id == place->id) {
-        look_up_id(exchange, place->name);
-    } else if (place->id[0] != '\0' || place->name[0] == '\0') {
         miss_channel(exchange);
+    }
+}
+
+static void on_namesake_id(struct exchange *exchange)
+{
+    if (exchange->status.code == DISPATCH_NOT_FOUND) {
+        search_own(exchange, "");
     } else {
-        Raftogram__V1__ListChannelsRequest search = RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__INIT;
-        search.query = place->name;
-        search.limit = NAMESAKES_READ_MAX;
-        exchange_call(exchange, DISPATCH_LIST_CHANNELS, &search.base, on_named);
+        exchange_end(exchange);
     }
 }
 
-static void begin_channel(struct exchange *exchange, struct slack_place *place)
+void slack_find_namesake(struct exchange *exchange, struct slack_place *place, const char *name)
 {
-    slack_place_finish(place);
-    *place = (struct slack_place){0};
-    exchange->owner = place;
-}
-
-static void find_channel(struct exchange *exchange, struct slack_place *place, const char *text)
-{
-    const bool is_id = slack_read_id(bytes_of_text(text), "CGD", place->id);
-    place->has_sign = text[0] == '#';
-    text += place->has_sign;
-    if ((is_id || strlen(text) <= LOOKUP_ID_BYTES_MAX) && bytes_is_utf8(bytes_of_text(text))) {
-        (void)snprintf(place->name, sizeof(place->name), "%s", text);
-    }
-    look_up_id(exchange, is_id ? place->id : place->name);
-}
-
-void slack_find_channel(struct exchange *exchange, struct slack_place *place, const char *text)
-{
-    begin_channel(exchange, place);
-    find_channel(exchange, place, text != NULL ? text : "");
+    exchange_then(exchange, on_namesake_id);
+    slack_find_channel(exchange, place, name);
 }
 
 static void on_direct(struct exchange *exchange)

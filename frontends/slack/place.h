@@ -10,7 +10,6 @@
 /* Zeroed at first. */
 struct slack_place {
     Raftogram__V1__Channel *channel;       /* after slack_find_channel() */
-    bool has_namesakes;                    /* it has failed for an ambiguous name */
     uint64_t sequence;                     /* after slack_find_message() */
     Raftogram__V1__StoredMessage *message; /* as it was stored; NULL: see slack_find_root() */
 
@@ -24,13 +23,16 @@ struct slack_place {
     bool includes_equal;
 };
 
-/* By Slack's id, ours, or a name with or without "#". NOT_FOUND, CHANNEL_NOT_FOUND: also for a
- * name that several have, or that is both a public id and the name of a private channel of the
- * caller. */
+/* By Slack's id, or ours with or without "#". Behind "#", also by the id that it had before it was
+ * made private. NOT_FOUND, CHANNEL_NOT_FOUND. */
 void slack_find_channel(struct exchange *exchange, struct slack_place *place, const char *text);
 /* The same, and for a U id or "@id" it opens the direct channel with that user. A channel that the
  * caller cannot see is found too, with only its id: they may still be allowed to send there. */
 void slack_find_destination(struct exchange *exchange, struct slack_place *place, const char *text);
+/* For a new channel: one with this id, or one with this name that the caller has joined. */
+void slack_find_namesake(struct exchange *exchange, struct slack_place *place, const char *name);
+/* Sets CHANNEL_NOT_FOUND, and says how channels are named. */
+void slack_set_no_channel(struct dispatch_status *status);
 /* Follows lookup_users(), and starts no chain. Unlike our API, Slack's opens no direct channel with
  * a disabled user. False: the exchange's status says why not. */
 bool slack_may_open_direct(struct exchange *exchange);

@@ -30,6 +30,11 @@ void slack_new_message_id(char out[SLACK_MESSAGE_ID_BYTES])
     out[SLACK_MESSAGE_ID_BYTES - 1] = '\0';
 }
 
+bool slack_lacks_attachments(const Raftogram__V1__StoredMessage *message)
+{
+    return bytes_has_prefix(bytes_of_text(message->client_message_id), bytes_of_text("slack-"));
+}
+
 const char *slack_sent_channel_id(struct slack_call *call)
 {
     const struct sending *sending = slack_state(call, &sending_kind);
@@ -42,6 +47,9 @@ static void submit(struct slack_call *call, const char *channel_id, const char *
     const struct slack_send *send = &sending->send;
     char id[SLACK_MESSAGE_ID_BYTES];
     slack_new_message_id(id);
+    if (json_array_size(slack_json(call, "attachments")) > 0) {
+        id[strlen("slack")] = '+'; /* see slack_lacks_attachments() */
+    }
     sending->channel_id = channel_id;
 
     Raftogram__V1__SendMessageRequest request = RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;

@@ -149,6 +149,9 @@ static void on_posted(struct slack_call *call)
     } else if (channel == NULL && call->exchange.status.code == DISPATCH_NOT_FOUND) {
         find_destination(call); /* a name may look like an id */
     } else {
+        if (client_has_reason(&call->exchange.status, "CHANNEL_NOT_FOUND")) {
+            slack_set_no_channel(&call->exchange.status);
+        }
         slack_fail_status(call);
     }
 }
@@ -368,8 +371,26 @@ static void end_update(struct slack_call *call)
     slack_ok(call);
 }
 
+/* Slack keeps the attachments that an update omits, and the blocks if it has no text either. Here
+ * they have become a part of the text. Only the original's id tells that it has no attachments, so
+ * an update that adds the first ones is warned in place of a later one that drops them. */
+static void warn_of_omissions(struct slack_call *call)
+{
+    const Raftogram__V1__StoredMessage *original = slack_target(call)->message;
+    const json_t *attachments = slack_json(call, "attachments");
+    if (original != NULL && slack_lacks_attachments(original) ? json_array_size(attachments) > 0
+                                                              : attachments == NULL) {
+        slack_warn(call, "attachments_not_retained");
+    }
+    if (slack_json(call, "text") == NULL && slack_json(call, "markdown_text") == NULL &&
+        slack_json(call, "blocks") == NULL) {
+        slack_warn(call, "blocks_not_retained");
+    }
+}
+
 static void on_updated(struct slack_call *call)
 {
+    warn_of_omissions(call);
     date_sent(call, end_update);
 }
 

@@ -253,7 +253,7 @@ static void create(struct slack_call *call)
     struct conversation *state = slack_state(call, &kind);
     char *name = unconst(slack_text(call, "name"));
     state->is_member = true;
-    if (call->exchange.status.code == DISPATCH_OK || state->place.has_namesakes) {
+    if (call->exchange.status.code == DISPATCH_OK) {
         slack_fail(call, "name_taken", NULL);
     } else if (call->exchange.status.code != DISPATCH_NOT_FOUND) {
         slack_fail_status(call);
@@ -276,8 +276,14 @@ static void start_create(struct slack_call *call)
         slack_fail(call, error, NULL);
         return;
     }
+    struct conversation *state = slack_state(call, &kind);
+    if (state == NULL) {
+        slack_ok(call);
+        return;
+    }
+    call->next = create;
     call->may_fail = true;
-    find_named(call, slack_text(call, "name"), create);
+    slack_find_namesake(&call->exchange, &state->place, slack_text(call, "name"));
 }
 
 /* ---- join, leave, invite ---- */

@@ -59,7 +59,7 @@ const onOwnChannels = (fields) => async (member) => {
   return { request: (i) => ({ channel: channels[i], ...more }), check: isOk, calls: CALLS };
 };
 
-/** A name that is no id is searched for among all channels. */
+/** A name that is no id must cost no search among all channels. */
 const byUnknownName = async (member) => {
   await largeChannels(member);
   return { request: { channel: '#no such name' }, check: ({ error }) => error === 'channel_not_found', calls: CALLS };

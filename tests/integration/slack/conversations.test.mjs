@@ -223,17 +223,16 @@ test('a thread begins with its root, and outlasts its deletion and its trimming'
   assert.deepEqual(await read({ ts: messages[0].thread_ts }), [['1', '2', '3', '4']]);
 });
 
-test('a channel is found by each of its names, but not by one that two have', async () => {
+test('a channel is found by each form of its id, but not by a name that members can change', async () => {
   const idOf = async (channel) => { const found = await slack('conversations.info', { channel }); return found.channel?.id ?? found.error; };
   await team.call(ann, 'CreateChannel', { channelId: 'dev', name: 'Development Team' });
-  for (const name of [slackId('C', 'dev'), 'dev', '#dev', '#development team']) assert.equal(await idOf(name), slackId('C', 'dev'));
+  for (const name of [slackId('C', 'dev'), 'dev', '#dev']) assert.equal(await idOf(name), slackId('C', 'dev'));
+  assert.equal(await idOf('#development team'), 'channel_not_found');
   assert.equal((await slack('conversations.info', { channel: 'dev' })).channel.name, 'dev');
   await team.call(ann, 'CreateChannel', { channelId: 'CMY' });
   assert.equal(await idOf('CMY'), slackId('C', 'CMY'));
   const create = async () => (await team.call(ann, 'CreatePrivateChannel', { name: 'twin', memberIds: ['app'] })).channel.channelId;
   const first = slackId('G', await create());
-  assert.equal(await idOf('#twin'), first);
-  await create();
   assert.deepEqual([await idOf('#twin'), await idOf(first)], ['channel_not_found', first]);
   assert.equal(await errorOf('conversations.create', { name: 'twin', is_private: true }), 'name_taken');
 });
@@ -359,28 +358,32 @@ test('users are listed and found, and only an admin sees or finds an address', a
   for (const email of ['cy@example.org', 'zed@example.org']) assert.equal(await errorOf('users.lookupByEmail', { email }), 'missing_scope');
 });
 
-test('a public channel does not take the posts for a private one whose name is its id', async () => {
-  const createPrivate = async (name, memberIds) => (await team.call(ann, 'CreatePrivateChannel', { name, memberIds })).channel.channelId;
-  const post = (channel, as) => slack('chat.postMessage', { channel, text: 'secret' }, as);
-  const channelId = await createPrivate('Payroll', ['app']);
-  await createPrivate('payroll of old', ['plain']);
-  assert.equal((await post('#payroll')).channel, slackId('G', channelId));
-  assert.equal((await post('payroll')).error, 'channel_not_found');
-  await team.call(ann, 'CreateChannel', { channelId: 'payroll', name: 'other' });
-  assert.match(JSON.stringify(await post('#payroll')), /channel_not_found.*ambiguous/);
-  assert.deepEqual(textsOf(await slack('conversations.history', { channel: slackId('C', 'payroll') })), []);
-  assert.equal((await post('payroll')).channel, slackId('C', 'payroll'));
-  for (const id of [slackId('G', channelId), channelId]) assert.equal((await post(id)).channel, slackId('G', channelId));
-  assert.equal((await slack('conversations.info', { channel: slackId('C', 'payroll') })).channel.is_private, false);
-  assert.equal((await post('#payroll', 'plain')).channel, slackId('C', 'payroll'));
-  assert.equal(await errorOf('conversations.create', { name: 'payroll' }), 'name_taken');
-  // A bot that cannot see the public channel could still send there.
+test('no member can block or divert the posts to a #name', async () => {
   await team.call(team.root, 'CreateBot', { userId: 'blind', roles: ['sender'] });
   tokens.blind = (await team.call(team.root, 'CreateToken', { name: 'slack', userId: 'blind' })).token;
-  const own = await createPrivate('payroll', ['blind']);
-  assert.equal((await post('#payroll', 'blind')).channel, slackId('G', own));
-  await createPrivate('payroll', ['blind']);
-  assert.match(JSON.stringify(await post('#payroll', 'blind')), /channel_not_found.*ambiguous/);
+  const createPrivate = async (name) => (await team.call(ann, 'CreatePrivateChannel', { name, memberIds: ['app', 'blind'] })).channel.channelId;
+  const post = (channel, as) => slack('chat.postMessage', { channel, text: 'secret' }, as);
+  const assertGoesTo = async (name, id) => {
+    for (const as of ['app', 'blind']) assert.equal((await post(name, as)).channel, id, as);
+  };
+  const older = await createPrivate('older');
+  await team.call(ann, 'CreateChannel', { channelId: 'older' });
+  await team.call(ann, 'CreateChannel', { channelId: 'news' });
+  await createPrivate('news');
+  await team.call(ann, 'CreateChannel', { channelId: 'later', name: 'news' });
+  for (const channelId of [older, 'older']) await team.call(ann, 'UpdateChannel', { channelId, name: 'news' });
+  await team.call(ann, 'UpdateChannel', { channelId: 'news', name: 'renamed' });
+  await assertGoesTo('#news', slackId('C', 'news'));
+
+  const { channelId: moved } = (await team.call(ann, 'MakeChannelPrivate', { channelId: 'later', memberIds: ['app', 'blind'] })).channel;
+  await assertGoesTo('#later', slackId('G', moved));
+  assert.equal((await post('#later', 'plain')).error, 'channel_not_found');
+
+  // If this worked, a later public channel with that id would take its posts.
+  const payroll = await createPrivate('Payroll');
+  assert.match(JSON.stringify(await post('#payroll')), /channel_not_found.*id from conversations.list/);
+  for (const id of [slackId('G', payroll), payroll]) await assertGoesTo(id, slackId('G', payroll));
+  assert.equal(await errorOf('conversations.create', { name: 'payroll' }), 'name_taken');
 });
 
 test('no direct channel is opened with a disabled or erased user', async () => {

@@ -184,6 +184,24 @@ test('an argument that has no effect is named in a warning', async () => {
   assert.equal(await warned('chat.postEphemeral', { user: 'ann', thread_ts: ts }), 'ignored_thread_ts');
 });
 
+test('an update warns where Slack would retain what it omits', async () => {
+  const { channel } = await newChannel();
+  const attachments = [{ text: 'card' }];
+  const warned = async (posted, args) => {
+    const { ts } = await slack('chat.postMessage', { channel, text: 'x', ...posted });
+    const { ok, warning } = await slack('chat.update', { channel, ts, ...args });
+    assert.ok(ok);
+    return warning;
+  };
+  assert.equal(await warned({ attachments }, { text: 'y' }), 'attachments_not_retained');
+  assert.equal(await warned({ attachments, client_msg_id: 'card' }, { text: 'y' }), 'attachments_not_retained');
+  assert.equal(await warned({}, { text: 'y', attachments }), 'attachments_not_retained');
+  assert.equal(await warned({ attachments }, { attachments }), 'blocks_not_retained');
+  assert.equal(await warned({ attachments }, { text: 'y', attachments }), undefined);
+  assert.equal(await warned({ attachments }, { text: 'y', attachments: [] }), undefined);
+  assert.equal(await warned({}, { text: 'y' }), undefined);
+});
+
 test('replies stay in their thread unless they are broadcast', async () => {
   const { channelId, channel } = await newChannel();
   const root = await annSays(channelId, 'root');
