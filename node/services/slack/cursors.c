@@ -30,13 +30,20 @@ static struct cursor *find(const struct bot *bot, uint64_t life, uint64_t lane)
     return cursor_of(ordered_find(&bot->cursors, (struct bytes){key, sizeof(key)}));
 }
 
-/* A repeated event leaves the window, since a program may never acknowledge what it ignores. */
+static bool is_full(const struct cursor *cursor)
+{
+    return cursor->pending_count >= (cursor->bot->pending_count < RELAY_PENDING_MAX
+                                         ? SLACK_UNACKNOWLEDGED_MAX
+                                         : RELAY_WINDOW_MAX);
+}
+
+/* A program may never acknowledge what it ignores. So a repeated event leaves the window, and after
+ * a timeout only the list limits a lane. Interactions keep the window: a socket remembers few. */
 static bool has_capacity(const struct cursor *cursor)
 {
-    const size_t count_max = cursor->bot->pending_count < RELAY_PENDING_MAX
-                                 ? SLACK_UNACKNOWLEDGED_MAX
-                                 : RELAY_WINDOW_MAX;
-    return cursor->fresh_count < RELAY_WINDOW_MAX && cursor->pending_count < count_max;
+    return !is_full(cursor) &&
+           (cursor->fresh_count < RELAY_WINDOW_MAX ||
+            (cursor->lane != SLACK_LANE_INTERACTIONS && cursor->pending[0].timeouts > 0));
 }
 
 static void queue_if_ready(struct cursor *cursor)
@@ -52,7 +59,7 @@ static void queue_if_ready(struct cursor *cursor)
 
 void cursor_note_change(struct cursor *cursor)
 {
-    if (list_is_empty(&cursor->report_link)) {
+    if (list_is_empty(&cursor->report_link) && cursor->parked.count == 0) {
         list_push_back(&cursor->bot->relay->reports.changed, &cursor->report_link);
     }
 }
@@ -149,6 +156,101 @@ void cursors_drop_all(struct bot *bot)
     }
 }
 
+/* ---- full lists ---- */
+
+static void count_expired(struct bot *bot, uint64_t count)
+{
+    bot->expired.count += count;
+    bot->relay->counts.expired += count;
+}
+
+static void count_ignored(struct bot *bot, uint64_t count)
+{
+    bot->ignored.count += count;
+    bot->relay->counts.ignored += count;
+}
+
+static void remove_oldest(struct cursor *cursor, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        cursor->fresh_count -= cursor->pending[i].attempts == 1;
+    }
+    cursor->pending_count -= count;
+    cursor->bot->pending_count -= count;
+    if (count > 0) {
+        memmove(cursor->pending, cursor->pending + count,
+                cursor->pending_count * sizeof(*cursor->pending));
+        cursor_note_change(cursor);
+    }
+}
+
+static void end_parking(struct cursor *cursor)
+{
+    cursor->parked.count = 0;
+    cursor_note_change(cursor);
+}
+
+/* The stored position stays where it is, so it still covers this event. */
+static void park(struct cursor *cursor, uint64_t sequence)
+{
+    struct parked *parked = &cursor->parked;
+    if (parked->count++ == 0) {
+        parked->after = sequence - 1;
+        list_remove(&cursor->report_link);
+    }
+    parked->last = sequence;
+    parked->last_ms = cursor->bot->relay->now_ms;
+}
+
+/* The bot had only stalled, or is gone. So all is read again, from the first parked event. */
+static void rewind_parked(struct cursor *cursor)
+{
+    remove_oldest(cursor, cursor->pending_count);
+    cursor->after = cursor->parked.after;
+    cursor->has_begun = false;
+    cursor->is_at_end = false;
+    end_parking(cursor);
+}
+
+/* Otherwise anybody could hold up a channel, with events that the bot ignores. Only its
+ * acknowledgement of a later event shows that it does, so the others are parked. */
+static void make_space(struct cursor *cursor)
+{
+    struct bot *bot = cursor->bot;
+    if (cursor->parked.count > 0 && bot->relay->now_ms > cursor->parked.last_ms + SLACK_EVENT_MS) {
+        count_expired(bot, cursor->parked.count);
+        end_parking(cursor);
+    }
+    if (!is_full(cursor) || cursor->lane == SLACK_LANE_INTERACTIONS) {
+        return;
+    }
+    size_t count = 0;
+    for (; count < cursor->pending_count && cursor->pending[count].timeouts >= RELAY_TIMEOUTS_MAX;
+         count++) {
+        if (cursor->pending[count].sequence < cursor->acked) {
+            count_ignored(bot, 1);
+        } else {
+            park(cursor, cursor->pending[count].sequence);
+        }
+    }
+    remove_oldest(cursor, count);
+}
+
+static void settle_parked(struct cursor *cursor, uint64_t acked)
+{
+    const struct parked *parked = &cursor->parked;
+    if (parked->count == 0 || acked <= parked->after || acked > cursor->after) {
+        return;
+    }
+    if (acked <= parked->last) {
+        rewind_parked(cursor);
+        queue_if_ready(cursor);
+    } else {
+        count_ignored(cursor->bot, parked->count);
+        end_parking(cursor);
+    }
+}
+
 /* A cursor stays until this node has applied its position, from which its successor begins. */
 void cursors_tick(struct bot *bot)
 {
@@ -156,7 +258,8 @@ void cursors_tick(struct bot *bot)
     for (struct cursor *cursor = cursor_of(ordered_first(&bot->cursors)); cursor != NULL;
          cursor = next) {
         next = cursor_of(ordered_next(&cursor->node));
-        if (cursor->is_at_end && cursor->pending_count == 0 &&
+        make_space(cursor);
+        if (cursor->is_at_end && cursor->pending_count == 0 && cursor->parked.count == 0 &&
             list_is_empty(&cursor->report_link) && cursor->report <= bot->relay->reports.settled) {
             destroy(cursor);
         } else {
@@ -180,12 +283,14 @@ static void remove_pending(struct cursor *cursor, size_t index)
 /* Nothing up to this sequence is an event any more. */
 static void pass(struct cursor *cursor, uint64_t sequence)
 {
-    if (cursor->pending_count > 0 && cursor->pending[0].sequence <= sequence) {
-        for (size_t i = cursor->pending_count; i-- > 0;) {
-            if (cursor->pending[i].sequence <= sequence) {
-                remove_pending(cursor, i);
-            }
-        }
+    size_t count = 0;
+    while (count < cursor->pending_count && cursor->pending[count].sequence <= sequence) {
+        count++;
+    }
+    remove_oldest(cursor, count);
+    cursor->parked.after = MAX(cursor->parked.after, sequence);
+    if (cursor->parked.count > 0 && sequence >= cursor->parked.last) {
+        end_parking(cursor);
     }
     if (sequence > cursor->after) {
         cursor->after = sequence;
@@ -197,7 +302,11 @@ void cursors_acknowledge(struct slack_stream *stream, const struct slack_event_k
 {
     struct cursor *cursor =
         key->lane < SLACK_LANES ? find(stream->bot, key->life, key->lane) : NULL;
-    for (size_t i = 0; cursor != NULL && i < cursor->pending_count; i++) {
+    if (cursor == NULL) {
+        return;
+    }
+    settle_parked(cursor, key->sequence);
+    for (size_t i = 0; i < cursor->pending_count; i++) {
         const struct pending *pending = &cursor->pending[i];
         if (pending->sequence != key->sequence) {
             continue;
@@ -207,6 +316,7 @@ void cursors_acknowledge(struct slack_stream *stream, const struct slack_event_k
             stream->acked_ns = stream->relay->now_ns;
         }
         stream->relay->counts.acknowledged++;
+        cursor->acked = MAX(cursor->acked, key->sequence);
         remove_pending(cursor, i);
         queue_if_ready(cursor);
         return;
@@ -216,9 +326,13 @@ void cursors_acknowledge(struct slack_stream *stream, const struct slack_event_k
 void cursors_take_back(struct slack_stream *stream)
 {
     BOT_EACH_CURSOR (stream->bot, cursor) {
+        if (cursor->parked.count > 0) {
+            rewind_parked(cursor);
+        }
         for (size_t i = 0; i < cursor->pending_count; i++) {
             if (cursor->pending[i].stream == stream) {
                 cursor->pending[i].stream = NULL;
+                cursor->pending[i].timeouts = 0;
                 cursor->pending[i].due_ns = cursor->due_ns = 0;
             }
         }
@@ -234,16 +348,11 @@ static void note_sent(struct cursor *cursor, struct pending *pending, struct sla
     relay->counts.sent++;
     relay->counts.repeated += pending->attempts > 0;
     pending->due_ns = relay->now_ns + (RELAY_RETRY_NS << MIN(pending->attempts, doublings_max));
+    pending->timeouts += pending->stream != NULL;
     pending->stream = stream;
     pending->serial = ++stream->serial;
     cursor->fresh_count -= pending->attempts == 1;
     pending->attempts++;
-}
-
-static void count_expired(struct bot *bot, uint64_t count)
-{
-    bot->expired_count += count;
-    bot->relay->counts.expired += count;
 }
 
 /* ---- where a lane begins ---- */

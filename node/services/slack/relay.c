@@ -48,21 +48,36 @@ static struct bot *find_or_add_bot(struct relay *relay, const char *id)
     return bot;
 }
 
-static void log_expired(struct bot *bot, bool is_last)
+static uint64_t take_dropped(struct dropped *dropped, uint64_t now_ns, bool is_last)
 {
+    const uint64_t count = dropped->count;
     uint64_t suppressed;
-    if (bot->expired_count > 0 &&
-        (is_last || log_limit_passes(&bot->expiry_log, bot->relay->now_ns, "", &suppressed))) {
+    if (count == 0 || !(is_last || log_limit_passes(&dropped->log, now_ns, "", &suppressed))) {
+        return 0;
+    }
+    dropped->count = 0;
+    return count;
+}
+
+static void log_dropped(struct bot *bot, bool is_last)
+{
+    const uint64_t expired = take_dropped(&bot->expired, bot->relay->now_ns, is_last);
+    const uint64_t ignored = take_dropped(&bot->ignored, bot->relay->now_ns, is_last);
+    if (expired > 0) {
         log_warn("slack", "a bot has not acknowledged events in time; they are dropped",
                  LOG_STR("event", "slack_events_expired"), LOG_STR("bot", bot->id),
-                 LOG_U64("count", bot->expired_count));
-        bot->expired_count = 0;
+                 LOG_U64("count", expired));
+    }
+    if (ignored > 0) {
+        log_warn("slack", "a bot ignores too many events; they are no longer repeated",
+                 LOG_STR("event", "slack_events_ignored"), LOG_STR("bot", bot->id),
+                 LOG_U64("count", ignored));
     }
 }
 
 static void destroy_bot(struct bot *bot)
 {
-    log_expired(bot, true);
+    log_dropped(bot, true);
     lease_end(bot);
     list_remove(&bot->busy_link);
     ordered_remove(&bot->relay->bots, &bot->node);
@@ -193,7 +208,7 @@ static void tick(struct relay *relay)
         lease_follow(bot, false);
         cursors_tick(bot);
         survey_begin(bot);
-        log_expired(bot, false);
+        log_dropped(bot, false);
     }
     relay->tick_ns = relay->now_ns + TICK_NS;
 }
@@ -333,6 +348,7 @@ struct slack_metrics {
     uint64_t repeated;
     uint64_t acknowledged;
     uint64_t expired;
+    uint64_t ignored;
 };
 
 #define ROW(type, field, name, help) METRIC_ROW_AS(type, slack_metrics, field, name, NULL, help)
@@ -347,6 +363,9 @@ static const struct metric rows[] = {
         "Those that a bot has acknowledged."),
     ROW(METRIC_COUNTER, expired, "slack_events_expired_total",
         "Those that were dropped after a day, or after 5 minutes for commands and presses."),
+    ROW(METRIC_COUNTER, ignored, "slack_events_ignored_total",
+        "Those that were dropped after three repeats, since their bot acknowledged only later "
+        "ones."),
 };
 
 static void read_metrics(void *context, void *out)
@@ -357,7 +376,8 @@ static void read_metrics(void *context, void *out)
                                                           .sent = counts->sent,
                                                           .repeated = counts->repeated,
                                                           .acknowledged = counts->acknowledged,
-                                                          .expired = counts->expired};
+                                                          .expired = counts->expired,
+                                                          .ignored = counts->ignored};
 }
 
 /* ---- life ---- */

@@ -19,6 +19,7 @@
 #define RELAY_PENDING_MAX 65536 /* of one bot; then each cursor has only its window */
 #define RELAY_ACKS_MAX 4096     /* that wait for the thread, from one socket */
 #define RELAY_RETRY_NS (5 * NS_PER_S) /* until the first repeat */
+#define RELAY_TIMEOUTS_MAX 3          /* as Slack's retries; then an event may leave a full list */
 
 /* An event that was sent and is not acknowledged. */
 struct pending {
@@ -27,6 +28,16 @@ struct pending {
     struct slack_stream *stream; /* that has got it; NULL: that one is gone */
     uint64_t serial;             /* its number in that stream */
     uint32_t attempts;
+    uint32_t timeouts; /* repeats in a row while the stream that had got it was open */
+};
+
+/* Events that have left a full list while it is unknown whether the bot ignores them or has
+ * stalled. None in this range is acknowledged, and the position is not stored meanwhile. */
+struct parked {
+    uint64_t count; /* 0: there are none */
+    uint64_t after;
+    uint64_t last;
+    uint64_t last_ms; /* when that one was parked */
 };
 
 /* One lane of one channel for one bot, while there is something to send, await or store. */
@@ -44,11 +55,19 @@ struct cursor {
     size_t pending_capacity;
     size_t fresh_count; /* those that have not been repeated */
     uint64_t due_ns;    /* no later than any of theirs */
+    uint64_t acked;     /* the highest sequence that was acknowledged */
+    struct parked parked;
     bool is_at_end;
     bool has_begun;
     struct list ready_link;
     struct list report_link; /* while its position differs from the last reported one */
     uint64_t report;         /* the number of the command with that one */
+};
+
+/* Events that were given up for one reason. */
+struct dropped {
+    uint64_t count; /* since the last line in the log */
+    struct log_limit log;
 };
 
 enum survey_stage { SURVEY_NONE, SURVEY_PUBLIC, SURVEY_PRIVATE, SURVEY_INBOX };
@@ -94,8 +113,8 @@ struct bot {
     struct list ready[SLACK_LANES];
     enum slack_lane lane; /* that was served last */
     struct list busy_link;
-    uint64_t expired_count; /* since the last line in the log */
-    struct log_limit expiry_log;
+    struct dropped expired;
+    struct dropped ignored;
 };
 
 struct slack_stream {
@@ -129,6 +148,7 @@ struct relay_counts {
     atomic_uint_fast64_t repeated;
     atomic_uint_fast64_t acknowledged;
     atomic_uint_fast64_t expired;
+    atomic_uint_fast64_t ignored;
 };
 
 enum report_state { REPORT_NONE, REPORT_SUBMITTED, REPORT_ENDED };
@@ -245,7 +265,8 @@ bool cursors_serve(struct bot *bot);
 void cursors_acknowledge(struct slack_stream *stream, const struct slack_event_key *key);
 /* Makes what the stream has not acknowledged due. */
 void cursors_take_back(struct slack_stream *stream);
-/* Starts the repeats that are due, and frees the cursors that are done. */
+/* Starts the repeats that are due, makes space in full lists, and frees the cursors that are done.
+ */
 void cursors_tick(struct bot *bot);
 void cursors_drop_all(struct bot *bot);
 /* Has the position stored with the next round. */
