@@ -91,6 +91,7 @@ static void take_entries(struct mcp_call *call)
             mcp_put(call, item, "editorId", json_string(call->transcript.editor_id));
         }
     }
+    call->exchange.holds_pages |= call->exchange.kept != NULL;
     if (state == TRANSCRIPT_END) {
         call->then(call);
     } else if (state != TRANSCRIPT_READING) {

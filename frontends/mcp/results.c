@@ -159,6 +159,7 @@ void mcp_put_text(struct mcp_call *call, json_t *item, struct bytes text, size_t
     }
     mcp_put(call, item, "text", json_stringn_nocheck((const char *)data, at));
     mcp_charge(call, ITEM_BYTES + at);
+    call->exchange.holds_pages = true;
 }
 
 /* Each text has the same share, so that nobody's displaces another's. The share shrinks while the

@@ -19,6 +19,7 @@ static void on_page(struct mcp_call *call)
     if (page->n_items > 0) {
         call->has_more |= call->exchange.kept != NULL || page->n_items > call->limit;
         (void)exchange_keep(&call->exchange);
+        call->exchange.holds_pages = true;
     }
     if (page->next_page_token[0] == '\0') {
         end_with_oldest(call);

@@ -363,6 +363,19 @@ test("one caller's waits do not keep the memory of their large requests", async 
   for (const { json } of await Promise.all(pending)) assert.deepEqual(textsOf(json.result.structuredContent), ['served']);
 });
 
+test('reads that hold a page do not wait for each other', async () => {
+  const channelId = await newChannel();
+  const text = 'x'.repeat(120_000);
+  for (let i = 0; i < 8; i++) await say(channelId, text, { kind: 'EDIT', targetSequence: await say(channelId, text) });
+  const read = () => outcomeOf(tool('read_messages', { channelId, afterSequence: 0 }));
+  const outcomes = await Promise.all(Array.from({ length: 40 }, read));
+  const { text: metrics } = await exchange(node, '/metrics', { headers: team.operator });
+  const refusals = Number(/calls_total\{method="[\w.]*ReadRelated",code="RESOURCE_EXHAUSTED"\} (\d+)/.exec(metrics)?.[1]);
+  assert.ok(refusals > 0 && refusals <= outcomes.length, `${refusals} refusals: a call must not repeat its read of the edits`);
+  assert.deepEqual(outcomes.filter((outcome) => !['OK', 'RESOURCE_EXHAUSTED OVERLOADED'].includes(outcome)), []);
+  assert.equal(await read(), 'OK');
+});
+
 test('a wait ends when its client leaves, and with its cursor when the node stops', async () => {
   const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'tools/call', params: { name: 'wait_for_messages', arguments: { channelId: 'a', timeoutMs: 50000 } } });
   const socket = connect(Number(other.http.split(':')[1]), '127.0.0.1');
