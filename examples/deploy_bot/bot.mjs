@@ -24,7 +24,7 @@ async function request(command) {
     text: `${command.userId} wants to deploy \`${service}\`. Somebody else must approve.`,
     buttons: [{ actionId: 'approve', label: 'Approve', value, style: 'PRIMARY' }, { actionId: 'reject', label: 'Reject', value, style: 'DANGER' }],
   }).catch((error) => {
-    if (!['CHANNEL_NOT_FOUND', 'CHANNEL_RESTRICTED', 'FORBIDDEN'].includes(error.reason)) throw error;
+    if (!['CHANNEL_ARCHIVED', 'CHANNEL_MOVED', 'CHANNEL_NOT_FOUND', 'CHANNEL_RESTRICTED', 'FORBIDDEN'].includes(error.reason)) throw error;
     return command.answer('I cannot post here. Add me to the channel, and try again.');
   });
 }

@@ -5,7 +5,14 @@ import sys
 
 import raftogram
 
-UNANSWERABLE = {"CHANNEL_ARCHIVED", "CHANNEL_NOT_FOUND", "FORBIDDEN", "TARGET_NOT_FOUND"}
+UNANSWERABLE = {
+    "CHANNEL_ARCHIVED",
+    "CHANNEL_MOVED",
+    "CHANNEL_NOT_FOUND",
+    "CHANNEL_RESTRICTED",
+    "FORBIDDEN",
+    "TARGET_NOT_FOUND",
+}
 
 with raftogram.Client(os.environ.get("RAFTOGRAM_ADDR", "127.0.0.1:9000")) as client:
     for message in client.consume(name="greeter", on_gap=print):
