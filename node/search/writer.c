@@ -3,19 +3,22 @@
 
 #include "base/checksum.h"
 #include "base/errors.h"
+#include "base/prefetch.h"
 #include "search/database.h"
 #include "search/forms.h"
 #include "search/words.h"
 
+#include <stdalign.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define SCRATCH_KEPT_BYTES (1u << 20)
 #define CACHED_WORDS 32768
+#define PREFETCHED_WORDS 32
 
 /* A spelled word, followed by the terms of its stems. Longer ones are stemmed each time. */
 struct cached_word {
-    uint8_t word_size;
+    alignas(32) uint8_t word_size; /* so that none spans two cache lines */
     uint8_t terms_size;
     uint8_t data[30];
 };
@@ -129,10 +132,9 @@ static void append_stem(void *terms, const struct stem *stem)
 }
 
 /* Appends the terms of a spelled word's stems to `scratch`. Errors: ERR_NOMEM. */
-static int append_stems(struct writer *writer, struct bytes word)
+static int append_stems(struct writer *writer, struct bytes word, struct cached_word *cached)
 {
     struct buf *terms = &writer->scratch;
-    struct cached_word *cached = &writer->cache[checksum64(word.data, word.size) % CACHED_WORDS];
     if (bytes_equal(word, (struct bytes){cached->data, cached->word_size})) {
         buf_append(terms, cached->data + word.size, cached->terms_size);
         return 0;
@@ -151,31 +153,50 @@ static int append_stems(struct writer *writer, struct bytes word)
     return rc;
 }
 
+/* Most slots are not in the CPU's cache, so those of several words are fetched together. */
+static int list_stems(struct writer *writer, struct bytes spelled)
+{
+    struct bytes words[PREFETCHED_WORDS];
+    struct cached_word *slots[PREFETCHED_WORDS];
+    size_t count = PREFETCHED_WORDS;
+    int rc = 0;
+    while (rc == 0 && count == PREFETCHED_WORDS) {
+        for (count = 0; count < PREFETCHED_WORDS && words_next(&spelled, &words[count]); count++) {
+            uint64_t hash = checksum64(words[count].data, words[count].size);
+            slots[count] = &writer->cache[hash % CACHED_WORDS];
+            prefetch(slots[count]);
+        }
+        for (size_t i = 0; i < count && rc == 0; i++) {
+            rc = append_stems(writer, words[i], slots[i]);
+        }
+    }
+    return rc;
+}
+
 /* Fills `folded`, and `scratch` with the terms of the words. Errors: ERR_NOMEM. */
 static int list_terms(struct writer *writer, const struct content *content)
 {
     bool is_spelled = words_fold_content(content, &writer->folded);
-    struct bytes words = buf_bytes(&writer->folded);
+    if (buf_failed(&writer->folded)) {
+        return ERR_NOMEM;
+    }
     struct bytes word;
     struct bytes term;
-    int rc = buf_failed(&writer->folded) ? ERR_NOMEM : 0;
     buf_reset(&writer->scratch);
-    while (rc == 0 && words_next(&words, &word)) {
-        rc = writer->forms != NULL && is_spelled ? append_stems(writer, word) : 0;
+    for (struct bytes words = buf_bytes(&writer->folded); words_next(&words, &word);) {
         while (words_next_term(&word, &term)) {
             buf_append(&writer->scratch, term.data, term.size);
             buf_append_byte(&writer->scratch, ' ');
         }
     }
-    if (rc != 0 || writer->forms == NULL || is_spelled) {
-        return rc;
+    if (writer->forms == NULL) {
+        return 0;
     }
-    words_spell_content(content, &writer->spelled);
-    rc = buf_failed(&writer->spelled) ? ERR_NOMEM : 0;
-    for (words = buf_bytes(&writer->spelled); rc == 0 && words_next(&words, &word);) {
-        rc = append_stems(writer, word);
+    if (!is_spelled) {
+        words_spell_content(content, &writer->spelled);
     }
-    return rc;
+    const struct buf *spelled = is_spelled ? &writer->folded : &writer->spelled;
+    return buf_failed(spelled) ? ERR_NOMEM : list_stems(writer, buf_bytes(spelled));
 }
 
 static int add_document(struct writer *writer, struct document document)
@@ -395,10 +416,11 @@ static int load(struct writer *writer, const struct writer_options *options)
 
 int writer_open(const struct writer_options *options, struct writer **out)
 {
-    struct writer *writer = calloc(1, sizeof(*writer));
+    struct writer *writer = aligned_alloc(alignof(struct writer), sizeof(*writer));
     if (writer == NULL) {
         return ERR_NOMEM;
     }
+    memset(writer, 0, sizeof(*writer));
     writer->shard_documents = options->shard_documents;
     int rc = options->languages.size > 0 ? forms_create(options->languages, &writer->forms) : 0;
     rc = rc == 0 ? database_open_writer(options->dir, &writer->database) : rc;
