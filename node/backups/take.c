@@ -25,7 +25,8 @@ struct take {
 static int fail_overtaken(struct take *take)
 {
     return errand_fail(&take->backups->errand, ERR_BUSY,
-                       "%s%s: another process has stored a later backup meanwhile",
+                       "%s%s: another process has stored a later backup meanwhile, or the "
+                       "listing omits new objects",
                        take->backups->destination->shown, take->backups->cluster);
 }
 

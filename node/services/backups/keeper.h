@@ -16,7 +16,8 @@ struct keeper {
     struct lease lease;
     uint64_t poll_ns; /* between two polls */
     uint64_t polled_ns;
-    bool is_short_of_space; /* keeper_reserve() has refused */
+    unsigned overtaken_count; /* runs in a row that have met another process, or seemed to */
+    bool is_short_of_space;   /* keeper_reserve() has refused */
     /* Empty if all is well. A good poll clears the first, and any node's success the second. */
     char poll_error[BACKUPS_PROBLEM_BYTES];
     char run_error[BACKUPS_PROBLEM_BYTES];

@@ -115,7 +115,12 @@ static int begin(struct run *run, struct keeper *keeper)
 static enum run_result end(struct run *run, int rc)
 {
     enum run_result result = rc == 0 ? RUN_DONE : RUN_FAILED;
-    if (rc != 0 && !run->has_failed && (run->is_interrupted || rc == ERR_BUSY)) {
+    /* A destination whose listing omits new objects looks like another process, at every run. */
+    enum { OVERTAKEN_MAX = 3 };
+    unsigned *overtaken_count = &run->keeper->overtaken_count;
+    *overtaken_count = rc == 0 ? 0 : *overtaken_count + (rc == ERR_BUSY);
+    const bool may_pass = rc == ERR_BUSY && *overtaken_count < OVERTAKEN_MAX;
+    if (rc != 0 && !run->has_failed && (run->is_interrupted || may_pass)) {
         result = RUN_INTERRUPTED;
     } else if (rc != 0 && !run->has_failed) {
         keeper_fail_run(run->keeper, backups_error(run->backups));

@@ -37,6 +37,18 @@ test('a full bucket stays an error, although it can be read', async (t) => {
   assert.equal((await statusOf(cluster, node)).error, '');
 });
 
+test('a bucket whose listing omits new objects is an error, and no reason to try forever', async (t) => {
+  const { store, cluster, node } = await create(t, '1h');
+  const listed = [...store.objects.keys()];
+  store.objects.keys = () => listed.filter((key) => store.objects.has(key)).values();
+  await say(cluster, 'never listed');
+  await assert.rejects(take(cluster, node), /listing omits new objects/);
+  assert.match((await statusOf(cluster, node)).error, /listing omits new objects/);
+  delete store.objects.keys;
+  await take(cluster, node);
+  assert.equal((await statusOf(cluster, node)).error, '');
+});
+
 test('a new key needs no restart, and -check-config tries the key', async (t) => {
   const { store, cluster, node } = await create(t, '1h');
   store.renewCredentials();
