@@ -29,8 +29,7 @@ NAMED = {
 ENCODING = ["encoding?: string"]
 EXTENSIONS = {
     "ProposeRequest": ["op?: 'SET' | 'DELETE'", "key?: string", "value?: string"],
-    "ReadHistoryRequest": ENCODING, "ReadRelatedRequest": ENCODING, "ReadRepliesRequest": ENCODING,
-    "SearchMessagesRequest": ENCODING, "SendMessageRequest": ["text?: string"],
+    "ReadHistoryRequest": ENCODING, "SendMessageRequest": ["text?: string"],
 }
 
 
