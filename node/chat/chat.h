@@ -19,16 +19,18 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define CHAT_GENERATION_BYTES (1u << 20) /* when the active overlay is due for a flush: */
-#define CHAT_GENERATION_ENTRIES 8192     /*   bytes, entries, */
+#define CHAT_GENERATION_BYTES (512u << 10) /* when the active overlay is due for a flush: */
+#define CHAT_GENERATION_ENTRIES 8192       /*   bytes, entries, */
 #define CHAT_GENERATION_AGE_NS (UINT64_C(1000000000)) /* or age */
 /* A commit rewrites a page or two for each channel. So a generation that still grows waits one more
  * CHAT_GENERATION_AGE_NS for every so many channels in it, unless it reaches a _MAX below. */
 #define CHAT_GENERATION_CHANNELS 256
 #define CHAT_GENERATION_AGES_MAX 30
-/* Under load a larger generation costs less for each message: two by size begin so far apart,
- * unless there is so much to write. */
-#define CHAT_GENERATION_REST_NS (UINT64_C(500000000))
+/* Under load a larger generation costs less for each message, but the log's syncs wait for all of
+ * it. Two that are due by size begin between _MIN and _MAX apart, unless there is so much to write.
+ */
+#define CHAT_GENERATION_REST_NS_MIN (UINT64_C(25000000))
+#define CHAT_GENERATION_REST_NS_MAX (UINT64_C(75000000))
 #define CHAT_GENERATION_BYTES_MAX (8u << 20)
 #define CHAT_GENERATION_ENTRIES_MAX 65536
 /* Beside other commands, chunks of files are flushed in small commits: log commits would wait

@@ -1,6 +1,7 @@
 /* The store thread's part: freezes a generation, writes it in one transaction, drops it. */
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/random.h"
 #include "chat/chat_internal.h"
 
 #include <stdlib.h>
@@ -174,6 +175,16 @@ static void freeze_at_batch_boundary(struct chat *chat, struct generation *spare
     }
 }
 
+/* All nodes apply the same entries, so they would flush at the same time, and no majority would
+ * have an idle disk. Their clocks differ, which makes them a seed. */
+static uint64_t choose_rest_ns(uint64_t now_ns)
+{
+    struct random random;
+    random_seed(&random, now_ns);
+    return CHAT_GENERATION_REST_NS_MIN +
+           random_below(&random, CHAT_GENERATION_REST_NS_MAX - CHAT_GENERATION_REST_NS_MIN);
+}
+
 /* Sets *has_frozen if there is a generation to write. Errors: ERR_NOMEM. */
 static int make_frozen(struct chat *chat, enum chat_flush_reason reason, uint64_t now_ns,
                        bool *has_frozen)
@@ -189,7 +200,7 @@ static int make_frozen(struct chat *chat, enum chat_flush_reason reason, uint64_
         is_due = chat->overlay.frozen != NULL || chat->overlay.active->entry_count > 0;
     }
     if (is_due && chat->overlay.frozen == NULL) {
-        chat->rest_until_ns = now_ns + CHAT_GENERATION_REST_NS;
+        chat->rest_until_ns = now_ns + choose_rest_ns(now_ns);
         freeze_at_batch_boundary(chat, spare);
         spare = NULL;
     }

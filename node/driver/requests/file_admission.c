@@ -4,6 +4,8 @@
 #include "chat/files/file.h"
 #include "driver/node_internal.h"
 
+#define LIGHT_USAGE_BYTES (1u << 20)
+
 /* Returns the limit that leaves room for `bytes`, which fit into `limit`. 0 has another meaning. */
 static uint64_t leave_room(uint64_t limit, uint64_t bytes)
 {
@@ -51,7 +53,7 @@ enum node_outcome node_admit_file(struct node *node, struct node_request *reques
     struct chat_stats stats;
     chat_get_stats(node->chat, &stats);
     /* An uploader does not wait for what others have put into the overlay. */
-    bool is_light = request->usage_bytes != 0 && request->usage_bytes < CHAT_GENERATION_BYTES;
+    bool is_light = request->usage_bytes != 0 && request->usage_bytes < LIGHT_USAGE_BYTES;
     bool is_short = !is_light && stats.overlay_bytes > CHAT_OVERLAY_BYTES_MAX / 2;
     if (command.payload.size > 0 && (file_cost > NODE_PENDING_BYTES_MAX / 2 || is_short)) {
         return NODE_OVERLOADED;

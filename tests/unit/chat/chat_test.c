@@ -588,7 +588,7 @@ static void apply_many(struct fixture *f, size_t count)
 
 static void test_a_generation_soon_after_another_waits_until_it_is_large(void **state)
 {
-    const uint64_t rest_ns = CHAT_GENERATION_REST_NS;
+    const uint64_t rest_ns = CHAT_GENERATION_REST_NS_MAX;
     struct fixture f;
     fixture_open(&f);
     apply_many(&f, CHAT_GENERATION_ENTRIES);
@@ -598,12 +598,38 @@ static void test_a_generation_soon_after_another_waits_until_it_is_large(void **
     chat_set_flush_wanted(f.chat, count_call, &calls);
     apply_many(&f, CHAT_GENERATION_ENTRIES);
     assert_int_equal(calls, 1);
-    assert_int_equal(chat_flush_deadline_ns(f.chat, 6), 5 + rest_ns);
+    assert_in_range(chat_flush_deadline_ns(f.chat, 6), 5 + CHAT_GENERATION_REST_NS_MIN, 5 + rest_ns);
     assert_int_equal(chat_flush_deadline_ns(f.chat, 7 + rest_ns), 7 + rest_ns);
     apply_many(&f, CHAT_GENERATION_ENTRIES_MAX - CHAT_GENERATION_ENTRIES);
     assert_int_equal(calls, 2);
     assert_int_equal(chat_flush_deadline_ns(f.chat, 8), 8);
     fixture_close(&f);
+}
+
+/* How long a node rests after a flush at `now_ns` of its own clock. */
+static uint64_t rest_after_flush_ns(uint64_t now_ns)
+{
+    struct fixture f;
+    fixture_open(&f);
+    apply_many(&f, CHAT_GENERATION_ENTRIES);
+    assert_int_equal(chat_flush(f.chat, CHAT_FLUSH_IF_DUE, now_ns), 0);
+    apply_many(&f, CHAT_GENERATION_ENTRIES);
+    uint64_t rest_ns = chat_flush_deadline_ns(f.chat, now_ns) - now_ns;
+    fixture_close(&f);
+    return rest_ns;
+}
+
+static void test_nodes_with_the_same_entries_flush_at_different_times(void **state)
+{
+    uint64_t shortest_ns = UINT64_MAX;
+    uint64_t longest_ns = 0;
+    for (uint64_t now_ns = 1; now_ns <= 8; now_ns++) {
+        uint64_t rest_ns = rest_after_flush_ns(now_ns);
+        shortest_ns = rest_ns < shortest_ns ? rest_ns : shortest_ns;
+        longest_ns = rest_ns > longest_ns ? rest_ns : longest_ns;
+    }
+    assert_true(longest_ns - shortest_ns >
+                (CHAT_GENERATION_REST_NS_MAX - CHAT_GENERATION_REST_NS_MIN) / 2);
 }
 
 static void test_generation_is_due_by_age(void **state)
@@ -922,6 +948,7 @@ int main(void)
         cmocka_unit_test(test_no_space_keeps_the_generation_for_the_next_flush),
         cmocka_unit_test(test_overlay_at_its_bound_is_full_until_a_flush),
         cmocka_unit_test(test_generation_is_due_by_entries_and_told_once),
+        cmocka_unit_test(test_nodes_with_the_same_entries_flush_at_different_times),
         cmocka_unit_test(test_generation_is_due_by_age),
         cmocka_unit_test(test_a_generation_of_many_channels_waits_while_it_grows),
         cmocka_unit_test(test_tiny_messages_in_many_channels_do_not_fill_the_overlay),
