@@ -131,10 +131,19 @@ bool node_has_majority_room(struct node *node)
     return !is_full;
 }
 
+/* Large commits use up a segment's room sooner than a job makes the next one, and
+ * node_hasten_spare() would stall them. So while they last, the job works one segment ahead. */
+static bool wants_spare(const struct node *node)
+{
+    bool is_heavy = node->now_ns < node->saves.heavy_until_ns && node->options.submit_job != NULL &&
+                    !node->space.is_tight;
+    return wal_lacks_spare(node->wal) || is_heavy;
+}
+
 void node_order_spare(struct node *node)
 {
-    if (!wal_lacks_spare(node->wal) || node->log_room.is_spare_ordered ||
-        node->log_room.has_next_spare || node->now_ns < node->core.maintain_ns) {
+    if (!wants_spare(node) || node->log_room.is_spare_ordered || node->log_room.has_next_spare ||
+        node->now_ns < node->core.maintain_ns) {
         return;
     }
     struct node_job *job = NULL;

@@ -171,6 +171,54 @@ static void test_under_load_no_turn_waits_for_the_disk(void **state)
     net_destroy(net);
 }
 
+static struct node_job *spare_job; /* the one that was ordered last, until it runs */
+
+static void take_job(void *context, struct node_job *job)
+{
+    assert_int_equal(job->kind, NODE_JOB_SPARE);
+    assert_null(spare_job);
+    spare_job = job;
+}
+
+static void run_spare_job(struct net *net, struct node *node)
+{
+    assert_non_null(spare_job);
+    struct node_job *job = spare_job;
+    spare_job = NULL;
+    job->rc = wal_make_spare(&job->spare);
+    node_post_job(node, job);
+    net_run(net, NS_PER_MS);
+}
+
+static void test_under_load_the_log_has_a_spare_as_soon_as_it_begins_a_segment(void **state)
+{
+    static const uint8_t value[256 << 10];
+    struct net *net = create();
+    int leader = net_await_leader(net);
+    struct net_node *node = &net->nodes[leader];
+    net_run(net, 200 * NS_PER_MS);
+    node->node->options.submit_job = take_job;
+    struct net_call calls[CALLS];
+    write_some(net, leader, calls);
+    net_run(net, 60 * NS_PER_MS);
+    for (int i = 0; i < CALLS; i++) {
+        net_finish_call(&calls[i]);
+    }
+    assert_null(spare_job); /* small commits need no second one */
+    for (size_t bytes = 0; bytes < 3 * NET_SEGMENT_BYTES; bytes += sizeof(value)) {
+        struct net_call call;
+        net_call_bytes(net, leader, &call, (struct bytes){value, sizeof(value)});
+        net_run(net, 60 * NS_PER_MS);
+        assert_int_equal(call.request.outcome, NODE_OK);
+        net_finish_call(&call);
+        assert_false(wal_lacks_spare(node->wal));
+        if (spare_job != NULL) {
+            run_spare_job(net, node->node);
+        }
+    }
+    net_destroy(net);
+}
+
 static void test_a_cut_that_waited_for_a_follower_is_made_without_further_writes(void **state)
 {
     static const uint8_t value[256 << 10];
@@ -206,6 +254,7 @@ int main(void)
         cmocka_unit_test(test_a_follower_acknowledges_nothing_that_is_still_being_written),
         cmocka_unit_test(test_a_leader_whose_disk_hangs_is_replaced_and_says_nothing_new),
         cmocka_unit_test(test_under_load_no_turn_waits_for_the_disk),
+        cmocka_unit_test(test_under_load_the_log_has_a_spare_as_soon_as_it_begins_a_segment),
         cmocka_unit_test(test_a_cut_that_waited_for_a_follower_is_made_without_further_writes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
