@@ -11,6 +11,8 @@ import { BUILD, ROOT } from '../lib/paths.mjs';
 const read = (path) => readFileSync(path, 'utf8');
 const captures = (text, pattern) => [...text.matchAll(pattern)].map((match) => match[1]);
 const distinct = (items) => [...new Set(items)].sort();
+// assert.deepEqual() would print only the start of a long list.
+const assertNone = (findings) => assert.ok(findings.length === 0, `${findings.length} found:\n${findings.join('\n')}`);
 
 function filesBelow(directory, pattern) {
   return readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
@@ -38,8 +40,8 @@ function linksOf(page) {
   });
 }
 
-function deadLinks(root) {
-  const links = pagesOf(root).flatMap(linksOf);
+function deadLinks(root, pages = pagesOf(root)) {
+  const links = pages.flatMap(linksOf);
   assert.ok(links.length > 50, `only ${links.length} links below ${root}`);
   const resolves = ({ target, anchor }) =>
     existsSync(target) && (anchor === undefined || headingsOf(target).map(anchorOf).includes(anchor));
@@ -73,7 +75,9 @@ const pointerPages = Object.keys(OLD_PATHS).map((path) => join(ROOT, 'docs', pat
 
 describe('the pages', () => {
   test('have no dead links or anchors', () => {
-    assert.deepEqual(deadLinks(ROOT), []);
+    const readmes = ['bench', 'clients', 'examples', 'tests']
+      .flatMap((folder) => filesBelow(join(ROOT, folder), /^README\.md$/));
+    assertNone(deadLinks(ROOT, [...pagesOf(ROOT), ...readmes]));
   });
 
   test('have no dead links or anchors when installed', () => {
@@ -81,7 +85,7 @@ describe('the pages', () => {
     try {
       const { status, stderr } = spawnSync('cmake', ['--install', BUILD, '--prefix', prefix], { encoding: 'utf8' });
       assert.equal(status, 0, stderr);
-      assert.deepEqual(deadLinks(join(prefix, 'share/doc/raftogram')), []);
+      assertNone(deadLinks(join(prefix, 'share/doc/raftogram')));
     } finally {
       rmSync(prefix, { recursive: true, force: true });
     }
@@ -114,7 +118,7 @@ describe('the pages', () => {
     assert.ok(pointers.some(({ anchor }) => anchor !== undefined));
     const dead = pointers.filter(({ page, anchor }) => !existsSync(join(ROOT, page)) ||
       (anchor !== undefined && !headingsOf(join(ROOT, page)).map(anchorOf).includes(anchor)));
-    assert.deepEqual(dead.map(({ source, text }) => `${relative(ROOT, source)}: ${text}`), []);
+    assertNone(dead.map(({ source, text }) => `${relative(ROOT, source)}: ${text}`));
   });
 
   test('name only source files and folders that exist', () => {
@@ -147,7 +151,7 @@ describe('the pages', () => {
   test('wrap at 120 columns, except for table rows', () => {
     const long = pagesOf(ROOT).flatMap((page) => read(page).split('\n').flatMap((line, i) =>
       (line.length > 120 && !line.startsWith('|') ? [`${relative(ROOT, page)}:${i + 1}`] : [])));
-    assert.deepEqual(long, []);
+    assertNone(long);
   });
 });
 
