@@ -285,8 +285,8 @@ static int find_state(struct chat *chat, struct bytes channel_id, struct channel
     rc = rc == 0 ? chat_read_record(chat, RECORD_KEY(import_state_record, channel_info_life(info)),
                                     &value)
                  : rc;
-    rc = rc == 0 && value.size == 0 ? ERR_NOT_FOUND : rc;
     rc = rc == 0 ? RECORD_DECODE(import_state_record, buf_bytes(&value), state) : rc;
+    rc = rc == 0 && state->source.size == 0 ? ERR_NOT_FOUND : rc;
     state->source = (struct bytes){0};
     buf_finish(&value);
     return rc;

@@ -213,10 +213,11 @@ static void put_records(struct step *step)
     put_members(step);
     put_readers(step, &at);
     records_move_hooks(&members->records, &heir);
-    /* An import may write to its channels without being a member. */
-    const struct record_key import = RECORD_KEY(import_state_record, at.life);
-    if (records_get(&members->records, import).size > 0) {
-        records_put(&members->records, import, (struct bytes){0});
+    /* An import may write to its channels without being a member. Unread counts need the rest. */
+    struct import_state import;
+    if (RECORDS_FIND(&members->records, &import, import_state_record, at.life)) {
+        import.source = (struct bytes){0};
+        RECORDS_PUT(&members->records, &import, import_state_record, at.life);
     }
 }
 

@@ -253,6 +253,14 @@ static int make_dense(struct unread_block *block, const struct mention_reader *r
     return rc;
 }
 
+/* What a salvage has put in the place of a lost message has no author and no id. If it passed for
+ * one that is not imported, a count would skip another. */
+static bool may_be_imported(const struct message *message)
+{
+    return message_is_imported(message) ||
+           (message->is_deleted && message->author_size == 0 && message->client_id_size == 0);
+}
+
 static int add_message(struct unread_block *block, const struct message *message)
 {
     uint32_t at = block->end++;
@@ -262,7 +270,7 @@ static int add_message(struct unread_block *block, const struct message *message
     if (ARRAY_RESERVE(&block->authors, at - block->begin, &block->authors_max) != 0) {
         return ERR_NOMEM;
     }
-    const uint32_t none = message_is_imported(message) ? UNREAD_IMPORTED : UNREAD_NOT_COUNTED;
+    const uint32_t none = may_be_imported(message) ? UNREAD_IMPORTED : UNREAD_NOT_COUNTED;
     block->authors[at - block->begin] =
         counts(message) ? unread_author_tag(message_author_id(message)) : none;
     if ((message->kind != MESSAGE_EDIT && message->kind != MESSAGE_DELETE) ||

@@ -2,10 +2,16 @@
 #include "../private_fixture.h"
 
 #include "chat/attention/attention_queries.h"
+#include "chat/channels/managers.h"
 #include "chat/import/import_queries.h"
+#include "chat/make_private/move.h"
+#include "chat/messages/records.h"
 #include "chat/messages/unread.h"
 #include "chat/people/erasure.h"
+#include "chat/record_codec.h"
 #include "chat/records/checker.h"
+#include "chat/records/record_queries.h"
+#include "chat/records/record_type.h"
 #include "lib/failing_malloc.h"
 
 #define RAW(text) ((struct bytes){text, sizeof(text) - 1})
@@ -267,6 +273,81 @@ static void test_messages_before_and_among_imported_ones_are_unread(void **state
     (void)assert_unread_with(&f, unread, "a", 0, 7);
     (void)assert_unread(&f, "a", 0, 7);
     unread_destroy(unread);
+    fixture_close(&f);
+}
+
+static void test_a_channel_made_private_skips_its_history_and_takes_no_more(void **state)
+{
+    struct fixture f;
+    open_team(&f);
+    DONE(&f, CHANNEL(1, "a", .oldest_ms = 10));
+    import_history(&f, "a", 2500);
+    write_in(&f, "a", 3);
+    struct buf value = {0};
+    move_change_encode(&(struct move_change){.operation = MOVE_CHANNEL,
+                                             .channel_id = RAW("a"),
+                                             .private_id = RAW(ROOM),
+                                             .member_ids = LIST("root"),
+                                             .claims = CLAIM_MANAGE},
+                       &value);
+    struct command move = {
+        .kind = COMMAND_MAKE_PRIVATE, .timestamp_ms = NOW_MS, .value = keep(&value)};
+    account_subject_key(RAW("root"), move.guard.subject);
+    DONE(&f, move);
+    flush(&f);
+    fixture_restart(&f);
+    assert_in_range(assert_unread(&f, PRIVATE_MARK ROOM, 0, 3), 3, 20);
+
+    struct import_lookup lookup;
+    struct import_summary summary;
+    NO_EFFECT_OF(&f, BATCH(ROOM, LINE("late", NOW_MS)), COMMAND_CHANNEL_NOT_FOUND);
+    assert_int_equal(chat_begin_import_lookup(f.chat, RAW(ROOM), NOW_MS, &lookup), ERR_NOT_FOUND);
+    assert_int_equal(chat_summarize_import(f.chat, RAW(ROOM), NULL, 0, NULL, &summary),
+                     ERR_NOT_FOUND);
+    fixture_close(&f);
+}
+
+/* A salvage leaves a deleted message without author or id, which the import's state includes. */
+static void add_substitute_for_imported(struct fixture *f, const char *id)
+{
+    const struct channel_info info = find_channel(f, id);
+    struct command command = send_command(id, "", "lost");
+    command.author_id = RAW("");
+    DONE(f, command);
+    command.payload = RAW("");
+    command.message_kind = MESSAGE_DELETE;
+    command.target_sequence = info.last_sequence + 1;
+    DONE(f, command);
+    flush(f);
+
+    const struct record_key key = RECORD_KEY(import_state_record, channel_info_life(&info));
+    struct buf before = {0};
+    struct buf after = {0};
+    struct import_state import;
+    struct store_meta meta;
+    assert_int_equal(chat_find_value(f->chat, &before, &import_state_record, &import, key), 0);
+    import.entry_count++;
+    record_encode(import_state_record.value.fields, import_state_record.value.field_count, &import,
+                  &after);
+    chat_get_meta(f->chat, &meta);
+    const struct store_value row = {record_key_bytes(&key), buf_bytes(&after), false};
+    const struct store_batch rows = {.values = &row, .value_count = 1, .meta = &meta};
+    assert_int_equal(f->store->ops->commit(f->store, &rows), 0);
+    buf_finish(&before);
+    buf_finish(&after);
+    fixture_restart(f);
+}
+
+static void test_a_salvaged_imported_message_hides_no_unread_one(void **state)
+{
+    struct fixture f;
+    open_team(&f);
+    DONE(&f, CHANNEL(1, "a", .oldest_ms = 10));
+    import_history(&f, "a", 100);
+    write_in(&f, "a", 1);
+    import_history(&f, "a", 100);
+    add_substitute_for_imported(&f, "a");
+    (void)assert_unread(&f, "a", 0, 1);
     fixture_close(&f);
 }
 
@@ -547,6 +628,8 @@ int main(void)
         cmocka_unit_test(test_a_repeated_batch_adds_only_what_is_missing),
         cmocka_unit_test(test_an_unread_count_does_not_read_imported_history),
         cmocka_unit_test(test_messages_before_and_among_imported_ones_are_unread),
+        cmocka_unit_test(test_a_channel_made_private_skips_its_history_and_takes_no_more),
+        cmocka_unit_test(test_a_salvaged_imported_message_hides_no_unread_one),
         cmocka_unit_test(test_time_never_goes_back_or_into_the_future),
         cmocka_unit_test(test_newer_messages_refuse_a_channel_until_it_has_history),
         cmocka_unit_test(test_a_deleted_public_channel_takes_its_history_again),
