@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import queue
+import subprocess
 import threading
 
 import grpc
@@ -92,13 +93,24 @@ class Node(messaging_pb2_grpc.MessengerServicer, cluster_pb2_grpc.ClusterService
         return pb.File()
 
 
+@pytest.fixture(scope="session")
+def certificate(tmp_path_factory):
+    """The file has a self-signed certificate for localhost, and its key."""
+    path = tmp_path_factory.mktemp("tls") / "localhost.pem"
+    command = "openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=localhost -keyout -"
+    path.write_bytes(subprocess.run(command.split(), capture_output=True, check=True).stdout)
+    return path
+
+
 @pytest.fixture
-def node():
+def node(certificate):
     node = Node()
     server = grpc.server(concurrent.futures.ThreadPoolExecutor(16))
     messaging_pb2_grpc.add_MessengerServicer_to_server(node, server)
     cluster_pb2_grpc.add_ClusterServicer_to_server(node, server)
     node.address = f"127.0.0.1:{server.add_insecure_port('127.0.0.1:0')}"
+    credentials = grpc.ssl_server_credentials([(certificate.read_bytes(), certificate.read_bytes())])
+    node.tls_address = f"localhost:{server.add_secure_port('localhost:0', credentials)}"
     server.start()
     yield node
     node.may_store.set()

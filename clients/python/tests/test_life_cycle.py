@@ -77,6 +77,13 @@ def test_forked_workers_share_a_client_and_every_message_is_stored(node, client,
     assert len(node.payloads) == sends_before + 16
 
 
+@pytest.mark.parametrize("client", [BLOCKING, ASYNC], ids=["blocking", "async"])
+def test_the_cache_of_tls_sessions_does_not_keep_grpc_from_a_child(node, certificate, client):
+    client = client.replace("ADDRESS", f"{node.tls_address!r}, tls=raftogram.TLS({str(certificate)!r})")
+    run(node, client, "send(); in_children(lambda: [send(), in_children(send), send()], 2); send()")
+    assert len(node.payloads) == 8
+
+
 def test_a_child_makes_its_own_client_after_the_parent_has_closed_one(node):
     run(node, """
         with raftogram.Client(ADDRESS) as client:
