@@ -210,7 +210,10 @@ class Team:
         await socket.watch(JOINED + DIRECT, SIDEBAR)
         await socket.call("ListPreferences", {})
         if self.node.tls is not None:
-            self.sessions[person] = socket.transport.get_extra_info("ssl_object").session
+            tls = socket.transport.get_extra_info("ssl_object")
+            if person in self.sessions and not tls.session_reused:
+                raise Failure("the node has not resumed a TLS session")
+            self.sessions[person] = tls.session
 
     async def leave(self) -> None:
         self.node.disconnect()
