@@ -397,7 +397,7 @@ static int report_account(struct importer *importer, const struct source_person 
     if (!is_new) {
         return report_existing(importer, person);
     }
-    importer->report.has_new_accounts = true;
+    importer->report.new_users++;
     report_tally(&importer->report, &importer->report.altered, "names that were cut to 128 bytes",
                  strlen(person->display_name) > IMPORT_DISPLAY_NAME_BYTES_MAX, account->id);
     if (account->is_namesake && !importer->is_rehearsal) {

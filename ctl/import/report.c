@@ -108,6 +108,10 @@ void report_print(struct report *report, bool is_dry_run, const char *web_url)
     print_count(report->replies, "reply", "replies", "), ");
     print_count(report->reactions, "reaction", "reactions", " and ");
     print_count(report->files, "file", "files", ".\n");
+    if (report->new_users < report->users) {
+        print_count(report->users - report->new_users, "account was", "accounts were",
+                    " there already.\n");
+    }
     if (report->new_messages < report->messages) {
         print_count(report->messages - report->new_messages, "message was", "messages were",
                     " there already.\n");
@@ -139,7 +143,7 @@ void report_print(struct report *report, bool is_dry_run, const char *web_url)
     print_tallies(&report->skipped, "SKIPPED");
     if (is_dry_run) {
         puts("\nThis was a dry run: nothing was changed.");
-    } else if (!report->is_of_backup || report->has_new_accounts) {
+    } else if (!report->is_of_backup || report->new_users > 0) {
         puts("\nNew accounts have no password. To print a link for each person:\n"
              "  (umask 077; raftogramctl invite -unclaimed > invites.csv)\n"
              "With single sign-on, auth.oidc.link_verified_email lets them in by their address.");

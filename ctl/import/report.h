@@ -28,7 +28,8 @@ struct report {
     uint64_t reactions;
     uint64_t files;
 
-    uint64_t new_messages; /* these three: what this run adds */
+    uint64_t new_users; /* these four: what this run adds */
+    uint64_t new_messages;
     uint64_t new_text_bytes;
     uint64_t new_file_bytes;
     uint64_t links;     /* that now lead to the web UI */
@@ -38,7 +39,6 @@ struct report {
     struct tallies altered; /* imported, but not as it was */
     struct table plan;      /* people and channels */
     bool is_incomplete;     /* for lack of memory */
-    bool has_new_accounts;
 
     bool is_of_backup;    /* then it has the next two */
     char channel_id[257]; /* empty if there is none yet */
