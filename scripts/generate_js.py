@@ -31,6 +31,8 @@ EXTENSIONS = {
     "ProposeRequest": ["op?: 'SET' | 'DELETE'", "key?: string", "value?: string"],
     "ReadHistoryRequest": ENCODING, "SendMessageRequest": ["text?: string"],
 }
+# Released types offered these, so programs that pass them must still compile. The server ignores them.
+DEPRECATED = {"ReadRelatedRequest": ENCODING, "ReadRepliesRequest": ENCODING, "SearchMessagesRequest": ENCODING}
 
 
 class Schema:
@@ -58,6 +60,7 @@ class Schema:
         members = [f"{field.json_name}{'?' if is_request or field.HasField('oneof_index') else ''}: "
                    f"{self._field_type(field, is_request)}" for field in message.field]
         members += EXTENSIONS.get(message.name, [])
+        members += [f"/** @deprecated */ {member}" for member in DEPRECATED.get(message.name, [])]
         return f"{{ {'; '.join(members)} }}" if members else "Empty"
 
     def _field_type(self, field: FieldDescriptorProto, is_request: bool) -> str:

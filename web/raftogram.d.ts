@@ -658,10 +658,12 @@ export interface Methods {
     hasMore: boolean; scannedSequence?: string }];
   ListChannels: [{ afterChannelId?: string; limit?: number; prefix?: string; joinedOnly?: boolean; query?: string;
     readerId?: string }, { channels: Array<Channel>; hasMore: boolean }];
-  ReadRelated: [{ channelId?: string; targetSequences?: ReadonlyArray<string | number>; pageToken?: string },
-    { messages: Array<StoredMessage>; hasMore: boolean; nextPageToken: string }];
+  ReadRelated: [{ channelId?: string; targetSequences?: ReadonlyArray<string | number>; pageToken?: string;
+    /** @deprecated */ encoding?: string }, { messages: Array<StoredMessage>; hasMore: boolean;
+    nextPageToken: string }];
   ReadReplies: [{ channelId?: string; targetSequences?: ReadonlyArray<string | number>; afterSequence?: string | number;
-    limit?: number }, { messages: Array<StoredMessage>; hasMore: boolean; scannedSequence: string }];
+    limit?: number; /** @deprecated */ encoding?: string }, { messages: Array<StoredMessage>; hasMore: boolean;
+    scannedSequence: string }];
   MarkRead: [{ channelId?: string; readerId?: string; sequence?: string | number; rootSequence?: string | number },
     { sequence: string }];
   ListUnread: [{ readerId?: string; afterChannelId?: string; limit?: number; joinedOnly?: boolean },
@@ -723,7 +725,8 @@ export interface Methods {
   DeleteUserFiles: [{ userId?: string; afterUnixMs?: string | number }, { fileCount: string; bytes: string }];
   SearchMessages: [{ query?: string; channelId?: string; authorId?: string; beforeUnixMs?: string | number;
     afterUnixMs?: string | number; limit?: number; pageToken?: string; matchForms?: boolean; excluded?: string;
-    hasFile?: boolean }, { hits: Array<SearchHit>; nextPageToken: string; isPartial: boolean; matchedForms?: string }];
+    hasFile?: boolean; /** @deprecated */ encoding?: string }, { hits: Array<SearchHit>; nextPageToken: string;
+    isPartial: boolean; matchedForms?: string }];
   SetCommands: [{ botId?: string; commands?: ReadonlyArray<{ name?: string; hint?: string; description?: string;
     botId?: string }> }, Empty];
   ListCommands: [{ withApps?: boolean }, { commands: Array<{ name: string; hint: string; description: string;

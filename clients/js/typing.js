@@ -6,6 +6,9 @@ export async function check(client) {
   const sender = (await client.call('ReadHistory', { channelId: 'c', encoding: 'text' })).messages[0].senderId;
   const request = { channelId: 'c', encoding: 'text' }; // Its fields have the type string.
   await client.call('ReadHistory', request);
+  await client.call('ReadRelated', { encoding: 'text' }); // Released types offered it for these three.
+  await client.call('ReadReplies', { encoding: 'text' });
+  await client.call('SearchMessages', { encoding: 'text' });
   // @ts-expect-error: there is no such method
   const result = await client.call('SetTopics', {});
   // @ts-expect-error: there is no such field
