@@ -7,8 +7,6 @@
 #include <ctype.h>
 #include <stdlib.h>
 
-#define ASSIGNED_PREFIX "channel-" /* of the ids that CreateChannel makes */
-
 /* ---- strings ---- */
 
 size_t slack_count_characters(const char *text)
@@ -150,24 +148,13 @@ json_t *slack_user_json(const Raftogram__V1__User *user)
 
 /* ---- conversations ---- */
 
-static bool is_handle(const char *name)
-{
-    for (const char *at = name; *at != '\0'; at++) {
-        if (isupper((unsigned char)*at) || *at == ' ') {
-            return false;
-        }
-    }
-    return name[0] != '\0';
-}
-
-/* Slack's names have no capitals or spaces, and programs compare them with what follows a "#". */
+/* Programs pass a name back behind a "#", where only an id is unique. */
 const char *slack_channel_name(const Raftogram__V1__Channel *channel)
 {
-    const bool has_own_id = !channel->is_private && strncmp(channel->channel_id, ASSIGNED_PREFIX,
-                                                            strlen(ASSIGNED_PREFIX)) != 0;
-    return channel->name[0] == '\0' || (has_own_id && !is_handle(channel->name))
-               ? channel->channel_id
-               : channel->name;
+    if (channel->former_case == RAFTOGRAM__V1__CHANNEL__FORMER_FORMER_ID) {
+        return channel->former_id;
+    }
+    return channel->is_private && channel->name[0] != '\0' ? channel->name : channel->channel_id;
 }
 
 const char *slack_channel_type(const Raftogram__V1__Channel *channel)

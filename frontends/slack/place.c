@@ -2,6 +2,7 @@
 #include "slack/place.h"
 
 #include "base/unconst.h"
+#include "slack/objects.h"
 
 #include <stdio.h>
 #include <strings.h>
@@ -180,7 +181,7 @@ static void on_own(struct exchange *exchange)
     }
     for (size_t i = 0; i < list->n_channels; i++) {
         if (!list->channels[i]->is_direct &&
-            strcasecmp(list->channels[i]->name, place->name) == 0) {
+            strcasecmp(slack_channel_name(list->channels[i]), place->name) == 0) {
             take_channel(exchange, list->channels[i]);
             return;
         }

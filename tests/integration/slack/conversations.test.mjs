@@ -358,6 +358,20 @@ test('users are listed and found, and only an admin sees or finds an address', a
   for (const email of ['cy@example.org', 'zed@example.org']) assert.equal(await errorOf('users.lookupByEmail', { email }), 'missing_scope');
 });
 
+test('the name of a public channel works as its #name, also once it is private', async () => {
+  const create = async (fields) => (await team.call(ann, 'CreateChannel', fields)).channelId;
+  const ids = [await create({ channelId: 'ops', name: 'operations' }), await create({ channelId: 'ops2', name: 'ops' }), await create({ name: 'Sales' })];
+  const check = async (id) => {
+    const { name } = (await slack('conversations.info', { channel: id })).channel;
+    assert.equal((await slack('chat.postMessage', { channel: `#${name}`, text: 'x' })).channel, id, name);
+  };
+  for (const id of ids) await check(slackId('C', id));
+  await slack('conversations.join', { channel: 'ops' });
+  await check((await slack('conversations.create', { name: 'operations' })).channel.id);
+  const channelId = await create({ channelId: 'hr', name: 'people' });
+  await check(slackId('G', (await team.call(ann, 'MakeChannelPrivate', { channelId, memberIds: ['app'] })).channel.channelId));
+});
+
 test('no member can block or divert the posts to a #name', async () => {
   await team.call(team.root, 'CreateBot', { userId: 'blind', roles: ['sender'] });
   tokens.blind = (await team.call(team.root, 'CreateToken', { name: 'slack', userId: 'blind' })).token;
