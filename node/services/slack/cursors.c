@@ -236,19 +236,18 @@ static void make_space(struct cursor *cursor)
     remove_oldest(cursor, count);
 }
 
-static void settle_parked(struct cursor *cursor, uint64_t acked)
+/* Even the acknowledgement of a later event may only mean that a failing bot has recovered. So what
+ * it passes over is sent again before it can be dropped. */
+static void note_acked(struct cursor *cursor, size_t index)
 {
-    const struct parked *parked = &cursor->parked;
-    if (parked->count == 0 || acked <= parked->after || acked > cursor->after) {
-        return;
+    for (size_t i = index; i-- > 0 && cursor->pending[i].sequence > cursor->acked;) {
+        struct pending *passed = &cursor->pending[i];
+        if (passed->timeouts >= RELAY_TIMEOUTS_MAX) {
+            passed->timeouts = RELAY_TIMEOUTS_MAX - 1;
+            passed->due_ns = cursor->due_ns = 0;
+        }
     }
-    if (acked <= parked->last) {
-        rewind_parked(cursor);
-        queue_if_ready(cursor);
-    } else {
-        count_ignored(cursor->bot, parked->count);
-        end_parking(cursor);
-    }
+    cursor->acked = MAX(cursor->acked, cursor->pending[index].sequence);
 }
 
 /* A cursor stays until this node has applied its position, from which its successor begins. */
@@ -305,7 +304,6 @@ void cursors_acknowledge(struct slack_stream *stream, const struct slack_event_k
     if (cursor == NULL) {
         return;
     }
-    settle_parked(cursor, key->sequence);
     for (size_t i = 0; i < cursor->pending_count; i++) {
         const struct pending *pending = &cursor->pending[i];
         if (pending->sequence != key->sequence) {
@@ -316,11 +314,14 @@ void cursors_acknowledge(struct slack_stream *stream, const struct slack_event_k
             stream->acked_ns = stream->relay->now_ns;
         }
         stream->relay->counts.acknowledged++;
-        cursor->acked = MAX(cursor->acked, key->sequence);
+        note_acked(cursor, i);
         remove_pending(cursor, i);
-        queue_if_ready(cursor);
-        return;
+        break;
     }
+    if (cursor->parked.count > 0 && key->sequence > cursor->parked.after) {
+        rewind_parked(cursor);
+    }
+    queue_if_ready(cursor);
 }
 
 void cursors_take_back(struct slack_stream *stream)
@@ -473,13 +474,18 @@ static int take_entry(struct cursor *cursor, struct reading *reading, struct sla
 {
     enum verdict verdict = VERDICT_NO_EVENT;
     int rc = ARRAY_RESERVE(&cursor->pending, cursor->pending_count, &cursor->pending_capacity);
-    rc = rc == 0 ? reading_consider(reading, entry, 0, &verdict) : rc;
+    if (rc == 0 && entry->sequence != cursor->acked) {
+        rc = reading_consider(reading, entry, 0, &verdict);
+    }
     if (rc != 0) {
         return rc;
     }
     if (verdict == VERDICT_ADDED) {
         struct pending *pending = &cursor->pending[cursor->pending_count++];
-        *pending = (struct pending){.sequence = entry->sequence};
+        /* What is read again after a rewind has had its repeats, and gets one more. */
+        *pending = (struct pending){
+            .sequence = entry->sequence,
+            .timeouts = entry->sequence < cursor->acked ? RELAY_TIMEOUTS_MAX - 1 : 0};
         cursor->fresh_count++;
         cursor->bot->pending_count++;
         note_sent(cursor, pending, stream);

@@ -65,6 +65,14 @@ describe('a full list', { concurrency: true }, () => {
     await until('all events again', () => idsOf(socket.envelopes).size === LIST_MAX + 1, { every: 250 });
   });
 
+  test('loses nothing for a bot whose handler has failed, and next succeeds with a later event', async (t) => {
+    const { socket } = await flood(t, 'recovered', () => false);
+    const last = socket.envelopes.splice(0).findLast((envelope) => textOf(envelope) === 'last');
+    socket.acks = () => true;
+    socket.ack(last);
+    await until('the others again', () => idsOf([last, ...socket.envelopes]).size === LIST_MAX + 1, { every: 250 });
+  });
+
   test('loses nothing for a bot that is restarted', async (t) => {
     const { socket, connect } = await flood(t, 'restarted', () => false);
     const next = await connect({ acks: () => false });
