@@ -18,6 +18,8 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 PROGRAMS = ["raftogram", "raftogramctl"]
 NSS_LIBRARY = "libraftogram_nss.so"
+# Not lib/ itself: if the archive is unpacked into /usr/local, all of the host's programs would load its C library.
+PRIVATE = "lib/raftogram"
 LOCALE = Path("/usr/lib/locale/C.utf8")  # raftogramctl needs it for the widths of characters and for names in zips
 
 
@@ -31,7 +33,8 @@ def install_build(build: Path, out: Path) -> None:
         subprocess.run(["cmake", "--install", build, "--prefix", "/usr/local", "--strip"], check=True,
                        stdout=subprocess.DEVNULL, env={**os.environ, "DESTDIR": stage})
         Path(stage, "usr/local").rename(out)
-    output("strip", "-o", out / "lib" / NSS_LIBRARY, build / NSS_LIBRARY)
+    (out / PRIVATE).mkdir()
+    output("strip", "-o", out / PRIVATE / NSS_LIBRARY, build / NSS_LIBRARY)
 
 
 def copy_executable(source: Path, target: Path) -> None:
@@ -40,19 +43,19 @@ def copy_executable(source: Path, target: Path) -> None:
 
 
 def bundle_program(name: str, out: Path) -> None:
-    """Moves the program to lib/, beside its libraries, and puts a launcher in its place."""
+    """Moves the program to PRIVATE, beside its libraries, and puts a launcher in its place."""
     launcher = out / "bin" / name
-    program = launcher.rename(out / "lib" / name)
+    program = launcher.rename(out / PRIVATE / name)
     loaded = output("ldd", program)
     loader = re.search(r"^\s*(/\S+) \(0x", loaded, re.MULTILINE)
     if loader is None or "not found" in loaded:
         sys.exit(f"release/portable/make.py: the loader cannot resolve {name}:\n{loaded}")
     copy_executable(Path(loader[1]), out / "libexec" / name)
     for soname, path in re.findall(r"^\s*(\S+) => (/\S+) \(0x", loaded, re.MULTILINE):
-        shutil.copyfile(path, out / "lib" / soname)
+        shutil.copyfile(path, out / PRIVATE / soname)
         if soname.startswith("libc.so"):
             # With GCONV_PATH, the cache is not read. It is the only file here that no package has.
-            shutil.copytree(Path(path).resolve().parent / "gconv", out / "lib/gconv", dirs_exist_ok=True,
+            shutil.copytree(Path(path).resolve().parent / "gconv", out / PRIVATE / "gconv", dirs_exist_ok=True,
                             ignore=shutil.ignore_patterns("*.cache"))
     launcher.write_text((HERE / "launcher").read_text().replace("@PROGRAM@", name))
     launcher.chmod(0o755)
@@ -89,7 +92,7 @@ def main(version: str, build: Path, out: Path) -> None:
     (out / "libexec").mkdir()
     for name in PROGRAMS:
         bundle_program(name, out)
-    shutil.copytree(LOCALE, out / "lib/locale" / LOCALE.name)
+    shutil.copytree(LOCALE, out / PRIVATE / "locale" / LOCALE.name)
     shutil.copyfile(HERE / "find_cas.sh", out / "libexec/find_cas.sh")
     copy_executable(HERE / "install", out / "install")
     write_licenses(version, build, out)

@@ -79,7 +79,7 @@ describe('an unpacked archive', () => {
 
   test('runs only code of its own, under its own name', () => {
     const code = host.codeOf(nodes.node1);
-    assert.ok(code.includes(`${FOLDER}/lib/libc.so.6`), code.join());
+    assert.ok(code.includes(`${FOLDER}/lib/raftogram/libc.so.6`), code.join());
     assert.deepEqual(code.filter((path) => !path.startsWith(`${FOLDER}/`)), []);
     assert.equal(readFileSync(`/proc/${nodes.node1.child.pid}/comm`, 'utf8'), 'raftogram\n');
   });

@@ -68,6 +68,11 @@ describe('install', () => {
     rmSync(host.path('/usr/local/bin/raftogram'));
     await refuses('/root/archive/install /root', /has no raftogram.yaml/);
     await refuses('cd /tmp && /root/archive/bin/raftogramctl init -in-place c a=chat.test && /root/archive/install c/a', /not for the service/);
+    await refuses('cd /tmp && /root/archive/bin/raftogramctl init d a=chat.test && ln -s /etc/passwd d/a/x && /root/archive/install d/a', /only plain files.*\.\/x/);
+    for (const change of ['chown 1000', 'chmod 775']) {
+      await refuses(`mkdir -p /opt/raftogram && ${change} /opt/raftogram && /root/archive/install`, /others than root can write/);
+      rmSync(host.path('/opt/raftogram'), { recursive: true });
+    }
     await refuses('/root/archive/install --uninstall', /no archive is installed/);
     await refuses('/root/archive/install --purge', /^usage/, { code: 2 });
     await host.sh('cp /root/archive/install /tmp/');
@@ -87,7 +92,10 @@ describe('install', () => {
     assert.match(text, /no CA certificates/);
     assert.equal(await host.sh('stat -c "%U %a" /var/lib/raftogram /var/lib/raftogram-backups'), 'raftogram 700\nraftogram 700\n');
     await host.sh('raftogramctl -version', { user: '1000:1000' });
+    host.write('/opt/raftogram/0.2/VERSION', `${first}\n`); // as if the operator had unpacked it there
     await host.sh('/opt/raftogram/current/install --uninstall');
+    assert.deepEqual(versions(), ['0.2']);
+    await host.sh('rm -r /opt/raftogram/0.2 && /root/archive/install'); // the next case must still enable the service
   });
 
   test('starts a node with the command that init prints', async () => {
@@ -129,7 +137,7 @@ describe('install', () => {
   });
 
   test('does not switch to a damaged archive', async () => {
-    host.write('/root/archive/lib/libz.so.1', 'cut off');
+    host.write('/root/archive/lib/raftogram/libz.so.1', 'cut off');
     assert.match(await upgradeTo('9.1.0-c', { code: 1 }), /is damaged/);
     assert.deepEqual([link('current'), versions()], ['9.0.0-b', [first, '8.0.0-a', '9.0.0-b']]);
   });
@@ -149,7 +157,7 @@ describe('install', () => {
     assert.deepEqual([link('current'), link('previous'), versions()], ['8.0.0-a', '9.0.0-b', ['8.0.0-a', '9.0.0-b']]);
     await startService();
     assert.match(await ctl('history general'), /Kept/);
-    assert.ok(host.codeOf(node).includes('/opt/raftogram/8.0.0-a/lib/raftogram'));
+    assert.ok(host.codeOf(node).includes('/opt/raftogram/8.0.0-a/lib/raftogram/raftogram'));
   });
 
   test('removes the programs once they have stopped, and keeps data and configuration', async () => {
