@@ -48,6 +48,15 @@ test('the header counts members, and the panel lists them and who else is here',
   assert.equal(await page.textContent('#people-count'), '3');
 });
 
+test('the narrowest panel shows all five tabs', async () => {
+  const narrow = await team.open(browser, root, '#general', { ...WITHOUT_WORKER, viewport: { width: 1200, height: 740 } });
+  await openDetails(narrow);
+  const tabs = narrow.locator('#details-dialog').getByRole('tablist');
+  await tabs.getByRole('tab', { name: 'Settings' }).waitFor();
+  assert.equal(await tabs.evaluate((row) => row.scrollWidth - row.clientWidth), 0);
+  await narrow.context().close();
+});
+
 test('people are added to a public channel and removed, and their open page follows', async () => {
   await root.call('CreateChannel', { channelId: 'lunch' }, RETRY);
   const [mine, his] = await Promise.all([[root, '#lunch'], [bob, '#general']].map(([who, hash]) => team.open(browser, who, hash, WITHOUT_WORKER)));
