@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
-import { until } from '../../integration/lib/cluster.mjs';
+import { ROOT, until } from '../../integration/lib/cluster.mjs';
 import { findings } from '../lib/axe.mjs';
 import { launch, lock, visit, WITHOUT_WORKER } from '../lib/browser.mjs';
 import { startProxy } from '../lib/prefix_proxy.mjs';
@@ -99,6 +99,19 @@ test('files come by button, paste and drop, stay with their channel, and are sen
   const { files } = await newest('general');
   assert.deepEqual(files.map(({ name, size }) => [name, size]), [['dot.gif', `${PIXEL.length}`], ['pasted.txt', '3'], [`${'ü'.repeat(119)}.log`, '3']]);
   assert.equal(await page.locator('#upload-tray').isVisible(), false);
+});
+
+test('a wide picture leaves little room below it in the narrow panel of a thread', async () => {
+  await client.call('CreateChannel', { channelId: 'charts' }, RETRY);
+  const narrow = await team.open(browser, client, '#charts', { ...WITHOUT_WORKER, viewport: { width: 1200, height: 740 } });
+  const [chooser] = await Promise.all([narrow.waitForEvent('filechooser'), button('Attach files', narrow).click()]);
+  await chooser.setFiles(`${ROOT}/scripts/demo/files/bookings.png`);
+  await button('Send', narrow).click();
+  await narrow.locator('#messages image-box.is-measured').hover();
+  await button('Reply in thread', narrow).click();
+  const blank = await narrow.locator('#side-panels image-box.is-measured').evaluate((box) => box.offsetHeight - box.firstElementChild.offsetHeight);
+  assert.ok(blank < 40, `${blank} px are blank`);
+  await narrow.context().close();
 });
 
 test('an upload shows its progress, can be cancelled and retried, and its errors are plain', async () => {
