@@ -98,6 +98,11 @@ describe('install', () => {
     await host.sh('rm -r /opt/raftogram/0.2 && /root/archive/install'); // the next case must still enable the service
   });
 
+  test('releases its lock if nobody reads its output, as behind head', async () => {
+    await host.sh('mkfifo /tmp/pipe && exec 3<>/tmp/pipe 4>/tmp/pipe 3<&- && ! /root/archive/install >&4');
+    assert.deepEqual(versions(), [first]);
+  });
+
   test('starts a node with the command that init prints', async () => {
     host.write('/run/systemd/system/.exists', '');
     host.write('/bin/systemctl', SYSTEMCTL, 0o755);
