@@ -24,6 +24,7 @@ class Row:
     permissions: list[Permission]  # the caller needs one of them
     further: list[Permission]  # and all of these
     is_granted_to_guests: bool
+    is_about_hooks: bool
     flags: set[str]  # without "METHOD_"
     route: str | None  # its own HTTP route
 
@@ -46,6 +47,9 @@ class Row:
             return "yes"
         if self.is_granted_to_guests:
             return "in their own channels" if self.permissions[0].scope == "channels" else "yes"
+        # As hook_reach_channel(): a guest manages the hooks of no channel, not even as its owner.
+        if self.is_about_hooks:
+            return "only for their own hooks" if "CHANNEL_OPTIONAL" in self.flags else "no"
         # As access_is_deferred(): membership decides about a private channel.
         is_deferred = any(each.scope == "channels" and each.name != "create" for each in self.permissions)
         return "not for public channels" if is_deferred else "no"
@@ -80,6 +84,7 @@ def read_rows(names: set[str]) -> dict[str, Row]:
                 permissions=[permissions[constant] for constant in constants([right])],
                 further=[permissions[constant] for constant in constants(re.findall(r"\.leader_right = [^,]+", rest))],
                 is_granted_to_guests=not set(constants([right])).isdisjoint(constants(of_guests)),
+                is_about_hooks=file.parent.name == "hooks",
                 flags=set(re.findall(r"METHOD_(\w+)", flags)),
                 route=route[1] if route else None)
     if unmatched := sorted(names ^ rows.keys()):

@@ -56,6 +56,10 @@ describe('generated code', needs(runs('buf', '--version'), 'buf is missing'), ()
       /### SetPinned\n[^#]*\| `moderate` on the channel \| no \|/);
   });
 
+  test('the API reference offers guests no hooks', () => {
+    assert.match(readFileSync(join(dir, 'docs/reference/api.md'), 'utf8'), /### CreateIncomingHook\n[^#]* channel \| no \|/);
+  });
+
   for (const module of [GO_MODULE.replace(/^[^/]+/, 'example.invalid/Someone'), `${GO_MODULE}lang`]) {
     test(`the module path ${module} is carried from go.mod into every file`, async () => {
       const uses = (path) => inCopy('git', 'grep', '--count', '-F', path);

@@ -98,9 +98,10 @@ test('a guest adds nobody and creates nothing, not even as an owner', async () =
     ['AddChannelMembers', { channelId, userIds: ['ann'] }], ['AddChannelMembers', { channelId: secret, userIds: ['ann'] }],
     ['CreateChannel', { channelId: 'mine' }], ['CreatePrivateChannel', {}], ['CreateInvite', {}], ['DeleteChannel', { channelId }],
     ['CreateIncomingHook', { channelId, name: 'x' }], ['CreateIncomingHook', { channelId: secret, name: 'x' }],
-    ['SetGuest', { userId: 'gus' }], ['ListUsers', { filter: 'GUESTS' }],
+    ['ListHooks', { channelId: secret }], ['SetGuest', { userId: 'gus' }], ['ListUsers', { filter: 'GUESTS' }],
   ]) assert.equal(await outcome('gus', method, request), FORBIDDEN, method);
   assert.equal(await outcome('gus', 'AddChannelMembers', { channelId: 'a', userIds: ['gus'] }), ABSENT);
+  await call('gus', 'ListHooks', { creatorId: 'gus' });
   await say('gus', secret, 'like anybody');
 });
 
