@@ -132,7 +132,11 @@ static enum outcome reconnect(void)
     assert_int_equal(SSL_set_fd(client, fds[1]), 1);
     if (t.session != NULL) {
         /* This client offers a ticket whatever its age. */
+#if OPENSSL_VERSION_PREREQ(3, 3)
+        (void)SSL_SESSION_set_time_ex(t.session, now);
+#else
         (void)SSL_SESSION_set_time(t.session, now);
+#endif
         assert_int_equal(SSL_set_session(client, t.session), 1);
     }
     SSL_set_connect_state(client);
