@@ -598,7 +598,8 @@ static void test_a_generation_soon_after_another_waits_until_it_is_large(void **
     chat_set_flush_wanted(f.chat, count_call, &calls);
     apply_many(&f, CHAT_GENERATION_ENTRIES);
     assert_int_equal(calls, 1);
-    assert_in_range(chat_flush_deadline_ns(f.chat, 6), 5 + CHAT_GENERATION_REST_NS_MIN, 5 + rest_ns);
+    assert_in_range(chat_flush_deadline_ns(f.chat, 6), 5 + CHAT_GENERATION_REST_NS_MIN,
+                    5 + rest_ns);
     assert_int_equal(chat_flush_deadline_ns(f.chat, 7 + rest_ns), 7 + rest_ns);
     apply_many(&f, CHAT_GENERATION_ENTRIES_MAX - CHAT_GENERATION_ENTRIES);
     assert_int_equal(calls, 2);
