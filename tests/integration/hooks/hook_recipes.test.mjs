@@ -62,7 +62,7 @@ describe('webhooks', { concurrency: 3 }, () => {
     [east, west] = [await Cluster.create({ size: 1 }), await Cluster.create({ size: 1 })];
     const hosts = [east.nodes[0].http, west.nodes[0].http, new URL(origin).host].map((host) => `"${host}"`);
     await Promise.all([east, west].map((cluster) => {
-      cluster.extra = blocksOf('Outgoing hooks')[0].replace('8099', botPort).replace('bot.example.com', hosts.join());
+      cluster.extra = `webhooks:\n${blocksOf('Outgoing hooks')[0]}`.replace('8099', botPort).replace('bot.example.com', hosts.join());
       cluster.writeConfigs();
       return cluster.ready(cluster.startNode(0));
     }));
