@@ -240,8 +240,8 @@ static void make_space(struct cursor *cursor)
  * it passes over is sent again before it can be dropped. */
 static void note_acked(struct cursor *cursor, size_t index)
 {
-    for (size_t i = index; i-- > 0 && cursor->pending[i].sequence > cursor->acked;) {
-        struct pending *passed = &cursor->pending[i];
+    for (size_t i = index; i > 0 && cursor->pending[i - 1].sequence > cursor->acked; i--) {
+        struct pending *passed = &cursor->pending[i - 1];
         if (passed->timeouts >= RELAY_TIMEOUTS_MAX) {
             passed->timeouts = RELAY_TIMEOUTS_MAX - 1;
             passed->due_ns = cursor->due_ns = 0;

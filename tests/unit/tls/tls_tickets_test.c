@@ -1,6 +1,7 @@
 /* Resumed sessions: that they have the identity of their full handshake, and when they end. */
 #include "tls_testing.h"
 
+#include "base/check.h"
 #include "base/log.h"
 
 #include <signal.h>
@@ -80,6 +81,7 @@ static void give_chain(long root_hours, long issuer_hours, long leaf_hours)
     X509 *issuer = issue(keys[1], "DNS:issuer", issuer_hours * HOUR_S, root, keys[0], true);
     X509 *leaf = issue(keys[2], "DNS:ann.example.com", leaf_hours * HOUR_S, issuer, keys[1], false);
     FILE *file = fopen(t.ca.cert_path, "w");
+    CHECK(file != NULL);
     assert_int_equal(PEM_write_X509(file, root), 1);
     (void)fclose(file);
     assert_int_equal(SSL_CTX_use_certificate(t.context, leaf), 1);
@@ -237,6 +239,7 @@ static void test_a_new_named_certificate_or_a_restart_ends_sessions(void **state
     const char *paths[] = {t.ca.key_path, t.ca.cert_path};
     for (size_t i = 0; i < 2; i++) {
         FILE *file = fopen(paths[i], "r");
+        CHECK(file != NULL);
         size += fread(pem + size, 1, sizeof(pem) - size, file);
         (void)fclose(file);
     }
