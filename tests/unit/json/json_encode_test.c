@@ -173,7 +173,8 @@ static void test_cluster_messages_look_as_the_contract_says(void **state)
         "\"hasQuorum\":true,\"members\":[{\"nodeId\":\"n2\",\"raftAddr\":\"\",\"grpcAddr\":\"\","
         "\"httpAddr\":\"\",\"state\":\"\",\"matchIndex\":\"3\",\"lastContactMs\":\"0\",\"role\":"
         "\"\",\"progress\":0,\"isReplica\":false}],\"acme\":null,\"isReplica\":false,"
-        "\"isBucketUnowned\":false,\"commit\":\"\",\"upgrade\":null,\"backups\":null}");
+        "\"isBucketUnowned\":false,\"commit\":\"\",\"upgrade\":null,\"backups\":null,"
+        "\"configDifferences\":[]}");
 
     Raftogram__V1__TransferLeadershipRequest transfer =
         RAFTOGRAM__V1__TRANSFER_LEADERSHIP_REQUEST__INIT;
