@@ -579,7 +579,7 @@ export interface Methods {
   ConfirmEmail: [{ code?: string }, { user: User }];
   TestMail: [{ email?: string }, Empty];
   GetMailStatus: [Empty, { isEnabled: boolean; failures: Array<{ unixMs: string; purpose: string; userId: string;
-    error: string }>; lastSentUnixMs: string }];
+    error: string }>; lastSentUnixMs: string; disabledNodeIds: Array<string> }];
   SetNotifications: [{ settings?: { isMailOff?: boolean; timeZone?: string; hours?: ReadonlyArray<{ weekday?: number;
     fromMinute?: number; toMinute?: number }> } }, { settings: { isMailOff: boolean; timeZone: string;
     hours: Array<{ weekday: number; fromMinute: number; toMinute: number }> } }];
@@ -597,8 +597,9 @@ export interface Methods {
     nextOrderUnixMs: string; failures: number; error: string }; isReplica: boolean; isBucketUnowned: boolean;
     missingObjectCount?: string; commit: string; upgrade: { supportedFormat: number; usedFormat: number;
     requiredFormat: number; rollbackRelease: string; members: Array<{ nodeId: string; supportedFormat: number;
-    release: string }> }; backups: { destination: string; lastSuccessUnixMs: string; lastBackupId: string;
-    everyMs: string; isRunning: boolean; error: string; isOnDataDisk: boolean; isUnowned: boolean } }];
+    release: string }>; isLimited: boolean }; backups: { destination: string; lastSuccessUnixMs: string;
+    lastBackupId: string; everyMs: string; isRunning: boolean; error: string; isOnDataDisk: boolean;
+    isUnowned: boolean }; configDifferences: Array<{ key: string; groups: Array<{ nodeIds: Array<string> }> }> }];
   TransferLeadership: [{ targetNodeId?: string }, { leaderId: string; term: string }];
   Compact: [Empty, { damagedFolders: Array<string>; deletedObjectCount?: string }];
   ListKeys: [{ afterKey?: string; limit?: number; prefix?: string }, { keys: Array<string>; hasMore: boolean }];

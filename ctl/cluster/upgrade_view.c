@@ -48,6 +48,21 @@ static struct upgrade_node describe_node(const struct upgrade_view *view,
     return node;
 }
 
+/* A node that uses its own newest format reports a closed rollback. An upgraded node may know a
+ * release that supports this format, and then that one runs on the older node's data too. */
+static void amend_rollback(const struct upgrade_view *view, struct upgrade_node *node)
+{
+    for (size_t i = 0; i < view->answer_count && node->upgrade->rollback_release[0] == '\0'; i++) {
+        const Raftogram__V1__StatusResponse *witness = view->answers[i].status;
+        if (witness != NULL && witness->upgrade != NULL &&
+            witness->upgrade->required_format == node->upgrade->required_format) {
+            node->amended = *node->upgrade;
+            node->amended.rollback_release = witness->upgrade->rollback_release;
+            node->upgrade = &node->amended;
+        }
+    }
+}
+
 void upgrade_view_init(struct upgrade_view *view, struct cluster *cluster, uint64_t timeout_ms)
 {
     memset(view, 0, sizeof(*view));
@@ -55,13 +70,19 @@ void upgrade_view_init(struct upgrade_view *view, struct cluster *cluster, uint6
         cluster, timeout_ms < STATUS_MS_MAX ? timeout_ms : STATUS_MS_MAX, view->answers);
     const Raftogram__V1__StatusResponse *best = statuses_choose(view->answers, view->answer_count);
     for (size_t i = 0; best != NULL && i < best->n_members && i < CLUSTER_ADDRESSES_MAX; i++) {
-        struct upgrade_node node = describe_node(view, best, best->members[i]);
-        view->nodes[view->node_count++] = node;
-        view->unreachable_count += node.status == NULL;
-        if (node.upgrade != NULL &&
-            (view->strictest == NULL ||
-             node.upgrade->required_format > view->strictest->required_format)) {
-            view->strictest = node.upgrade;
+        struct upgrade_node *node = &view->nodes[view->node_count++];
+        *node = describe_node(view, best, best->members[i]);
+        view->unreachable_count += node->status == NULL;
+        if (node->upgrade == NULL) {
+            continue;
+        }
+        amend_rollback(view, node);
+        if (node->supported_format > view->newest_format) {
+            view->newest_format = node->supported_format;
+        }
+        if (view->strictest == NULL ||
+            node->upgrade->required_format > view->strictest->required_format) {
+            view->strictest = node->upgrade;
         }
     }
 }

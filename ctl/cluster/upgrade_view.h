@@ -12,6 +12,7 @@ struct upgrade_node {
     const Raftogram__V1__UpgradeStatus *upgrade;
     /* Its own report, else what it last announced to another member; 0: unknown. */
     uint32_t supported_format;
+    Raftogram__V1__UpgradeStatus amended; /* memory of `upgrade`, if the node is an older one */
     const char *release; /* the earlier release that introduced an announced format, or "" */
 };
 
@@ -21,6 +22,7 @@ struct upgrade_view {
     struct upgrade_node nodes[CLUSTER_ADDRESSES_MAX];
     size_t node_count; /* 0: no node has responded */
     size_t unreachable_count;
+    uint32_t newest_format; /* that a node with `upgrade` supports; 0: there is none */
     /* Of the node that can be rolled back least far. NULL: no node reports its formats. */
     const Raftogram__V1__UpgradeStatus *strictest;
 };

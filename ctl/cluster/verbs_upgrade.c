@@ -16,10 +16,17 @@ static bool is_open(const Raftogram__V1__UpgradeStatus *upgrade)
     return upgrade->rollback_release[0] != '\0';
 }
 
+static bool is_limited(const struct upgrade_node *node)
+{
+    return node->upgrade != NULL && node->upgrade->is_limited;
+}
+
 static void add_supported_format(struct table *table, const struct upgrade_node *node)
 {
     char text[128] = "unknown";
-    if (node->supported_format != 0) {
+    if (is_limited(node)) {
+        snprintf(text, sizeof(text), "%u (max_format)", node->supported_format);
+    } else if (node->supported_format != 0) {
         snprintf(text, sizeof(text), "%u%s%s%s", node->supported_format,
                  node->release[0] != '\0' ? " like " : "", node->release,
                  node->status == NULL ? " (last seen)" : "");
@@ -101,6 +108,7 @@ static void append_node(struct buf *out, const struct upgrade_node *node)
     append_text_field(out, "commit", status != NULL ? status->commit : "");
     append_text_field(out, "release", node->release);
     append_rollback(out, node->upgrade);
+    buf_printf(out, "\"isLimited\":%s,", is_limited(node) ? "true" : "false");
     buf_printf(out, "\"supportedFormat\":%u,\"usedFormat\":%u}", node->supported_format,
                node->upgrade != NULL ? node->upgrade->used_format : 0);
 }
@@ -138,7 +146,7 @@ static void warn_of_stuck_nodes(const struct upgrade_view *view)
 {
     for (size_t i = 0; view->strictest != NULL && i < view->node_count; i++) {
         const struct upgrade_node *node = &view->nodes[i];
-        if (node->status != NULL && node->supported_format != 0 &&
+        if (node->status != NULL && node->supported_format != 0 && !is_limited(node) &&
             node->supported_format < view->strictest->used_format) {
             complain("warning: %s runs %s, which cannot read the cluster's new writes: upgrade it",
                      node->member->node_id, node->status->version);
@@ -173,18 +181,22 @@ static bool is_finalized(const struct upgrade_view *view)
  * the leader is too old to know the method. Returns an exit code. */
 static int check_members(const struct upgrade_view *view)
 {
+    const unsigned newest = view->newest_format;
     int code = EXIT_DONE;
     for (size_t i = 0; i < view->node_count; i++) {
         const struct upgrade_node *node = &view->nodes[i];
         const char *id = node->member->node_id;
-        if (node->status != NULL && node->upgrade == NULL) {
+        if (is_limited(node)) {
+            complain("%s has cluster.max_format: remove that key and restart the node first", id);
+            code = EXIT_REFUSED;
+        } else if (node->status != NULL &&
+                   (node->upgrade == NULL || node->supported_format < newest)) {
             complain("%s still runs %s: upgrade it first", id, node->status->version);
             code = EXIT_REFUSED;
-        } else if (node->status == NULL && view->strictest != NULL &&
-                   node->supported_format < view->strictest->supported_format) {
+        } else if (node->status == NULL && node->supported_format < newest) {
             complain("%s does not respond, and is not known to support command format %u: upgrade "
-                     "and start it, or remove it",
-                     id, view->strictest->supported_format);
+                     "and start it without cluster.max_format, or remove it",
+                     id, newest);
             code = EXIT_REFUSED;
         }
     }
@@ -276,11 +288,12 @@ const struct verb verb_upgrade = {
         "  finalize    makes the cluster use the newest format. This is permanent: earlier\n"
         "              releases then do not start on any data_dir, even one restored from a\n"
         "              new backup. It is refused until every member, replicas included, is\n"
-        "              upgraded. It may be repeated.\n"
+        "              upgraded and has no cluster.max_format. It may be repeated.\n"
         "  -dry-run    check the members, say what finalize would end, and change nothing\n"
         "\n"
-        "  SUPPORTS    the newest format that the node can read. Of a node before 0.2.0, or an\n"
-        "              unreachable one: what it last announced to an upgraded member.\n"
+        "  SUPPORTS    the newest format that the node can read, or its cluster.max_format. Of a\n"
+        "              node before 0.2.0, or an unreachable one: what it last announced to an\n"
+        "              upgraded member.\n"
         "  USES        the newest format in its log or store\n"
         "  ROLLBACK    the oldest release that can run on its data_dir\n"
         "\n"

@@ -46,6 +46,8 @@
  * A join may have `is_indexed`, and the deletion of a channel `is_from_trash`. A FILE may have
  * `attempt`. A bot's message may have the options `extras`, which is the size of what follows its
  * file ids, and `about_reach`.
+ *
+ * Version 12 adds the kind FINALIZE_12.
  */
 #ifndef RAFTOGRAM_CHAT_COMMAND_H
 #define RAFTOGRAM_CHAT_COMMAND_H
@@ -58,7 +60,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define COMMAND_FORMAT_VERSION 11  /* the newest that this program understands */
+#define COMMAND_FORMAT_VERSION 12  /* the newest that this program understands */
 #define COMMAND_FORMAT_OLDEST 1    /* every node understands it */
 #define COMMAND_RETENTION_FORMAT 3 /* of a command with a retention */
 #define COMMAND_TIME_FORMAT 4      /* of a command with expire_newest or resets_time */
@@ -143,6 +145,7 @@ enum command_kind {
     COMMAND_SLACK = 56,            /* value (slack/) */
     COMMAND_INTERACTION = 57,      /* value (apps/) */
     COMMAND_TICKET = 58,           /* value (slack/) */
+    COMMAND_FINALIZE_12 = 59,      /* value (cluster/finalize.h) */
 };
 
 /* Who a command is from, and when its node last knew that their credential and roles were valid.

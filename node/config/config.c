@@ -67,6 +67,7 @@ static const struct config_key cluster_keys[] = {
         .count_max = CONFIG_JOIN_MAX,
         .reload = CONFIG_RESTART,
     },
+    NUMBER("max_format", struct config_cluster, max_format, CONFIG_COUNT, 0, 127, CONFIG_RESTART),
 };
 static const struct config_section cluster_section = SECTION_OF(cluster_keys);
 
@@ -591,6 +592,13 @@ static void set_contacts(struct config_cluster *cluster)
 
 static int check_peers(struct config_reader *reader, struct config_cluster *cluster)
 {
+    if (cluster->max_format != 0 && cluster->max_format < CONFIG_MAX_FORMAT_MIN) {
+        return config_reader_fail(reader, config_reader_line(reader, &cluster->max_format),
+                                  "cluster.max_format",
+                                  "must be at least %d, or 0 for no limit; 11 keeps the rollback "
+                                  "to 0.2.0",
+                                  CONFIG_MAX_FORMAT_MIN);
+    }
     int line = config_reader_line(reader, &cluster->peer_count);
     if (cluster->join_count > 0) {
         return check_join(reader, cluster);

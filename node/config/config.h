@@ -27,6 +27,7 @@
 #define CONFIG_HTTP_THREADS_MAX 64
 #define CONFIG_NETWORK_NAME_BYTES_MAX 63       /* RFC 2812, 1.1: the name of a server */
 #define CONFIG_PATH_BYTES_MAX (PATH_MAX - 256) /* leaves space for the names of our files */
+#define CONFIG_MAX_FORMAT_MIN 10 /* peers take a lower one for a release with another protocol */
 #define CONFIG_FILE_BYTES_MAX (1u << 20)
 #define CONFIG_ERROR_BYTES_MAX (PATH_MAX + 1024) /* enough for every error text */
 
@@ -48,6 +49,7 @@ struct config_cluster {
     size_t peer_count;                                 /* odd; 0 with `join` */
     char join[CONFIG_JOIN_MAX][ADDRESS_BYTES_MAX + 1]; /* raft_addrs of members */
     size_t join_count;
+    uint64_t max_format; /* of commands; 0: no limit */
     /* The peers, sorted by node id; with `join` this node alone, without addresses. */
     struct cluster_member members[CLUSTER_VOTERS_MAX];
     size_t member_count;

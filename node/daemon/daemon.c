@@ -78,6 +78,9 @@ static int create_node(struct daemon *daemon, char *error, size_t error_size)
         .trailing_logs = config->raft.trailing_logs,
         .large_store_bytes = NODE_LARGE_STORE_BYTES,
         .file_quota_bytes = config->files.quota_bytes,
+        .max_format = (unsigned)config->cluster.max_format,
+        .starts_finalized = true,
+        .tries_first_use = true,
         .trash_ms = config->trash_ns / NS_PER_MS,
         .default_retention = {.max_messages = config->default_retention.max_messages,
                               .max_bytes = config->default_retention.max_bytes,
@@ -152,6 +155,8 @@ static int create_peer(struct daemon *daemon, char *error, size_t error_size)
     const struct config *config = daemon->config;
     const struct wal_hard_state *state = wal_hard_state(daemon->boot.wal);
     struct listen_fault fault;
+    struct node_status status;
+    node_get_status(daemon->node, &status);
     for (size_t i = 0; i < config->cluster.peer_count; i++) {
         daemon->tls_names[i] = (struct peer_tls_name){config->cluster.peers[i].node_id,
                                                       config->cluster.peers[i].tls_name};
@@ -165,7 +170,8 @@ static int create_peer(struct daemon *daemon, char *error, size_t error_size)
         .incarnation = daemon->boot.incarnation,
         .is_fresh = node_is_fresh(daemon->boot.wal, daemon->boot.chat),
         .restored = node_restored_digest(daemon->boot.chat),
-        .command_format = COMMAND_FORMAT_VERSION,
+        .command_format = status.announced_format,
+        .readable_format = COMMAND_FORMAT_VERSION,
         .election_timeout_ms = (uint32_t)(config->raft.election_timeout_ns / NS_PER_MS),
         .receiver = {.post = post_event, .context = daemon->node},
         .take_note = take_note,

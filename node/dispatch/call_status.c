@@ -209,8 +209,9 @@ void dispatch_status_of_outcome(struct dispatch *dispatch, const struct node_req
         break;
     case NODE_FORMAT_TOO_NEW:
         dispatch_status_set(status, DISPATCH_UNAVAILABLE, "MEMBER_TOO_OLD",
-                            "%s is not known to run a version that has this method: nothing was "
-                            "done, try again once all members run it",
+                            "%s is not known to run a version that has this method, or its "
+                            "cluster.max_format holds it back: nothing was done, try again once "
+                            "all members support it",
                             request->lagging == RAFT_NO_MEMBER
                                 ? "a member"
                                 : dispatch_member_record(dispatch, request->lagging)->node_id);

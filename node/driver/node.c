@@ -260,6 +260,7 @@ void node_destroy(struct node *node)
     node_saves_finish(node);
     node_inbox_finish(node);
     node_requests_finish(node);
+    node_first_use_finish(node);
     node_reads_finish(node);
     node_snapshots_finish(node);
     node_core_finish(node);

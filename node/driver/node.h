@@ -180,6 +180,7 @@ struct node_request {
     uint64_t proposed_cost;      /* cost of everything proposed up to this request */
     uint64_t proposed_file_cost; /* the same of file commands */
     bool is_unsure;              /* sent to a leader that was lost; it may have been applied */
+    bool is_withheld;            /* its entry is empty, and `result` is its refusal (first_use.h) */
     bool is_watched;             /* forwarded; this node looks for its entry (repeats.c) */
     bool is_stored;              /* its entry was applied here: */
     uint32_t watch_hash;
@@ -238,6 +239,9 @@ struct node_options {
     uint64_t
         trash_ms; /* until a channel in the trash is deleted, while this node leads; 0: never */
     uint64_t file_quota_bytes; /* while this node leads; 0: no uploads */
+    unsigned max_format;       /* no newer command format comes into use; 0: no limit */
+    bool starts_finalized;     /* a new cluster begins with the newest command format */
+    bool tries_first_use;      /* a command that apply would refuse does not raise the format */
     /* Asks the store thread for a flush of the applied state; it calls node_wake() afterwards. May
      * be NULL. */
     void (*flush_store)(void *context);
@@ -373,11 +377,13 @@ struct node_status {
     const struct cluster_member *who[CLUSTER_MEMBERS_MAX];
     bool is_config_other;                 /* the configuration's peers are not the members */
     uint8_t cluster_id[CLUSTER_ID_BYTES]; /* all zero: not founded */
-    unsigned usable_format;   /* of commands: the newest that all voters are known to understand */
-    unsigned used_format;     /* the newest in the log or the store */
-    unsigned required_format; /* a release must support it to run on this data_dir */
+    unsigned announced_format;            /* of commands: the newest that this node agrees to use */
+    unsigned usable_format;               /* the newest that all voters are known to agree to */
+    unsigned used_format;                 /* the newest in the log or the store */
+    unsigned required_format;             /* a release must support it to run on this data_dir */
     uint32_t member_formats[CLUSTER_MEMBERS_MAX]; /* as last announced by the others; 0: never */
-    bool may_fence;    /* the cluster is not finalized, and no older release has a claim to it */
+    bool may_fence; /* format 11 is not in use, and no release before it has a claim to the cluster
+                     */
     uint64_t taken_ns; /* while a commit of the log is under way: its begin */
     bool has_hung; /* it has lost leadership because the disk of its log hangs, and still does */
     raft_index first_index;

@@ -184,8 +184,7 @@ static void handle_stream(struct node *node, const struct peer_event *event,
     if (event->kind == PEER_EVENT_HELLO) {
         step.stream.incarnation = event->hello.incarnation;
         step.stream.is_fresh = event->hello.is_fresh;
-        node_note_member_format(node, event->peer, event->hello.command_format,
-                                event->hello.incarnation, event->hello.is_fresh);
+        node_note_member_format(node, event);
         node_snapshot_peer_connected(node, event->peer);
         node_renew_outage(node, event->peer);
         node_note_other_cluster(node, event->peer, event->hello.is_other_cluster);
@@ -366,6 +365,7 @@ static uint64_t next_turn_ns(const struct node *node)
     if (node->erasure.step == ERASURE_SWEEP || node->erasure.step == ERASURE_LOG) {
         next = least(next, node->erasure.retry_ns);
     }
+    next = least(next, node_first_use_due_ns(node));
     next = least(next, node->snapshots.turn_ns);
     next = least(next, node->clocks.report_ns);
     next = least(next, node->members.look_ns);
@@ -440,6 +440,7 @@ uint64_t node_turn(struct node *node, uint64_t now_ns)
     node_look_at_space(node);
     node_erasure_turn(node);
     node_formats_turn(node);
+    node_first_use_turn(node);
     node_publish_status(node);
     node_mark_log(node);
     node_take_ready_reads(node);

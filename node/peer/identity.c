@@ -60,6 +60,7 @@ struct peer_header peer_header_to(struct peer *peer, raft_member to, uint64_t st
         .process = peer->process,
         .listen_addr = bytes_of_text(peer->listen_addr),
         .command_format = peer->command_format,
+        .readable_format = peer->readable_format,
         .joined = peer->joined[peer->self],
     };
     pthread_mutex_lock(&peer->lock);

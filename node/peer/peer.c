@@ -334,6 +334,8 @@ int peer_create(const struct peer_options *options, struct peer **out)
     peer->tls_names = options->tls_names;
     peer->tls_name_count = options->tls_name_count;
     peer->command_format = options->command_format;
+    peer->readable_format =
+        options->readable_format > options->command_format ? options->readable_format : 0;
     memcpy(peer->cluster_id, options->cluster_id, sizeof(peer->cluster_id));
     atomic_init(&peer->is_stopping, false);
     pthread_mutex_init(&peer->lock, NULL);

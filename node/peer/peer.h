@@ -47,7 +47,8 @@ struct peer_options {
     uint8_t cluster_id[CLUSTER_ID_BYTES]; /* all zero: not founded */
     uint64_t restored;                    /* digest of the backup that this data_dir is from, until
                                              a cluster is founded on it; 0: none */
-    uint32_t command_format;              /* newest format of commands that this node understands */
+    uint32_t command_format;              /* newest format of commands that this node announces */
+    uint32_t readable_format;             /* and that it can read, if that is newer */
     uint32_t election_timeout_ms;         /* keepalive and dial timeouts derive from it */
     struct rpc_loop *loop;                /* shared, must outlive the peer; NULL: creates its own */
     struct peer_receiver receiver;

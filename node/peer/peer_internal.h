@@ -101,6 +101,7 @@ struct peer {
     uint64_t membership_hash; /* of the founders, or PEER_MEMBERS_BY_LOG */
     bool is_started;
     uint32_t command_format;
+    uint32_t readable_format;
     uint32_t election_timeout_ms;
     void (*note_refusal)(void *context, const char *node_id, const char *address);
     void *refusal_context;

@@ -118,6 +118,7 @@ static void post_hello(struct peer_stream *stream, const struct peer_header *hea
         .hello = {.incarnation = stream->incarnation,
                   .is_fresh = header->is_fresh,
                   .command_format = header->command_format,
+                  .readable_format = header->readable_format,
                   .is_other_cluster = peer_is_of_other_cluster(stream->incoming.peer, header)},
     };
     peer_post_plain(stream->incoming.peer, &event);

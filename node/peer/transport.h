@@ -146,7 +146,8 @@ struct peer_event {
         struct {
             uint64_t incarnation;
             bool is_fresh;
-            uint32_t command_format; /* newest format of commands that the peer understands */
+            uint32_t command_format;  /* newest format of commands that the peer announces */
+            uint32_t readable_format; /* and that it can read, if that is newer */
             /* This node was restored from a backup, and the peer's cluster was not founded on it.
              */
             bool is_other_cluster;

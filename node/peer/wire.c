@@ -66,7 +66,7 @@ size_t peer_header_size(const struct peer_header *header)
     return 2 + 1 + varint_size(header->from_node_id.size) + header->from_node_id.size + 1 +
            varint_size(header->to_node_id.size) + header->to_node_id.size + 2 + CLUSTER_ID_BYTES +
            9 + 9 + 2 + 9 + 9 + 9 + 1 + varint_size(header->listen_addr.size) +
-           header->listen_addr.size + 2 + 9 + 10;
+           header->listen_addr.size + 2 + 9 + 10 + (header->readable_format != 0 ? 3 : 0);
 }
 
 void peer_header_write(const struct peer_header *header, uint8_t *out)
@@ -96,6 +96,12 @@ void peer_header_write(const struct peer_header *header, uint8_t *out)
     out = put_fixed64(out, FIXED64(16) >> 7, header->joined);
     *out++ = VARINT(13);
     *out++ = (uint8_t)header->command_format;
+    if (header->readable_format != 0) {
+        CHECK(header->readable_format < 0x80);
+        *out++ = (uint8_t)(VARINT(17) | 0x80);
+        *out++ = VARINT(17) >> 7;
+        *out++ = (uint8_t)header->readable_format;
+    }
     out = put_fixed64(out, CHECKSUM_TAG, 0); /* last; peer_batch_seal() fills it in */
     CHECK((size_t)(out - begin) == peer_header_size(header));
 }
@@ -482,6 +488,9 @@ static int scan_field(const struct protobuf_field *field, struct peer_batch *bat
         return 0;
     case VARINT(13):
         header->command_format = field->value > UINT32_MAX ? UINT32_MAX : (uint32_t)field->value;
+        return 0;
+    case VARINT(17):
+        header->readable_format = field->value > UINT32_MAX ? UINT32_MAX : (uint32_t)field->value;
         return 0;
     case FIXED64(15):
         header->restored = field->value;

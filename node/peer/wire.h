@@ -32,11 +32,13 @@ struct peer_header {
     bool is_fresh;
     uint64_t
         restored; /* digest of the sender's backup, while no cluster is founded on it; 0: none */
-    uint32_t command_format; /* newest one that the sender understands; older versions: 1 */
+    uint32_t command_format;  /* newest one that the sender understands; older versions: 1 */
+    uint32_t readable_format; /* newer than that if the sender announces less than it reads; or 0 */
     uint64_t joined; /* entry of the log that made the sender's data a member's; 0: not known */
 };
 
-/* Returns the header's size, which depends only on the lengths of node ids and address. */
+/* Returns the header's size, which depends only on the lengths of node ids and address, and on
+ * whether there is a readable_format. */
 size_t peer_header_size(const struct peer_header *header);
 /* Writes peer_header_size() bytes. A batch is a header, followed by any number of messages. */
 void peer_header_write(const struct peer_header *header, uint8_t *out);

@@ -66,7 +66,9 @@ describe('releases', { concurrency: 2 }, () => {
     });
 
     test(`docs/reference/compatibility.md lists the exceptions for ${release.name}`, () => {
-      const section = TODAY.read('docs/reference/compatibility.md').split(/^## /m).find((text) => text.startsWith(`Incompatible changes since ${release.name}`));
+      const page = TODAY.read('docs/reference/compatibility.md');
+      const name = new RegExp(`^\\| ([\\d.]+) \\| ${release.name}`, 'm').exec(page)?.[1] ?? release.name;
+      const section = page.split(/^## /m).find((text) => text.startsWith(`Incompatible changes since ${name}`));
       const subjects = [...(section ?? '').matchAll(/^\| (.+?) \|/gm)].map(([, subject]) => subject).slice(1);
       assert.deepEqual(subjects, exceptions.map(({ subject }) => subject));
     });

@@ -166,6 +166,7 @@ struct sim_levels {
     bool has_team;     /* instead of those two, of uploads and of webhooks; all jobs run */
     bool has_absentee; /* one member is off until the healing, while the others move */
     bool has_compactions;
+    bool starts_finalized;
     bool has_late_flushes; /* also after a compaction has caught up with its journal */
     bool has_large_stores; /* they report SIM_LARGE_STORE_BYTES more; every snapshot is large */
     bool has_log_threads;

@@ -4185,12 +4185,13 @@ func (x *MailFailure) GetError() string {
 }
 
 type GetMailStatusResponse struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	IsEnabled      bool                   `protobuf:"varint,1,opt,name=is_enabled,json=isEnabled,proto3" json:"is_enabled,omitempty"`
-	Failures       []*MailFailure         `protobuf:"bytes,2,rep,name=failures,proto3" json:"failures,omitempty"`                                        // newest first
-	LastSentUnixMs int64                  `protobuf:"varint,3,opt,name=last_sent_unix_ms,json=lastSentUnixMs,proto3" json:"last_sent_unix_ms,omitempty"` // 0: unknown
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	IsEnabled       bool                   `protobuf:"varint,1,opt,name=is_enabled,json=isEnabled,proto3" json:"is_enabled,omitempty"`                    // on the asked node, and on the leader, which mails missed messages
+	Failures        []*MailFailure         `protobuf:"bytes,2,rep,name=failures,proto3" json:"failures,omitempty"`                                        // newest first
+	LastSentUnixMs  int64                  `protobuf:"varint,3,opt,name=last_sent_unix_ms,json=lastSentUnixMs,proto3" json:"last_sent_unix_ms,omitempty"` // 0: unknown
+	DisabledNodeIds []string               `protobuf:"bytes,4,rep,name=disabled_node_ids,json=disabledNodeIds,proto3" json:"disabled_node_ids,omitempty"` // the nodes that have mail off, if another has it on
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *GetMailStatusResponse) Reset() {
@@ -4242,6 +4243,13 @@ func (x *GetMailStatusResponse) GetLastSentUnixMs() int64 {
 		return x.LastSentUnixMs
 	}
 	return 0
+}
+
+func (x *GetMailStatusResponse) GetDisabledNodeIds() []string {
+	if x != nil {
+		return x.DisabledNodeIds
+	}
+	return nil
 }
 
 type NotificationHours struct {
@@ -5118,12 +5126,13 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\aunix_ms\x18\x01 \x01(\x03R\x06unixMs\x12\x18\n" +
 	"\apurpose\x18\x02 \x01(\tR\apurpose\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x14\n" +
-	"\x05error\x18\x04 \x01(\tR\x05error\"\x98\x01\n" +
+	"\x05error\x18\x04 \x01(\tR\x05error\"\xc4\x01\n" +
 	"\x15GetMailStatusResponse\x12\x1d\n" +
 	"\n" +
 	"is_enabled\x18\x01 \x01(\bR\tisEnabled\x125\n" +
 	"\bfailures\x18\x02 \x03(\v2\x19.raftogram.v1.MailFailureR\bfailures\x12)\n" +
-	"\x11last_sent_unix_ms\x18\x03 \x01(\x03R\x0elastSentUnixMs\"k\n" +
+	"\x11last_sent_unix_ms\x18\x03 \x01(\x03R\x0elastSentUnixMs\x12*\n" +
+	"\x11disabled_node_ids\x18\x04 \x03(\tR\x0fdisabledNodeIds\"k\n" +
 	"\x11NotificationHours\x12\x18\n" +
 	"\aweekday\x18\x01 \x01(\rR\aweekday\x12\x1f\n" +
 	"\vfrom_minute\x18\x02 \x01(\rR\n" +

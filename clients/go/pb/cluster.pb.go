@@ -273,11 +273,14 @@ type StatusResponse struct {
 	Objects isStatusResponse_Objects `protobuf_oneof:"objects"`
 	// The commit that the node was built from: 9 hex digits, with ".changed" if the source differed; or "unknown".
 	// Empty before version 0.2.0.
-	Commit        string         `protobuf:"bytes,19,opt,name=commit,proto3" json:"commit,omitempty"`
-	Upgrade       *UpgradeStatus `protobuf:"bytes,20,opt,name=upgrade,proto3" json:"upgrade,omitempty"` // absent before version 0.2.0
-	Backups       *BackupsStatus `protobuf:"bytes,21,opt,name=backups,proto3" json:"backups,omitempty"` // absent without a destination in the section `backups`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Commit  string         `protobuf:"bytes,19,opt,name=commit,proto3" json:"commit,omitempty"`
+	Upgrade *UpgradeStatus `protobuf:"bytes,20,opt,name=upgrade,proto3" json:"upgrade,omitempty"` // absent before version 0.2.0
+	Backups *BackupsStatus `protobuf:"bytes,21,opt,name=backups,proto3" json:"backups,omitempty"` // absent without a destination in the section `backups`
+	// Configuration keys that must be the same on all nodes, and are not. Compares the values in effect on this node and
+	// on the members that it is connected to, except those before version 0.3.0.
+	ConfigDifferences []*ConfigDifference `protobuf:"bytes,22,rep,name=config_differences,json=configDifferences,proto3" json:"config_differences,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
@@ -466,6 +469,13 @@ func (x *StatusResponse) GetBackups() *BackupsStatus {
 	return nil
 }
 
+func (x *StatusResponse) GetConfigDifferences() []*ConfigDifference {
+	if x != nil {
+		return x.ConfigDifferences
+	}
+	return nil
+}
+
 type isStatusResponse_Objects interface {
 	isStatusResponse_Objects()
 }
@@ -476,6 +486,102 @@ type StatusResponse_MissingObjectCount struct {
 }
 
 func (*StatusResponse_MissingObjectCount) isStatusResponse_Objects() {}
+
+type ConfigDifference struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`       // such as "mail.url"
+	Groups        []*NodeGroup           `protobuf:"bytes,2,rep,name=groups,proto3" json:"groups,omitempty"` // one for each value of the key; the largest first
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfigDifference) Reset() {
+	*x = ConfigDifference{}
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfigDifference) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfigDifference) ProtoMessage() {}
+
+func (x *ConfigDifference) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfigDifference.ProtoReflect.Descriptor instead.
+func (*ConfigDifference) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ConfigDifference) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *ConfigDifference) GetGroups() []*NodeGroup {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+type NodeGroup struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	NodeIds       []string               `protobuf:"bytes,1,rep,name=node_ids,json=nodeIds,proto3" json:"node_ids,omitempty"` // sorted
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeGroup) Reset() {
+	*x = NodeGroup{}
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeGroup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeGroup) ProtoMessage() {}
+
+func (x *NodeGroup) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeGroup.ProtoReflect.Descriptor instead.
+func (*NodeGroup) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *NodeGroup) GetNodeIds() []string {
+	if x != nil {
+		return x.NodeIds
+	}
+	return nil
+}
 
 // With backups.dir, of this node's series. With backups.s3, of the cluster's.
 type BackupsStatus struct {
@@ -494,7 +600,7 @@ type BackupsStatus struct {
 
 func (x *BackupsStatus) Reset() {
 	*x = BackupsStatus{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[5]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -506,7 +612,7 @@ func (x *BackupsStatus) String() string {
 func (*BackupsStatus) ProtoMessage() {}
 
 func (x *BackupsStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[5]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -519,7 +625,7 @@ func (x *BackupsStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupsStatus.ProtoReflect.Descriptor instead.
 func (*BackupsStatus) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{5}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *BackupsStatus) GetDestination() string {
@@ -589,7 +695,7 @@ type TakeBackupRequest struct {
 
 func (x *TakeBackupRequest) Reset() {
 	*x = TakeBackupRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[6]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -601,7 +707,7 @@ func (x *TakeBackupRequest) String() string {
 func (*TakeBackupRequest) ProtoMessage() {}
 
 func (x *TakeBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[6]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -614,7 +720,7 @@ func (x *TakeBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeBackupRequest.ProtoReflect.Descriptor instead.
 func (*TakeBackupRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{6}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *TakeBackupRequest) GetTakeOwnership() bool {
@@ -636,7 +742,7 @@ type TakeBackupResponse struct {
 
 func (x *TakeBackupResponse) Reset() {
 	*x = TakeBackupResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[7]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -648,7 +754,7 @@ func (x *TakeBackupResponse) String() string {
 func (*TakeBackupResponse) ProtoMessage() {}
 
 func (x *TakeBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[7]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -661,7 +767,7 @@ func (x *TakeBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeBackupResponse.ProtoReflect.Descriptor instead.
 func (*TakeBackupResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{7}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *TakeBackupResponse) GetBackupId() string {
@@ -695,18 +801,19 @@ func (x *TakeBackupResponse) GetStoredBytes() uint64 {
 // What this node knows about command formats.
 type UpgradeStatus struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
-	SupportedFormat uint32                 `protobuf:"varint,1,opt,name=supported_format,json=supportedFormat,proto3" json:"supported_format,omitempty"` // the newest that its program can read
+	SupportedFormat uint32                 `protobuf:"varint,1,opt,name=supported_format,json=supportedFormat,proto3" json:"supported_format,omitempty"` // the newest that its program can read, or cluster.max_format
 	UsedFormat      uint32                 `protobuf:"varint,2,opt,name=used_format,json=usedFormat,proto3" json:"used_format,omitempty"`                // the newest in its log or store
 	RequiredFormat  uint32                 `protobuf:"varint,3,opt,name=required_format,json=requiredFormat,proto3" json:"required_format,omitempty"`    // a release must support it to run on this node's data_dir
 	RollbackRelease string                 `protobuf:"bytes,4,opt,name=rollback_release,json=rollbackRelease,proto3" json:"rollback_release,omitempty"`  // the oldest earlier release that does; empty: none
 	Members         []*MemberFormat        `protobuf:"bytes,5,rep,name=members,proto3" json:"members,omitempty"`                                         // the others, unless they have never connected to this node
+	IsLimited       bool                   `protobuf:"varint,6,opt,name=is_limited,json=isLimited,proto3" json:"is_limited,omitempty"`                   // cluster.max_format lowers supported_format
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
 
 func (x *UpgradeStatus) Reset() {
 	*x = UpgradeStatus{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[8]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -718,7 +825,7 @@ func (x *UpgradeStatus) String() string {
 func (*UpgradeStatus) ProtoMessage() {}
 
 func (x *UpgradeStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[8]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -731,7 +838,7 @@ func (x *UpgradeStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeStatus.ProtoReflect.Descriptor instead.
 func (*UpgradeStatus) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{8}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *UpgradeStatus) GetSupportedFormat() uint32 {
@@ -769,6 +876,13 @@ func (x *UpgradeStatus) GetMembers() []*MemberFormat {
 	return nil
 }
 
+func (x *UpgradeStatus) GetIsLimited() bool {
+	if x != nil {
+		return x.IsLimited
+	}
+	return false
+}
+
 // What a member announced when it last connected.
 type MemberFormat struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
@@ -781,7 +895,7 @@ type MemberFormat struct {
 
 func (x *MemberFormat) Reset() {
 	*x = MemberFormat{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[9]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -793,7 +907,7 @@ func (x *MemberFormat) String() string {
 func (*MemberFormat) ProtoMessage() {}
 
 func (x *MemberFormat) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[9]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -806,7 +920,7 @@ func (x *MemberFormat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberFormat.ProtoReflect.Descriptor instead.
 func (*MemberFormat) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{9}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *MemberFormat) GetNodeId() string {
@@ -838,7 +952,7 @@ type FinalizeUpgradeRequest struct {
 
 func (x *FinalizeUpgradeRequest) Reset() {
 	*x = FinalizeUpgradeRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[10]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -850,7 +964,7 @@ func (x *FinalizeUpgradeRequest) String() string {
 func (*FinalizeUpgradeRequest) ProtoMessage() {}
 
 func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[10]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -863,7 +977,7 @@ func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinalizeUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{10}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{12}
 }
 
 type FinalizeUpgradeResponse struct {
@@ -875,7 +989,7 @@ type FinalizeUpgradeResponse struct {
 
 func (x *FinalizeUpgradeResponse) Reset() {
 	*x = FinalizeUpgradeResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[11]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -887,7 +1001,7 @@ func (x *FinalizeUpgradeResponse) String() string {
 func (*FinalizeUpgradeResponse) ProtoMessage() {}
 
 func (x *FinalizeUpgradeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[11]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -900,7 +1014,7 @@ func (x *FinalizeUpgradeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeUpgradeResponse.ProtoReflect.Descriptor instead.
 func (*FinalizeUpgradeResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{11}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FinalizeUpgradeResponse) GetUsedFormat() uint32 {
@@ -924,7 +1038,7 @@ type AcmeStatus struct {
 
 func (x *AcmeStatus) Reset() {
 	*x = AcmeStatus{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[12]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -936,7 +1050,7 @@ func (x *AcmeStatus) String() string {
 func (*AcmeStatus) ProtoMessage() {}
 
 func (x *AcmeStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[12]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -949,7 +1063,7 @@ func (x *AcmeStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcmeStatus.ProtoReflect.Descriptor instead.
 func (*AcmeStatus) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{12}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AcmeStatus) GetNames() []string {
@@ -1006,7 +1120,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[13]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1018,7 +1132,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[13]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1031,7 +1145,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{13}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Member) GetNodeId() string {
@@ -1116,7 +1230,7 @@ type AddMemberRequest struct {
 
 func (x *AddMemberRequest) Reset() {
 	*x = AddMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[14]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1128,7 +1242,7 @@ func (x *AddMemberRequest) String() string {
 func (*AddMemberRequest) ProtoMessage() {}
 
 func (x *AddMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[14]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1141,7 +1255,7 @@ func (x *AddMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMemberRequest.ProtoReflect.Descriptor instead.
 func (*AddMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{14}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AddMemberRequest) GetNodeId() string {
@@ -1181,7 +1295,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[15]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1193,7 +1307,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[15]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1206,7 +1320,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{15}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RemoveMemberRequest) GetNodeId() string {
@@ -1226,7 +1340,7 @@ type ReplaceMemberRequest struct {
 
 func (x *ReplaceMemberRequest) Reset() {
 	*x = ReplaceMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[16]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1238,7 +1352,7 @@ func (x *ReplaceMemberRequest) String() string {
 func (*ReplaceMemberRequest) ProtoMessage() {}
 
 func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[16]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1251,7 +1365,7 @@ func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceMemberRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{16}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ReplaceMemberRequest) GetOldNodeId() string {
@@ -1280,7 +1394,7 @@ type UpdateMemberRequest struct {
 
 func (x *UpdateMemberRequest) Reset() {
 	*x = UpdateMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[17]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1292,7 +1406,7 @@ func (x *UpdateMemberRequest) String() string {
 func (*UpdateMemberRequest) ProtoMessage() {}
 
 func (x *UpdateMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[17]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1305,7 +1419,7 @@ func (x *UpdateMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateMemberRequest.ProtoReflect.Descriptor instead.
 func (*UpdateMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{17}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *UpdateMemberRequest) GetNodeId() string {
@@ -1345,7 +1459,7 @@ type PromoteMemberRequest struct {
 
 func (x *PromoteMemberRequest) Reset() {
 	*x = PromoteMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[18]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1357,7 +1471,7 @@ func (x *PromoteMemberRequest) String() string {
 func (*PromoteMemberRequest) ProtoMessage() {}
 
 func (x *PromoteMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[18]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1370,7 +1484,7 @@ func (x *PromoteMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromoteMemberRequest.ProtoReflect.Descriptor instead.
 func (*PromoteMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{18}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PromoteMemberRequest) GetNodeId() string {
@@ -1389,7 +1503,7 @@ type DemoteMemberRequest struct {
 
 func (x *DemoteMemberRequest) Reset() {
 	*x = DemoteMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[19]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1401,7 +1515,7 @@ func (x *DemoteMemberRequest) String() string {
 func (*DemoteMemberRequest) ProtoMessage() {}
 
 func (x *DemoteMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[19]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1414,7 +1528,7 @@ func (x *DemoteMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DemoteMemberRequest.ProtoReflect.Descriptor instead.
 func (*DemoteMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{19}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DemoteMemberRequest) GetNodeId() string {
@@ -1433,7 +1547,7 @@ type MembersResponse struct {
 
 func (x *MembersResponse) Reset() {
 	*x = MembersResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[20]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1445,7 +1559,7 @@ func (x *MembersResponse) String() string {
 func (*MembersResponse) ProtoMessage() {}
 
 func (x *MembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[20]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1458,7 +1572,7 @@ func (x *MembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersResponse.ProtoReflect.Descriptor instead.
 func (*MembersResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{20}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *MembersResponse) GetMembers() []*Member {
@@ -1477,7 +1591,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[21]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1489,7 +1603,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[21]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1502,7 +1616,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{21}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *TransferLeadershipRequest) GetTargetNodeId() string {
@@ -1522,7 +1636,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[22]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1534,7 +1648,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[22]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1547,7 +1661,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{22}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *TransferLeadershipResponse) GetLeaderId() string {
@@ -1572,7 +1686,7 @@ type CompactRequest struct {
 
 func (x *CompactRequest) Reset() {
 	*x = CompactRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[23]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1584,7 +1698,7 @@ func (x *CompactRequest) String() string {
 func (*CompactRequest) ProtoMessage() {}
 
 func (x *CompactRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[23]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1597,7 +1711,7 @@ func (x *CompactRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactRequest.ProtoReflect.Descriptor instead.
 func (*CompactRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{23}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{25}
 }
 
 type CompactResponse struct {
@@ -1614,7 +1728,7 @@ type CompactResponse struct {
 
 func (x *CompactResponse) Reset() {
 	*x = CompactResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[24]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1626,7 +1740,7 @@ func (x *CompactResponse) String() string {
 func (*CompactResponse) ProtoMessage() {}
 
 func (x *CompactResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[24]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1639,7 +1753,7 @@ func (x *CompactResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactResponse.ProtoReflect.Descriptor instead.
 func (*CompactResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{24}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CompactResponse) GetDamagedFolders() []string {
@@ -1687,7 +1801,7 @@ type MoveFilesRequest struct {
 
 func (x *MoveFilesRequest) Reset() {
 	*x = MoveFilesRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[25]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1699,7 +1813,7 @@ func (x *MoveFilesRequest) String() string {
 func (*MoveFilesRequest) ProtoMessage() {}
 
 func (x *MoveFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[25]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1712,7 +1826,7 @@ func (x *MoveFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveFilesRequest.ProtoReflect.Descriptor instead.
 func (*MoveFilesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{25}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *MoveFilesRequest) GetTo() string {
@@ -1741,7 +1855,7 @@ type MoveFilesResponse struct {
 
 func (x *MoveFilesResponse) Reset() {
 	*x = MoveFilesResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[26]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1753,7 +1867,7 @@ func (x *MoveFilesResponse) String() string {
 func (*MoveFilesResponse) ProtoMessage() {}
 
 func (x *MoveFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[26]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1766,7 +1880,7 @@ func (x *MoveFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveFilesResponse.ProtoReflect.Descriptor instead.
 func (*MoveFilesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{26}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *MoveFilesResponse) GetFileCount() uint64 {
@@ -1805,7 +1919,7 @@ type OwnFilesRequest struct {
 
 func (x *OwnFilesRequest) Reset() {
 	*x = OwnFilesRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[27]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1817,7 +1931,7 @@ func (x *OwnFilesRequest) String() string {
 func (*OwnFilesRequest) ProtoMessage() {}
 
 func (x *OwnFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[27]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1830,7 +1944,7 @@ func (x *OwnFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnFilesRequest.ProtoReflect.Descriptor instead.
 func (*OwnFilesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{27}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{29}
 }
 
 type OwnFilesResponse struct {
@@ -1843,7 +1957,7 @@ type OwnFilesResponse struct {
 
 func (x *OwnFilesResponse) Reset() {
 	*x = OwnFilesResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[28]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1855,7 +1969,7 @@ func (x *OwnFilesResponse) String() string {
 func (*OwnFilesResponse) ProtoMessage() {}
 
 func (x *OwnFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[28]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1868,7 +1982,7 @@ func (x *OwnFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnFilesResponse.ProtoReflect.Descriptor instead.
 func (*OwnFilesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{28}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *OwnFilesResponse) GetBucket() string {
@@ -1895,7 +2009,7 @@ type VerifyFilesRequest struct {
 
 func (x *VerifyFilesRequest) Reset() {
 	*x = VerifyFilesRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[29]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1907,7 +2021,7 @@ func (x *VerifyFilesRequest) String() string {
 func (*VerifyFilesRequest) ProtoMessage() {}
 
 func (x *VerifyFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[29]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1920,7 +2034,7 @@ func (x *VerifyFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyFilesRequest.ProtoReflect.Descriptor instead.
 func (*VerifyFilesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{29}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *VerifyFilesRequest) GetPageToken() string {
@@ -1949,7 +2063,7 @@ type VerifyFilesResponse struct {
 
 func (x *VerifyFilesResponse) Reset() {
 	*x = VerifyFilesResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[30]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1961,7 +2075,7 @@ func (x *VerifyFilesResponse) String() string {
 func (*VerifyFilesResponse) ProtoMessage() {}
 
 func (x *VerifyFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[30]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1974,7 +2088,7 @@ func (x *VerifyFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyFilesResponse.ProtoReflect.Descriptor instead.
 func (*VerifyFilesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{30}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *VerifyFilesResponse) GetFileCount() uint64 {
@@ -2016,7 +2130,7 @@ type DamagedFile struct {
 
 func (x *DamagedFile) Reset() {
 	*x = DamagedFile{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[31]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2028,7 +2142,7 @@ func (x *DamagedFile) String() string {
 func (*DamagedFile) ProtoMessage() {}
 
 func (x *DamagedFile) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[31]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2041,7 +2155,7 @@ func (x *DamagedFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DamagedFile.ProtoReflect.Descriptor instead.
 func (*DamagedFile) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{31}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DamagedFile) GetFileId() string {
@@ -2076,7 +2190,7 @@ type ListKeysRequest struct {
 
 func (x *ListKeysRequest) Reset() {
 	*x = ListKeysRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[32]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2088,7 +2202,7 @@ func (x *ListKeysRequest) String() string {
 func (*ListKeysRequest) ProtoMessage() {}
 
 func (x *ListKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[32]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2101,7 +2215,7 @@ func (x *ListKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListKeysRequest.ProtoReflect.Descriptor instead.
 func (*ListKeysRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{32}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListKeysRequest) GetAfterKey() string {
@@ -2135,7 +2249,7 @@ type ListKeysResponse struct {
 
 func (x *ListKeysResponse) Reset() {
 	*x = ListKeysResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[33]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2147,7 +2261,7 @@ func (x *ListKeysResponse) String() string {
 func (*ListKeysResponse) ProtoMessage() {}
 
 func (x *ListKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[33]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2160,7 +2274,7 @@ func (x *ListKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListKeysResponse.ProtoReflect.Descriptor instead.
 func (*ListKeysResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{33}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ListKeysResponse) GetKeys() []string {
@@ -2185,7 +2299,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[34]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2197,7 +2311,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[34]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2210,7 +2324,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{34}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{36}
 }
 
 type BackupChunk struct {
@@ -2223,7 +2337,7 @@ type BackupChunk struct {
 
 func (x *BackupChunk) Reset() {
 	*x = BackupChunk{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[35]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2235,7 +2349,7 @@ func (x *BackupChunk) String() string {
 func (*BackupChunk) ProtoMessage() {}
 
 func (x *BackupChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[35]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2248,7 +2362,7 @@ func (x *BackupChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupChunk.ProtoReflect.Descriptor instead.
 func (*BackupChunk) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{35}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *BackupChunk) GetHeader() *BackupHeader {
@@ -2284,7 +2398,7 @@ type BackupHeader struct {
 
 func (x *BackupHeader) Reset() {
 	*x = BackupHeader{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[36]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2296,7 +2410,7 @@ func (x *BackupHeader) String() string {
 func (*BackupHeader) ProtoMessage() {}
 
 func (x *BackupHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[36]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2309,7 +2423,7 @@ func (x *BackupHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupHeader.ProtoReflect.Descriptor instead.
 func (*BackupHeader) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{36}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *BackupHeader) GetFormat() uint32 {
@@ -2405,7 +2519,7 @@ type BucketFiles struct {
 
 func (x *BucketFiles) Reset() {
 	*x = BucketFiles{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[37]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2417,7 +2531,7 @@ func (x *BucketFiles) String() string {
 func (*BucketFiles) ProtoMessage() {}
 
 func (x *BucketFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[37]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2430,7 +2544,7 @@ func (x *BucketFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketFiles.ProtoReflect.Descriptor instead.
 func (*BucketFiles) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{37}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *BucketFiles) GetBucket() string {
@@ -2488,7 +2602,7 @@ type VerifyRequest struct {
 
 func (x *VerifyRequest) Reset() {
 	*x = VerifyRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[38]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2500,7 +2614,7 @@ func (x *VerifyRequest) String() string {
 func (*VerifyRequest) ProtoMessage() {}
 
 func (x *VerifyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[38]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2513,7 +2627,7 @@ func (x *VerifyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyRequest.ProtoReflect.Descriptor instead.
 func (*VerifyRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{38}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{40}
 }
 
 type VerifyResponse struct {
@@ -2527,7 +2641,7 @@ type VerifyResponse struct {
 
 func (x *VerifyResponse) Reset() {
 	*x = VerifyResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[39]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2539,7 +2653,7 @@ func (x *VerifyResponse) String() string {
 func (*VerifyResponse) ProtoMessage() {}
 
 func (x *VerifyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[39]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2552,7 +2666,7 @@ func (x *VerifyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyResponse.ProtoReflect.Descriptor instead.
 func (*VerifyResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{39}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *VerifyResponse) GetIndex() uint64 {
@@ -2589,7 +2703,7 @@ type VerifiedMember struct {
 
 func (x *VerifiedMember) Reset() {
 	*x = VerifiedMember{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[40]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2601,7 +2715,7 @@ func (x *VerifiedMember) String() string {
 func (*VerifiedMember) ProtoMessage() {}
 
 func (x *VerifiedMember) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[40]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2614,7 +2728,7 @@ func (x *VerifiedMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifiedMember.ProtoReflect.Descriptor instead.
 func (*VerifiedMember) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{40}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *VerifiedMember) GetNodeId() string {
@@ -2673,7 +2787,7 @@ const file_raftogram_v1_cluster_proto_rawDesc = "" +
 	"\thttp_addr\x18\x03 \x01(\tR\bhttpAddr\x12\x1d\n" +
 	"\n" +
 	"is_replica\x18\x04 \x01(\bR\tisReplica\"\x0f\n" +
-	"\rStatusRequest\"\x8a\x06\n" +
+	"\rStatusRequest\"\xd9\x06\n" +
 	"\x0eStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x1b\n" +
@@ -2701,8 +2815,14 @@ const file_raftogram_v1_cluster_proto_rawDesc = "" +
 	"\x14missing_object_count\x18\x12 \x01(\x04H\x00R\x12missingObjectCount\x12\x16\n" +
 	"\x06commit\x18\x13 \x01(\tR\x06commit\x125\n" +
 	"\aupgrade\x18\x14 \x01(\v2\x1b.raftogram.v1.UpgradeStatusR\aupgrade\x125\n" +
-	"\abackups\x18\x15 \x01(\v2\x1b.raftogram.v1.BackupsStatusR\abackupsB\t\n" +
-	"\aobjects\"\x9e\x02\n" +
+	"\abackups\x18\x15 \x01(\v2\x1b.raftogram.v1.BackupsStatusR\abackups\x12M\n" +
+	"\x12config_differences\x18\x16 \x03(\v2\x1e.raftogram.v1.ConfigDifferenceR\x11configDifferencesB\t\n" +
+	"\aobjects\"U\n" +
+	"\x10ConfigDifference\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
+	"\x06groups\x18\x02 \x03(\v2\x17.raftogram.v1.NodeGroupR\x06groups\"&\n" +
+	"\tNodeGroup\x12\x19\n" +
+	"\bnode_ids\x18\x01 \x03(\tR\anodeIds\"\x9e\x02\n" +
 	"\rBackupsStatus\x12 \n" +
 	"\vdestination\x18\x01 \x01(\tR\vdestination\x12/\n" +
 	"\x14last_success_unix_ms\x18\x02 \x01(\x03R\x11lastSuccessUnixMs\x12$\n" +
@@ -2720,14 +2840,16 @@ const file_raftogram_v1_cluster_proto_rawDesc = "" +
 	"\tbackup_id\x18\x01 \x01(\tR\bbackupId\x12\x17\n" +
 	"\aunix_ms\x18\x02 \x01(\x03R\x06unixMs\x12!\n" +
 	"\fis_unchanged\x18\x03 \x01(\bR\visUnchanged\x12!\n" +
-	"\fstored_bytes\x18\x04 \x01(\x04R\vstoredBytes\"\xe5\x01\n" +
+	"\fstored_bytes\x18\x04 \x01(\x04R\vstoredBytes\"\x84\x02\n" +
 	"\rUpgradeStatus\x12)\n" +
 	"\x10supported_format\x18\x01 \x01(\rR\x0fsupportedFormat\x12\x1f\n" +
 	"\vused_format\x18\x02 \x01(\rR\n" +
 	"usedFormat\x12'\n" +
 	"\x0frequired_format\x18\x03 \x01(\rR\x0erequiredFormat\x12)\n" +
 	"\x10rollback_release\x18\x04 \x01(\tR\x0frollbackRelease\x124\n" +
-	"\amembers\x18\x05 \x03(\v2\x1a.raftogram.v1.MemberFormatR\amembers\"l\n" +
+	"\amembers\x18\x05 \x03(\v2\x1a.raftogram.v1.MemberFormatR\amembers\x12\x1d\n" +
+	"\n" +
+	"is_limited\x18\x06 \x01(\bR\tisLimited\"l\n" +
 	"\fMemberFormat\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12)\n" +
 	"\x10supported_format\x18\x02 \x01(\rR\x0fsupportedFormat\x12\x18\n" +
@@ -2900,107 +3022,111 @@ func file_raftogram_v1_cluster_proto_rawDescGZIP() []byte {
 	return file_raftogram_v1_cluster_proto_rawDescData
 }
 
-var file_raftogram_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_raftogram_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_raftogram_v1_cluster_proto_goTypes = []any{
 	(*DiscoverRequest)(nil),            // 0: raftogram.v1.DiscoverRequest
 	(*DiscoverResponse)(nil),           // 1: raftogram.v1.DiscoverResponse
 	(*Node)(nil),                       // 2: raftogram.v1.Node
 	(*StatusRequest)(nil),              // 3: raftogram.v1.StatusRequest
 	(*StatusResponse)(nil),             // 4: raftogram.v1.StatusResponse
-	(*BackupsStatus)(nil),              // 5: raftogram.v1.BackupsStatus
-	(*TakeBackupRequest)(nil),          // 6: raftogram.v1.TakeBackupRequest
-	(*TakeBackupResponse)(nil),         // 7: raftogram.v1.TakeBackupResponse
-	(*UpgradeStatus)(nil),              // 8: raftogram.v1.UpgradeStatus
-	(*MemberFormat)(nil),               // 9: raftogram.v1.MemberFormat
-	(*FinalizeUpgradeRequest)(nil),     // 10: raftogram.v1.FinalizeUpgradeRequest
-	(*FinalizeUpgradeResponse)(nil),    // 11: raftogram.v1.FinalizeUpgradeResponse
-	(*AcmeStatus)(nil),                 // 12: raftogram.v1.AcmeStatus
-	(*Member)(nil),                     // 13: raftogram.v1.Member
-	(*AddMemberRequest)(nil),           // 14: raftogram.v1.AddMemberRequest
-	(*RemoveMemberRequest)(nil),        // 15: raftogram.v1.RemoveMemberRequest
-	(*ReplaceMemberRequest)(nil),       // 16: raftogram.v1.ReplaceMemberRequest
-	(*UpdateMemberRequest)(nil),        // 17: raftogram.v1.UpdateMemberRequest
-	(*PromoteMemberRequest)(nil),       // 18: raftogram.v1.PromoteMemberRequest
-	(*DemoteMemberRequest)(nil),        // 19: raftogram.v1.DemoteMemberRequest
-	(*MembersResponse)(nil),            // 20: raftogram.v1.MembersResponse
-	(*TransferLeadershipRequest)(nil),  // 21: raftogram.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil), // 22: raftogram.v1.TransferLeadershipResponse
-	(*CompactRequest)(nil),             // 23: raftogram.v1.CompactRequest
-	(*CompactResponse)(nil),            // 24: raftogram.v1.CompactResponse
-	(*MoveFilesRequest)(nil),           // 25: raftogram.v1.MoveFilesRequest
-	(*MoveFilesResponse)(nil),          // 26: raftogram.v1.MoveFilesResponse
-	(*OwnFilesRequest)(nil),            // 27: raftogram.v1.OwnFilesRequest
-	(*OwnFilesResponse)(nil),           // 28: raftogram.v1.OwnFilesResponse
-	(*VerifyFilesRequest)(nil),         // 29: raftogram.v1.VerifyFilesRequest
-	(*VerifyFilesResponse)(nil),        // 30: raftogram.v1.VerifyFilesResponse
-	(*DamagedFile)(nil),                // 31: raftogram.v1.DamagedFile
-	(*ListKeysRequest)(nil),            // 32: raftogram.v1.ListKeysRequest
-	(*ListKeysResponse)(nil),           // 33: raftogram.v1.ListKeysResponse
-	(*BackupRequest)(nil),              // 34: raftogram.v1.BackupRequest
-	(*BackupChunk)(nil),                // 35: raftogram.v1.BackupChunk
-	(*BackupHeader)(nil),               // 36: raftogram.v1.BackupHeader
-	(*BucketFiles)(nil),                // 37: raftogram.v1.BucketFiles
-	(*VerifyRequest)(nil),              // 38: raftogram.v1.VerifyRequest
-	(*VerifyResponse)(nil),             // 39: raftogram.v1.VerifyResponse
-	(*VerifiedMember)(nil),             // 40: raftogram.v1.VerifiedMember
+	(*ConfigDifference)(nil),           // 5: raftogram.v1.ConfigDifference
+	(*NodeGroup)(nil),                  // 6: raftogram.v1.NodeGroup
+	(*BackupsStatus)(nil),              // 7: raftogram.v1.BackupsStatus
+	(*TakeBackupRequest)(nil),          // 8: raftogram.v1.TakeBackupRequest
+	(*TakeBackupResponse)(nil),         // 9: raftogram.v1.TakeBackupResponse
+	(*UpgradeStatus)(nil),              // 10: raftogram.v1.UpgradeStatus
+	(*MemberFormat)(nil),               // 11: raftogram.v1.MemberFormat
+	(*FinalizeUpgradeRequest)(nil),     // 12: raftogram.v1.FinalizeUpgradeRequest
+	(*FinalizeUpgradeResponse)(nil),    // 13: raftogram.v1.FinalizeUpgradeResponse
+	(*AcmeStatus)(nil),                 // 14: raftogram.v1.AcmeStatus
+	(*Member)(nil),                     // 15: raftogram.v1.Member
+	(*AddMemberRequest)(nil),           // 16: raftogram.v1.AddMemberRequest
+	(*RemoveMemberRequest)(nil),        // 17: raftogram.v1.RemoveMemberRequest
+	(*ReplaceMemberRequest)(nil),       // 18: raftogram.v1.ReplaceMemberRequest
+	(*UpdateMemberRequest)(nil),        // 19: raftogram.v1.UpdateMemberRequest
+	(*PromoteMemberRequest)(nil),       // 20: raftogram.v1.PromoteMemberRequest
+	(*DemoteMemberRequest)(nil),        // 21: raftogram.v1.DemoteMemberRequest
+	(*MembersResponse)(nil),            // 22: raftogram.v1.MembersResponse
+	(*TransferLeadershipRequest)(nil),  // 23: raftogram.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil), // 24: raftogram.v1.TransferLeadershipResponse
+	(*CompactRequest)(nil),             // 25: raftogram.v1.CompactRequest
+	(*CompactResponse)(nil),            // 26: raftogram.v1.CompactResponse
+	(*MoveFilesRequest)(nil),           // 27: raftogram.v1.MoveFilesRequest
+	(*MoveFilesResponse)(nil),          // 28: raftogram.v1.MoveFilesResponse
+	(*OwnFilesRequest)(nil),            // 29: raftogram.v1.OwnFilesRequest
+	(*OwnFilesResponse)(nil),           // 30: raftogram.v1.OwnFilesResponse
+	(*VerifyFilesRequest)(nil),         // 31: raftogram.v1.VerifyFilesRequest
+	(*VerifyFilesResponse)(nil),        // 32: raftogram.v1.VerifyFilesResponse
+	(*DamagedFile)(nil),                // 33: raftogram.v1.DamagedFile
+	(*ListKeysRequest)(nil),            // 34: raftogram.v1.ListKeysRequest
+	(*ListKeysResponse)(nil),           // 35: raftogram.v1.ListKeysResponse
+	(*BackupRequest)(nil),              // 36: raftogram.v1.BackupRequest
+	(*BackupChunk)(nil),                // 37: raftogram.v1.BackupChunk
+	(*BackupHeader)(nil),               // 38: raftogram.v1.BackupHeader
+	(*BucketFiles)(nil),                // 39: raftogram.v1.BucketFiles
+	(*VerifyRequest)(nil),              // 40: raftogram.v1.VerifyRequest
+	(*VerifyResponse)(nil),             // 41: raftogram.v1.VerifyResponse
+	(*VerifiedMember)(nil),             // 42: raftogram.v1.VerifiedMember
 }
 var file_raftogram_v1_cluster_proto_depIdxs = []int32{
 	2,  // 0: raftogram.v1.DiscoverResponse.nodes:type_name -> raftogram.v1.Node
-	13, // 1: raftogram.v1.StatusResponse.members:type_name -> raftogram.v1.Member
-	12, // 2: raftogram.v1.StatusResponse.acme:type_name -> raftogram.v1.AcmeStatus
-	8,  // 3: raftogram.v1.StatusResponse.upgrade:type_name -> raftogram.v1.UpgradeStatus
-	5,  // 4: raftogram.v1.StatusResponse.backups:type_name -> raftogram.v1.BackupsStatus
-	9,  // 5: raftogram.v1.UpgradeStatus.members:type_name -> raftogram.v1.MemberFormat
-	14, // 6: raftogram.v1.ReplaceMemberRequest.new:type_name -> raftogram.v1.AddMemberRequest
-	13, // 7: raftogram.v1.MembersResponse.members:type_name -> raftogram.v1.Member
-	30, // 8: raftogram.v1.OwnFilesResponse.check:type_name -> raftogram.v1.VerifyFilesResponse
-	31, // 9: raftogram.v1.VerifyFilesResponse.damaged_files:type_name -> raftogram.v1.DamagedFile
-	36, // 10: raftogram.v1.BackupChunk.header:type_name -> raftogram.v1.BackupHeader
-	37, // 11: raftogram.v1.BackupHeader.bucket_files:type_name -> raftogram.v1.BucketFiles
-	40, // 12: raftogram.v1.VerifyResponse.members:type_name -> raftogram.v1.VerifiedMember
-	3,  // 13: raftogram.v1.Cluster.Status:input_type -> raftogram.v1.StatusRequest
-	21, // 14: raftogram.v1.Cluster.TransferLeadership:input_type -> raftogram.v1.TransferLeadershipRequest
-	23, // 15: raftogram.v1.Cluster.Compact:input_type -> raftogram.v1.CompactRequest
-	32, // 16: raftogram.v1.Cluster.ListKeys:input_type -> raftogram.v1.ListKeysRequest
-	34, // 17: raftogram.v1.Cluster.Backup:input_type -> raftogram.v1.BackupRequest
-	6,  // 18: raftogram.v1.Cluster.TakeBackup:input_type -> raftogram.v1.TakeBackupRequest
-	38, // 19: raftogram.v1.Cluster.Verify:input_type -> raftogram.v1.VerifyRequest
-	25, // 20: raftogram.v1.Cluster.MoveFiles:input_type -> raftogram.v1.MoveFilesRequest
-	27, // 21: raftogram.v1.Cluster.OwnFiles:input_type -> raftogram.v1.OwnFilesRequest
-	29, // 22: raftogram.v1.Cluster.VerifyFiles:input_type -> raftogram.v1.VerifyFilesRequest
-	10, // 23: raftogram.v1.Cluster.FinalizeUpgrade:input_type -> raftogram.v1.FinalizeUpgradeRequest
-	14, // 24: raftogram.v1.Cluster.AddMember:input_type -> raftogram.v1.AddMemberRequest
-	15, // 25: raftogram.v1.Cluster.RemoveMember:input_type -> raftogram.v1.RemoveMemberRequest
-	16, // 26: raftogram.v1.Cluster.ReplaceMember:input_type -> raftogram.v1.ReplaceMemberRequest
-	17, // 27: raftogram.v1.Cluster.UpdateMember:input_type -> raftogram.v1.UpdateMemberRequest
-	14, // 28: raftogram.v1.Cluster.AddReplica:input_type -> raftogram.v1.AddMemberRequest
-	18, // 29: raftogram.v1.Cluster.PromoteMember:input_type -> raftogram.v1.PromoteMemberRequest
-	19, // 30: raftogram.v1.Cluster.DemoteMember:input_type -> raftogram.v1.DemoteMemberRequest
-	0,  // 31: raftogram.v1.Cluster.Discover:input_type -> raftogram.v1.DiscoverRequest
-	4,  // 32: raftogram.v1.Cluster.Status:output_type -> raftogram.v1.StatusResponse
-	22, // 33: raftogram.v1.Cluster.TransferLeadership:output_type -> raftogram.v1.TransferLeadershipResponse
-	24, // 34: raftogram.v1.Cluster.Compact:output_type -> raftogram.v1.CompactResponse
-	33, // 35: raftogram.v1.Cluster.ListKeys:output_type -> raftogram.v1.ListKeysResponse
-	35, // 36: raftogram.v1.Cluster.Backup:output_type -> raftogram.v1.BackupChunk
-	7,  // 37: raftogram.v1.Cluster.TakeBackup:output_type -> raftogram.v1.TakeBackupResponse
-	39, // 38: raftogram.v1.Cluster.Verify:output_type -> raftogram.v1.VerifyResponse
-	26, // 39: raftogram.v1.Cluster.MoveFiles:output_type -> raftogram.v1.MoveFilesResponse
-	28, // 40: raftogram.v1.Cluster.OwnFiles:output_type -> raftogram.v1.OwnFilesResponse
-	30, // 41: raftogram.v1.Cluster.VerifyFiles:output_type -> raftogram.v1.VerifyFilesResponse
-	11, // 42: raftogram.v1.Cluster.FinalizeUpgrade:output_type -> raftogram.v1.FinalizeUpgradeResponse
-	20, // 43: raftogram.v1.Cluster.AddMember:output_type -> raftogram.v1.MembersResponse
-	20, // 44: raftogram.v1.Cluster.RemoveMember:output_type -> raftogram.v1.MembersResponse
-	20, // 45: raftogram.v1.Cluster.ReplaceMember:output_type -> raftogram.v1.MembersResponse
-	20, // 46: raftogram.v1.Cluster.UpdateMember:output_type -> raftogram.v1.MembersResponse
-	20, // 47: raftogram.v1.Cluster.AddReplica:output_type -> raftogram.v1.MembersResponse
-	20, // 48: raftogram.v1.Cluster.PromoteMember:output_type -> raftogram.v1.MembersResponse
-	20, // 49: raftogram.v1.Cluster.DemoteMember:output_type -> raftogram.v1.MembersResponse
-	1,  // 50: raftogram.v1.Cluster.Discover:output_type -> raftogram.v1.DiscoverResponse
-	32, // [32:51] is the sub-list for method output_type
-	13, // [13:32] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	15, // 1: raftogram.v1.StatusResponse.members:type_name -> raftogram.v1.Member
+	14, // 2: raftogram.v1.StatusResponse.acme:type_name -> raftogram.v1.AcmeStatus
+	10, // 3: raftogram.v1.StatusResponse.upgrade:type_name -> raftogram.v1.UpgradeStatus
+	7,  // 4: raftogram.v1.StatusResponse.backups:type_name -> raftogram.v1.BackupsStatus
+	5,  // 5: raftogram.v1.StatusResponse.config_differences:type_name -> raftogram.v1.ConfigDifference
+	6,  // 6: raftogram.v1.ConfigDifference.groups:type_name -> raftogram.v1.NodeGroup
+	11, // 7: raftogram.v1.UpgradeStatus.members:type_name -> raftogram.v1.MemberFormat
+	16, // 8: raftogram.v1.ReplaceMemberRequest.new:type_name -> raftogram.v1.AddMemberRequest
+	15, // 9: raftogram.v1.MembersResponse.members:type_name -> raftogram.v1.Member
+	32, // 10: raftogram.v1.OwnFilesResponse.check:type_name -> raftogram.v1.VerifyFilesResponse
+	33, // 11: raftogram.v1.VerifyFilesResponse.damaged_files:type_name -> raftogram.v1.DamagedFile
+	38, // 12: raftogram.v1.BackupChunk.header:type_name -> raftogram.v1.BackupHeader
+	39, // 13: raftogram.v1.BackupHeader.bucket_files:type_name -> raftogram.v1.BucketFiles
+	42, // 14: raftogram.v1.VerifyResponse.members:type_name -> raftogram.v1.VerifiedMember
+	3,  // 15: raftogram.v1.Cluster.Status:input_type -> raftogram.v1.StatusRequest
+	23, // 16: raftogram.v1.Cluster.TransferLeadership:input_type -> raftogram.v1.TransferLeadershipRequest
+	25, // 17: raftogram.v1.Cluster.Compact:input_type -> raftogram.v1.CompactRequest
+	34, // 18: raftogram.v1.Cluster.ListKeys:input_type -> raftogram.v1.ListKeysRequest
+	36, // 19: raftogram.v1.Cluster.Backup:input_type -> raftogram.v1.BackupRequest
+	8,  // 20: raftogram.v1.Cluster.TakeBackup:input_type -> raftogram.v1.TakeBackupRequest
+	40, // 21: raftogram.v1.Cluster.Verify:input_type -> raftogram.v1.VerifyRequest
+	27, // 22: raftogram.v1.Cluster.MoveFiles:input_type -> raftogram.v1.MoveFilesRequest
+	29, // 23: raftogram.v1.Cluster.OwnFiles:input_type -> raftogram.v1.OwnFilesRequest
+	31, // 24: raftogram.v1.Cluster.VerifyFiles:input_type -> raftogram.v1.VerifyFilesRequest
+	12, // 25: raftogram.v1.Cluster.FinalizeUpgrade:input_type -> raftogram.v1.FinalizeUpgradeRequest
+	16, // 26: raftogram.v1.Cluster.AddMember:input_type -> raftogram.v1.AddMemberRequest
+	17, // 27: raftogram.v1.Cluster.RemoveMember:input_type -> raftogram.v1.RemoveMemberRequest
+	18, // 28: raftogram.v1.Cluster.ReplaceMember:input_type -> raftogram.v1.ReplaceMemberRequest
+	19, // 29: raftogram.v1.Cluster.UpdateMember:input_type -> raftogram.v1.UpdateMemberRequest
+	16, // 30: raftogram.v1.Cluster.AddReplica:input_type -> raftogram.v1.AddMemberRequest
+	20, // 31: raftogram.v1.Cluster.PromoteMember:input_type -> raftogram.v1.PromoteMemberRequest
+	21, // 32: raftogram.v1.Cluster.DemoteMember:input_type -> raftogram.v1.DemoteMemberRequest
+	0,  // 33: raftogram.v1.Cluster.Discover:input_type -> raftogram.v1.DiscoverRequest
+	4,  // 34: raftogram.v1.Cluster.Status:output_type -> raftogram.v1.StatusResponse
+	24, // 35: raftogram.v1.Cluster.TransferLeadership:output_type -> raftogram.v1.TransferLeadershipResponse
+	26, // 36: raftogram.v1.Cluster.Compact:output_type -> raftogram.v1.CompactResponse
+	35, // 37: raftogram.v1.Cluster.ListKeys:output_type -> raftogram.v1.ListKeysResponse
+	37, // 38: raftogram.v1.Cluster.Backup:output_type -> raftogram.v1.BackupChunk
+	9,  // 39: raftogram.v1.Cluster.TakeBackup:output_type -> raftogram.v1.TakeBackupResponse
+	41, // 40: raftogram.v1.Cluster.Verify:output_type -> raftogram.v1.VerifyResponse
+	28, // 41: raftogram.v1.Cluster.MoveFiles:output_type -> raftogram.v1.MoveFilesResponse
+	30, // 42: raftogram.v1.Cluster.OwnFiles:output_type -> raftogram.v1.OwnFilesResponse
+	32, // 43: raftogram.v1.Cluster.VerifyFiles:output_type -> raftogram.v1.VerifyFilesResponse
+	13, // 44: raftogram.v1.Cluster.FinalizeUpgrade:output_type -> raftogram.v1.FinalizeUpgradeResponse
+	22, // 45: raftogram.v1.Cluster.AddMember:output_type -> raftogram.v1.MembersResponse
+	22, // 46: raftogram.v1.Cluster.RemoveMember:output_type -> raftogram.v1.MembersResponse
+	22, // 47: raftogram.v1.Cluster.ReplaceMember:output_type -> raftogram.v1.MembersResponse
+	22, // 48: raftogram.v1.Cluster.UpdateMember:output_type -> raftogram.v1.MembersResponse
+	22, // 49: raftogram.v1.Cluster.AddReplica:output_type -> raftogram.v1.MembersResponse
+	22, // 50: raftogram.v1.Cluster.PromoteMember:output_type -> raftogram.v1.MembersResponse
+	22, // 51: raftogram.v1.Cluster.DemoteMember:output_type -> raftogram.v1.MembersResponse
+	1,  // 52: raftogram.v1.Cluster.Discover:output_type -> raftogram.v1.DiscoverResponse
+	34, // [34:53] is the sub-list for method output_type
+	15, // [15:34] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_cluster_proto_init() }
@@ -3011,10 +3137,10 @@ func file_raftogram_v1_cluster_proto_init() {
 	file_raftogram_v1_cluster_proto_msgTypes[4].OneofWrappers = []any{
 		(*StatusResponse_MissingObjectCount)(nil),
 	}
-	file_raftogram_v1_cluster_proto_msgTypes[24].OneofWrappers = []any{
+	file_raftogram_v1_cluster_proto_msgTypes[26].OneofWrappers = []any{
 		(*CompactResponse_DeletedObjectCount)(nil),
 	}
-	file_raftogram_v1_cluster_proto_msgTypes[37].OneofWrappers = []any{
+	file_raftogram_v1_cluster_proto_msgTypes[39].OneofWrappers = []any{
 		(*BucketFiles_MissingObjectCount)(nil),
 	}
 	type x struct{}
@@ -3023,7 +3149,7 @@ func file_raftogram_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_cluster_proto_rawDesc), len(file_raftogram_v1_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   41,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,4 +1,4 @@
-/* The command that finalizes an upgrade (finalize.h). */
+/* The commands that finalize an upgrade (finalize.h): one kind for each format. */
 #include "chat/cluster/finalize_value.h"
 #include "chat/command_type.h"
 
@@ -6,7 +6,7 @@ static int apply(struct chat *chat, const struct command *command, struct comman
 {
     struct finalize finalize;
     bool is_valid = finalize_decode(command->value, &finalize) == 0 &&
-                    finalize.format == COMMAND_FINALIZE_FORMAT;
+                    finalize.format == command_type_find(command->kind)->format;
     out->outcome = is_valid ? COMMAND_OK : COMMAND_REFUSED;
     return 0;
 }
@@ -29,6 +29,16 @@ const struct command_type cluster_commands[] = {
         .number = COMMAND_FINALIZE_UPGRADE,
         .name = "finalize_upgrade",
         .format = COMMAND_FINALIZE_FORMAT,
+        .fields = {COMMAND_FIELD(value, FINALIZE_BYTES_MAX)},
+        .check = command_check_in_apply,
+        .apply = apply,
+        .footprint = footprint,
+        .describe = describe,
+    },
+    {
+        .number = COMMAND_FINALIZE_12,
+        .name = "finalize_12",
+        .format = 12,
         .fields = {COMMAND_FIELD(value, FINALIZE_BYTES_MAX)},
         .check = command_check_in_apply,
         .apply = apply,

@@ -1,20 +1,24 @@
 /* The encoding of the command that finalizes an upgrade. */
 #include "chat/cluster/finalize.h"
 
+#include "base/check.h"
 #include "chat/cluster/finalize_value.h"
 #include "chat/command.h"
 
 #include <assert.h>
 
-static_assert(COMMAND_FORMAT_VERSION == COMMAND_FINALIZE_FORMAT,
+static_assert(COMMAND_FORMAT_VERSION == 12,
               "a newer format needs a finalize command of that format, or it fences nothing");
 
-void finalize_encode_command(struct buf *out)
+void finalize_encode_command(unsigned format, struct buf *out)
 {
+    CHECK(format >= COMMAND_FINALIZE_FORMAT);
+    CHECK(format <= COMMAND_FORMAT_VERSION);
+    const enum command_kind kind =
+        format == COMMAND_FINALIZE_FORMAT ? COMMAND_FINALIZE_UPGRADE : COMMAND_FINALIZE_12;
     struct buf value = {0};
-    finalize_encode(&(struct finalize){COMMAND_FORMAT_VERSION}, &value);
-    command_encode(&(struct command){.kind = COMMAND_FINALIZE_UPGRADE, .value = buf_bytes(&value)},
-                   out);
+    finalize_encode(&(struct finalize){format}, &value);
+    command_encode(&(struct command){.kind = kind, .value = buf_bytes(&value)}, out);
     out->failed |= buf_failed(&value);
     buf_finish(&value);
 }

@@ -6,7 +6,7 @@
 
 #include "base/buf.h"
 
-/* Appends the whole command, for the newest format of this program. */
-void finalize_encode_command(struct buf *out);
+/* Appends the whole command, for a format from COMMAND_FINALIZE_FORMAT on. */
+void finalize_encode_command(unsigned format, struct buf *out);
 
 #endif

@@ -1,4 +1,4 @@
-/* The value of a COMMAND_FINALIZE_UPGRADE (finalize.h). */
+/* The value of a command that finalizes (finalize.h). */
 #ifndef RAFTOGRAM_CHAT_CLUSTER_FINALIZE_VALUE_H
 #define RAFTOGRAM_CHAT_CLUSTER_FINALIZE_VALUE_H
 

@@ -18,9 +18,7 @@ static bool set_event(struct node *node, struct node_request *request, struct by
 
 bool node_add_event(struct node *node, struct node_request *request)
 {
-    struct node_status status;
-    node_report_formats(node, &status);
-    if (status.used_format >= COMMAND_TEAM_FORMAT || status.may_fence) {
+    if (node_may_use_team_format(node)) {
         return set_event(node, request, request->event);
     }
     /* A command that needs the format anyway loses nothing by its event. */

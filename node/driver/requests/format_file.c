@@ -1,6 +1,6 @@
 /* Little-endian numbers of 64 bits: flags, the members, and a checksum over both.
  *
- * The flags of a native file name the command format of its release, which also seeds the checksum.
+ * The flags of a native file have its native_format, which also seeds the checksum.
  * So any older release that runs on the data_dir cannot read the file, and replaces it with one
  * that is not native. Flag 2 meant that 85894dbe had bootstrapped the cluster, and is ignored. */
 #include "driver/requests/format_file.h"
@@ -45,7 +45,7 @@ int format_file_read(struct data_dir *dir, struct format_file *out)
         return ERR_VERSION;
     }
     out->has_way_back = (load_u64(at) & HAS_WAY_BACK) != 0;
-    out->is_native = native_format == COMMAND_FORMAT_VERSION;
+    out->native_format = native_format >= FORMAT_FILE_NATIVE_MIN ? (unsigned)native_format : 0;
     at += 8;
     for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++, at += MEMBER_BYTES) {
         out->members[i] = (struct member_format){load_u64(at), load_u64(at + 8), load_u64(at + 16),
@@ -59,8 +59,8 @@ int format_file_read(struct data_dir *dir, struct format_file *out)
 int format_file_write(struct data_dir *dir, const struct format_file *file)
 {
     uint8_t data[FILE_BYTES];
-    store_u64(data, (file->has_way_back ? HAS_WAY_BACK : 0) |
-                        (file->is_native ? COMMAND_FORMAT_VERSION << NATIVE_FORMAT_SHIFT : 0));
+    store_u64(data, (file->has_way_back ? HAS_WAY_BACK : 0) | (uint64_t)file->native_format
+                                                                  << NATIVE_FORMAT_SHIFT);
     uint8_t *at = data + 8;
     for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++, at += MEMBER_BYTES) {
         store_u64(at, file->members[i].name);

@@ -6,6 +6,8 @@
 #include "base/cluster.h"
 #include "storage/data_dir.h"
 
+#define FORMAT_FILE_NATIVE_MIN 11
+
 struct member_format {
     uint64_t name;        /* a hash of the node id */
     uint64_t incarnation; /* that announced it */
@@ -15,8 +17,9 @@ struct member_format {
 
 struct format_file {
     bool has_way_back; /* to the release of NODE_UNFENCED_FORMAT, which has run here or beside */
-    bool is_native; /* this release bootstrapped the cluster here, and no older one has run here or
-                       beside */
+    /* This node took part in the bootstrap, and every release that has run here or beside since has
+     * announced at least this format. 0: not so for FORMAT_FILE_NATIVE_MIN. */
+    unsigned native_format;
     struct member_format members[CLUSTER_MEMBERS_MAX];
 };
 

@@ -78,11 +78,22 @@ static bool is_of_unfenced_release(unsigned format)
     return format >= DATA_DIR_FENCE_MIN && format <= NODE_UNFENCED_FORMAT;
 }
 
-void node_note_member_format(struct node *node, raft_member member, uint32_t format,
-                             uint64_t incarnation, bool is_fresh)
+static void limit_native_format(struct format_file *file, unsigned format)
+{
+    if (format < file->native_format) {
+        file->native_format = format >= FORMAT_FILE_NATIVE_MIN ? format : 0;
+    }
+}
+
+void node_note_member_format(struct node *node, const struct peer_event *hello)
 {
     struct node_formats *formats = &node->formats;
-    formats->members[member] = format;
+    const raft_member member = hello->peer;
+    const uint32_t format = hello->hello.command_format;
+    const uint64_t incarnation = hello->hello.incarnation;
+    formats->announced[member] = format;
+    formats->members[member] =
+        hello->hello.readable_format > format ? hello->hello.readable_format : format;
     struct member_format *slot = &formats->file.members[choose_slot(node, member)];
     const struct member_format heard = {name_of(node, member), incarnation,
                                         raft_newest_config(node->raft)->incarnations[member],
@@ -91,8 +102,8 @@ void node_note_member_format(struct node *node, raft_member member, uint32_t for
         *slot = heard;
         formats->file.has_way_back |=
             is_of_unfenced_release(format) && format < COMMAND_FORMAT_VERSION;
-        bool is_joining = !is_fresh && wal_last_index(node->wal) == 0;
-        formats->file.is_native &= format >= COMMAND_FORMAT_VERSION && !is_joining;
+        bool is_joining = !hello->hello.is_fresh && wal_last_index(node->wal) == 0;
+        limit_native_format(&formats->file, is_joining ? 0 : format);
         save_file(node);
     }
 }
@@ -100,12 +111,13 @@ void node_note_member_format(struct node *node, raft_member member, uint32_t for
 void node_forget_member_format(struct node *node, raft_member member)
 {
     node->formats.members[member] = 0;
+    node->formats.announced[member] = 0;
 }
 
 uint32_t node_member_format(const struct node *node, raft_member member)
 {
-    if (node->formats.members[member] != 0) {
-        return node->formats.members[member];
+    if (node->formats.announced[member] != 0) {
+        return node->formats.announced[member];
     }
     size_t slot = find_slot(&node->formats.file, name_of(node, member));
     if (slot == CLUSTER_MEMBERS_MAX) {
@@ -180,6 +192,17 @@ int node_note_snapshot_format(struct node *node, struct store *snapshot)
                                                         : note_used(node, stored_format(&meta));
 }
 
+/* A limit cannot take back a format that is in use. */
+static unsigned announced_format(const struct node *node)
+{
+    const unsigned limit = node->options.max_format;
+    const unsigned used = node_used_format(node);
+    if (limit == 0 || limit >= COMMAND_FORMAT_VERSION) {
+        return COMMAND_FORMAT_VERSION;
+    }
+    return limit > used ? limit : used;
+}
+
 int node_formats_init(struct node *node, char *error, size_t error_size)
 {
     struct store_meta meta;
@@ -201,11 +224,20 @@ int node_formats_init(struct node *node, char *error, size_t error_size)
         ((is_of_unfenced_release(node_used_format(node)) && dir->identity_mended[0] == '\0') ||
          (rc != 0 && data_dir_has_file(dir, DATA_DIR_RESERVE_NAME)));
     /* Until a member says that it has data already, or runs an older release. */
-    file->is_native |= rc == ERR_NOT_FOUND && !has_run_here && meta.applied_index == 0 &&
-                       wal_last_index(node->wal) == 0;
-    if (rc != 0 || (has_run_here && !file->has_way_back)) {
+    if (rc == ERR_NOT_FOUND && !has_run_here && meta.applied_index == 0 &&
+        wal_last_index(node->wal) == 0) {
+        file->native_format = COMMAND_FORMAT_VERSION;
+    }
+    const bool is_limited = announced_format(node) < file->native_format;
+    limit_native_format(file, announced_format(node));
+    if (rc != 0 || is_limited || (has_run_here && !file->has_way_back)) {
         file->has_way_back |= has_run_here;
         save_file(node);
+    }
+    if (node->options.max_format != 0 && node->options.max_format < node_used_format(node)) {
+        log_warn("node", "the data already has a newer format than cluster.max_format",
+                 LOG_STR("event", "max_format_exceeded"),
+                 LOG_U64("format", node_used_format(node)));
     }
     rc = fence(node, node_used_format(node));
     if (rc != 0) {
@@ -265,7 +297,8 @@ void node_report_formats(const struct node *node, struct node_status *status)
 {
     const struct raft_config *config = raft_newest_config(node->raft);
     unsigned used = node_used_format(node);
-    unsigned usable = COMMAND_FORMAT_VERSION;
+    unsigned usable = announced_format(node);
+    status->announced_format = usable;
     RAFT_FOR_EACH (i, config->voters | config->learners) {
         if (i == node->self) {
             continue;
@@ -277,8 +310,18 @@ void node_report_formats(const struct node *node, struct node_status *status)
     status->used_format = used;
     status->usable_format = usable > used ? usable : used;
     status->required_format = required_format(node, used);
-    status->may_fence = node->formats.file.is_native && used < COMMAND_FORMAT_VERSION &&
-                        status->usable_format >= COMMAND_FORMAT_VERSION;
+    status->may_fence = node->formats.file.native_format >= COMMAND_TEAM_FORMAT &&
+                        used < COMMAND_TEAM_FORMAT && status->usable_format >= COMMAND_TEAM_FORMAT;
+}
+
+bool node_may_use_team_format(const struct node *node)
+{
+    if (node_used_format(node) >= COMMAND_TEAM_FORMAT) {
+        return true;
+    }
+    struct node_status status;
+    node_report_formats(node, &status);
+    return status.may_fence;
 }
 
 /* Sets `lagging` to a member that is not known to understand the format. A learner that does not
@@ -295,6 +338,9 @@ static bool members_understand(struct node *node, unsigned format, bool has_lear
         if (i != node->self && node_member_format(node, i) < format) {
             found = i;
         }
+    }
+    if (format > announced_format(node)) {
+        found = node->self;
     }
     if (found != RAFT_NO_MEMBER && !node->formats.is_log_searched) {
         search_log(node);

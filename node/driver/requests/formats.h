@@ -17,7 +17,10 @@
 
 /* Written by formats.c alone. */
 struct node_formats {
-    uint32_t members[CLUSTER_MEMBERS_MAX]; /* as announced since the start; 0: not yet */
+    /* The newest that each member can read, and that it agrees to use. 0: it has not connected
+     * since the start. */
+    uint32_t members[CLUSTER_MEMBERS_MAX];
+    uint32_t announced[CLUSTER_MEMBERS_MAX];
     unsigned log; /* newest format in the log or the store, as far as this node has seen it */
     bool is_log_searched;
     struct format_file file;
@@ -31,8 +34,7 @@ struct node_formats {
 int node_formats_init(struct node *node, char *error, size_t error_size);
 void node_formats_turn(struct node *node);
 /* Notes what a member says at the beginning of a stream, durably if it is news. */
-void node_note_member_format(struct node *node, raft_member member, uint32_t format,
-                             uint64_t incarnation, bool is_fresh);
+void node_note_member_format(struct node *node, const struct peer_event *hello);
 void node_forget_member_format(struct node *node, raft_member member);
 /* Returns the newest format that the member has last announced, also before a restart; 0: none. */
 uint32_t node_member_format(const struct node *node, raft_member member);
@@ -46,6 +48,8 @@ int node_note_change_format(struct node *node, struct bytes change);
 int node_note_snapshot_format(struct node *node, struct store *snapshot);
 /* Returns the newest format of which this node has seen a command, or has records in its state. */
 unsigned node_used_format(const struct node *node);
+/* Returns whether a command may be of format 11 for the sake of a part that it can go without. */
+bool node_may_use_team_format(const struct node *node);
 /* Sets the status's formats and may_fence, without reading the log. */
 void node_report_formats(const struct node *node, struct node_status *status);
 /* Returns whether all members are known to understand commands of the format. */

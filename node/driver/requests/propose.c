@@ -54,6 +54,48 @@ static void add_pending(struct node *node, struct node_request *request)
     list_insert_after(&request->link, position);
 }
 
+/* Copies the result: its views do not outlive the next apply. Fails as request->result_text does.
+ */
+static void keep_result(struct node_request *request, const struct command_result *result)
+{
+    request->result = *result;
+    struct bytes *views[] = {&request->result.channel_id, &request->result.name,
+                             &request->result.items};
+    struct buf *text = &request->result_text;
+    buf_reset(text);
+    for (size_t i = 0; i < sizeof(views) / sizeof(views[0]); i++) {
+        buf_append(text, views[i]->data, views[i]->size);
+    }
+    size_t at = 0;
+    for (size_t i = 0; i < sizeof(views) / sizeof(views[0]); i++) {
+        views[i]->data = text->data == NULL ? NULL : text->data + at;
+        at += views[i]->size;
+    }
+}
+
+/* Stamps the command, and makes it entry `count` of the batch. Returns the verdict on its format.
+ */
+static enum node_trial make_entry(struct node *node, struct node_request *request, uint32_t count,
+                                  int64_t wall_ms)
+{
+    int rc = command_stamp(request->command, request->command_size, wall_ms);
+    CHECK(rc == 0);
+    struct command_result refusal;
+    const enum node_trial trial =
+        node_try_first_use(node, (struct bytes){request->command, request->command_size},
+                           node->entry_scratch, count, &refusal);
+    request->is_withheld = trial == NODE_TRIAL_REFUSED;
+    if (request->is_withheld) {
+        keep_result(request, &refusal);
+    }
+    node->entry_scratch[count] = (struct raft_entry){
+        .type = RAFT_ENTRY_COMMAND,
+        .data = request->command,
+        .size = request->is_withheld ? 0 : request->command_size,
+    };
+    return trial;
+}
+
 /* Takes as many commands from `waiting` as fit in one batch, in order. */
 static uint32_t fill_batch(struct node *node, raft_index first, int64_t wall_ms, struct list *batch)
 {
@@ -105,17 +147,21 @@ static uint32_t fill_batch(struct node *node, raft_index first, int64_t wall_ms,
         if (count > 0 && (bytes > NODE_PROPOSE_BYTES_MAX || cost > NODE_PENDING_BYTES_MAX)) {
             break;
         }
-        int rc = command_stamp(request->command, request->command_size, wall_ms);
-        CHECK(rc == 0);
-        node_chain_note_proposed(node, request, first + count);
-        node->entry_scratch[count++] = (struct raft_entry){
-            .type = RAFT_ENTRY_COMMAND,
-            .data = request->command,
-            .size = request->command_size,
-        };
+        const enum node_trial trial = make_entry(node, request, count, wall_ms);
+        if (trial == NODE_TRIAL_FAILED) {
+            node_finish_request(node, request, NODE_OVERLOADED);
+            continue;
+        }
+        if (trial == NODE_TRIAL_LATER) {
+            break;
+        }
+        node_chain_note_proposed(node, request, first + count++);
         list_remove(&request->link);
         list_push_back(batch, &request->link);
         node_admit_released(node);
+        if (trial == NODE_TRIAL_PASSED) {
+            break; /* the next commands may use the format once this one is in the log */
+        }
     }
     return count;
 }
@@ -202,25 +248,6 @@ static void readmit_overwritten(struct node *node, raft_term term)
     }
 }
 
-/* Copies the result: its views do not outlive the next apply. Fails as request->result_text does.
- */
-static void keep_result(struct node_request *request, const struct command_result *result)
-{
-    request->result = *result;
-    struct bytes *views[] = {&request->result.channel_id, &request->result.name,
-                             &request->result.items};
-    struct buf *text = &request->result_text;
-    buf_reset(text);
-    for (size_t i = 0; i < sizeof(views) / sizeof(views[0]); i++) {
-        buf_append(text, views[i]->data, views[i]->size);
-    }
-    size_t at = 0;
-    for (size_t i = 0; i < sizeof(views) / sizeof(views[0]); i++) {
-        views[i]->data = text->data == NULL ? NULL : text->data + at;
-        at += views[i]->size;
-    }
-}
-
 void node_entry_applied(struct node *node, raft_index index, raft_term term,
                         const struct command_result *result)
 {
@@ -246,7 +273,9 @@ void node_entry_applied(struct node *node, raft_index index, raft_term term,
             node->proposals.applied_cost = request->proposed_cost;
             node->proposals.applied_file_cost = request->proposed_file_cost;
         }
-        keep_result(request, result);
+        if (!request->is_withheld) {
+            keep_result(request, result);
+        }
         node_finish_request(node, request,
                             buf_failed(&request->result_text) ? NODE_COMMIT_UNKNOWN : NODE_OK);
     }
@@ -356,6 +385,7 @@ void node_push_requests(struct node *node)
     node_take_ready_reads(node);
     node_check_windows(node);
     node_admit_released(node);
+    node_finalize_new_cluster(node);
     if (!list_is_empty(&node->requests.waiting)) {
         push_commands(node);
     }

@@ -3,8 +3,7 @@
  * removed while a member is too old. Until their format is in use, they are also removed where they
  * change nothing, so that a rollback stays possible. The share of reactions goes with the
  * sender_id, and is needed only for a message that has many. The is_here of a mention is
- * removed until its format is in use, so it never ends a rollback: everyone is mentioned instead.
- */
+ * removed where it would end a rollback: everyone is mentioned instead. */
 #ifndef RAFTOGRAM_DRIVER_SENDERS_H
 #define RAFTOGRAM_DRIVER_SENDERS_H
 

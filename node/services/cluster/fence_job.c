@@ -1,5 +1,6 @@
-/* Only a fenced store keeps client ids in tables, and only a finalized cluster indexes follows. So
- * one that no older release has run finalizes by itself, as soon as it needs either. */
+/* Only a fenced store keeps client ids in tables, and only format 11 indexes follows. So a cluster
+ * that was bootstrapped with that format as its newest begins to use it as soon as it needs either.
+ * One with a later format starts finalized (driver/requests/first_use.h). */
 #include "chat/attention/followed.h"
 #include "chat/cluster/finalize.h"
 #include "services/cluster/cluster_jobs.h"
@@ -19,7 +20,7 @@ static int fence(struct job_step *step)
 {
     const bool has_tables = step->node->used_format >= COMMAND_SENDER_FORMAT;
     if (step->node->may_fence && (!has_tables || chat_has_seen_follow(step->chat))) {
-        finalize_encode_command(step->command);
+        finalize_encode_command(COMMAND_FINALIZE_FORMAT, step->command);
     }
     return 0;
 }

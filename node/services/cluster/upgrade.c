@@ -11,10 +11,7 @@ struct release {
 
 /* The first release of each earlier format, oldest first. */
 static const struct release releases[] = {
-    {"e902af4", 1},
-    {"71b341c", 3},
-    {"9ad814d8", 8},
-    {"85894dbe", 10},
+    {"e902af4", 1}, {"71b341c", 3}, {"9ad814d8", 8}, {"85894dbe", 10}, {"0.2.0", 11},
 };
 
 /* Returns the oldest earlier release that supports the format, or NULL. */
@@ -34,7 +31,8 @@ void upgrade_fill_report(const struct dispatch *dispatch, struct upgrade_report 
     node_get_status(dispatch->node, &node);
     const struct release *oldest = find_release(node.required_format);
     out->message = (Raftogram__V1__UpgradeStatus)RAFTOGRAM__V1__UPGRADE_STATUS__INIT;
-    out->message.supported_format = COMMAND_FORMAT_VERSION;
+    out->message.supported_format = node.announced_format;
+    out->message.is_limited = node.announced_format < COMMAND_FORMAT_VERSION;
     out->message.used_format = node.used_format;
     out->message.required_format = node.required_format;
     out->message.rollback_release = unconst(oldest != NULL ? oldest->name : "");
@@ -60,7 +58,7 @@ static bool finalize_prepare(struct work *work)
 {
     work->request.may_forward = false;
     work->request.needs_learners = true;
-    finalize_encode_command(&work->command);
+    finalize_encode_command(COMMAND_FORMAT_VERSION, &work->command);
     return work_prepare_encoded(work);
 }
 

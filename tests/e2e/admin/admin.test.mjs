@@ -22,7 +22,8 @@ let invite; // a code for members
 let page; // root's
 
 before(async () => {
-  [browser, team] = await Promise.all([launch(), Team.start(1)]);
+  [browser, team] = await Promise.all([launch(), Team.start(1, { maxFormat: 10 })]);
+  await team.cluster.liftMaxFormat();
   root = await team.register(SETUP_CODE, 'root', 'Ruth Root');
   ({ code: invite } = await root.call('CreateInvite', { roles: ['member'], maxUses: 25 }, RETRY));
   bob = await team.register(invite, 'bob', 'Bob Baker');

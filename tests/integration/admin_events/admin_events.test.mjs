@@ -18,7 +18,7 @@ let kim; // a member who manages channels
 let chief; // an admin with conversations: [manage], which root lacks
 
 before(async () => {
-  team = await Team.create({ auth: ROLES });
+  team = await Team.create({ auth: ROLES, maxFormat: 11 });
   await team.start();
   leader = await team.cluster.leader();
   [follower, other] = team.cluster.followersOf(leader);
@@ -39,7 +39,7 @@ async function eventsOf(act, caller = chief) {
   return now.slice(0, now.length - events.length).map(brief).reverse();
 }
 
-test('a new cluster records its first change, also through a follower', async () => {
+test('a new cluster with format 11 as its newest records its first change, also through a follower', async () => {
   assert.deepEqual(await list(), { events: [], nextPageToken: '' });
   assert.ok(leader.process.events('data_dir_fenced').every(({ format }) => format < 11));
   const start = Date.now();

@@ -13,8 +13,9 @@ let ann;
 let follower;
 
 before(async () => {
-  team = await Team.create({ irc: true });
+  team = await Team.create({ irc: true, maxFormat: 10 });
   await team.start();
+  await team.cluster.liftMaxFormat();
   [follower] = team.cluster.followersOf(await team.cluster.leader());
   ann = await team.join('ann');
   await team.call(team.root, 'CreateChannel', { channelId: 'a' });
@@ -37,6 +38,17 @@ test('before format 11 it is stored as a mention of everyone, and does not bring
   assert.deepEqual(await sendAll(), expected);
   for (const node of team.cluster.nodes) assert.ok(node.process.events('data_dir_fenced').every(({ format }) => format < 11));
 });
+
+for (const maxFormat of [0, 11]) {
+  test(`a new cluster with max_format ${maxFormat} stores it from its first message on`, async (t) => {
+    const fresh = await Team.create({ size: 1, maxFormat });
+    t.after(() => fresh.destroy());
+    await fresh.start();
+    const [node] = fresh.cluster.nodes;
+    await fresh.connect(node, fresh.root, 'SendMessage', message({ isHere: true }));
+    assert.deepEqual((await fresh.connect(node, fresh.root, 'ReadHistory', { channelId: 'a' })).messages[0].mentioned, HERE);
+  });
+}
 
 test('once finalized it is stored, is never read from the text of a program, and outlasts a restart', async () => {
   await team.call(team.operator, 'FinalizeUpgrade', {});

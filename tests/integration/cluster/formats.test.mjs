@@ -1,82 +1,123 @@
-// A majority serves everything after a restart, although a dead member cannot announce its formats.
-// Long: it starts many clusters.
+// What brings a command format into use, and cluster.max_format. tests/compat/formats.test.mjs has the earlier releases.
 import assert from 'node:assert/strict';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { rmSync } from 'node:fs';
 import { test } from 'node:test';
-import { outcomeOf } from '../lib/accounts.mjs';
-import { WITH_FILES } from '../lib/attachments.mjs';
-import { Cluster, until } from '../lib/cluster.mjs';
-import { Conversations, base64 } from '../lib/conversations.mjs';
-import { upload } from '../lib/files.mjs';
+import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { Cluster, runDaemon, until } from '../lib/cluster.mjs';
+import { ctl } from '../lib/ctl.mjs';
 
-// A caller who is logged in soon uses the newest format.
-const withoutLogins = async () => Object.assign(new Conversations(), { cluster: await Cluster.create(), clients: new Map(), operator: {} });
+const upgradeOf = async (cluster, node) => (await cluster.client(node).status()).upgrade;
+const run = (node, words, code) => ctl([...words.split(' '), '-addr', node.grpc, '-timeout', '20s'], { code });
 
-async function startTeam(t, create = () => Conversations.create({ extra: WITH_FILES })) {
-  const team = await create();
+async function startCluster(t, options) {
+  const cluster = await Cluster.start(options);
+  t.after(() => cluster.destroy());
+  for (const node of cluster.nodes) await cluster.ready(node);
+  return cluster;
+}
+
+async function restart(cluster, node, { maxFormat, isEmptied }) {
+  await cluster.stopNode(node.index);
+  if (isEmptied) rmSync(node.dataDir, { recursive: true });
+  cluster.limitFormat(node, maxFormat);
+  await cluster.ready(cluster.startNode(node.index));
+}
+
+// Returns once the node has led, and has applied a write as the leader.
+async function leadAndWrite(cluster, node) {
+  await until(`${node.id} to lead`, async () => {
+    const leader = await cluster.leader();
+    if (leader !== node) await cluster.client(leader).transfer(node.id);
+    return leader === node;
+  });
+  await cluster.client(node).createChannel({ channelId: `of-${node.id}` });
+}
+
+test('a new cluster uses the newest format before any write, and a node with a limit still serves in it', async (t) => {
+  const cluster = await startCluster(t, { extra: 'raft: {trailing_logs: 1}' });
+  const leader = await cluster.leader();
+  const { supportedFormat, usedFormat, rollbackRelease } = await upgradeOf(cluster, leader);
+  assert.deepEqual([usedFormat, rollbackRelease], [supportedFormat, '']);
+
+  for (const channelId of ['a', 'b', 'c']) await cluster.client(leader).createChannel({ channelId });
+  for (const node of cluster.nodes) await run(node, 'compact');
+  const [emptied] = cluster.followersOf(leader);
+  await restart(cluster, emptied, { maxFormat: 11, isEmptied: true });
+  await emptied.process.event('snapshot_installed');
+  await leadAndWrite(cluster, emptied);
+  await restart(cluster, emptied, { maxFormat: 11 });
+  await emptied.process.event('max_format_exceeded', { format: supportedFormat });
+});
+
+test('one voter with max_format holds the cluster back under any leader, until the operator finalizes', async (t) => {
+  const cluster = await Cluster.create();
+  t.after(() => cluster.destroy());
+  const [limited, other, emptied] = cluster.nodes;
+  cluster.limitFormat(limited, 11);
+  cluster.startAll();
+  for (const leader of [limited, other]) {
+    await leadAndWrite(cluster, leader);
+    const client = cluster.client(leader);
+    await assert.rejects(client.call(client.cluster, 'FinalizeUpgrade', {}, { patience: 0 }), new RegExp(`${limited.id} is not known.*max_format`));
+  }
+  assert.match((await run(other, 'upgrade status')).stdout, new RegExp(`^${limited.id} .* 11 \\(max_format\\) `, 'm'));
+  assert.match((await run(other, 'upgrade finalize -dry-run', 1)).stderr, new RegExp(`${limited.id} has cluster.max_format`));
+
+  // Neither lifting the limit nor a node that starts empty finalizes.
+  await restart(cluster, limited, { maxFormat: 0 });
+  await restart(cluster, emptied, { maxFormat: 0, isEmptied: true });
+  await leadAndWrite(cluster, emptied);
+  await cluster.stopNode(other.index);
+  const added = cluster.startNode((await cluster.enlist()).index);
+  await run(limited, `member replace ${other.id} ${added.id}=${added.raft},${added.grpc}`);
+  for (const node of [limited, added]) {
+    await leadAndWrite(cluster, node);
+    assert.ok((await upgradeOf(cluster, node)).usedFormat < 11);
+  }
+  await run(limited, 'upgrade finalize');
+  for (const node of cluster.running) await node.process.event('data_dir_fenced', { format: 12 });
+});
+
+test('refused calls of new methods keep the rollback, on the leader and through a follower', async (t) => {
+  const auth = '    keeper: {channels: {"*": [read, send, create]}, conversations: [create]}';
+  const team = await Team.create({ auth, maxFormat: 10 });
   t.after(() => team.destroy());
   await team.start();
-  await team.call(team.operator, 'CreateChannel', { channelId: 'a' });
-  // Each node has then heard from both others.
-  for (const node of team.cluster.nodes) await lead(team.cluster, node);
-  return team;
-}
+  const [ann, kim] = [await team.join('ann', ['keeper']), await team.join('kim', ['keeper'])];
+  await team.call(kim, 'CreateChannel', { channelId: 'b' });
+  await team.call(ann, 'SendMessage', { channelId: 'b', payload: Buffer.from('not by the creator') });
+  const { cluster } = team;
+  await cluster.liftMaxFormat();
+  const leader = await cluster.leader();
+  const refused = [
+    [ann, 'TrashChannel', { channelId: 'b' }],
+    [kim, 'TrashChannel', { channelId: 'b' }],
+    [kim, 'TrashChannel', { channelId: 'absent' }],
+    [kim, 'RestoreChannel', { channelId: 'absent' }],
+    [ann, 'MakeChannelPrivate', { channelId: 'b' }],
+    [kim, 'AddChannelMembers', { channelId: 'b', userIds: ['nobody'] }],
+    [team.root, 'SetGroup', { groupId: 'ann', userIds: ['kim'] }],
+    [team.root, 'SetGuest', { userId: 'nobody', isGuest: true }],
+  ];
+  const outcomesAt = async (node) => {
+    const outcomes = [];
+    for (const [caller, method, request] of refused) outcomes.push(await outcomeOf(team.grpc(node, caller, method, request, { isSteady: true })));
+    return outcomes;
+  };
+  const before = await outcomesAt(leader);
+  assert.deepEqual(await outcomesAt(cluster.followersOf(leader)[0]), before);
+  for (const node of cluster.nodes) assert.equal((await upgradeOf(cluster, node)).rollbackRelease, '85894dbe');
 
-function lead(cluster, node) {
-  return until(`${node.id} to lead`, async () => {
-    const current = await cluster.leader();
-    if (current !== node) await cluster.client(current).transfer(node.id);
-    return current === node;
-  });
-}
-
-// Kills all nodes, and starts the first two.
-async function restartMajority({ cluster }, meanwhile = () => {}) {
-  await Promise.all(cluster.running.map((node) => cluster.kill(node.index)));
-  cluster.closeClients();
-  const majority = cluster.nodes.slice(0, 2);
-  majority.forEach(meanwhile);
-  for (const node of majority) cluster.startNode(node.index);
-  await cluster.leader();
-  await Promise.all(majority.map((node) => cluster.ready(node)));
-}
-
-const attempt = (team, method, request) => outcomeOf(team.connect(team.cluster.knownLeader, team.operator, method, request));
-
-test('two of three restarted nodes accept the first command of each format', async (t) => {
-  const team = await startTeam(t);
-  await restartMajority(team);
-  assert.equal(await attempt(team, 'SetTopic', { channelId: 'a', topic: 'news' }), 'OK');
-  assert.equal(await attempt(team, 'OpenDirect', { userIds: ['bob'] }), 'OK');
-  assert.ok(await upload(team.cluster.knownLeader, 'a', Buffer.from('bytes'), { headers: team.operator }));
+  await team.call(kim, 'AddChannelMembers', { channelId: 'b', userIds: ['root'] });
+  assert.equal((await upgradeOf(cluster, leader)).rollbackRelease, '0.2.0');
+  assert.deepEqual(await outcomesAt(leader), before, 'apply refuses them alike');
+  assert.ok(!before.includes('OK'), `${before}`);
 });
 
-test('a format that was used stays known after Compact, even if the file of formats is damaged', async (t) => {
-  const team = await startTeam(t, withoutLogins);
-  const edit = { channelId: 'a', kind: 'EDIT', targetSequence: '1', payload: base64('again') };
-  await team.call(team.operator, 'SendMessage', { channelId: 'a', payload: base64('hello') });
-  await team.call(team.operator, 'SendMessage', edit);
-  for (const node of team.cluster.nodes) await team.connect(node, team.operator, 'Compact');
-  await restartMajority(team, (node) => {
-    const path = join(node.dataDir, 'formats');
-    const bytes = readFileSync(path);
-    bytes[bytes.length >> 1] ^= 1;
-    writeFileSync(path, bytes);
-  });
-  await team.cluster.nodes[0].process.event('formats_damaged');
-  assert.equal(await attempt(team, 'SendMessage', edit), 'OK');
-  assert.equal(await attempt(team, 'SetTopic', { channelId: 'a', topic: 'news' }), 'UNAVAILABLE MEMBER_TOO_OLD');
-});
-
-test('a lost identity gets its fence again', async (t) => {
-  const team = await startTeam(t);
-  const [node] = team.cluster.nodes;
-  const path = join(node.dataDir, 'identity');
-  await team.open('ann', ['bob']);
-  await team.connect(node, team.operator, 'Compact');
-  const fenced = readFileSync(path, 'utf8');
-  assert.doesNotMatch(fenced, /^raftogram data_dir 2\n/);
-  await restartMajority(team, ({ dataDir }) => rmSync(join(dataDir, 'identity')));
-  assert.equal(readFileSync(path, 'utf8'), fenced);
+test('a max_format that would change the protocol between nodes is refused', async (t) => {
+  const cluster = await Cluster.create({ size: 1 });
+  t.after(() => cluster.destroy());
+  const check = await runDaemon(['-config', cluster.nodes[0].configPath, '-check-config'], { env: { RAFTOGRAM_CLUSTER__MAX_FORMAT: '9' } });
+  assert.equal(check.code, 2);
+  assert.match(check.stderr, /max_format.*at least 10/i);
 });

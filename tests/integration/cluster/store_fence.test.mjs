@@ -1,4 +1,4 @@
-// A cluster that this release has bootstrapped fences itself under load, and then keeps client ids in tables.
+// A cluster that was bootstrapped with format 11 as its newest fences itself under load, and then keeps client ids in tables.
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { test } from 'node:test';
@@ -15,7 +15,7 @@ function sendBatch(client, batch) {
 }
 
 test('ids from before and after the fence are known after a restart and a snapshot', async (t) => {
-  const cluster = await Cluster.create({ extra: 'raft: {trailing_logs: 1}' });
+  const cluster = await Cluster.create({ extra: 'raft: {trailing_logs: 1}', maxFormat: 11 });
   t.after(() => cluster.destroy());
   cluster.startAll();
   const client = cluster.client(await cluster.leader());

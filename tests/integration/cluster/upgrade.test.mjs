@@ -22,6 +22,12 @@ async function startCluster(t, options) {
   return cluster;
 }
 
+async function startUpgraded(t, options) {
+  const cluster = await startCluster(t, { ...options, maxFormat: 10 });
+  await cluster.liftMaxFormat();
+  return cluster;
+}
+
 const run = (node, words, code) => ctl([...words.split(' '), '-addr', node.grpc, '-timeout', '20s'], { code });
 const statusAt = async (node, code) => JSON.parse((await run(node, 'upgrade status -o json', code)).stdout);
 
@@ -65,7 +71,7 @@ test('a build finds its commit in a clone and in an archive, and in no other rep
 });
 
 test('upgrade status follows the formats in use, and shows a node that is down as it was last seen', async (t) => {
-  const cluster = await startCluster(t);
+  const cluster = await startUpgraded(t);
   const leader = await cluster.leader();
   await run(leader, 'create a');
   await run(leader, 'send a hello');
@@ -91,7 +97,7 @@ test('upgrade status follows the formats in use, and shows a node that is down a
 });
 
 test('upgrade finalize says what it ends, closes the rollback on every node, and may be repeated', async (t) => {
-  const cluster = await startCluster(t);
+  const cluster = await startUpgraded(t);
   const leader = await cluster.leader();
   const [follower, down] = cluster.followersOf(leader);
   const ending = /^finalizing ends the rollback as far back as 71b341c: /;
@@ -116,11 +122,11 @@ test('upgrade finalize says what it ends, closes the rollback on every node, and
   assert.deepEqual(JSON.parse(again.stdout), { usedFormat: FORMAT });
   await run(leader, 'verify');
   await cluster.stopNode(leader.index);
-  assert.match(execFileSync(join(BUILD, 'raftogram'), ['-dump-log', leader.dataDir], { encoding: 'utf8' }), new RegExp(`finalize_upgrade .* format=${FORMAT}`));
+  assert.match(execFileSync(join(BUILD, 'raftogram'), ['-dump-log', leader.dataDir], { encoding: 'utf8' }), new RegExp(`finalize_${FORMAT} .* format=${FORMAT}`));
 });
 
 test('a member that has never connected prevents finalize until it is removed', async (t) => {
-  const cluster = await startCluster(t, { size: 1 });
+  const cluster = await startUpgraded(t, { size: 1 });
   const [node] = cluster.nodes;
   const absent = await cluster.enlist();
   await run(node, `member add ${absent.id}=${absent.raft},${absent.grpc}`);

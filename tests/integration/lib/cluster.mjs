@@ -184,8 +184,8 @@ export async function runDaemon(args, options = {}) {
 export class Cluster {
   // options: size, extra (YAML text appended to each configuration, or a function of the node), dir,
   // credentials (grpc-js's), metadata and patience (of its clients: steady.mjs), irc (each node gets an IRC port,
-  // `node.irc`: true, or more keys of that section as an object)
-  static async create({ size = 3, extra = '', dir, credentials, metadata, patience, irc } = {}) {
+  // `node.irc`: true, or more keys of that section as an object), maxFormat (see limitFormat)
+  static async create({ size = 3, extra = '', dir, credentials, metadata, patience, irc, maxFormat } = {}) {
     const cluster = new Cluster();
     cluster.dir = dir ?? mkdtempSync(join(tmpdir(), 'raftogram-'));
     cluster.extra = extra;
@@ -206,6 +206,7 @@ export class Cluster {
       process: null,
     }));
     for (const node of cluster.nodes) await cluster.assignIrcPort(node);
+    for (const node of maxFormat ? cluster.nodes : []) cluster.limitFormat(node, maxFormat);
     cluster.writeConfigs();
     return cluster;
   }
@@ -289,6 +290,18 @@ ${irc}${typeof this.extra === 'function' ? this.extra(node) : this.extra}
       node.http = `127.0.0.1:${ports[3 * i + 2]}`;
     });
     this.writeConfigs();
+  }
+
+  // Sets cluster.max_format for the node's next start.
+  limitFormat(node, format) { node.env = { ...node.env, RAFTOGRAM_CLUSTER__MAX_FORMAT: `${format}` }; }
+
+  // Restarts all nodes without that limit. After a maxFormat of 10, the cluster is like one that was upgraded from
+  // 85894dbe and is not finalized.
+  async liftMaxFormat() {
+    await Promise.all(this.running.map((node) => this.stopNode(node.index)));
+    for (const node of this.nodes) this.limitFormat(node, 0);
+    this.startAll();
+    for (const node of this.nodes) await until(`${node.id} to be ready`, async () => (await fetch(`http://${node.http}/readyz`)).ok);
   }
 
   // A client that lives as long as the cluster.

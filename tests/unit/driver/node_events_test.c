@@ -43,7 +43,7 @@ static struct net *create(bool is_finalized, int *leader)
     if (is_finalized) {
         struct buf encoded = {0};
         struct command command;
-        finalize_encode_command(&encoded);
+        finalize_encode_command(COMMAND_FINALIZE_FORMAT, &encoded);
         assert_int_equal(command_decode(buf_bytes(&encoded), &command), 0);
         assert_int_equal(call_and_wait(net, *leader, &command), NODE_OK);
         buf_finish(&encoded);

@@ -24,7 +24,7 @@ static void apply_encoded(struct fixture *f, struct buf *encoded)
 static void finalize(struct fixture *f)
 {
     struct buf encoded = {0};
-    finalize_encode_command(&encoded);
+    finalize_encode_command(COMMAND_FINALIZE_FORMAT, &encoded);
     apply_encoded(f, &encoded);
 }
 

@@ -13,9 +13,31 @@ static void test_its_encoding_is_fixed(void **state)
     static const uint8_t expected[10 + 5 + 2 * ACCOUNT_KEY_BYTES + 8] = {11,
                                                                          47, [10] = 1, [14] = 11};
     struct buf encoded = {0};
-    finalize_encode_command(&encoded);
+    finalize_encode_command(COMMAND_FINALIZE_FORMAT, &encoded);
     assert_int_equal(encoded.size, sizeof(expected));
     assert_memory_equal(encoded.data, expected, sizeof(expected));
+    buf_finish(&encoded);
+}
+
+static void test_format_12_has_a_kind_of_its_own(void **state)
+{
+    static const uint8_t expected[10 + 5 + 2 * ACCOUNT_KEY_BYTES + 8] = {12,
+                                                                         59, [10] = 1, [14] = 12};
+    struct buf encoded = {0};
+    finalize_encode_command(12, &encoded);
+    assert_int_equal(encoded.size, sizeof(expected));
+    assert_memory_equal(encoded.data, expected, sizeof(expected));
+    struct command command;
+    assert_int_equal(command_decode(buf_bytes(&encoded), &command), 0);
+    struct fixture fixture;
+    struct store_meta meta;
+    fixture_open(&fixture);
+    assert_int_equal(apply(&fixture, command).outcome, COMMAND_OK);
+    chat_get_meta(fixture.chat, &meta);
+    assert_int_equal(meta.command_format, 12);
+    command.value = bytes_of_text("\13");
+    assert_int_equal(apply(&fixture, command).outcome, COMMAND_REFUSED);
+    fixture_close(&fixture);
     buf_finish(&encoded);
 }
 
@@ -50,6 +72,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_its_encoding_is_fixed),
+        cmocka_unit_test(test_format_12_has_a_kind_of_its_own),
         cmocka_unit_test(test_it_may_be_repeated_and_the_store_keeps_its_format),
         cmocka_unit_test(test_another_value_is_refused),
     };

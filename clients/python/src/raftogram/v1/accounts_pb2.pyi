@@ -1890,12 +1890,18 @@ class GetMailStatusResponse(_message.Message):
     IS_ENABLED_FIELD_NUMBER: _builtins.int
     FAILURES_FIELD_NUMBER: _builtins.int
     LAST_SENT_UNIX_MS_FIELD_NUMBER: _builtins.int
+    DISABLED_NODE_IDS_FIELD_NUMBER: _builtins.int
     is_enabled: _builtins.bool
+    """on the asked node, and on the leader, which mails missed messages"""
     last_sent_unix_ms: _builtins.int
     """0: unknown"""
     @_builtins.property
     def failures(self) -> _containers.RepeatedCompositeFieldContainer[Global___MailFailure]:
         """newest first"""
+
+    @_builtins.property
+    def disabled_node_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """the nodes that have mail off, if another has it on"""
 
     def __init__(
         self,
@@ -1903,10 +1909,11 @@ class GetMailStatusResponse(_message.Message):
         is_enabled: _builtins.bool = ...,
         failures: _abc.Iterable[Global___MailFailure] | None = ...,
         last_sent_unix_ms: _builtins.int = ...,
+        disabled_node_ids: _abc.Iterable[_builtins.str] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["failures", b"failures", "is_enabled", b"is_enabled", "last_sent_unix_ms", b"last_sent_unix_ms"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["disabled_node_ids", b"disabled_node_ids", "failures", b"failures", "is_enabled", b"is_enabled", "last_sent_unix_ms", b"last_sent_unix_ms"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -143,6 +143,7 @@ class StatusResponse(_message.Message):
     COMMIT_FIELD_NUMBER: _builtins.int
     UPGRADE_FIELD_NUMBER: _builtins.int
     BACKUPS_FIELD_NUMBER: _builtins.int
+    CONFIG_DIFFERENCES_FIELD_NUMBER: _builtins.int
     node_id: _builtins.str
     role: _builtins.str
     """leader, follower or candidate"""
@@ -185,6 +186,12 @@ class StatusResponse(_message.Message):
     def backups(self) -> Global___BackupsStatus:
         """absent without a destination in the section `backups`"""
 
+    @_builtins.property
+    def config_differences(self) -> _containers.RepeatedCompositeFieldContainer[Global___ConfigDifference]:
+        """Configuration keys that must be the same on all nodes, and are not. Compares the values in effect on this node and
+        on the members that it is connected to, except those before version 0.3.0.
+        """
+
     def __init__(
         self,
         *,
@@ -209,16 +216,65 @@ class StatusResponse(_message.Message):
         commit: _builtins.str = ...,
         upgrade: Global___UpgradeStatus | None = ...,
         backups: Global___BackupsStatus | None = ...,
+        config_differences: _abc.Iterable[Global___ConfigDifference] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["acme", b"acme", "backups", b"backups", "missing_object_count", b"missing_object_count", "objects", b"objects", "upgrade", b"upgrade"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["acme", b"acme", "applied_index", b"applied_index", "backups", b"backups", "cluster_id", b"cluster_id", "commit", b"commit", "commit_index", b"commit_index", "first_index", b"first_index", "has_quorum", b"has_quorum", "is_bucket_unowned", b"is_bucket_unowned", "is_replica", b"is_replica", "last_index", b"last_index", "leader_id", b"leader_id", "members", b"members", "missing_object_count", b"missing_object_count", "node_id", b"node_id", "objects", b"objects", "role", b"role", "snapshot_index", b"snapshot_index", "term", b"term", "upgrade", b"upgrade", "uptime_seconds", b"uptime_seconds", "version", b"version"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["acme", b"acme", "applied_index", b"applied_index", "backups", b"backups", "cluster_id", b"cluster_id", "commit", b"commit", "commit_index", b"commit_index", "config_differences", b"config_differences", "first_index", b"first_index", "has_quorum", b"has_quorum", "is_bucket_unowned", b"is_bucket_unowned", "is_replica", b"is_replica", "last_index", b"last_index", "leader_id", b"leader_id", "members", b"members", "missing_object_count", b"missing_object_count", "node_id", b"node_id", "objects", b"objects", "role", b"role", "snapshot_index", b"snapshot_index", "term", b"term", "upgrade", b"upgrade", "uptime_seconds", b"uptime_seconds", "version", b"version"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType_objects: _TypeAlias = _typing.Literal["missing_object_count"]  # noqa: Y015
     _WhichOneofArgType_objects: _TypeAlias = _typing.Literal["objects", b"objects"]  # noqa: Y015
     def WhichOneof(self, oneof_group: _WhichOneofArgType_objects) -> _WhichOneofReturnType_objects | None: ...
 
 Global___StatusResponse: _TypeAlias = StatusResponse  # noqa: Y015
+
+@_typing.final
+class ConfigDifference(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    KEY_FIELD_NUMBER: _builtins.int
+    GROUPS_FIELD_NUMBER: _builtins.int
+    key: _builtins.str
+    """such as "mail.url" """
+    @_builtins.property
+    def groups(self) -> _containers.RepeatedCompositeFieldContainer[Global___NodeGroup]:
+        """one for each value of the key; the largest first"""
+
+    def __init__(
+        self,
+        *,
+        key: _builtins.str = ...,
+        groups: _abc.Iterable[Global___NodeGroup] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["groups", b"groups", "key", b"key"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ConfigDifference: _TypeAlias = ConfigDifference  # noqa: Y015
+
+@_typing.final
+class NodeGroup(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NODE_IDS_FIELD_NUMBER: _builtins.int
+    @_builtins.property
+    def node_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """sorted"""
+
+    def __init__(
+        self,
+        *,
+        node_ids: _abc.Iterable[_builtins.str] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["node_ids", b"node_ids"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___NodeGroup: _TypeAlias = NodeGroup  # noqa: Y015
 
 @_typing.final
 class BackupsStatus(_message.Message):
@@ -330,14 +386,17 @@ class UpgradeStatus(_message.Message):
     REQUIRED_FORMAT_FIELD_NUMBER: _builtins.int
     ROLLBACK_RELEASE_FIELD_NUMBER: _builtins.int
     MEMBERS_FIELD_NUMBER: _builtins.int
+    IS_LIMITED_FIELD_NUMBER: _builtins.int
     supported_format: _builtins.int
-    """the newest that its program can read"""
+    """the newest that its program can read, or cluster.max_format"""
     used_format: _builtins.int
     """the newest in its log or store"""
     required_format: _builtins.int
     """a release must support it to run on this node's data_dir"""
     rollback_release: _builtins.str
     """the oldest earlier release that does; empty: none"""
+    is_limited: _builtins.bool
+    """cluster.max_format lowers supported_format"""
     @_builtins.property
     def members(self) -> _containers.RepeatedCompositeFieldContainer[Global___MemberFormat]:
         """the others, unless they have never connected to this node"""
@@ -350,10 +409,11 @@ class UpgradeStatus(_message.Message):
         required_format: _builtins.int = ...,
         rollback_release: _builtins.str = ...,
         members: _abc.Iterable[Global___MemberFormat] | None = ...,
+        is_limited: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["members", b"members", "required_format", b"required_format", "rollback_release", b"rollback_release", "supported_format", b"supported_format", "used_format", b"used_format"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["is_limited", b"is_limited", "members", b"members", "required_format", b"required_format", "rollback_release", b"rollback_release", "supported_format", b"supported_format", "used_format", b"used_format"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
