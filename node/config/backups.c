@@ -6,14 +6,17 @@
 #define KEEP_MAX 1000
 
 static const struct config_key keep_keys[] = {
-    NUMBER("last", struct config_backups, keep_last, CONFIG_COUNT, 1, KEEP_MAX, CONFIG_RESTART),
-    NUMBER("daily", struct config_backups, keep_daily, CONFIG_COUNT, 0, KEEP_MAX, CONFIG_RESTART),
-    NUMBER("weekly", struct config_backups, keep_weekly, CONFIG_COUNT, 0, KEEP_MAX, CONFIG_RESTART),
+    NUMBER("last", struct config_backups, keep_last, CONFIG_COUNT, 1, KEEP_MAX, CONFIG_RESTART,
+           CONFIG_ALL),
+    NUMBER("daily", struct config_backups, keep_daily, CONFIG_COUNT, 0, KEEP_MAX, CONFIG_RESTART,
+           CONFIG_ALL),
+    NUMBER("weekly", struct config_backups, keep_weekly, CONFIG_COUNT, 0, KEEP_MAX, CONFIG_RESTART,
+           CONFIG_ALL),
 };
 static const struct config_section keep_section = SECTION_OF(keep_keys);
 
 static const struct config_key keys[] = {
-    PATH_AT("dir", struct config_backups, dir, false, CONFIG_RESTART),
+    PATH_AT("dir", struct config_backups, dir, false, CONFIG_RESTART, CONFIG_OWN),
     {
         .name = "s3",
         .kind = CONFIG_SECTION,
@@ -21,7 +24,7 @@ static const struct config_key keys[] = {
         .section = &config_backups_s3_section,
     },
     NUMBER("every", struct config_backups, every_ns, CONFIG_DURATION, NS_PER_S, 365 * DAY_NS,
-           CONFIG_RESTART),
+           CONFIG_RESTART, CONFIG_ALL),
     {.name = "keep", .kind = CONFIG_SECTION, .section = &keep_section},
 };
 const struct config_section config_backups_section = SECTION_OF(keys);

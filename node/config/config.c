@@ -27,11 +27,11 @@
 #define FRAME_BYTES_FOR(payload) (6 * (payload) + 16 * KIB)
 
 static const struct config_key peer_keys[] = {
-    TEXT(struct config_peer, node_id, CONFIG_STRING, true, CONFIG_RESTART),
-    TEXT(struct config_peer, raft_addr, CONFIG_ADDRESS, true, CONFIG_RESTART),
-    TEXT(struct config_peer, grpc_addr, CONFIG_ADDRESS, true, CONFIG_RESTART),
-    TEXT(struct config_peer, http_addr, CONFIG_ADDRESS, false, CONFIG_RESTART),
-    TEXT(struct config_peer, tls_name, CONFIG_STRING, false, CONFIG_RESTART),
+    TEXT(struct config_peer, node_id, CONFIG_STRING, true, CONFIG_RESTART, CONFIG_OWN),
+    TEXT(struct config_peer, raft_addr, CONFIG_ADDRESS, true, CONFIG_RESTART, CONFIG_OWN),
+    TEXT(struct config_peer, grpc_addr, CONFIG_ADDRESS, true, CONFIG_RESTART, CONFIG_OWN),
+    TEXT(struct config_peer, http_addr, CONFIG_ADDRESS, false, CONFIG_RESTART, CONFIG_OWN),
+    TEXT(struct config_peer, tls_name, CONFIG_STRING, false, CONFIG_RESTART, CONFIG_OWN),
 };
 static const struct config_section peer_section = SECTION_OF(peer_keys);
 
@@ -40,11 +40,11 @@ static const struct config_key join_item = {
     .text_size = ADDRESS_BYTES_MAX + 1,
 };
 static const struct config_key cluster_keys[] = {
-    TEXT(struct config_cluster, node_id, CONFIG_STRING, true, CONFIG_RESTART),
-    TEXT(struct config_cluster, raft_bind_addr, CONFIG_ADDRESS, true, CONFIG_RESTART),
-    TEXT(struct config_cluster, grpc_bind_addr, CONFIG_ADDRESS, true, CONFIG_RESTART),
-    TEXT(struct config_cluster, health_bind_addr, CONFIG_ADDRESS, true, CONFIG_RESTART),
-    PATH_AT("data_dir", struct config_cluster, data_dir, true, CONFIG_RESTART),
+    TEXT(struct config_cluster, node_id, CONFIG_STRING, true, CONFIG_RESTART, CONFIG_OWN),
+    TEXT(struct config_cluster, raft_bind_addr, CONFIG_ADDRESS, true, CONFIG_RESTART, CONFIG_OWN),
+    TEXT(struct config_cluster, grpc_bind_addr, CONFIG_ADDRESS, true, CONFIG_RESTART, CONFIG_OWN),
+    TEXT(struct config_cluster, health_bind_addr, CONFIG_ADDRESS, true, CONFIG_RESTART, CONFIG_OWN),
+    PATH_AT("data_dir", struct config_cluster, data_dir, true, CONFIG_RESTART, CONFIG_OWN),
     {
         .name = "peers",
         .kind = CONFIG_LIST,
@@ -56,6 +56,7 @@ static const struct config_key cluster_keys[] = {
         .count_offset = offsetof(struct config_cluster, peer_count),
         .count_max = CLUSTER_VOTERS_MAX,
         .reload = CONFIG_RESTART,
+        .scope = CONFIG_OWN,
     },
     {
         .name = "join",
@@ -66,38 +67,40 @@ static const struct config_key cluster_keys[] = {
         .count_offset = offsetof(struct config_cluster, join_count),
         .count_max = CONFIG_JOIN_MAX,
         .reload = CONFIG_RESTART,
+        .scope = CONFIG_OWN,
     },
-    NUMBER("max_format", struct config_cluster, max_format, CONFIG_COUNT, 0, 127, CONFIG_RESTART),
+    NUMBER("max_format", struct config_cluster, max_format, CONFIG_COUNT, 0, 127, CONFIG_RESTART,
+           CONFIG_FREE),
 };
 static const struct config_section cluster_section = SECTION_OF(cluster_keys);
 
 static const struct config_key raft_keys[] = {
     NUMBER("election_timeout", struct config_raft, election_timeout_ns, CONFIG_DURATION,
-           10 * NS_PER_MS, 60 * NS_PER_S, CONFIG_RESTART),
+           10 * NS_PER_MS, 60 * NS_PER_S, CONFIG_RESTART, CONFIG_VOTERS),
     NUMBER("heartbeat_interval", struct config_raft, heartbeat_interval_ns, CONFIG_DURATION,
-           NS_PER_MS, 60 * NS_PER_S, CONFIG_RESTART),
+           NS_PER_MS, 60 * NS_PER_S, CONFIG_RESTART, CONFIG_VOTERS),
     NUMBER("max_clock_offset", struct config_raft, max_clock_offset_ns, CONFIG_DURATION,
-           10 * NS_PER_MS, 24 * 3600 * NS_PER_S, CONFIG_RESTART),
+           10 * NS_PER_MS, 24 * 3600 * NS_PER_S, CONFIG_RESTART, CONFIG_VOTERS),
     NUMBER("snapshot_interval", struct config_raft, snapshot_interval_ns, CONFIG_DURATION,
-           10 * NS_PER_MS, 24 * 3600 * NS_PER_S, CONFIG_RESTART),
+           10 * NS_PER_MS, 24 * 3600 * NS_PER_S, CONFIG_RESTART, CONFIG_FREE),
     NUMBER("snapshot_threshold", struct config_raft, snapshot_threshold, CONFIG_COUNT, 1,
-           1000000000, CONFIG_RESTART),
+           1000000000, CONFIG_RESTART, CONFIG_FREE),
     NUMBER("trailing_logs", struct config_raft, trailing_logs, CONFIG_COUNT, 0, 1000000000,
-           CONFIG_RESTART),
+           CONFIG_RESTART, CONFIG_FREE),
 };
 static const struct config_section raft_section = SECTION_OF(raft_keys);
 
-#define PER_CLIENT(field, when) \
-    NUMBER(#field, struct config_per_client, field, CONFIG_COUNT, 0, 1000000, when)
+#define PER_CLIENT(field, when, where) \
+    NUMBER(#field, struct config_per_client, field, CONFIG_COUNT, 0, 1000000, when, where)
 static const struct config_key per_client_keys[] = {
-    PER_CLIENT(connections, CONFIG_RESTART),
-    PER_CLIENT(calls, CONFIG_RESTART),
-    PER_CLIENT(subscriptions, CONFIG_RESTART),
-    PER_CLIENT(requests_per_second, CONFIG_RESTART),
-    PER_CLIENT(burst, CONFIG_RESTART),
-    PER_CLIENT(channels_per_day, CONFIG_RESTART),
+    PER_CLIENT(connections, CONFIG_RESTART, CONFIG_FREE),
+    PER_CLIENT(calls, CONFIG_RESTART, CONFIG_FREE),
+    PER_CLIENT(subscriptions, CONFIG_RESTART, CONFIG_FREE),
+    PER_CLIENT(requests_per_second, CONFIG_RESTART, CONFIG_FREE),
+    PER_CLIENT(burst, CONFIG_RESTART, CONFIG_FREE),
+    PER_CLIENT(channels_per_day, CONFIG_RESTART, CONFIG_ALL),
     NUMBER("bytes_per_day", struct config_per_client, bytes_per_day, CONFIG_SIZE, 0, UINT64_MAX,
-           CONFIG_RESTART),
+           CONFIG_RESTART, CONFIG_ALL),
 };
 static const struct config_section per_client_section = SECTION_OF(per_client_keys);
 
@@ -108,44 +111,47 @@ static const struct config_section per_client_section = SECTION_OF(per_client_ke
     }
 static const struct config_key limits_keys[] = {
     NUMBER("max_payload_bytes", struct config_limits, max_payload_bytes, CONFIG_SIZE, 1, 3 * MIB,
-           CONFIG_RESTART),
+           CONFIG_RESTART, CONFIG_ALL),
     NUMBER("max_frame_bytes", struct config_limits, max_frame_bytes, CONFIG_SIZE, 16 * KIB,
-           64 * MIB, CONFIG_RESTART),
+           64 * MIB, CONFIG_RESTART, CONFIG_FREE),
     NUMBER("max_in_flight", struct config_limits, max_in_flight, CONFIG_COUNT, 1, 1000000,
-           CONFIG_RESTART),
-    NUMBER("max_calls", struct config_limits, max_calls, CONFIG_COUNT, 1, 1000000, CONFIG_RESTART),
+           CONFIG_RESTART, CONFIG_FREE),
+    NUMBER("max_calls", struct config_limits, max_calls, CONFIG_COUNT, 1, 1000000, CONFIG_RESTART,
+           CONFIG_FREE),
     NUMBER("max_calls_per_connection", struct config_limits, max_calls_per_connection, CONFIG_COUNT,
-           1, 1000000, CONFIG_RESTART),
+           1, 1000000, CONFIG_RESTART, CONFIG_FREE),
     NUMBER("max_connections", struct config_limits, max_connections, CONFIG_COUNT, 1, 1000000,
-           CONFIG_RESTART),
+           CONFIG_RESTART, CONFIG_FREE),
     NUMBER("max_subscriptions_per_connection", struct config_limits,
-           max_subscriptions_per_connection, CONFIG_COUNT, 1, 100000, CONFIG_RESTART),
+           max_subscriptions_per_connection, CONFIG_COUNT, 1, 100000, CONFIG_RESTART, CONFIG_FREE),
     NUMBER("store_size", struct config_limits, store_size_bytes, CONFIG_SIZE, MIB, 256 * GIB,
-           CONFIG_RESTART),
+           CONFIG_RESTART, CONFIG_FREE),
     NUMBER("memory", struct config_limits, memory_bytes, CONFIG_SIZE, 64 * MIB, 1024 * GIB,
-           CONFIG_RESTART),
+           CONFIG_RESTART, CONFIG_FREE),
     SECTION_AT("per_client", offsetof(struct config_limits, per_client), per_client_section, false),
 };
 static const struct config_section limits_section = SECTION_OF(limits_keys);
 
 static const struct config_key retention_keys[] = {
     NUMBER("max_messages", struct config_retention, max_messages, CONFIG_COUNT, 0, UINT64_MAX,
-           CONFIG_RESTART),
+           CONFIG_RESTART, CONFIG_VOTERS),
     NUMBER("max_bytes", struct config_retention, max_bytes, CONFIG_SIZE, 0, UINT64_MAX,
-           CONFIG_RESTART),
+           CONFIG_RESTART, CONFIG_VOTERS),
     NUMBER("max_age", struct config_retention, max_age_ns, CONFIG_DURATION, 0, UINT64_MAX,
-           CONFIG_RESTART),
+           CONFIG_RESTART, CONFIG_VOTERS),
     NUMBER("dedupe_window", struct config_retention, dedupe_window_ns, CONFIG_DURATION, 0,
-           UINT64_MAX, CONFIG_RESTART),
+           UINT64_MAX, CONFIG_RESTART, CONFIG_VOTERS),
     {.name = "expire_newest",
      .kind = CONFIG_BOOL,
      .offset = offsetof(struct config_retention, expire_newest),
-     .reload = CONFIG_RESTART},
+     .reload = CONFIG_RESTART,
+     .scope = CONFIG_VOTERS},
 };
 static const struct config_section retention_section = SECTION_OF(retention_keys);
 static const struct config_key defaults_keys[] = {
     SECTION_AT("retention", offsetof(struct config, default_retention), retention_section, false),
-    NUMBER("trash", struct config, trash_ns, CONFIG_DURATION, NS_PER_S, UINT64_MAX, CONFIG_RESTART),
+    NUMBER("trash", struct config, trash_ns, CONFIG_DURATION, NS_PER_S, UINT64_MAX, CONFIG_RESTART,
+           CONFIG_ALL),
 };
 static const struct config_section defaults_section = SECTION_OF(defaults_keys);
 
@@ -163,7 +169,8 @@ static const struct config_key search_keys[] = {
     {.name = "enabled",
      .kind = CONFIG_BOOL,
      .offset = offsetof(struct config_search, is_enabled),
-     .reload = CONFIG_RESTART},
+     .reload = CONFIG_RESTART,
+     .scope = CONFIG_ALL},
     {
         .name = "channels",
         .kind = CONFIG_LIST,
@@ -173,6 +180,7 @@ static const struct config_key search_keys[] = {
         .count_offset = offsetof(struct config_search, channel_count),
         .count_max = AUTH_PATTERNS_MAX,
         .reload = CONFIG_RESTART,
+        .scope = CONFIG_ALL,
     },
     {
         .name = "languages",
@@ -183,6 +191,7 @@ static const struct config_key search_keys[] = {
         .count_offset = offsetof(struct config_search, language_count),
         .count_max = CONFIG_LANGUAGES_MAX,
         .reload = CONFIG_RESTART,
+        .scope = CONFIG_ALL,
     },
 };
 static const struct config_section search_section = SECTION_OF(search_keys);
@@ -202,15 +211,17 @@ static const struct config_key webhooks_keys[] = {
         .count_offset = offsetof(struct config_webhooks, allowed_host_count),
         .count_max = CONFIG_HOOK_HOSTS_MAX,
         .reload = CONFIG_RELOAD,
+        .scope = CONFIG_ALL,
     },
-    PATH_AT("ca_file", struct config_webhooks, ca_file, false, CONFIG_RELOAD),
+    PATH_AT("ca_file", struct config_webhooks, ca_file, false, CONFIG_RELOAD, CONFIG_ALL),
     NUMBER("posts_per_second", struct config_webhooks, posts_per_second, CONFIG_COUNT, 0, 1000000,
-           CONFIG_RESTART),
-    NUMBER("burst", struct config_webhooks, burst, CONFIG_COUNT, 0, 1000000, CONFIG_RESTART),
+           CONFIG_RESTART, CONFIG_FREE),
+    NUMBER("burst", struct config_webhooks, burst, CONFIG_COUNT, 0, 1000000, CONFIG_RESTART,
+           CONFIG_FREE),
     NUMBER("max_incoming_per_user", struct config_webhooks, max_incoming_per_user, CONFIG_COUNT, 0,
-           1000000, CONFIG_RESTART),
+           1000000, CONFIG_RESTART, CONFIG_ALL),
     NUMBER("max_outgoing_per_user", struct config_webhooks, max_outgoing_per_user, CONFIG_COUNT, 0,
-           1000000, CONFIG_RESTART),
+           1000000, CONFIG_RESTART, CONFIG_ALL),
 };
 static const struct config_section webhooks_section = SECTION_OF(webhooks_keys);
 
@@ -218,7 +229,8 @@ static const struct config_key grpc_keys[] = {
     {.name = "reflection",
      .kind = CONFIG_BOOL,
      .offset = offsetof(struct config, grpc_reflection),
-     .reload = CONFIG_RESTART},
+     .reload = CONFIG_RESTART,
+     .scope = CONFIG_FREE},
 };
 static const struct config_section grpc_section = SECTION_OF(grpc_keys);
 
@@ -226,7 +238,8 @@ static const struct config_key mcp_keys[] = {
     {.name = "enabled",
      .kind = CONFIG_BOOL,
      .offset = offsetof(struct config, mcp_enabled),
-     .reload = CONFIG_RESTART},
+     .reload = CONFIG_RESTART,
+     .scope = CONFIG_ALL},
 };
 static const struct config_section mcp_section = SECTION_OF(mcp_keys);
 
@@ -234,7 +247,8 @@ static const struct config_key slack_keys[] = {
     {.name = "enabled",
      .kind = CONFIG_BOOL,
      .offset = offsetof(struct config, slack_enabled),
-     .reload = CONFIG_RESTART},
+     .reload = CONFIG_RESTART,
+     .scope = CONFIG_ALL},
 };
 static const struct config_section slack_section = SECTION_OF(slack_keys);
 
@@ -249,7 +263,7 @@ static const struct config_key origin_item = {
     .min = 1,
 };
 static const struct config_key http_keys[] = {
-    PATH_AT("web_root", struct config, http_web_root, false, CONFIG_RESTART),
+    PATH_AT("web_root", struct config, http_web_root, false, CONFIG_RESTART, CONFIG_ALL),
     {
         .name = "allowed_hosts",
         .kind = CONFIG_LIST,
@@ -259,6 +273,7 @@ static const struct config_key http_keys[] = {
         .count_offset = offsetof(struct config, http_allowed_host_count),
         .count_max = CONFIG_HOSTS_MAX,
         .reload = CONFIG_RELOAD,
+        .scope = CONFIG_FREE,
     },
     {
         .name = "allowed_origins",
@@ -269,6 +284,7 @@ static const struct config_key http_keys[] = {
         .count_offset = offsetof(struct config, http_allowed_origin_count),
         .count_max = CONFIG_ORIGINS_MAX,
         .reload = CONFIG_RELOAD,
+        .scope = CONFIG_ALL,
     },
     {
         .name = "probe_bind_addr",
@@ -276,6 +292,7 @@ static const struct config_key http_keys[] = {
         .offset = offsetof(struct config, http_probe_bind_addr),
         .text_size = SIZE_OF(struct config, http_probe_bind_addr),
         .reload = CONFIG_RESTART,
+        .scope = CONFIG_OWN,
     },
     {
         .name = "redirect_bind_addr",
@@ -283,6 +300,7 @@ static const struct config_key http_keys[] = {
         .offset = offsetof(struct config, http_redirect_bind_addr),
         .text_size = SIZE_OF(struct config, http_redirect_bind_addr),
         .reload = CONFIG_RESTART,
+        .scope = CONFIG_OWN,
     },
     {
         .name = "token_url",
@@ -290,6 +308,7 @@ static const struct config_key http_keys[] = {
         .offset = offsetof(struct config, http_token_url),
         .text_size = SIZE_OF(struct config, http_token_url),
         .reload = CONFIG_RESTART,
+        .scope = CONFIG_ALL,
     },
     {
         .name = "public_url",
@@ -297,6 +316,7 @@ static const struct config_key http_keys[] = {
         .offset = offsetof(struct config, http_public_url),
         .text_size = CONFIG_PUBLIC_URL_BYTES_MAX + 1,
         .reload = CONFIG_RESTART,
+        .scope = CONFIG_ALL,
     },
     {
         .name = "trusted_proxies",
@@ -307,13 +327,14 @@ static const struct config_key http_keys[] = {
         .count_offset = offsetof(struct config, trusted_proxies.count),
         .count_max = PROXIES_MAX,
         .reload = CONFIG_RESTART,
+        .scope = CONFIG_FREE,
     },
     NUMBER("max_header_bytes", struct config, http_max_header_bytes, CONFIG_SIZE, 8 * KIB,
-           256 * KIB, CONFIG_RESTART),
+           256 * KIB, CONFIG_RESTART, CONFIG_FREE),
     NUMBER("idle_timeout", struct config, http_idle_timeout_ns, CONFIG_DURATION, NS_PER_S,
-           3600 * NS_PER_S, CONFIG_RESTART),
+           3600 * NS_PER_S, CONFIG_RESTART, CONFIG_FREE),
     NUMBER("threads", struct config, http_threads, CONFIG_COUNT, 0, CONFIG_HTTP_THREADS_MAX,
-           CONFIG_RESTART),
+           CONFIG_RESTART, CONFIG_FREE),
 };
 static const struct config_section http_section = SECTION_OF(http_keys);
 
@@ -327,6 +348,7 @@ static const struct config_key websocket_keys[] = {
         .count_offset = offsetof(struct config_websocket, allowed_origin_count),
         .count_max = CONFIG_ORIGINS_MAX,
         .reload = CONFIG_RELOAD,
+        .scope = CONFIG_ALL,
     },
 };
 static const struct config_section websocket_section = SECTION_OF(websocket_keys);
@@ -338,8 +360,9 @@ static const struct config_key irc_keys[] = {
         .offset = offsetof(struct config_irc, bind_addr),
         .text_size = SIZE_OF(struct config_irc, bind_addr),
         .reload = CONFIG_RESTART,
+        .scope = CONFIG_OWN,
     },
-    TEXT(struct config_irc, network_name, CONFIG_STRING, false, CONFIG_RESTART),
+    TEXT(struct config_irc, network_name, CONFIG_STRING, false, CONFIG_RESTART, CONFIG_FREE),
 };
 static const struct config_section irc_section = SECTION_OF(irc_keys);
 
@@ -357,9 +380,10 @@ static const struct config_key log_keys[] = {
         .words = log_levels,
         .word_count = ARRAY_SIZE(log_levels),
         .reload = CONFIG_RELOAD,
+        .scope = CONFIG_FREE,
     },
     NUMBER("slow_request", struct config_log, slow_request_ns, CONFIG_DURATION, 0, 60 * NS_PER_S,
-           CONFIG_RESTART),
+           CONFIG_RESTART, CONFIG_FREE),
 };
 static const struct config_section log_section = SECTION_OF(log_keys);
 
@@ -679,7 +703,8 @@ static int check_web_root(struct config_reader *reader, const struct config *con
 {
     const char *path = config->http_web_root;
     struct stat status;
-    if (*path == '\0' || (stat(path, &status) == 0 && S_ISDIR(status.st_mode))) {
+    if (*path == '\0' || reader->is_elsewhere ||
+        (stat(path, &status) == 0 && S_ISDIR(status.st_mode))) {
         return 0;
     }
     return config_reader_fail(reader, config_reader_line(reader, path), "http.web_root",
@@ -901,16 +926,21 @@ int config_parse(const char *name, struct bytes text, struct config **out, char 
 int config_parse_with(const char *name, struct bytes text, const char *const *environment,
                       struct config **out, char *error, size_t error_size)
 {
+    struct config_reader reader = {
+        .file = name, .environment = environment, .error = error, .error_size = error_size};
+    return config_parse_by(&reader, text, out);
+}
+
+int config_parse_by(struct config_reader *reader, struct bytes text, struct config **out)
+{
     struct config *config = calloc(1, sizeof(*config));
     if (config == NULL) {
-        snprintf(error, error_size, "%s: out of memory", name);
+        snprintf(reader->error, reader->error_size, "%s: out of memory", reader->file);
         return ERR_NOMEM;
     }
     set_defaults(config);
-    struct config_reader reader = {
-        .file = name, .environment = environment, .error = error, .error_size = error_size};
-    int rc = parse_with(&reader, text, config);
-    config_reader_finish(&reader);
+    int rc = parse_with(reader, text, config);
+    config_reader_finish(reader);
     if (rc != 0) {
         config_destroy(config);
         return rc;

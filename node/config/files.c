@@ -2,10 +2,12 @@
 #include "config/tables.h"
 
 static const struct config_key keys[] = {
-    NUMBER("max_bytes", struct config_files, max_bytes, CONFIG_SIZE, 1, 256 * MIB, CONFIG_RESTART),
-    NUMBER("quota", struct config_files, quota_bytes, CONFIG_SIZE, 0, UINT64_MAX, CONFIG_RESTART),
+    NUMBER("max_bytes", struct config_files, max_bytes, CONFIG_SIZE, 1, 256 * MIB, CONFIG_RESTART,
+           CONFIG_ALL),
+    NUMBER("quota", struct config_files, quota_bytes, CONFIG_SIZE, 0, UINT64_MAX, CONFIG_RESTART,
+           CONFIG_ALL),
     NUMBER("quota_per_user", struct config_files, quota_per_user_bytes, CONFIG_SIZE, 0, UINT64_MAX,
-           CONFIG_RESTART),
+           CONFIG_RESTART, CONFIG_ALL),
     {
         .name = "s3",
         .kind = CONFIG_SECTION,

@@ -8,20 +8,23 @@
 #define OPTIONAL_TEXT(field)                                                                  \
     {                                                                                         \
         .name = #field, .kind = CONFIG_STRING, .offset = offsetof(struct config_mail, field), \
-        .text_size = SIZE_OF(struct config_mail, field), .reload = CONFIG_RELOAD              \
+        .text_size = SIZE_OF(struct config_mail, field), .reload = CONFIG_RELOAD,             \
+        .scope = CONFIG_ALL                                                                   \
     }
 
 static const struct config_key keys[] = {
     OPTIONAL_TEXT(url),
     OPTIONAL_TEXT(from),
-    PATH_AT("credentials_file", struct config_mail, credentials_file, false, CONFIG_RELOAD),
-    PATH_AT("ca_file", struct config_mail, ca_file, false, CONFIG_RELOAD),
+    PATH_AT("credentials_file", struct config_mail, credentials_file, false, CONFIG_RELOAD,
+            CONFIG_ALL),
+    PATH_AT("ca_file", struct config_mail, ca_file, false, CONFIG_RELOAD, CONFIG_ALL),
     NUMBER("delay", struct config_mail, delay_ns, CONFIG_DURATION, NS_PER_S, 86400 * NS_PER_S,
-           CONFIG_RELOAD),
+           CONFIG_RELOAD, CONFIG_VOTERS),
     {.name = "include_text",
      .kind = CONFIG_BOOL,
      .offset = offsetof(struct config_mail, includes_text),
-     .reload = CONFIG_RELOAD},
+     .reload = CONFIG_RELOAD,
+     .scope = CONFIG_VOTERS},
 };
 const struct config_section config_mail_section = SECTION_OF(keys);
 

@@ -17,6 +17,7 @@ static const struct config_key keys[] = {
         .offset = offsetof(struct config_push, contact),
         .text_size = SIZE_OF(struct config_push, contact),
         .reload = CONFIG_RELOAD,
+        .scope = CONFIG_ALL,
     },
     {
         .name = "allowed_hosts",
@@ -27,14 +28,16 @@ static const struct config_key keys[] = {
         .count_offset = offsetof(struct config_push, allowed_host_count),
         .count_max = CONFIG_HOSTS_MAX,
         .reload = CONFIG_RELOAD,
+        .scope = CONFIG_ALL,
     },
-    PATH_AT("ca_file", struct config_push, ca_file, false, CONFIG_RELOAD),
+    PATH_AT("ca_file", struct config_push, ca_file, false, CONFIG_RELOAD, CONFIG_ALL),
     NUMBER("delay", struct config_push, delay_ns, CONFIG_DURATION, 100 * NS_PER_MS, 600 * NS_PER_S,
-           CONFIG_RELOAD),
+           CONFIG_RELOAD, CONFIG_VOTERS),
     {.name = "include_text",
      .kind = CONFIG_BOOL,
      .offset = offsetof(struct config_push, includes_text),
-     .reload = CONFIG_RELOAD},
+     .reload = CONFIG_RELOAD,
+     .scope = CONFIG_VOTERS},
 };
 const struct config_section config_push_section = SECTION_OF(keys);
 

@@ -35,12 +35,25 @@ enum config_reload {
     CONFIG_RELOAD_FILE, /* the file is watched and read again, but a new path needs a restart */
 };
 
+/* Whether a key must be the same on all nodes. Of a path, only whether it is set must agree. A new
+ * node takes every key from the others, except its own. */
+enum config_scope {
+    CONFIG_SCOPE_UNSTATED, /* as CONFIG_RELOAD_UNSTATED */
+    CONFIG_OWN,            /* it describes one node */
+    CONFIG_FREE,           /* it may differ */
+    CONFIG_VOTERS,         /* it must agree, except on read replicas, where it has no effect */
+    CONFIG_ALL,            /* it must agree */
+    CONFIG_CONTENTS,       /* a path: the contents must agree. Never for a guessable secret */
+};
+
 struct config_key {
     const char *name;
     enum config_kind kind;
     enum config_reload reload;
+    enum config_scope scope;
     bool is_required;
-    bool is_path; /* strings: a leading ~ is expanded */
+    bool is_ordered; /* lists: the order of the items matters */
+    bool is_path;    /* strings: a leading ~ is expanded */
     const char
         *alternative; /* NULL, or the key of the section in whose place this one is required */
     size_t offset;    /* of the field in the structure that the mapping fills */
@@ -75,6 +88,7 @@ struct config_place {
 struct config_reader {
     const char *file;
     const char *const *environment; /* as `environ`; NULL: none */
+    bool is_elsewhere; /* the configuration is for another host, whose folders are not here */
     char *error;
     size_t error_size;
     yaml_document_t *document;

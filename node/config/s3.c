@@ -5,10 +5,10 @@
 #include <string.h>
 
 #define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
-#define OPTIONAL_TEXT(field, when)                                                          \
+#define OPTIONAL_TEXT(field, when, where)                                                   \
     {                                                                                       \
         .name = #field, .kind = CONFIG_STRING, .offset = offsetof(struct config_s3, field), \
-        .text_size = SIZE_OF(struct config_s3, field), .reload = (when)                     \
+        .text_size = SIZE_OF(struct config_s3, field), .reload = (when), .scope = (where)   \
     }
 
 static const struct config_word_value addressings[] = {
@@ -16,8 +16,8 @@ static const struct config_word_value addressings[] = {
     {"virtual", CONFIG_S3_VIRTUAL},
 };
 static const struct config_key s3_keys[] = {
-    OPTIONAL_TEXT(endpoint, CONFIG_RESTART),
-    OPTIONAL_TEXT(bucket, CONFIG_RESTART),
+    OPTIONAL_TEXT(endpoint, CONFIG_RESTART, CONFIG_ALL),
+    OPTIONAL_TEXT(bucket, CONFIG_RESTART, CONFIG_ALL),
     {
         .name = "addressing",
         .kind = CONFIG_CHOICE,
@@ -25,13 +25,15 @@ static const struct config_key s3_keys[] = {
         .words = addressings,
         .word_count = sizeof(addressings) / sizeof(addressings[0]),
         .reload = CONFIG_RESTART,
+        .scope = CONFIG_ALL,
     },
-    TEXT(struct config_s3, region, CONFIG_STRING, false, CONFIG_RESTART),
-    OPTIONAL_TEXT(prefix, CONFIG_RESTART),
-    PATH_AT("credentials_file", struct config_s3, credentials_file, false, CONFIG_RELOAD_FILE),
-    PATH_AT("ca_file", struct config_s3, ca_file, false, CONFIG_RELOAD_FILE),
+    TEXT(struct config_s3, region, CONFIG_STRING, false, CONFIG_RESTART, CONFIG_ALL),
+    OPTIONAL_TEXT(prefix, CONFIG_RESTART, CONFIG_ALL),
+    PATH_AT("credentials_file", struct config_s3, credentials_file, false, CONFIG_RELOAD_FILE,
+            CONFIG_ALL),
+    PATH_AT("ca_file", struct config_s3, ca_file, false, CONFIG_RELOAD_FILE, CONFIG_ALL),
     NUMBER("keep_deleted", struct config_s3, keep_deleted_ns, CONFIG_DURATION, 0, 3650 * DAY_NS,
-           CONFIG_RESTART),
+           CONFIG_RESTART, CONFIG_ALL),
 };
 const struct config_section config_files_s3_section = SECTION_OF(s3_keys);
 /* Without keep_deleted, which is last. */

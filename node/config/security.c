@@ -11,16 +11,17 @@
 #include <string.h>
 #include <strings.h>
 
-#define TEXT_AT(key, type, field, when)                                        \
+#define TEXT_AT(key, type, field, when, where)                                 \
     {                                                                          \
         .name = (key), .kind = CONFIG_STRING, .offset = offsetof(type, field), \
-        .text_size = SIZE_OF(type, field), .reload = (when)                    \
+        .text_size = SIZE_OF(type, field), .reload = (when), .scope = (where)  \
     }
 
 static const struct config_key tls_keys[] = {
-    PATH_AT("cert_file", struct config_tls, cert_file, false, CONFIG_RELOAD_FILE),
-    PATH_AT("key_file", struct config_tls, key_file, false, CONFIG_RELOAD_FILE),
-    PATH_AT("client_ca_file", struct config_tls, client_ca_file, false, CONFIG_RELOAD_FILE),
+    PATH_AT("cert_file", struct config_tls, cert_file, false, CONFIG_RELOAD_FILE, CONFIG_OWN),
+    PATH_AT("key_file", struct config_tls, key_file, false, CONFIG_RELOAD_FILE, CONFIG_OWN),
+    PATH_AT("client_ca_file", struct config_tls, client_ca_file, false, CONFIG_RELOAD_FILE,
+            CONFIG_ALL),
     {
         .name = "acme",
         .kind = CONFIG_SECTION,
@@ -43,29 +44,30 @@ static const struct config_key peer_tls_keys[] = {
         .words = peer_tls_modes,
         .word_count = ARRAY_SIZE(peer_tls_modes),
         .reload = CONFIG_RESTART,
+        .scope = CONFIG_ALL,
     },
-    PATH_AT("cert_file", struct config_peer_tls, cert_file, false, CONFIG_RELOAD_FILE),
-    PATH_AT("key_file", struct config_peer_tls, key_file, false, CONFIG_RELOAD_FILE),
-    PATH_AT("ca_file", struct config_peer_tls, ca_file, false, CONFIG_RELOAD_FILE),
+    PATH_AT("cert_file", struct config_peer_tls, cert_file, false, CONFIG_RELOAD_FILE, CONFIG_OWN),
+    PATH_AT("key_file", struct config_peer_tls, key_file, false, CONFIG_RELOAD_FILE, CONFIG_OWN),
+    PATH_AT("ca_file", struct config_peer_tls, ca_file, false, CONFIG_RELOAD_FILE, CONFIG_OWN),
 };
 const struct config_section config_peer_tls_section = SECTION_OF(peer_tls_keys);
 
 static const struct config_key jwt_keys[] = {
-    PATH_AT("keys_dir", struct auth_jwt, keys_dir, false, CONFIG_RELOAD),
-    TEXT_AT("jwks_url", struct auth_jwt, jwks_url, CONFIG_RELOAD),
-    PATH_AT("jwks_file", struct auth_jwt, jwks_file, false, CONFIG_RELOAD),
-    TEXT_AT("issuer", struct auth_jwt, issuer, CONFIG_RELOAD),
-    TEXT_AT("audience", struct auth_jwt, audience, CONFIG_RELOAD),
+    PATH_AT("keys_dir", struct auth_jwt, keys_dir, false, CONFIG_RELOAD, CONFIG_CONTENTS),
+    TEXT_AT("jwks_url", struct auth_jwt, jwks_url, CONFIG_RELOAD, CONFIG_ALL),
+    PATH_AT("jwks_file", struct auth_jwt, jwks_file, false, CONFIG_RELOAD, CONFIG_CONTENTS),
+    TEXT_AT("issuer", struct auth_jwt, issuer, CONFIG_RELOAD, CONFIG_ALL),
+    TEXT_AT("audience", struct auth_jwt, audience, CONFIG_RELOAD, CONFIG_ALL),
     NUMBER("clock_skew", struct auth_jwt, clock_skew_ns, CONFIG_DURATION, 0, 300 * NS_PER_S,
-           CONFIG_RELOAD),
+           CONFIG_RELOAD, CONFIG_ALL),
     NUMBER("max_lifetime", struct auth_jwt, max_lifetime_ns, CONFIG_DURATION, NS_PER_S,
-           366 * 24 * 3600 * NS_PER_S, CONFIG_RELOAD),
+           366 * 24 * 3600 * NS_PER_S, CONFIG_RELOAD, CONFIG_ALL),
 };
 static const struct config_section jwt_section = SECTION_OF(jwt_keys);
 
-#define SESSION_LIFETIME(type, when)                                                 \
+#define SESSION_LIFETIME(type, when, where)                                          \
     NUMBER("session_lifetime", type, session_lifetime_ns, CONFIG_DURATION, NS_PER_S, \
-           3660 * 24 * 3600 * NS_PER_S, when)
+           3660 * 24 * 3600 * NS_PER_S, when, where)
 
 static const struct config_word_value second_factor_modes[] = {
     {"optional", AUTH_SECOND_FACTOR_OPTIONAL},
@@ -76,17 +78,20 @@ static const struct config_key accounts_keys[] = {
     {.name = "enabled",
      .kind = CONFIG_BOOL,
      .offset = offsetof(struct auth_accounts, is_enabled),
-     .reload = CONFIG_RELOAD},
-    PATH_AT("setup_code_file", struct auth_accounts, setup_code_file, false, CONFIG_RELOAD),
-    SESSION_LIFETIME(struct auth_accounts, CONFIG_RELOAD),
+     .reload = CONFIG_RELOAD,
+     .scope = CONFIG_ALL},
+    PATH_AT("setup_code_file", struct auth_accounts, setup_code_file, false, CONFIG_RELOAD,
+            CONFIG_OWN),
+    SESSION_LIFETIME(struct auth_accounts, CONFIG_RELOAD, CONFIG_ALL),
     NUMBER("session_max", struct auth_accounts, session_max_ns, CONFIG_DURATION, 0,
-           3660 * 24 * 3600 * NS_PER_S, CONFIG_RELOAD),
+           3660 * 24 * 3600 * NS_PER_S, CONFIG_RELOAD, CONFIG_ALL),
     {.name = "second_factor",
      .kind = CONFIG_CHOICE,
      .offset = offsetof(struct auth_accounts, second_factor),
      .words = second_factor_modes,
      .word_count = ARRAY_SIZE(second_factor_modes),
-     .reload = CONFIG_RELOAD},
+     .reload = CONFIG_RELOAD,
+     .scope = CONFIG_ALL},
 };
 static const struct config_section accounts_section = SECTION_OF(accounts_keys);
 
@@ -106,9 +111,10 @@ static const struct config_key previous_issuer = {
     .min = 1,
 };
 static const struct config_key oidc_keys[] = {
-    TEXT_AT("issuer", struct auth_oidc, issuer, CONFIG_RELOAD),
-    TEXT_AT("client_id", struct auth_oidc, client_id, CONFIG_RELOAD),
-    PATH_AT("client_secret_file", struct auth_oidc, client_secret_file, false, CONFIG_RELOAD),
+    TEXT_AT("issuer", struct auth_oidc, issuer, CONFIG_RELOAD, CONFIG_ALL),
+    TEXT_AT("client_id", struct auth_oidc, client_id, CONFIG_RELOAD, CONFIG_ALL),
+    PATH_AT("client_secret_file", struct auth_oidc, client_secret_file, false, CONFIG_RELOAD,
+            CONFIG_ALL),
     {
         .name = "scopes",
         .kind = CONFIG_LIST,
@@ -118,9 +124,10 @@ static const struct config_key oidc_keys[] = {
         .count_offset = offsetof(struct auth_oidc, scope_count),
         .count_max = AUTH_SCOPES_MAX,
         .reload = CONFIG_RELOAD,
+        .scope = CONFIG_ALL,
     },
-    TEXT_AT("label", struct auth_oidc, label, CONFIG_RELOAD),
-    SESSION_LIFETIME(struct auth_oidc, CONFIG_RELOAD),
+    TEXT_AT("label", struct auth_oidc, label, CONFIG_RELOAD, CONFIG_ALL),
+    SESSION_LIFETIME(struct auth_oidc, CONFIG_RELOAD, CONFIG_ALL),
     {
         .name = "username_claims",
         .kind = CONFIG_LIST,
@@ -130,6 +137,8 @@ static const struct config_key oidc_keys[] = {
         .count_offset = offsetof(struct auth_oidc, username_claim_count),
         .count_max = AUTH_USERNAME_CLAIMS_MAX,
         .reload = CONFIG_RELOAD,
+        .scope = CONFIG_ALL,
+        .is_ordered = true,
     },
     {
         .name = "previous_issuers",
@@ -140,15 +149,17 @@ static const struct config_key oidc_keys[] = {
         .count_offset = offsetof(struct auth_oidc, previous_issuer_count),
         .count_max = AUTH_PREVIOUS_ISSUERS_MAX,
         .reload = CONFIG_RELOAD,
+        .scope = CONFIG_ALL,
     },
     {
         .name = "link_verified_email",
         .kind = CONFIG_BOOL,
         .offset = offsetof(struct auth_oidc, links_verified_email),
         .reload = CONFIG_RELOAD,
+        .scope = CONFIG_ALL,
     },
     NUMBER("token_lifetime", struct auth_oidc, token_lifetime_ns, CONFIG_DURATION, 0,
-           3660 * 24 * 3600 * NS_PER_S, CONFIG_RELOAD),
+           3660 * 24 * 3600 * NS_PER_S, CONFIG_RELOAD, CONFIG_ALL),
 };
 static const struct config_section oidc_section = SECTION_OF(oidc_keys);
 
@@ -224,14 +235,14 @@ static const struct config_key certificate_item = {
     .count_max = AUTH_CERTIFICATE_ROLES_MAX,
 };
 
-#define ROLE_LIST(key, type, field, count, when)                                                 \
+#define ROLE_LIST(key, type, field, count, when, where)                                          \
     {                                                                                            \
         .name = (key), .kind = CONFIG_LIST, .offset = offsetof(type, field), .item = &role_name, \
         .item_size = AUTH_ROLE_BYTES_MAX + 1, .count_offset = offsetof(type, count),             \
-        .count_max = AUTH_MAPPED_ROLES_MAX, .reload = (when)                                     \
+        .count_max = AUTH_MAPPED_ROLES_MAX, .reload = (when), .scope = (where)                   \
     }
 static const struct config_key mapping_item =
-    ROLE_LIST(NULL, struct auth_mapping, roles, role_count, CONFIG_RELOAD);
+    ROLE_LIST(NULL, struct auth_mapping, roles, role_count, CONFIG_RELOAD, CONFIG_ALL);
 
 static const struct config_word_value auth_modes[] = {
     {"off", AUTH_MODE_OFF},
@@ -245,6 +256,7 @@ static const struct config_key auth_keys[] = {
         .words = auth_modes,
         .word_count = ARRAY_SIZE(auth_modes),
         .reload = CONFIG_RELOAD,
+        .scope = CONFIG_ALL,
     },
     {
         .name = "jwt",
@@ -264,8 +276,8 @@ static const struct config_key auth_keys[] = {
         .offset = offsetof(struct auth_settings, oidc),
         .section = &oidc_section,
     },
-    PATH_AT("ca_file", struct auth_settings, ca_file, false, CONFIG_RELOAD),
-    TEXT(struct auth_settings, roles_claim, CONFIG_STRING, false, CONFIG_RELOAD),
+    PATH_AT("ca_file", struct auth_settings, ca_file, false, CONFIG_RELOAD, CONFIG_ALL),
+    TEXT(struct auth_settings, roles_claim, CONFIG_STRING, false, CONFIG_RELOAD, CONFIG_ALL),
     {
         .name = "role_map",
         .kind = CONFIG_MAP,
@@ -276,10 +288,11 @@ static const struct config_key auth_keys[] = {
         .count_offset = offsetof(struct auth_settings, role_map_count),
         .count_max = AUTH_ROLE_MAP_MAX,
         .reload = CONFIG_RELOAD,
+        .scope = CONFIG_ALL,
     },
     ROLE_LIST("default_roles", struct auth_settings, default_roles, default_role_count,
-              CONFIG_RELOAD),
-    PATH_AT("users_file", struct auth_settings, users_file, false, CONFIG_RELOAD),
+              CONFIG_RELOAD, CONFIG_ALL),
+    PATH_AT("users_file", struct auth_settings, users_file, false, CONFIG_RELOAD, CONFIG_CONTENTS),
     {
         .name = "certificate_roles",
         .kind = CONFIG_MAP,
@@ -290,6 +303,7 @@ static const struct config_key auth_keys[] = {
         .count_offset = offsetof(struct auth_settings, certificate_count),
         .count_max = AUTH_CERTIFICATES_MAX,
         .reload = CONFIG_RELOAD,
+        .scope = CONFIG_ALL,
     },
     {
         .name = "roles",
@@ -301,12 +315,13 @@ static const struct config_key auth_keys[] = {
         .count_offset = offsetof(struct auth_settings, role_count),
         .count_max = AUTH_ROLES_MAX,
         .reload = CONFIG_RELOAD,
+        .scope = CONFIG_ALL,
     },
 };
 const struct config_section config_auth_section = SECTION_OF(auth_keys);
 
 static const struct config_key audit_keys[] = {
-    PATH_AT("file", struct config, audit_file, false, CONFIG_RESTART)};
+    PATH_AT("file", struct config, audit_file, false, CONFIG_RESTART, CONFIG_OWN)};
 const struct config_section config_audit_section = SECTION_OF(audit_keys);
 
 void config_set_security_defaults(struct config *config)

@@ -17,27 +17,30 @@
     {                                                   \
         .keys = (array), .key_count = ARRAY_SIZE(array) \
     }
-#define TEXT(type, field, value_kind, required, when)                                 \
+#define TEXT(type, field, value_kind, required, when, where)                          \
     {                                                                                 \
         .name = #field, .kind = (value_kind), .is_required = (required),              \
         .offset = offsetof(type, field), .text_size = SIZE_OF(type, field), .min = 1, \
-        .reload = (when)                                                              \
+        .reload = (when), .scope = (where)                                            \
     }
-#define PATH_AT(key, type, field, required, when)                                              \
+#define PATH_AT(key, type, field, required, when, where)                                       \
     {                                                                                          \
         .name = (key), .kind = CONFIG_STRING, .is_required = (required), .is_path = true,      \
         .offset = offsetof(type, field), .text_size = SIZE_OF(type, field), .min = (required), \
-        .reload = (when)                                                                       \
+        .reload = (when), .scope = (where)                                                     \
     }
-#define NUMBER(key, type, field, value_kind, least, most, when)                               \
+#define NUMBER(key, type, field, value_kind, least, most, when, where)                        \
     {                                                                                         \
         .name = (key), .kind = (value_kind), .offset = offsetof(type, field), .min = (least), \
-        .max = (most), .reload = (when)                                                       \
+        .max = (most), .reload = (when), .scope = (where)                                     \
     }
 
 /* ---- config.c ---- */
 
 extern const struct config_section config_root_section;
+
+/* As config_parse(), with a reader that has read nothing yet. */
+int config_parse_by(struct config_reader *reader, struct bytes text, struct config **out);
 
 /* ---- changes.c ---- */
 
@@ -48,6 +51,11 @@ struct config_leaf {
     const struct config_key *key;
     size_t base;
 };
+
+static inline bool config_must_agree(const struct config_key *key)
+{
+    return key->scope == CONFIG_VOTERS || key->scope == CONFIG_ALL || key->scope == CONFIG_CONTENTS;
+}
 
 void config_walk_keys(void (*visit)(void *context, const struct config_leaf *leaf), void *context);
 

@@ -30,9 +30,13 @@ static void check_stated(void *count, const struct config_leaf *leaf)
         fail_msg("the row of %s does not say whether it reloads", leaf->name);
     }
     assert_true(leaf->key->reload != CONFIG_RELOAD_FILE || leaf->key->is_path);
+    if (leaf->key->scope == CONFIG_SCOPE_UNSTATED) {
+        fail_msg("the row of %s does not say whether it must agree", leaf->name);
+    }
+    assert_true(leaf->key->scope != CONFIG_CONTENTS || leaf->key->is_path);
 }
 
-static void test_every_key_says_whether_it_reloads(void **state)
+static void test_every_key_says_whether_it_reloads_and_must_agree(void **state)
 {
     size_t count = 0;
     config_walk_keys(check_stated, &count);
@@ -46,6 +50,9 @@ static void check_documented(void *manual, const struct config_leaf *leaf)
                                         [CONFIG_RESTART] = "no",
                                         [CONFIG_RELOAD] = "yes",
                                         [CONFIG_RELOAD_FILE] = "file"};
+    static const char *const scopes[] = {
+        [CONFIG_SCOPE_UNSTATED] = "", [CONFIG_OWN] = "own", [CONFIG_FREE] = "no",
+        [CONFIG_VOTERS] = "voters",   [CONFIG_ALL] = "yes", [CONFIG_CONTENTS] = "contents"};
     char start[160];
     char word[16] = "";
     snprintf(start, sizeof(start), "\n| `%s` |", leaf->name);
@@ -59,6 +66,12 @@ static void check_documented(void *manual, const struct config_leaf *leaf)
         strcmp(word, words[leaf->key->reload]) != 0) {
         fail_msg("docs/reference/configuration.md: %s must have \"%s\" under reloads, not \"%s\"",
                  leaf->name, words[leaf->key->reload], word);
+    }
+    if (row == NULL || sscanf(row + strlen(start), "%*[^|]|%*[^|]| %15s", word) != 1 ||
+        strcmp(word, scopes[leaf->key->scope]) != 0) {
+        fail_msg(
+            "docs/reference/configuration.md: %s must have \"%s\" under must agree, not \"%s\"",
+            leaf->name, scopes[leaf->key->scope], word);
     }
 }
 
@@ -133,7 +146,7 @@ static void test_the_files_that_a_reload_reads_are_watched(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_every_key_says_whether_it_reloads),
+        cmocka_unit_test(test_every_key_says_whether_it_reloads_and_must_agree),
         cmocka_unit_test(test_the_manual_agrees_with_the_rows),
         cmocka_unit_test(test_each_changed_key_is_named_unless_it_reloads),
         cmocka_unit_test(test_values_are_compared_and_not_their_spelling),
