@@ -146,6 +146,14 @@ groups:
           description: |
             Run `raftogramctl verify`, save a backup from each node, and empty the one that differs from the others.
 
+      - alert: RaftogramSettingsDiffer
+        expr: max by (job) (raftogram_config_keys_differing) > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Settings that must be the same differ between the nodes of {{ $labels.job }}"
+          description: "`raftogramctl status` names the keys and the nodes."
+
       - alert: RaftogramJobFailing
         expr: increase(raftogram_job_failures_total[5m]) > 0
         for: 15m

@@ -5,6 +5,7 @@
 #include "cli/output.h"
 #include "cli/stop.h"
 #include "cli/text.h"
+#include "cluster/differences.h"
 #include "cluster/statuses.h"
 #include "raftogram/v1/cluster.pb-c.h"
 #include "verbs.h"
@@ -189,6 +190,18 @@ static void print_backups(const struct node *nodes, size_t count)
     backup_status_print(statuses, status_count);
 }
 
+/* Each node compares all that it hears. One of an older release reports nothing, even as leader. */
+static const Raftogram__V1__StatusResponse *
+choose_comparison(const struct node *nodes, size_t count, const Raftogram__V1__StatusResponse *best)
+{
+    for (size_t i = 0; i < count && best->n_config_differences == 0; i++) {
+        if (nodes[i].answer != NULL && nodes[i].answer->status != NULL) {
+            best = nodes[i].answer->status;
+        }
+    }
+    return best;
+}
+
 static void print_status(const struct node *nodes, size_t count,
                          const Raftogram__V1__StatusResponse *best, const char *leader_id)
 {
@@ -213,6 +226,7 @@ static void print_status(const struct node *nodes, size_t count,
     }
     buf_finish(&line);
     print_missing_replicas(nodes, count);
+    differences_print(choose_comparison(nodes, count, best));
     print_missing_objects(nodes, count);
     if (best->is_bucket_unowned) {
         puts("removed files are NOT DELETED from S3: if no other cluster needs them, run "
@@ -274,7 +288,9 @@ static void print_status_json(const struct node *nodes, size_t count,
         }
         append_node(&text, &nodes[i]);
     }
-    buf_append_text(&text, "]}\n");
+    buf_append_text(&text, "],\"configDifferences\":");
+    differences_append_json(choose_comparison(nodes, count, best), &text);
+    buf_append_text(&text, "}\n");
     output_json_text(buf_text(&text));
     buf_finish(&text);
 }
@@ -386,6 +402,8 @@ const struct verb verb_status = {
             "  VERSION   the node's version, and after a + its commit\n"
             "\n"
             "Each node that has tls.acme adds a line on its certificate, and on failed orders.\n"
+            "SETTINGS DIFFER names configuration keys that must be the same on all nodes, and\n"
+            "groups the nodes by their values.\n"
             "\n"
             "The exit code is 3 without a quorum; the nodes that answer are shown. -watch ends\n"
             "with 0.\n"

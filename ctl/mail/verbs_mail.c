@@ -34,8 +34,18 @@ static int run_test(struct cluster *cluster, const struct arguments *arguments)
 static void print_status(const Raftogram__V1__GetMailStatusResponse *status)
 {
     char time[ACCOUNTS_TIME_BYTES];
-    accounts_say(stdout, "Mail is %s. Last sent: %s", status->is_enabled ? "on" : "off",
+    struct buf state = {0};
+    for (size_t i = 0; i < status->n_disabled_node_ids; i++) {
+        buf_printf(&state, "%s%s", i == 0 ? "OFF on " : ", ", status->disabled_node_ids[i]);
+    }
+    if (status->n_disabled_node_ids > 0) {
+        buf_append_text(&state, ": set mail.url on every node");
+    } else {
+        buf_append_text(&state, status->is_enabled ? "on" : "off");
+    }
+    accounts_say(stdout, "Mail is %s. Last sent: %s", buf_text(&state),
                  accounts_format_time(status->last_sent_unix_ms, time));
+    buf_finish(&state);
     for (size_t i = 0; i < status->n_failures; i++) {
         const Raftogram__V1__MailFailure *failure = status->failures[i];
         accounts_say(stdout, "%s  %s%s%s failed: %s", accounts_format_time(failure->unix_ms, time),
@@ -88,13 +98,14 @@ const struct verb verb_mail = {
     .name = "mail",
     .synopsis = "test ADDRESS|status",
     .summary = "Tries the mail relay, or shows why mails have failed",
-    .help = "  test ADDRESS  has the node of -addr send a mail, and waits for the relay's reply\n"
-            "  status        shows when a mail was last sent, and the cluster's latest failures\n"
-            "\n"
-            "Both need the permission users.\n"
-            "\n"
-            "Examples:\n"
-            "  raftogramctl mail test ann@example.com\n",
+    .help =
+        "  test ADDRESS  has the node of -addr send a mail, and waits for the relay's reply\n"
+        "  status        shows whether all nodes have mail on, the last mail, and the failures\n"
+        "\n"
+        "Both need the permission users.\n"
+        "\n"
+        "Examples:\n"
+        "  raftogramctl mail test ann@example.com\n",
     .operands_min = 1,
     .operands_max = 2,
     .first_operand = "test|status",

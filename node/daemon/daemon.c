@@ -8,11 +8,13 @@
 #include "base/version.h"
 #include "daemon/backups.h"
 #include "daemon/daemon_internal.h"
+#include "daemon/digests.h"
 #include "driver/jobs/job_runner.h"
 #include "fetch/fetch.h"
 #include "provider/provider.h"
 #include "search/search.h"
 #include "services/backups/backups.h"
+#include "services/cluster/agreement.h"
 #include "services/cluster/cluster.h"
 #include "services/files/files.h"
 #include "services/hooks/hooks.h"
@@ -114,7 +116,8 @@ static int create_node(struct daemon *daemon, char *error, size_t error_size)
 
 static void take_note(void *context, raft_member from, struct bytes note)
 {
-    if (!dispatch_verify_take_note(context, from, note)) {
+    if (!dispatch_verify_take_note(context, from, note) &&
+        !agreement_take_note(context, from, note)) {
         dispatch_take_note(context, from, note);
     }
 }
@@ -334,6 +337,7 @@ static int allow_targets(struct daemon *daemon, char *error, size_t error_size)
     }
     if (rc == 0) {
         dispatch_set_mail(daemon->dispatch, &mail);
+        daemon_publish_digests(daemon->dispatch, daemon->config, false);
     }
     return rc;
 }

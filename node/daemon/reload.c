@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/thread.h"
 #include "daemon/daemon_internal.h"
+#include "daemon/digests.h"
 #include "daemon/guard.h"
 #include "provider/provider.h"
 #include "services/hooks/hooks.h"
@@ -229,6 +230,7 @@ static void commit_config(struct daemon *daemon, struct config *config)
         }
     }
     daemon->allowed = next;
+    daemon_publish_digests(daemon->dispatch, config, true);
     log_set_level((enum log_level)config->log.level);
     config_destroy(daemon->reload.config);
     daemon->reload.config = config;

@@ -2,6 +2,7 @@
  * watchers of its status, for systemd's watchdog and for `systemctl status`. */
 #include "base/clock.h"
 #include "daemon/daemon_internal.h"
+#include "services/cluster/agreement.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -76,4 +77,5 @@ void daemon_watch_node(struct daemon *daemon, uint64_t now_ns)
     dispatch_look_at_age(daemon->dispatch);
     feed_watchdog(&daemon->watch, status.taken_ns, now_ns);
     tell_status(daemon);
+    agreement_exchange(daemon->dispatch, now_ns);
 }

@@ -5,7 +5,7 @@ import { plural } from '../lib/format.js';
 
 /** @typedef {import('../raftogram.js').Methods['Status'][1]} Status */
 /** @typedef {{nodeId: string, isDown: boolean, isVoter: boolean, isReplica: boolean}} Server */
-/** @typedef {{servers: Server[], sign: string, text: string}} Health `sign` is empty while all servers are running */
+/** @typedef {{servers: Server[], sign: string, text: string}} Health `sign` is empty while all servers are running and agree */
 
 const POLL_MS = 10000;
 const POLL_WHILE_DOWN_MS = 3000;
@@ -18,10 +18,10 @@ function outlook(spare) {
 }
 
 /**
- * @param {Pick<Status, 'nodeId' | 'role' | 'members'>} status
+ * @param {Pick<Status, 'nodeId' | 'role' | 'members'> & Partial<Pick<Status, 'configDifferences'>>} status
  * @returns {Health}
  */
-export function healthOf({ nodeId: ownId, role: ownRole, members }) {
+export function healthOf({ nodeId: ownId, role: ownRole, members, configDifferences = [] }) {
   const servers = members.map(({ nodeId, state, role, isReplica = false, lastContactMs }) => ({
     nodeId,
     isReplica,
@@ -37,6 +37,10 @@ export function healthOf({ nodeId: ownId, role: ownRole, members }) {
     return { servers, sign: `${plural(down.length, 'server')} down`, text: `${which} ${outlook(spare)} Tell whoever runs your servers.` };
   }
   const running = servers.length === 1 ? 'The server is running.' : `All ${servers.length} servers are running.`;
+  if (configDifferences.length > 0) {
+    const keys = configDifferences.map(({ key }) => key).join(', ');
+    return { servers, sign: 'settings differ', text: `${running} Their settings differ, so some things may work only at times: ${keys}. Tell whoever runs your servers.` };
+  }
   const margin = spare > 0 ? `Chat goes on even if ${spare} of them ${spare === 1 ? 'fails' : 'fail'}.`
     : `Chat stops if ${servers.length === 1 ? 'it' : voters.length === 1 ? voters[0].nodeId : 'one of them'} fails.`;
   return { servers, sign: '', text: `${running} ${margin}` };

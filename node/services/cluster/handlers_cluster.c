@@ -3,10 +3,12 @@
 #include "base/version.h"
 #include "dispatch/handler.h"
 #include "services/backups/backups.h"
+#include "services/cluster/agreement.h"
 #include "services/cluster/cluster_state.h"
 #include "services/cluster/upgrade.h"
 #include "services/files/files.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 static bool status_prepare(struct work *work)
@@ -62,7 +64,14 @@ static void status_applied(struct work *work)
         acme.error = certificate.error;
         response.acme = &acme;
     }
+    void *differences;
+    int rc = agreement_fill_report(work->dispatch, &response, &differences);
+    if (rc != 0) {
+        work_finish_with_error(work, rc);
+        return;
+    }
     dispatch_finish_work(work, &response.base);
+    free(differences);
 }
 
 static bool transfer_prepare(struct work *work)

@@ -4,6 +4,7 @@
 #include "chat/records/record_queries.h"
 #include "dispatch/access/account_fields.h"
 #include "raftogram/v1/accounts.pb-c.h"
+#include "services/cluster/agreement.h"
 #include "services/mail/awaited.h"
 #include "services/mail/letters.h"
 #include "services/mail/state.h"
@@ -102,8 +103,12 @@ static void status_read(struct work *work)
     Raftogram__V1__GetMailStatusResponse response = RAFTOGRAM__V1__GET_MAIL_STATUS_RESPONSE__INIT;
     response.n_failures = rows.count;
     response.failures = rows.list;
+    struct agreement_gaps off;
+    agreement_find_gaps(work->dispatch, "mail.url", &off);
+    response.n_disabled_node_ids = off.count;
+    response.disabled_node_ids = off.node_ids;
     pthread_mutex_lock(&state->lock);
-    response.is_enabled = state->options.is_on;
+    response.is_enabled = state->options.is_on && !off.has_leader;
     response.last_sent_unix_ms = state->last_sent_ms > (int64_t)success.time_ms
                                      ? state->last_sent_ms
                                      : (int64_t)success.time_ms;

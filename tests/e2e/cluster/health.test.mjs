@@ -30,6 +30,13 @@ test('a node that is connected but silent is down, which only the leader knows',
   assert.equal(health('follower', {}, {}, { lastContactMs: '18446744073709551615' }).sign, '');
 });
 
+test('settings that differ are named', () => {
+  const members = ['n1', 'n2', 'n3'].map((nodeId) => ({ nodeId, state: 'follower', role: 'VOTER' }));
+  const { sign, text } = healthOf({ nodeId: 'n1', role: 'follower', members, configDifferences: [{ key: 'mail.url' }, { key: 'auth.roles' }] });
+  assert.equal(sign, 'settings differ');
+  assert.match(text, /^All 3 servers are running\. Their settings differ.*: mail\.url, auth\.roles\./);
+});
+
 test('a role is described by its permissions, whatever its name', () => {
   assert.equal(roleSentence({ channels: { '*': ['read', 'send', 'create'] }, conversations: ['create'] }),
     'Can read, write in and create public channels; start direct messages and private channels.');

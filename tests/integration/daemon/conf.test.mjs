@@ -147,6 +147,15 @@ test('alerts fire for hooks that fail, fall behind or skip messages, but not for
     exp_samples: firing.map((labels) => ({ labels: `{${labels}}`, value: 1 })) }] });
 });
 
+test('one alert fires for settings that stay different, but none during a rolling change', has('promtool'), () => {
+  testAlerts({
+    'raftogram_config_keys_differing{job="left",instance="a"}': '2x40',
+    'raftogram_config_keys_differing{job="left",instance="b"}': '2x40',
+    'raftogram_config_keys_differing{job="rolling",instance="a"}': '0x20 1x20',
+  }, { promql_expr_test: [{ expr: 'sum by (alertname, job) (ALERTS{alertstate="firing"})', eval_time: '35m',
+    exp_samples: [{ labels: '{alertname="RaftogramSettingsDiffer",job="left"}', value: 1 }] }] });
+});
+
 test('an alert fires for a job that keeps failing, but not for a single failure', has('promtool'), () => {
   testAlerts({
     'raftogram_job_failures_total{name="retention"}': '0+12x30',
