@@ -7,6 +7,7 @@
 #include "init/init_backups.h"
 #include "init/init_config.h"
 #include "init/init_constraints.h"
+#include "init/init_inherit.h"
 #include "init/init_node.h"
 #include "init/init_pki.h"
 #include "init/init_record.h"
@@ -56,7 +57,7 @@ struct init {
     struct buf acme_ca;            /* PEM */
     struct buf acme_eab_key;       /* as in its file */
     struct buf setup_code;         /* empty unless the cluster is new */
-    struct buf files;              /* that section of an old node, if it has files.s3 */
+    struct init_inherit inherit;
     struct init_backups backups;
     struct init_stage stage;
 };
@@ -176,19 +177,39 @@ static int replace_browser_ca(const struct init *init)
                : init_stage_move(&init->stage, "", INIT_BROWSER_CA_FILE);
 }
 
+/* Comes after the node's own files, which the old nodes' must not replace. */
+static int write_config(struct init *init, const struct init_node *node)
+{
+    struct init_inherit *inherit = &init->inherit;
+    const bool has_acme =
+        init->cluster.acme.is_on && (inherit->source == NULL || inherit->has_acme);
+    struct buf backups = {0};
+    struct buf own = {0};
+    struct buf text = {0};
+    if (!inherit->has_backup_bucket) {
+        init_backups_append(&init->backups, node, &backups);
+    }
+    init_config_append(&init->cluster, node, has_acme, buf_bytes(&backups), &own);
+    init_config_append_heading(node, &text);
+    text.failed |= buf_failed(&backups) || buf_failed(&own);
+    int code = 0;
+    if (inherit->source != NULL && !buf_failed(&text)) {
+        code = init_inherit_write(inherit, &init->stage, node, buf_bytes(&own), &text);
+    } else {
+        buf_append(&text, own.data, own.size);
+    }
+    code = code != 0 ? code : init_stage_write(&init->stage, node->name, INIT_CONFIG_FILE, &text);
+    buf_finish(&backups);
+    buf_finish(&own);
+    buf_finish(&text);
+    return code;
+}
+
 static int write_node(struct init *init, const struct init_node *node)
 {
     struct buf text = {0};
-    struct buf backups = {0};
-    init_backups_append(&init->backups, node, &backups);
-    init_config_append(&init->cluster, node, buf_bytes(&init->files), buf_bytes(&backups), &text);
-    text.failed |= buf_failed(&backups);
-    buf_finish(&backups);
-    int code = init_stage_write(&init->stage, node->name, INIT_CONFIG_FILE, &text);
-    if (code == 0) {
-        init_record_append(&init->cluster, node, &text);
-        code = init_stage_write(&init->stage, node->name, INIT_RECORD_FILE, &text);
-    }
+    init_record_append(&init->cluster, node, &text);
+    int code = init_stage_write(&init->stage, node->name, INIT_RECORD_FILE, &text);
     if (code == 0 && init->cluster.old_count == 0) {
         buf_printf(&text, "%s\n", buf_text(&init->setup_code));
         code = init_stage_write(&init->stage, node->name, INIT_SETUP_CODE_FILE, &text);
@@ -197,7 +218,7 @@ static int write_node(struct init *init, const struct init_node *node)
         buf_append(&text, init->backups.credentials.data, init->backups.credentials.size);
         code = init_stage_write(&init->stage, node->name, INIT_BACKUP_CREDENTIALS_FILE, &text);
     }
-    if (code == 0 && init->cluster.acme.is_on) {
+    if (code == 0 && init->cluster.acme.is_on && init->inherit.source == NULL) {
         code = write_acme_files(init, node->name, INIT_ACME_KEY_FILE, INIT_ACME_CA_FILE,
                                 INIT_ACME_EAB_KEY_FILE);
     }
@@ -208,7 +229,7 @@ static int write_node(struct init *init, const struct init_node *node)
     for (enum authority i = 0; i < AUTHORITIES_COUNT && code == 0; i++) {
         code = write_identity(init, node, i);
     }
-    return code;
+    return code != 0 ? code : write_config(init, node);
 }
 
 static int write_new_nodes(struct init *init)
@@ -253,7 +274,7 @@ static int create(struct init *init)
 static int add_nodes(struct init *init)
 {
     const struct init_cluster *cluster = &init->cluster;
-    int code = init_config_read_section(init->directory, cluster, "files", &init->files);
+    int code = init_inherit_read(&init->inherit, init->directory, cluster);
     code = code != 0 ? code : write_new_nodes(init);
     size_t moved = cluster->old_count;
     while (code == 0 && moved < cluster->node_count) {
@@ -474,7 +495,7 @@ static int prepare(struct init *init, const struct arguments *arguments)
         code = take_nodes(init, arguments);
     }
     if (code == 0) {
-        code = init_backups_take(&init->backups, arguments, init->directory, &init->cluster);
+        code = init_backups_take(&init->backups, arguments, &init->cluster);
     }
     return code != 0 ? code : refuse_to_overwrite(init);
 }
@@ -505,7 +526,8 @@ static int report(struct init *init, const struct arguments *arguments)
         .setup_code = init->setup_code.size > 0 ? buf_text(&init->setup_code) : NULL,
         .expiry = expiry,
         .adds_replicas = (arguments->options & OPTION(REPLICA)) != 0,
-        .has_s3 = init->files.size > 0,
+        .source = init->inherit.source,
+        .tasks = buf_text(&init->inherit.tasks),
         .has_backup_bucket = init_backups_use_s3(&init->backups),
         .has_backup_credentials = init->backups.credentials.size > 0,
     };
@@ -533,7 +555,7 @@ static int run_init(struct cluster *cluster, const struct arguments *arguments)
     buf_finish(&init.acme_ca);
     buf_finish(&init.acme_eab_key);
     buf_finish(&init.setup_code);
-    buf_finish(&init.files);
+    init_inherit_finish(&init.inherit);
     init_backups_finish(&init.backups);
     return code;
 }
@@ -554,7 +576,8 @@ const struct verb verb_init = {
         "  -san HOST[,...]  more names and addresses under which clients reach the nodes\n"
         "  -in-place        nodes run in their folders, not as the systemd service; nodes that\n"
         "                   share a host always do\n"
-        "  -add-node        write folders for nodes that join the cluster of DIR\n"
+        "  -add-node        write folders for nodes that join the cluster of DIR, with the\n"
+        "                   settings in the other nodes' folders and the files that these name\n"
         "  -replica         with -add-node: they join as read replicas, which do not vote\n"
         "  -renew           renew the certificates of all nodes in DIR; the keys stay\n"
         "\n"

@@ -5,10 +5,9 @@
 #include "cli/complain.h"
 #include "fetch/fetch.h"
 #include "init/init_config.h"
-#include "init/init_stage.h"
 
+#include <limits.h>
 #include <string.h>
-#include <unistd.h>
 
 #define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 #define NAME_BYTES_MAX 63 /* of a bucket or a region */
@@ -108,22 +107,8 @@ static int take_flags(struct init_backups *backups, const struct arguments *argu
     return code != 0 ? code : read_credentials(path, &backups->credentials);
 }
 
-static int take_old_nodes(struct init_backups *backups, const char *directory,
-                          const struct init_cluster *cluster)
-{
-    int code = init_config_read_section(directory, cluster, "backups", &backups->copied);
-    for (size_t i = 0; i < cluster->old_count && code == 0 && backups->copied.size > 0; i++) {
-        char path[PATH_MAX];
-        init_path(path, directory, cluster->nodes[i].name, INIT_BACKUP_CREDENTIALS_FILE);
-        if (access(path, F_OK) == 0) {
-            return read_credentials(path, &backups->credentials);
-        }
-    }
-    return code;
-}
-
 int init_backups_take(struct init_backups *backups, const struct arguments *arguments,
-                      const char *directory, const struct init_cluster *cluster)
+                      const struct init_cluster *cluster)
 {
     if (arguments->backup_s3 == NULL &&
         (arguments->backup_region != NULL || arguments->backup_credentials != NULL)) {
@@ -135,31 +120,24 @@ int init_backups_take(struct init_backups *backups, const struct arguments *argu
                  "configuration of each node");
         return EXIT_USAGE;
     }
-    if (arguments->backup_s3 != NULL) {
-        return take_flags(backups, arguments);
-    }
-    return cluster->old_count < cluster->node_count ? take_old_nodes(backups, directory, cluster)
-                                                    : 0;
+    return arguments->backup_s3 != NULL ? take_flags(backups, arguments) : 0;
 }
 
 void init_backups_finish(struct init_backups *backups)
 {
     buf_finish(&backups->bucket);
-    buf_finish(&backups->copied);
     buf_finish(&backups->credentials);
 }
 
 bool init_backups_use_s3(const struct init_backups *backups)
 {
-    return backups->bucket.size > 0 || backups->copied.size > 0;
+    return backups->bucket.size > 0;
 }
 
 void init_backups_append(const struct init_backups *backups, const struct init_node *node,
                          struct buf *out)
 {
-    if (backups->copied.size > 0) {
-        buf_append(out, backups->copied.data, backups->copied.size);
-    } else if (backups->bucket.size > 0) {
+    if (backups->bucket.size > 0) {
         buf_append_text(out, "backups:\n  s3:\n");
         buf_append(out, backups->bucket.data, backups->bucket.size);
         buf_printf(out, "    credentials_file: %s/" INIT_BACKUP_CREDENTIALS_FILE "\n",

@@ -13,14 +13,13 @@
 
 /* Zeroed memory stands for a folder on each node. */
 struct init_backups {
-    struct buf bucket; /* the lines of backups.s3, without credentials_file */
-    struct buf copied; /* with -add-node: the whole section of an old node that has backups.s3 */
+    struct buf bucket;      /* the lines of backups.s3, without credentials_file */
     struct buf credentials; /* as in their file; empty: the operator brings them */
 };
 
-/* Takes the flags for a new cluster, and the old nodes' settings for one that grows. */
+/* Takes the flags, which are for a new cluster. */
 int init_backups_take(struct init_backups *backups, const struct arguments *arguments,
-                      const char *directory, const struct init_cluster *cluster);
+                      const struct init_cluster *cluster);
 void init_backups_finish(struct init_backups *backups);
 
 bool init_backups_use_s3(const struct init_backups *backups);

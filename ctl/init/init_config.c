@@ -1,13 +1,8 @@
 /* Writes a node's raftogram.yaml. Names and hosts were checked, and need no escaping. */
 #include "init/init_config.h"
 
-#include "cli/complain.h"
 #include "init/init_acme.h"
-#include "init/init_stage.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 
@@ -117,64 +112,18 @@ static void append_roles(struct buf *out)
     }
 }
 
-/* A section ends at the next line that is neither indented, empty nor a comment. Returns true if it
- * has the key s3. */
-static bool copy_section(FILE *config, const char *name, struct buf *out)
+void init_config_append_heading(const struct init_node *node, struct buf *out)
 {
-    char *line = NULL;
-    size_t capacity = 0;
-    bool is_inside = false;
-    bool has_s3 = false;
-    while (getline(&line, &capacity, config) > 0) {
-        if (strchr(" #}\r\n", line[0]) == NULL) {
-            is_inside = strncmp(line, name, strlen(name)) == 0 && line[strlen(name)] == ':';
-        }
-        if (is_inside) {
-            buf_printf(out, "%.*s\n", (int)strcspn(line, "\r\n"), line);
-            line[strcspn(line, "#")] = '\0';
-            has_s3 |= strstr(line, "s3:") != NULL || strstr(line, "\"s3\":") != NULL;
-        }
-    }
-    free(line);
-    return has_s3;
-}
-
-int init_config_read_section(const char *directory, const struct init_cluster *cluster,
-                             const char *name, struct buf *out)
-{
-    for (size_t i = 0; i < cluster->old_count && out->size == 0; i++) {
-        char path[PATH_MAX];
-        FILE *config =
-            fopen(init_path(path, directory, cluster->nodes[i].name, INIT_CONFIG_FILE), "re");
-        if (config == NULL && errno == ENOENT) {
-            continue;
-        }
-        const bool has_s3 = config != NULL && copy_section(config, name, out);
-        const bool is_read = config != NULL && !ferror(config) && !buf_failed(out);
-        if (!is_read) {
-            complain("%s: %s; new nodes take %s.s3 from it", path, strerror(errno), name);
-        }
-        if (config != NULL) {
-            (void)fclose(config);
-        }
-        if (!is_read) {
-            return EXIT_REFUSED;
-        }
-        if (!has_s3) {
-            buf_reset(out);
-        }
-    }
-    return 0;
-}
-
-void init_config_append(const struct init_cluster *cluster, const struct init_node *node,
-                        struct bytes files, struct bytes backups, struct buf *out)
-{
-    const char *folder = node->is_in_place ? "." : INIT_SERVICE_DIRECTORY;
     buf_append_text(out, "# Written by raftogramctl init. raftogram.yaml(5) explains every key.\n");
     if (node->is_in_place) {
         buf_append_text(out, "# Paths are relative: start the node in this folder.\n");
     }
+}
+
+void init_config_append(const struct init_cluster *cluster, const struct init_node *node,
+                        bool has_acme, struct bytes backups, struct buf *out)
+{
+    const char *folder = node->is_in_place ? "." : INIT_SERVICE_DIRECTORY;
     append_cluster(cluster, node, out);
     append_http(cluster, node, out);
     if (node->ports[INIT_IRC] != 0) {
@@ -183,14 +132,9 @@ void init_config_append(const struct init_cluster *cluster, const struct init_no
     }
     buf_append(out, backups.data, backups.size);
     buf_append_text(out, "limits:\n  per_client: {channels_per_day: 200, bytes_per_day: 512MiB}\n");
-    if (files.size > 0) {
-        buf_append(out, files.data, files.size);
-    } else {
-        buf_append_text(
-            out,
-            "files:\n  quota: 5GiB # of all uploads together; every node stores all of them\n");
-        buf_append_text(out, "  quota_per_user: 1GiB\n");
-    }
+    buf_append_text(
+        out, "files:\n  quota: 5GiB # of all uploads together; every node stores all of them\n");
+    buf_append_text(out, "  quota_per_user: 1GiB\n");
     buf_append_text(out, "webhooks:\n  max_incoming_per_user: 500\n  max_outgoing_per_user: 100\n");
     buf_append_text(out, "search:\n  enabled: true\nmcp:\n  enabled: true\n");
     buf_append_text(out, "slack:\n  enabled: true\n");
@@ -200,7 +144,7 @@ void init_config_append(const struct init_cluster *cluster, const struct init_no
     buf_append_text(out, "tls:\n");
     buf_printf(out, "  cert_file: %s/" INIT_SERVER_CERT_FILE "\n", folder);
     buf_printf(out, "  key_file: %s/" INIT_SERVER_KEY_FILE "\n", folder);
-    if (cluster->acme.is_on) {
+    if (has_acme) {
         append_acme(cluster, node, folder, out);
     }
     buf_append_text(out, "peer_tls:\n  mode: required\n");

@@ -23,14 +23,11 @@
 /* conf/roles.yaml, embedded by the build. */
 extern const char init_roles[];
 
-/* Appends a section of the first old node that has the key s3 in it, as it is written. Returns 0,
- * or an exit code after a line on stderr. */
-int init_config_read_section(const char *directory, const struct init_cluster *cluster,
-                             const char *name, struct buf *out);
-
+/* Appends the comments at the top of the file. */
+void init_config_append_heading(const struct init_node *node, struct buf *out);
 /* The node joins the cluster's old nodes if there are any, and else bootstraps it with the rest.
- * `files` replaces that section, unless it is empty. `backups` is that whole section. */
+ * `backups` is that whole section. */
 void init_config_append(const struct init_cluster *cluster, const struct init_node *node,
-                        struct bytes files, struct bytes backups, struct buf *out);
+                        bool has_acme, struct bytes backups, struct buf *out);
 
 #endif

@@ -119,6 +119,15 @@ int init_stage_write(const struct init_stage *stage, const char *folder, const c
     return number == 0 ? 0 : fail(stage, folder, file, number);
 }
 
+int init_stage_create_folder(const struct init_stage *stage, const char *folder, const char *name)
+{
+    char directory[PATH_MAX];
+    char path[PATH_MAX];
+    init_path(path, init_path(directory, stage->path, folder, name), "", ".");
+    int number = create_parents(path, strlen(stage->path) + 1);
+    return number == 0 ? 0 : fail(stage, folder, name, number);
+}
+
 int init_stage_move(const struct init_stage *stage, const char *folder, const char *file)
 {
     char from[PATH_MAX];

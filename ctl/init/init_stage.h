@@ -34,6 +34,9 @@ void init_stage_close(struct init_stage *stage);
 int init_stage_write(const struct init_stage *stage, const char *folder, const char *file,
                      struct buf *text);
 
+/* Creates the directory FOLDER/NAME, with its parents, unless it exists. */
+int init_stage_create_folder(const struct init_stage *stage, const char *folder, const char *name);
+
 /* Moves FOLDER/FILE to the same place in the target. It replaces a file, but never a directory
  * that has contents. With both names empty, the stage becomes the target. */
 int init_stage_move(const struct init_stage *stage, const char *folder, const char *file);

@@ -233,13 +233,9 @@ static void print_trust(const struct init_result *result)
 static void print_backup_needs(const struct init_result *result)
 {
     if (result->has_backup_bucket && !result->has_backup_credentials) {
-        puts(result->cluster->old_count == 0
-                 ? "The nodes need the credentials of the backups' bucket. First save them, in "
-                   "AWS's "
-                   "format and with mode 0600,\nas " INIT_BACKUP_CREDENTIALS_FILE
-                   " in each node's folder.\n"
-                 : "The section backups is copied. Give each new node the credentials_file that it "
-                   "names, and any ca_file.\n");
+        puts("The nodes need the credentials of the backups' bucket. First save them, in AWS's "
+             "format and with mode 0600,\nas " INIT_BACKUP_CREDENTIALS_FILE
+             " in each node's folder.\n");
     }
 }
 
@@ -294,15 +290,19 @@ static void print_created(const struct init_result *result)
 static void print_added(const struct init_result *result)
 {
     const struct init_cluster *cluster = result->cluster;
-    puts("Wrote a folder for each new node. If you have changed the roles or other settings of the "
-         "cluster,\nmake the same changes in its " INIT_CONFIG_FILE ".");
-    if (result->has_s3) {
-        puts("The section files is copied, with files.s3. Give each new node the credentials_file "
-             "that it names, and any ca_file.");
+    if (result->source != NULL) {
+        fputs("Wrote a folder for each new node, with the settings in ", stdout);
+        print_path(result, result->source->name);
+        puts(".\nIf the running nodes have other settings, raftogramctl status names them after "
+             "step 2.");
+    } else {
+        puts("Wrote a folder for each new node.");
     }
     print_missing_domain(cluster);
+    if (result->tasks[0] != '\0') {
+        printf("\nBefore you start the nodes:\n%s", result->tasks);
+    }
     putchar('\n');
-    print_backup_needs(result);
     print_start(result);
     fputs("\n2. Logged in as an admin, add them to the cluster:\n\n" INDENT
           "raftogramctl member add",
@@ -365,6 +365,9 @@ static json_t *address_of(const struct init_node *node, enum init_port port)
 int init_steps_print_json(const struct init_result *result)
 {
     const struct init_cluster *cluster = result->cluster;
+    for (const char *line = result->tasks; *line != '\0'; line += strcspn(line, "\n") + 1) {
+        complain("%.*s", (int)strcspn(line, "\n"), line);
+    }
     json_t *nodes = json_array();
     bool is_whole = true;
     size_t first = cluster->old_count < cluster->node_count ? cluster->old_count : 0;

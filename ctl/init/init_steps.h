@@ -10,7 +10,8 @@ struct init_result {
     const char *setup_code;             /* NULL unless the cluster is new */
     const char *expiry;                 /* the day on which the new certificates expire */
     bool adds_replicas;                 /* the new nodes join as read replicas */
-    bool has_s3;                        /* they have got files.s3 from an old node */
+    const struct init_node *source;     /* NULL, or the old node whose settings they have got */
+    const char *tasks;                  /* lines that say what they still need */
     bool has_backup_bucket;             /* they have backups.s3, */
     bool has_backup_credentials;        /* and its credentials are in their folders */
 };
