@@ -155,6 +155,9 @@ static void print_variables(const Raftogram__V1__CreateTokenResponse *response)
         accounts_say(stderr, "This node does not serve Slack's API. For programs that need it, set "
                              "slack.enabled; SLACK_API_URL is then PUBLIC_URL/slack/api/.");
     }
+    accounts_say(stderr, "Many programs for Slack ignore SLACK_API_URL, and would send this token "
+                         "to slack.com. Before you start one, set the URL in its code: "
+                         "docs/develop/slack.md#setting-the-url");
 }
 
 static int create_token(struct cluster *cluster, const struct arguments *arguments)
@@ -242,7 +245,8 @@ const struct verb verb_app = {
         "\n"
         "A COMMAND is NAME[:HINT[:DESCRIPTION]]. A bot has at most 50. The token is printed as\n"
         "SLACK_API_URL, SLACK_BOT_TOKEN and SLACK_APP_TOKEN. Changes need the permission users,\n"
-        "but an app may set its own commands.\n"
+        "but an app may set its own commands. Many programs for Slack ignore SLACK_API_URL, and\n"
+        "would send the token to slack.com: first see docs/develop/slack.md#setting-the-url.\n"
         "\n"
         "Examples:\n"
         "  (umask 077; raftogramctl app add deployer -name Deploy > deployer.env)\n"

@@ -15,6 +15,7 @@ import { section } from '../lib/tabbed_dialog.js';
 /** @typedef {import('../admin/admin_account.js').Show} Show */
 
 const SLACK_OFF = 'Slack’s API is turned off on this server, so a Slack bot cannot connect yet. Ask whoever runs your servers to set slack.enabled to true.';
+const URL_IGNORED = 'Many Slack apps ignore SLACK_API_URL, and would send this token to slack.com. Before you start one, set the URL in its code, as “Slack apps” in the manual shows.';
 
 /** @param {Client} client */
 const slackWarning = (client) => (client.hello?.hasSlack ? null : make('p', { class: 'app-warning' }, SLACK_OFF));
@@ -44,6 +45,7 @@ async function newVariables(client, userId) {
   const text = `SLACK_API_URL=${new URL('slack/api/', root)}\nSLACK_BOT_TOKEN=xoxb-${token}\nSLACK_APP_TOKEN=xapp-${token}\n`;
   const variables = make('pre', { id: 'app-variables' }, text);
   return make('div', { class: 'secret' },
+    make('p', { class: 'app-warning' }, URL_IGNORED),
     make('p', {}, 'Start the app with these environment variables. Copy them now: they are not shown again.'),
     variables, copyButton(text, () => window.getSelection()?.selectAllChildren(variables)), slackWarning(client));
 }

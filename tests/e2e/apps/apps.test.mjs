@@ -61,6 +61,7 @@ test('an admin adds an app in spite of a failed step, gets its variables once, a
   await press(page, 'Add app');
   await press(page, 'Copy');
   await see(page, '.secret button', 'Copied');
+  await see(page, '.secret .app-warning', 'would send this token to slack.com');
   await checkScreen(page, 'apps-variables', '#admin-dialog');
   const copied = await page.evaluate(() => navigator.clipboard.readText());
   const [, url, token] = /^SLACK_API_URL=(\S+)\nSLACK_BOT_TOKEN=xoxb-(\S+)\nSLACK_APP_TOKEN=xapp-\2\n$/.exec(copied);

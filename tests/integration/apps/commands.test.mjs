@@ -123,7 +123,8 @@ test('a disabled app keeps its names but is not listed, and an erased one frees 
 test('raftogramctl adds an app, and sets and lists commands, which a backup holds', async () => {
   const token = saveSecret(team.cluster.dir, 'root.token', team.root.authorization.slice('Bearer '.length));
   const run = (args, code = 0) => ctl(['-addr', follower.grpc, '-timeout', '30s', '-token-file', token, ...args], { code });
-  const { stdout } = await run(['app', 'add', 'zed', '/zap:TARGET:Zaps it: twice', '-name', 'Zed']);
+  const { stdout, stderr } = await run(['app', 'add', 'zed', '/zap:TARGET:Zaps it: twice', '-name', 'Zed']);
+  assert.match(stderr, /would send this token to slack\.com/);
   const [, secret] = /^SLACK_API_URL=http:\/\/[^/]+\/slack\/api\/\nSLACK_BOT_TOKEN=xoxb-(rgt_\S+)\nSLACK_APP_TOKEN=xapp-\1\n$/.exec(stdout);
   users.zed = bearer(secret);
   const { user } = await call('zed', 'WhoAmI', {});
