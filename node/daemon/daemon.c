@@ -14,7 +14,6 @@
 #include "provider/provider.h"
 #include "search/search.h"
 #include "services/backups/backups.h"
-#include "services/cluster/agreement.h"
 #include "services/cluster/cluster.h"
 #include "services/files/files.h"
 #include "services/hooks/hooks.h"

@@ -2,7 +2,7 @@
 #include "daemon/digests.h"
 
 #include "config/digests.h"
-#include "services/cluster/agreement.h"
+#include "services/cluster/cluster.h"
 
 #include <assert.h>
 
