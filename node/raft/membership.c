@@ -241,7 +241,7 @@ static bool is_replacement_valid(const struct raft_config *config)
 }
 
 bool raft_membership_is_change_valid(const struct raft *raft, const struct raft_change *change,
-                                     raft_index index)
+                                     raft_index index, bool is_first)
 {
     const struct raft_config *config = &change->config;
     switch (change->kind) {
@@ -249,6 +249,11 @@ bool raft_membership_is_change_valid(const struct raft *raft, const struct raft_
         /* Not compared with `founders`: a wiped node may be configured with later members. */
         if (!has_founder(config)) {
             return false;
+        }
+        /* An empty node cannot know where a restored cluster's log begins. It stores nothing
+         * beyond index 1 before a snapshot has told it. */
+        if (raft->last_index == 0 && is_first) {
+            return true;
         }
         /* One that is committed here comes again when the leader looks for our end. */
         return index == raft->origin + 1 || (index > 1 && index <= raft->commit_index);

@@ -295,8 +295,9 @@ bool raft_membership_may_campaign(const struct raft *raft);
 bool raft_membership_can_found(const struct raft *raft);
 void raft_membership_on_hello(struct raft *raft, raft_member peer, uint64_t epoch,
                               uint64_t incarnation, bool is_fresh);
+/* `is_first`: no entry of its message precedes it. */
 bool raft_membership_is_change_valid(const struct raft *raft, const struct raft_change *change,
-                                     raft_index index);
+                                     raft_index index, bool is_first);
 void raft_membership_append(struct raft *raft, raft_index index, const struct raft_change *change);
 void raft_membership_truncate(struct raft *raft,
                               raft_index first); /* drops changes from `first` on */

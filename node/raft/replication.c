@@ -290,7 +290,7 @@ static bool are_entries_valid(const struct raft *raft, const struct raft_message
             break;
         case RAFT_ENTRY_CONFIG_CHANGE:
             if (entry->change == NULL ||
-                !raft_membership_is_change_valid(raft, entry->change, index)) {
+                !raft_membership_is_change_valid(raft, entry->change, index, i == 0)) {
                 return false;
             }
             break;

@@ -1031,7 +1031,7 @@ static void start_node(struct cluster *cluster, raft_member n)
           options.last_index);
 }
 
-/* Gives a node the state that all nodes begin with. */
+/* Gives a node the state that the founders begin with. */
 static void restore(const struct cluster *cluster, struct cluster_node *node)
 {
     raft_index origin = cluster->options.origin;
@@ -1062,7 +1062,11 @@ struct cluster *cluster_create(const struct cluster_options *options)
         node->is_fresh = true;
         node->is_eligible = true;
         node->disk_voted_for = RAFT_NO_MEMBER;
-        restore(cluster, node);
+        if (i < o->founders) {
+            restore(cluster, node);
+        } else {
+            log_reset(&node->disk, 0, 0);
+        }
         start_node(cluster, i);
         for (raft_member j = 0; j < o->count; j++) {
             cluster->links[i][j].break_ns = CLUSTER_NEVER;

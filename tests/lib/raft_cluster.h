@@ -140,7 +140,7 @@ struct cluster_read {
 
 struct cluster_options {
     int count;
-    raft_index origin; /* all nodes begin with the state as of this entry, as after a restore */
+    raft_index origin; /* founders begin with the state as of this entry, as after a restore */
     int founders;      /* the first ones; the others can be added. 0: all */
     uint64_t seed;
     uint64_t election_timeout_ns; /* 0: 500 ms */

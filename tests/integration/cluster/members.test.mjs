@@ -325,6 +325,7 @@ describe('members that were away', () => {
     await votersAre(third, ...cluster.nodes);
     assert.equal((await cluster.client(third).channels()).channels[0].channelId, 'saved');
     await verifyAt(third);
+    assert.deepEqual(cluster.nodes.flatMap((node) => node.process.events('invalid_peer_message')), []);
   });
 
   test('one becomes three and another one, after more ids than a node has numbers', async () => {

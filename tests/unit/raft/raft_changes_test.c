@@ -383,6 +383,25 @@ static void ask_until(struct cluster *cluster, enum raft_request_kind kind, raft
     fail_msg("member %d cannot be changed", member);
 }
 
+/* The first leader's first probe of a new member carries GENESIS, which follows the backup. */
+static void test_empty_nodes_join_a_restored_cluster(void **state)
+{
+    (void)state;
+    static const enum raft_request_kind kinds[] = {RAFT_ADD_MEMBER, RAFT_ADD_REPLICA};
+    for (int founders = 1; founders <= 3; founders += 2) {
+        for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+            struct cluster *cluster = cluster_create(&(struct cluster_options){
+                .count = founders + 1, .founders = founders, .seed = 1, .origin = 70});
+            cluster_run(cluster, 3000 * MS);
+            commit_some(cluster, 3);
+            ask_until(cluster, kinds[i], founders, true);
+            cluster_run(cluster, 3000 * MS);
+            assert_true(cluster_status(cluster, founders).commit_index > 74);
+            cluster_destroy(cluster);
+        }
+    }
+}
+
 static void test_three_become_five_and_three_others(void **state)
 {
     (void)state;
@@ -463,6 +482,7 @@ int main(void)
         cmocka_unit_test(test_learner_votes_but_never_campaigns),
         cmocka_unit_test(test_vote_is_not_given_again_when_its_number_is),
         cmocka_unit_test(test_lone_voter_leads_in_silence_until_its_vote_is_durable),
+        cmocka_unit_test(test_empty_nodes_join_a_restored_cluster),
         cmocka_unit_test(test_three_become_five_and_three_others),
         cmocka_unit_test(test_learner_that_never_started_stays_one),
         cmocka_unit_test(test_who_replaces_a_successor_takes_over_its_task),
