@@ -14,7 +14,7 @@ import { BUILD, Process, ROOT, freePorts } from '../lib/cluster.mjs';
 import { S3Server, needsS3 } from '../lib/s3.mjs';
 
 const PAGES = ['backup', 'restore'].map((name) => readFileSync(join(ROOT, `docs/operate/${name}.md`), 'utf8')).join('');
-const UNIT = readFileSync(join(ROOT, 'conf/raftogram.service'), 'utf8');
+const INSTALLER = readFileSync(join(ROOT, 'release/portable/install'), 'utf8');
 const PASSWORD = 'a long password\n';
 const STAND_INS = `
 installed() { "$@" && sed -i -E "s# (/etc|/var/lib)/raftogram# $HOST&#; s#$HOST /#$HOST/#" "$HOST/etc/raftogram/raftogram.yaml"; }
@@ -41,7 +41,7 @@ test('a team comes back on a new host', needsS3(), async (t) => {
 
   function getMachines(name) {
     [host, laptop] = [join(dir, `${name}-host`), join(dir, `${name}-laptop`)];
-    const installed = ['etc/raftogram', ...UNIT.match(/^StateDirectory=(.*)/m)[1].split(' ').map((each) => `var/lib/${each}`)];
+    const installed = ['etc/raftogram', ...INSTALLER.match(/^DATA_DIRS="(.*)"/m)[1].split(' ')];
     for (const path of [laptop, ...installed.map((each) => join(host, each))]) mkdirSync(path, { recursive: true });
   }
   async function type(text, input = '') {

@@ -236,8 +236,8 @@ describe('the files of init', () => {
   test('each node has a folder for backups that it can write, and init says what that is worth', async () => {
     const { directory, stdout } = await written('a=h', 'b=h', 'c=i');
     const dirs = [...'abc'].map((name) => /^backups:\n +dir: (\S+)/m.exec(readFileSync(join(directory, name, 'raftogram.yaml'), 'utf8'))[1]);
-    const writable = /^StateDirectory=(.*)/m.exec(readFileSync(join(ROOT, 'conf/raftogram.service'), 'utf8'))[1].split(' ');
-    assert.deepEqual(dirs, ['./backups', './backups', `/var/lib/${writable[1]}`]);
+    const writable = /^DATA_DIRS="(.*)"/m.exec(readFileSync(join(ROOT, 'release/portable/install'), 'utf8'))[1].split(' ');
+    assert.deepEqual(dirs, ['./backups', './backups', writable[1]]);
     assert.match(stdout, /A backup on the same disk does not survive/);
   });
 
