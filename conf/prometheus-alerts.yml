@@ -92,11 +92,11 @@ groups:
           description: Run `raftogramctl status` for the reason. See "When an order fails" in docs/operate/certificates.md.
 
       - alert: RaftogramReloadFailed
-        expr: increase(raftogram_file_reloads_failed_total[1h]) > 0
+        expr: raftogram_file_reload_rejected == 1 or (increase(raftogram_file_reloads_failed_total[1h]) > 0 unless raftogram_file_reload_rejected)
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} refused changed files"
-          description: Its log says which file is faulty. The old ones stay in use.
+          description: Its log says which file is invalid. The old ones stay in use, but the node may not start again.
 
       - alert: RaftogramRecovering
         expr: raftogram_recovering == 1

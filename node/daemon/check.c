@@ -6,6 +6,7 @@
 #include "auth/auth.h"
 #include "base/checksum.h"
 #include "base/errors.h"
+#include "base/listen.h"
 #include "base/log.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/guard.h"
@@ -180,6 +181,17 @@ static int check_bucket(const struct config *config, const char *section,
     return rc;
 }
 
+static int check_secrets(const struct config_s3 *bucket, char *error, size_t error_size)
+{
+    struct s3_secrets *secrets = NULL;
+    const int rc = bucket->endpoint[0] == '\0'
+                       ? 0
+                       : s3_secrets_read(bucket->credentials_file, bucket->ca_file, &secrets, error,
+                                         error_size);
+    s3_secrets_destroy(secrets);
+    return rc;
+}
+
 int daemon_check_files(const struct config *config, char *error, size_t error_size)
 {
     int rc = check_certificates(config, error, error_size);
@@ -208,8 +220,45 @@ int daemon_check_files(const struct config *config, char *error, size_t error_si
         rc = check_data_dir(&config->cluster, error, error_size);
     }
     if (rc == 0) {
-        rc = check_bucket(config, "files.s3", &config->files.s3, error, error_size);
+        rc = check_secrets(&config->files.s3, error, error_size);
     }
+    return rc == 0 ? check_secrets(&config->backups.s3, error, error_size) : rc;
+}
+
+int daemon_check_buckets(const struct config *config, char *error, size_t error_size)
+{
+    const int rc = check_bucket(config, "files.s3", &config->files.s3, error, error_size);
     return rc == 0 ? check_bucket(config, "backups.s3", &config->backups.s3, error, error_size)
                    : rc;
+}
+
+int daemon_check_addresses(const struct config *config, const char *keys, char *error,
+                           size_t error_size)
+{
+    const struct {
+        const char *key;
+        const char *address;
+    } all[] = {
+        {"cluster.raft_bind_addr", config->cluster.raft_bind_addr},
+        {"cluster.grpc_bind_addr", config->cluster.grpc_bind_addr},
+        {"cluster.health_bind_addr", config->cluster.health_bind_addr},
+        {"http.probe_bind_addr", config->http_probe_bind_addr},
+        {"http.redirect_bind_addr", config->http_redirect_bind_addr},
+        {"irc.bind_addr", config->irc.bind_addr},
+    };
+    for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+        if (all[i].address[0] == '\0' || strstr(keys, all[i].key) == NULL) {
+            continue;
+        }
+        struct listen_sockets sockets;
+        struct listen_fault fault = {0};
+        const int rc = listen_sockets_open(all[i].address, 1, &sockets, &fault);
+        if (rc == 0) {
+            listen_sockets_close(&sockets);
+        } else if (rc != ERR_BUSY) {
+            listen_explain(&fault, all[i].address, "connections", all[i].key, error, error_size);
+            return rc;
+        }
+    }
+    return 0;
 }

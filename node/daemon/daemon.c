@@ -9,6 +9,7 @@
 #include "daemon/backups.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/digests.h"
+#include "daemon/start_watch.h"
 #include "driver/jobs/job_runner.h"
 #include "fetch/fetch.h"
 #include "provider/provider.h"
@@ -411,7 +412,9 @@ static int open_tls(struct daemon *daemon, char *error, size_t error_size)
     const struct tls_files clients = daemon_tls_files(config);
     const struct tls_files nodes = daemon_peer_tls_files(config);
     int rc = 0;
+    start_watch_step("the files of certificates, keys, users and credentials");
     daemon->reload.stamp = daemon_stamp_files(daemon);
+    start_watch_step("the files of tls and peer_tls");
     if (config->tls.cert_file[0] != '\0') {
         rc = tls_create(&clients, &daemon->tls, error, error_size);
     }
@@ -454,13 +457,16 @@ static int open_modules(struct daemon *daemon, char *error, size_t error_size)
     budget_init(&daemon->memory, config->limits.memory_bytes);
     int rc = open_tls(daemon, error, error_size);
     if (rc == 0) {
+        start_watch_step("the files of auth, and audit.file");
         rc = daemon_open_guard(daemon, error, error_size);
     }
     if (rc == 0) {
         atomic_store(&daemon->memory.has_subjects, auth_is_on(daemon->auth));
+        start_watch_step("the credentials and CAs of files.s3");
         rc = daemon_create_s3(&config->files.s3, false, &daemon->s3, error, error_size);
     }
     if (rc == 0) {
+        start_watch_step("the log and the store in cluster.data_dir");
         rc = boot_open(&boot, &daemon->boot, error, error_size);
     }
     if (rc == 0) {
@@ -477,9 +483,11 @@ static int open_modules(struct daemon *daemon, char *error, size_t error_size)
         return ERR_CLOSED;
     }
     if (rc == 0) {
+        start_watch_step("the files of identity providers");
         rc = create_provider(daemon, error, error_size);
     }
     if (rc == 0) {
+        start_watch_step("the search index in cluster.data_dir");
         rc = daemon_open_search(daemon, error, error_size);
     }
     if (rc == 0) {
@@ -489,9 +497,11 @@ static int open_modules(struct daemon *daemon, char *error, size_t error_size)
         rc = create_dispatch(daemon);
     }
     if (rc == 0) {
+        start_watch_step("the credentials and CAs of webhooks, push and mail");
         rc = allow_targets(daemon, error, error_size);
     }
     if (rc == 0) {
+        start_watch_step("cluster.data_dir");
         rc = provider_start(daemon->provider);
     }
     if (rc == 0) {
@@ -502,19 +512,23 @@ static int open_modules(struct daemon *daemon, char *error, size_t error_size)
     }
     if (rc == 0) {
         dispatch_attach(daemon->dispatch, daemon->node);
+        start_watch_step("cluster.raft_bind_addr");
         rc = create_peer(daemon, error, error_size);
     }
     if (rc == 0) {
+        start_watch_step("cluster.data_dir");
         rc = daemon_start_backups(daemon, error, error_size);
     }
     if (rc == 0) {
         daemon_load_acme(daemon);
+        start_watch_step("the addresses for clients, and http.web_root");
         rc = start_frontends(daemon, error, error_size);
     }
     if (rc == 0 && daemon->acme != NULL) {
         rc = acme_start(daemon->acme);
     }
     if (rc == 0) {
+        start_watch_step("cluster.data_dir");
         rc = daemon_start_store(daemon);
     }
     if (rc == 0) {
@@ -767,6 +781,7 @@ static int serve(struct daemon *daemon, int signals, char *error, size_t error_s
             daemon_begin_stop(daemon, now_ns);
         }
         daemon_watch_node(daemon, now_ns);
+        backups_log_silence(daemon->dispatch);
         dispatch_start_hooks_if_needed(daemon->dispatch);
         dispatch_start_push_if_needed(daemon->dispatch);
         dispatch_start_missed_if_needed(daemon->dispatch);
@@ -797,6 +812,7 @@ int daemon_run(const struct config *config, const char *config_path, char *error
     int signals = daemon_open_signals();
     log_hold();
     int rc = signals < 0 ? ERR_IO : open_modules(daemon, error, error_size);
+    start_watch_end();
     bool is_open = rc == 0;
     if (is_open) {
         log_release(false);

@@ -5,6 +5,7 @@
 #include "acme/acme.h"
 #include "base/mailbox.h"
 #include "config/config.h"
+#include "daemon/reload_request.h"
 #include "daemon/wipe_guard.h"
 #include "dispatch/frontend.h"
 #include "dispatch/service.h"
@@ -71,16 +72,25 @@ struct daemon_allowed {
     struct frontend_allowed lists;             /* of these */
 };
 
+/* The connections of clients that wait for a reload. */
+struct daemon_reload_requests {
+    int connections[RELOAD_REQUESTS_MAX];
+    size_t count;
+};
+
 /* reload.c's; its thread, except where it says otherwise. */
 struct daemon_reload {
     pthread_t thread;
     bool has_thread;
     struct mailbox bell;   /* any thread */
-    atomic_bool is_asked;  /* any thread: by SIGHUP */
+    atomic_bool is_asked;  /* any thread: by SIGHUP or -reload */
     atomic_bool is_ending; /* any thread */
     uint64_t stamp;        /* of the files when they were read last; set before the thread starts */
     atomic_uint_fast64_t done; /* any thread */
     atomic_uint_fast64_t failed;
+    atomic_bool is_rejected; /* any thread: the last reload was */
+    pthread_mutex_t lock;    /* guards `requests` */
+    struct daemon_reload_requests requests;
     struct metric_source metrics;
     struct config *config; /* the file as it was read last; NULL: daemon->config */
 };
@@ -257,6 +267,8 @@ uint64_t daemon_stamp_files(const struct daemon *daemon);
 int daemon_start_reloads(struct daemon *daemon);
 /* Asks for a reload. Main thread. */
 void daemon_reload_soon(struct daemon *daemon);
+/* The same for the signal of -reload, whose sender gets the result. Main thread. */
+void daemon_reload_and_respond(struct daemon *daemon, const struct signalfd_siginfo *signal);
 /* Main thread. False: the thread hangs with a file, and may use everything still. Does nothing if
  * it was never started. */
 bool daemon_stop_reloads(struct daemon *daemon);

@@ -9,8 +9,10 @@
 #include "config/config.h"
 #include "daemon/check.h"
 #include "daemon/daemon.h"
+#include "daemon/reload_request.h"
 #include "daemon/restore.h"
 #include "daemon/salvage.h"
+#include "daemon/start_watch.h"
 #include "storage/wal.h"
 #include "json/json.h"
 
@@ -18,6 +20,7 @@
 #include <getopt.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,6 +31,7 @@
 #define EXIT_FAILED 1
 #define EXIT_USAGE 2
 #define EXIT_DAMAGE_SKIPPED 3
+#define RELOAD_TIMEOUT_S 60
 
 struct arguments {
     const char *config_path;         /* NULL: the default one */
@@ -35,6 +39,8 @@ struct arguments {
     const char *dump_path;
     const char *restore_path;
     const char *salvage_path;
+    const char *reload_text;
+    pid_t reload_pid; /* 0: no -reload */
     bool is_dev;
     bool is_check;
     bool keeps_credentials;
@@ -43,13 +49,15 @@ struct arguments {
 
 static const char usage[] =
     "Usage: raftogram [-config FILE] [-dev] [-check-config] [-restore FILE [-keep-credentials]]\n"
-    "                 [-salvage OUT [-skip-damaged]] [-dump-log DIR] [-version] [-help]\n"
+    "                 [-salvage OUT [-skip-damaged]] [-dump-log DIR] [-reload PID]\n"
+    "                 [-version] [-help]\n"
     "\n"
     "One node of a raftogram cluster.\n"
     "\n"
     "  -config FILE    the configuration (default " CONFIG_PATH_DEFAULT "; RAFTOGRAM_CONFIG)\n"
     "  -dev            logs for people instead of JSON (RAFTOGRAM_DEV, any non-empty value)\n"
     "  -check-config   check the configuration and every file that it names, and exit\n"
+    "  -reload PID     reload that running node; fail if it rejects a file or would not start\n"
     "  -restore FILE   fill the empty data_dir from a backup and exit; then start all nodes\n"
     "  -keep-credentials\n"
     "                  with -restore: the backup's tokens, invites and webhooks stay valid\n"
@@ -87,12 +95,34 @@ static bool expand_path(const char **path, char out[PATH_MAX])
     return true;
 }
 
+static bool parse_reload(struct arguments *arguments)
+{
+    if (arguments->is_check || arguments->restore_path != NULL || arguments->dump_path != NULL ||
+        arguments->salvage_path != NULL) {
+        fputs("raftogram: -reload excludes -check-config, -restore, -salvage and -dump-log; run "
+              "one at a time\n",
+              stderr);
+        return false;
+    }
+    char *end;
+    const long pid = strtol(arguments->reload_text, &end, 10);
+    if (*end != '\0' || pid <= 0 || pid > INT_MAX) {
+        fputs("raftogram: -reload needs the process id of a node; see raftogram -help\n", stderr);
+        return false;
+    }
+    arguments->reload_pid = (pid_t)pid;
+    return true;
+}
+
 /* Returns an exit code, or -1 to continue. */
 static int check_arguments(struct arguments *arguments)
 {
     static char paths[3][PATH_MAX];
     if (arguments->config_path == NULL && is_set("RAFTOGRAM_CONFIG")) {
         arguments->config_path = getenv("RAFTOGRAM_CONFIG");
+    }
+    if (arguments->reload_text != NULL && !parse_reload(arguments)) {
+        return EXIT_USAGE;
     }
     const char *out = arguments->salvage_path;
     if (out != NULL &&
@@ -157,7 +187,11 @@ static int parse_arguments(int argc, char **argv, struct arguments *out)
         {"salvage", required_argument, NULL, 's'},
         {"keep-credentials", no_argument, NULL, 'K'},
         {"skip-damaged", no_argument, NULL, 'S'},
-        {"s", required_argument, NULL, 's'}, /* as an abbreviation it would fit two flags */
+        {"reload", required_argument, NULL, 'R'},
+        /* As abbreviations, these would fit two flags. */
+        {"s", required_argument, NULL, 's'},
+        {"r", required_argument, NULL, 'r'},
+        {"re", required_argument, NULL, 'r'},
         {NULL, 0, NULL, 0},
     };
     out->is_dev = is_set("RAFTOGRAM_DEV");
@@ -181,6 +215,11 @@ static int parse_arguments(int argc, char **argv, struct arguments *out)
             break;
         case 'r':
             if (!take_once("restore", &out->restore_path)) {
+                return EXIT_USAGE;
+            }
+            break;
+        case 'R':
+            if (!take_once("reload", &out->reload_text)) {
                 return EXIT_USAGE;
             }
             break;
@@ -375,9 +414,51 @@ static int check(const struct config *config, const char *path, char *error, siz
     log_set_level(LOG_LEVEL_WARN);
     int rc = daemon_check_files(config, error, error_size);
     if (rc == 0) {
+        rc = daemon_check_buckets(config, error, error_size);
+    }
+    if (rc == 0) {
         printf("%s: ok\n", path != NULL ? path : CONFIG_PATH_DEFAULT);
     }
     return rc;
+}
+
+static void give_up_reload(int signal)
+{
+    static const char line[] = "raftogram: the reload has not ended within a minute, and may still "
+                               "take effect; check the disks of the node's files\n";
+    (void)signal;
+    log_last_words(line, sizeof(line) - 1);
+    _exit(EXIT_FAILED);
+}
+
+/* The node reads only what it can apply. The rest is checked here, by the program and in the
+ * environment that the next start would have. Returns the exit code. */
+static int reload(const struct arguments *arguments)
+{
+    static char text[CONFIG_ERROR_BYTES_MAX];
+    static char error[CONFIG_ERROR_BYTES_MAX];
+    daemon_let_signals_go();
+    (void)sigaction(SIGALRM, &(struct sigaction){.sa_handler = give_up_reload}, NULL);
+    alarm(RELOAD_TIMEOUT_S);
+    log_set_level(LOG_LEVEL_ERROR); /* the node logs the same warnings */
+    if (reload_request_send(arguments->reload_pid, text, sizeof(text)) != 0) {
+        return fail(EXIT_FAILED, text);
+    }
+    struct config *config = NULL;
+    int rc = config_load(arguments->config_path, &config, error, sizeof(error));
+    if (rc == 0) {
+        rc = daemon_check_files(config, error, sizeof(error));
+    }
+    if (rc == 0) {
+        rc = daemon_check_addresses(config, text, error, sizeof(error));
+    }
+    config_destroy(config);
+    if (rc != 0) {
+        fprintf(stderr, "raftogram: reloaded, but fix this before the next start: %s\n", error);
+        return EXIT_FAILED;
+    }
+    printf("reloaded%s%s\n", text[0] != '\0' ? "; these keys need a restart: " : "", text);
+    return 0;
 }
 
 /* Returns an error, or the exit code. */
@@ -425,12 +506,18 @@ int main(int argc, char **argv)
                  LOG_STR("event", "config_flag_repeated"),
                  LOG_STR("ignored", arguments.ignored_config_path));
     }
+    if (arguments.reload_pid != 0) {
+        return reload(&arguments);
+    }
     struct config *config = NULL;
     static char error[CONFIG_ERROR_BYTES_MAX];
-    if (config_load(arguments.config_path, &config, error, sizeof(error)) != 0) {
+    start_watch_step("the configuration file and http.web_root");
+    int rc = config_load(arguments.config_path, &config, error, sizeof(error));
+    start_watch_end();
+    if (rc != 0) {
         return fail(EXIT_USAGE, error);
     }
-    int rc = run(&arguments, config, error, sizeof(error));
+    rc = run(&arguments, config, error, sizeof(error));
     config_destroy(config);
     if (rc < 0) {
         return fail(EXIT_FAILED, error);

@@ -1,6 +1,6 @@
-/* Reads certificates, CAs and the configuration again while the node serves: at SIGHUP, and when a
- * file has changed. All files are taken or none. A thread of its own does it, since a file may be
- * on a disk that hangs. Open connections go on with what they began with.
+/* Reads certificates, CAs and the configuration again while the node serves: at SIGHUP, for
+ * -reload, and when a file has changed. All files are taken or none. A thread of its own does it,
+ * since a file may be on a disk that hangs. Open connections go on with what they began with.
  *
  * The row of each key says whether it changes in a running node (config/reader.h). Other changes
  * are reported, and take effect at the next start. */
@@ -76,6 +76,7 @@ struct reload_figures {
     uint64_t tls_resumed_handshakes;
     uint64_t file_reloads;
     uint64_t file_reloads_failed;
+    bool is_rejected;
 };
 
 static const struct metric rows[] = {
@@ -94,6 +95,8 @@ static const struct metric rows[] = {
                "Reloads of certificates and other files that took effect."),
     METRIC_ROW(METRIC_COUNTER, reload_figures, file_reloads_failed, "file_reloads_failed_total",
                "Reloads that were refused because of a faulty file."),
+    METRIC_ROW(METRIC_FLAG, reload_figures, is_rejected, "file_reload_rejected",
+               "1 while the files on disk are rejected, and the node uses earlier ones."),
 };
 
 static void read_figures(void *context, void *out)
@@ -110,6 +113,7 @@ static void read_figures(void *context, void *out)
         .tls_resumed_handshakes = handshakes.resumed,
         .file_reloads = atomic_load(&daemon->reload.done),
         .file_reloads_failed = atomic_load(&daemon->reload.failed),
+        .is_rejected = atomic_load(&daemon->reload.is_rejected),
     };
 }
 
@@ -256,8 +260,9 @@ static void commit(struct daemon *daemon, struct candidate *candidate)
     daemon->reload.stamp = candidate->stamp;
 }
 
-/* Names the keys whose changes wait for the next start. */
-static void report_ignored(const struct config *running, const struct config *read)
+/* Names the keys whose changes wait for the next start, in the log and in `out`. */
+static void report_ignored(const struct config *running, const struct config *read, char *out,
+                           size_t out_size)
 {
     struct buf names = {0};
     config_list_restart_keys(running, read, &names);
@@ -265,35 +270,57 @@ static void report_ignored(const struct config *running, const struct config *re
         log_warn("daemon", "the configuration has changes that take effect at the next start",
                  LOG_STR("event", "reload_needs_restart"), LOG_STR("keys", buf_text(&names)));
     }
+    snprintf(out, out_size, "%s", buf_text(&names));
     buf_finish(&names);
 }
 
-static int reload(struct daemon *daemon, bool is_asked)
+/* `text` gets the keys that need a restart, or the error. */
+static int reload(struct daemon *daemon, bool is_asked, char *text, size_t text_size)
 {
     struct candidate candidate = {.audit_fd = -1};
-    char error[CONFIG_ERROR_BYTES_MAX];
     const char *cause = is_asked ? "SIGHUP" : "a file has changed";
-    int rc = prepare(daemon, is_asked, &candidate, error, sizeof(error));
+    int rc = prepare(daemon, is_asked, &candidate, text, text_size);
     if (atomic_load(&daemon->reload.is_ending)) {
         discard(&candidate);
+        snprintf(text, text_size, "it is stopping");
         return ERR_CLOSED;
     }
+    atomic_store(&daemon->reload.is_rejected, rc != 0);
     if (rc != 0) {
         discard(&candidate);
         atomic_fetch_add(&daemon->reload.failed, 1);
         daemon_audit_reload(daemon, "FAILED");
         log_error("daemon", "files were not reloaded: the old ones stay in use",
-                  LOG_STR("reason", error), LOG_STR("cause", cause),
+                  LOG_STR("reason", text), LOG_STR("cause", cause),
                   LOG_STR("event", "reload_refused"));
         return rc;
     }
-    report_ignored(daemon->config, candidate.config);
+    report_ignored(daemon->config, candidate.config, text, text_size);
     commit(daemon, &candidate);
     atomic_fetch_add(&daemon->reload.done, 1);
     daemon_audit_reload(daemon, "OK");
     log_info("daemon", "files were reloaded", LOG_STR("cause", cause),
              LOG_STR("event", "reloaded"));
     return 0;
+}
+
+/* A request that arrives meanwhile waits for the next reload: this one may have missed its edit. */
+static int reload_and_respond(struct daemon *daemon, bool is_asked)
+{
+    struct daemon_reload *state = &daemon->reload;
+    struct daemon_reload_requests requests = {0};
+    if (is_asked) {
+        pthread_mutex_lock(&state->lock);
+        requests = state->requests;
+        state->requests.count = 0;
+        pthread_mutex_unlock(&state->lock);
+    }
+    char text[CONFIG_ERROR_BYTES_MAX];
+    const int rc = reload(daemon, is_asked, text, sizeof(text));
+    for (size_t i = 0; i < requests.count; i++) {
+        reload_request_respond(requests.connections[i], rc == 0, text);
+    }
+    return rc;
 }
 
 /* ---- the thread ---- */
@@ -337,7 +364,7 @@ static void *run_reloads(void *context)
         bool is_asked = atomic_exchange(&state->is_asked, false);
         if (!atomic_load(&state->is_ending) && (is_asked || has_changed)) {
             state->stamp = daemon_stamp_files(daemon);
-            is_early = reload(daemon, is_asked) == ERR_BUSY;
+            is_early = reload_and_respond(daemon, is_asked) == ERR_BUSY;
             is_auth_changed = auth_has_changed(daemon->auth); /* it was not read: reported once */
         }
     }
@@ -351,6 +378,7 @@ int daemon_start_reloads(struct daemon *daemon)
     if (rc != 0) {
         return rc;
     }
+    state->lock = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
     if (thread_start(&state->thread, "reload", run_reloads, daemon) != 0) {
         mailbox_finish(&state->bell);
         return ERR_NOMEM;
@@ -364,6 +392,26 @@ void daemon_reload_soon(struct daemon *daemon)
 {
     atomic_store(&daemon->reload.is_asked, true);
     mailbox_wake(&daemon->reload.bell);
+}
+
+void daemon_reload_and_respond(struct daemon *daemon, const struct signalfd_siginfo *signal)
+{
+    struct daemon_reload *state = &daemon->reload;
+    const int connection = reload_request_accept(signal);
+    if (connection < 0) {
+        return; /* the client has given up, or will, and then sends SIGHUP */
+    }
+    pthread_mutex_lock(&state->lock);
+    const bool is_full = state->requests.count == RELOAD_REQUESTS_MAX;
+    if (!is_full) {
+        state->requests.connections[state->requests.count++] = connection;
+    }
+    pthread_mutex_unlock(&state->lock);
+    if (is_full) {
+        reload_request_respond(connection, false,
+                               "too many reloads are waiting; check the disks of its files");
+    }
+    daemon_reload_soon(daemon);
 }
 
 bool daemon_stop_reloads(struct daemon *daemon)

@@ -102,6 +102,8 @@ int daemon_read_signal(struct daemon *daemon, int signals)
         }
         if (info.ssi_signo == SIGHUP) {
             daemon_reload_soon(daemon);
+        } else if (reload_request_is_signal(&info)) {
+            daemon_reload_and_respond(daemon, &info);
         } else if (info.ssi_signo == SIGUSR1) {
             switch_debug(daemon);
         } else {

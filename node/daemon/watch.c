@@ -60,6 +60,10 @@ static void tell_status(struct daemon *daemon)
     } else {
         snprintf(text, sizeof(text), "STATUS=knows no leader");
     }
+    if (atomic_load(&daemon->reload.is_rejected)) {
+        const size_t size = strlen(text);
+        snprintf(text + size, sizeof(text) - size, "; its last reload was rejected: see the log");
+    }
     if (strcmp(text, daemon->watch.status) != 0) {
         strcpy(daemon->watch.status, text);
         (void)sd_notify(0, text);

@@ -31,6 +31,9 @@ int backups_start_schedule(struct dispatch *dispatch,
                            const struct backups_schedule_options *options);
 /* Returns false if the thread hangs in the destination. Dispatch must then not be destroyed. */
 bool backups_stop_schedule(struct dispatch *dispatch);
+/* Logs a destination that hangs, which the thread `backups` cannot. Call it regularly, always from
+ * the same thread. */
+void backups_log_silence(struct dispatch *dispatch);
 
 struct backups_report {
     Raftogram__V1__BackupsStatus message;

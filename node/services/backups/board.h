@@ -7,7 +7,8 @@
 #include "dispatch/handler.h"
 #include "services/backups/backups.h"
 
-#define BOARD_SILENCE_NS (5 * NS_PER_S) /* of the destination, after which Status reports it */
+#define BOARD_SILENCE_NS (5 * NS_PER_S)     /* of the destination, after which Status reports it */
+#define BOARD_LOG_PAUSE_NS (300 * NS_PER_S) /* between two lines about a lasting failure */
 
 /* The last run that stored a backup or found no change. */
 struct backup_success {
@@ -28,6 +29,8 @@ struct board {
     struct metric_source metrics;
     pthread_t thread;
     bool has_thread;
+
+    uint64_t silence_logged_ns; /* of backups_log_silence() */
 
     atomic_bool is_stopping;
     atomic_bool is_unowned;

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/thread.h"
 #include "driver/snapshots/backup_source.h"
+#include "services/backups/mounts.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,7 +21,6 @@
 #define LEASE_NS_MAX (30 * NS_PER_S)
 #define LEASE_RENEWALS 4 /* in its length */
 #define SETTLE_NS (50 * NS_PER_MS)
-#define LOG_PAUSE_NS (300 * NS_PER_S) /* between two lines about a lasting failure */
 #define SHORT_OF_SPACE_TEXT                                                                \
     "the disk of the data_dir is nearly full, and the rest is left to the chat: a backup " \
     "needs space there for a copy of the store"
@@ -109,7 +109,7 @@ static void fail(struct keeper *keeper, char out[BACKUPS_PROBLEM_BYTES], const c
                    keeper->is_short_of_space ? SHORT_OF_SPACE_TEXT : cause);
     keeper->is_short_of_space = false;
     atomic_fetch_add(&board->failures, 1);
-    if (is_first || board_now_ns() >= keeper->logged_ns + LOG_PAUSE_NS) {
+    if (is_first || board_now_ns() >= keeper->logged_ns + BOARD_LOG_PAUSE_NS) {
         keeper->logged_ns = board_now_ns();
         log_warn("backups", "backups are failing", LOG_STR("event", "backup_failed"),
                  LOG_STR("cause", out));
@@ -198,6 +198,20 @@ static bool open_notes(struct keeper *keeper)
     return true;
 }
 
+/* The node starts without the disk, and must not fill its mount point instead. */
+static bool is_mounted(struct keeper *keeper)
+{
+    const struct board *board = keeper->board;
+    const char *data_dir = board->dispatch->options.backups->dir->path;
+    char error[BACKUPS_ERROR_BYTES];
+    if (board->is_shared ||
+        !mounts_is_missing(board->options.config->dir, data_dir, error, sizeof(error))) {
+        return true;
+    }
+    fail(keeper, keeper->poll_error, error);
+    return false;
+}
+
 /* Ends an access to the notes. */
 static bool conclude(struct keeper *keeper, int rc)
 {
@@ -270,10 +284,11 @@ bool keeper_poll(struct keeper *keeper, bool takes_ownership)
     struct board *board = keeper->board;
     keeper->polled_ns = board_now_ns();
     atomic_store(&board->wants_poll, false);
-    if (!open_notes(keeper)) {
+    keeper_set_waiting(keeper, true);
+    if (!open_notes(keeper) || !is_mounted(keeper)) {
+        keeper_set_waiting(keeper, false);
         return false;
     }
-    keeper_set_waiting(keeper, true);
     atomic_store(&board->is_on_data_disk, is_on_data_disk(board));
     int rc = poll_ownership(keeper, takes_ownership);
     if (rc == 0 && board->is_shared) {

@@ -1,4 +1,5 @@
 /* The status, the metrics and the life of the service `backups`. */
+#include "base/log.h"
 #include "base/thread.h"
 #include "services/backups/keeper.h"
 #include "services/backups/schedule.h"
@@ -64,6 +65,21 @@ Raftogram__V1__BackupsStatus *backups_fill_report(struct dispatch *dispatch,
     atomic_store(&board->wants_poll, true);
     describe(board, out);
     return &out->message;
+}
+
+void backups_log_silence(struct dispatch *dispatch)
+{
+    struct board *board = board_of(dispatch);
+    const uint64_t silence_ns = board_silence_ns(board);
+    const uint64_t logged_ns = board->silence_logged_ns;
+    if (silence_ns < BOARD_SILENCE_NS ||
+        (logged_ns != 0 && board_now_ns() < logged_ns + BOARD_LOG_PAUSE_NS)) {
+        return;
+    }
+    board->silence_logged_ns = board_now_ns();
+    log_warn("backups", "the destination of backups does not respond",
+             LOG_STR("event", "backup_destination_hangs"),
+             LOG_STR("destination", board->destination), LOG_U64("seconds", silence_ns / NS_PER_S));
 }
 
 struct backup_metrics {

@@ -1,29 +1,19 @@
 // Scheduled backups into a folder: the schedule, `backup now`, failures and ownership.
 // Long: it waits for schedules and timeouts.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { cpSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statfsSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { Cluster, runDaemon, until } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
+import { hang } from '../lib/hang.mjs';
 import { canMount, mountDisk, needs, resizeDisk, unmountDisk } from '../lib/needs.mjs';
 import { metric } from '../lib/prometheus.mjs';
 import { listed, say, section, statusOf, take, untilStatus } from '../lib/schedules.mjs';
 import { compact, filesWith } from '../lib/space.mjs';
 
 const KEEP_TWO = { last: 2, daily: 0, weekly: 0 };
-const HOLD_LEASE = `import fcntl, os, signal, sys
-signal.signal(signal.SIGIO, signal.SIG_IGN)
-fd = os.open(sys.argv[1], os.O_RDONLY)
-while True:
-    try:
-        fcntl.fcntl(fd, fcntl.F_SETLEASE, fcntl.F_RDLCK)
-        break
-    except BlockingIOError:
-        pass
-sys.stdin.read()`;
 const MOUNTS = needs(canMount(), 'cannot mount a tmpfs');
 
 async function start(cluster) {
@@ -179,16 +169,45 @@ test('a folder that cannot be written stops neither the start nor the chat, and 
   await untilStatus('a backup', cluster, node, ({ error, lastBackupId }) => lastBackupId && !error);
 });
 
-test('a folder that hangs shows in status, and delays neither the chat, Compact nor the shutdown', async (t) => {
+test('a folder that hangs shows in status and the log, and delays no chat, Compact, reload, shutdown or start', async (t) => {
   const [cluster, node] = await create(t, { every: '1s' });
-  // While another process has a lease on the series' lock file, open() blocks, as on a dead network mount.
-  const holder = spawn('python3', ['-c', HOLD_LEASE, join(dirname(dirname(ownerNote(node))), 'lock')], { stdio: ['pipe', 'ignore', 'inherit'] });
-  t.after(() => holder.kill());
+  const release = await hang(t, join(dirname(dirname(ownerNote(node))), 'lock'));
   await untilStatus('the error', cluster, node, ({ error }) => /has not responded/.test(error));
   assert.equal(await metric(node, 'raftogram_backup_failing'), 1);
   await say(cluster, 'still works');
   await compact(cluster.client(node));
+  assert.equal((await node.process.event('backup_destination_hangs')).destination, node.backups);
+  assert.equal((await runDaemon(['-config', node.configPath, '-reload', `${node.process.child.pid}`])).code, 0);
   assert.equal((await cluster.stopNode(0)).code, 0);
+  await start(cluster);
+  await say(cluster, 'after the start');
+  release();
+  await node.process.event('backup_stored');
+});
+
+test('backups fail while the disk in fstab is not mounted, leave its mount point empty, and resume', MOUNTS, async (t) => {
+  let disk;
+  const [cluster, node] = await create(t, { every: '1s' }, { fails: true, prepare: (each) => {
+    disk = `${each.backups} disk`;
+    mkdirSync(disk);
+    symlinkSync(disk, each.backups);
+    each.env = { LIBMOUNT_FSTAB: `${each.backups}.fstab` };
+    const lines = ['/dev/a / ext4 defaults', `/dev/b ${dirname(disk)} ext4 defaults`, `/dev/c ${each.backups.slice(0, -1)} ext4 defaults`,
+      `LABEL=backups ${disk.replace(' ', '\\040')}/ ext4 nofail 0 2`];
+    writeFileSync(each.env.LIBMOUNT_FSTAB, `${lines.join('\n')}\n`);
+  } });
+  const { error } = await untilStatus('the error', cluster, node, (status) => status.error);
+  assert.ok(error.startsWith(`${disk}/ is not mounted`), error);
+  await node.process.event('backup_failed');
+  await assert.rejects(take(cluster, node), /is not mounted/);
+  assert.deepEqual(readdirSync(disk), []);
+  mountDisk(disk, 16 << 20);
+  try {
+    await untilStatus('a backup', cluster, node, (status) => status.lastBackupId && !status.error);
+  } finally {
+    await cluster.kill(0);
+    unmountDisk(disk);
+  }
 });
 
 test('Compact leaves no copy of erased text in the data_dir while backups run', async (t) => {

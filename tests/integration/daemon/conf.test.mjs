@@ -36,12 +36,18 @@ test('the examples of one cluster differ in what is one node\'s own, and in noth
 test('systemd takes the unit', needs(runs(...ROOT_RUNS, 'systemd-analyze', '--version'), 'no systemd-analyze, or not as root'), () => {
   const folder = mkdtempSync(join(tmpdir(), 'raftogram-unit-'));
   const path = join(folder, 'raftogram.service');
-  writeFileSync(path, readFileSync(join(CONF, 'raftogram.service'), 'utf8').replace('/usr/local/bin/raftogram ', `${DAEMON} `));
+  writeFileSync(path, readFileSync(join(CONF, 'raftogram.service'), 'utf8').replaceAll('/usr/local/bin/raftogram ', `${DAEMON} `));
   const [program, ...args] = [...ROOT_RUNS, 'systemd-analyze', 'verify', '--man=no', path];
   const { status, stdout, stderr } = spawnSync(program, args, { encoding: 'utf8' });
   rmSync(folder, { recursive: true });
   const ours = (stdout + stderr).split('\n').filter((line) => line.includes('raftogram'));
   assert.deepEqual({ status, ours }, { status: 0, ours: [] });
+});
+
+test('the unit lets the node write backups, but never names their folder, which systemd would wait for', () => {
+  const unit = readFileSync(join(CONF, 'raftogram.service'), 'utf8').replace(/^#.*/gm, '');
+  assert.match(unit, /^ReadWritePaths=\/var\/lib$/m);
+  assert.doesNotMatch(unit + readFileSync(join(ROOT, 'debian/raftogram.tmpfiles'), 'utf8'), /raftogram-backups/);
 });
 
 test('the unit bounds the memory, with room for limits.memory and for the node itself', () => {
@@ -154,6 +160,17 @@ test('one alert fires for settings that stay different, but none during a rollin
     'raftogram_config_keys_differing{job="rolling",instance="a"}': '0x20 1x20',
   }, { promql_expr_test: [{ expr: 'sum by (alertname, job) (ALERTS{alertstate="firing"})', eval_time: '35m',
     exp_samples: [{ labels: '{alertname="RaftogramSettingsDiffer",job="left"}', value: 1 }] }] });
+});
+
+test('an alert fires for as long as a node rejects its files, and for an hour with a node of 0.2.0', has('promtool'), () => {
+  testAlerts({
+    'raftogram_file_reload_rejected{job="broken"}': '0 1x120',
+    'raftogram_file_reloads_failed_total{job="broken"}': '0 1x120',
+    'raftogram_file_reload_rejected{job="fixed"}': '0x100 1 0x20',
+    'raftogram_file_reloads_failed_total{job="fixed"}': '0x100 1x21',
+    'raftogram_file_reloads_failed_total{job="old"}': '0x100 1x21',
+  }, { promql_expr_test: [{ expr: 'sum by (alertname, job) (ALERTS{alertstate="firing"})', eval_time: '120m',
+    exp_samples: ['broken', 'old'].map((job) => ({ labels: `{alertname="RaftogramReloadFailed",job="${job}"}`, value: 1 })) }] });
 });
 
 test('an alert fires for a job that keeps failing, but not for a single failure', has('promtool'), () => {

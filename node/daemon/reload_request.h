@@ -1,0 +1,27 @@
+/* -reload PID: asks a running node to reload, and receives the result.
+ *
+ * The client listens on an abstract Unix socket whose name the kernel has chosen, and queues a
+ * signal that carries the name. The node connects at once, and sends one message when its reload
+ * is over. So the node has no socket to protect, and whoever may send it SIGHUP may ask. */
+#ifndef RAFTOGRAM_DAEMON_RELOAD_REQUEST_H
+#define RAFTOGRAM_DAEMON_RELOAD_REQUEST_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <sys/signalfd.h>
+#include <sys/types.h>
+
+#define RELOAD_REQUESTS_MAX 16 /* that wait for the next reload */
+
+/* Blocks until the node has reloaded. `text` gets the keys that wait for a restart, or the error.
+ * Errors: ERR_INVALID (the node has rejected a file), ERR_IO (there is no result). */
+int reload_request_send(pid_t node, char *text, size_t text_size);
+
+/* True if the signal is such a request. */
+bool reload_request_is_signal(const struct signalfd_siginfo *signal);
+/* Returns the connection to the signal's client, or -1 if that is gone. Never blocks. */
+int reload_request_accept(const struct signalfd_siginfo *signal);
+/* Sends what reload_request_send() returns, and closes the connection. Never blocks. */
+void reload_request_respond(int connection, bool is_applied, const char *text);
+
+#endif
