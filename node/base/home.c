@@ -37,10 +37,13 @@ const char *home_expand(const char *path, char *out, size_t out_size)
 {
     struct account account;
     const char *home = "";
-    bool exists = access(path, F_OK) == 0;
-    struct bytes rest = exists ? bytes_of_text(path) : text_trim(bytes_of_text(path));
+    const struct bytes trimmed = text_trim(bytes_of_text(path));
+    /* The path may be on a disk that hangs, so it is looked up only if that decides anything. */
+    const bool is_literal =
+        (*path != '~' && trimmed.size == strlen(path)) || access(path, F_OK) == 0;
+    struct bytes rest = is_literal ? bytes_of_text(path) : trimmed;
     const char *start = rest.data;
-    if (!exists && rest.size > 0 && *start == '~') {
+    if (!is_literal && rest.size > 0 && *start == '~') {
         const char *slash = memchr(start, '/', rest.size);
         size_t taken = slash != NULL ? (size_t)(slash - start) : rest.size;
         char user[LOGIN_NAME_MAX];

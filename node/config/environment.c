@@ -145,15 +145,20 @@ static int add_word(const struct setting *setting, const struct config_key *key,
                     yaml_scalar_style_t style, int *out)
 {
     struct bytes value = bytes_of_text(setting->value);
-    if (key == NULL || !key->is_path || access(setting->value, F_OK) != 0) {
-        value = text_trim(value);
-        const char *text = value.data;
-        const char *lookalike = text_find_stray_lookalike(value);
+    const struct bytes trimmed = text_trim(value);
+    const char *text = trimmed.data;
+    const char *lookalike = text_find_stray_lookalike(trimmed);
+    const bool is_quoted =
+        trimmed.size >= 2 && (*text == '"' || *text == '\'') && text[trimmed.size - 1] == *text;
+    /* A path may be on a disk that hangs, so only an odd one is looked up. */
+    const bool is_odd = trimmed.size != value.size || lookalike != NULL || is_quoted;
+    if (is_odd && (key == NULL || !key->is_path || access(setting->value, F_OK) != 0)) {
+        value = trimmed;
         if (lookalike != NULL) {
             return config_reader_fail(setting->reader, setting->line, name, "has %s; remove it",
                                       lookalike);
         }
-        if (value.size >= 2 && (*text == '"' || *text == '\'') && text[value.size - 1] == *text) {
+        if (is_quoted) {
             return config_reader_fail(setting->reader, setting->line, name,
                                       "the quotes are part of the value; remove them");
         }

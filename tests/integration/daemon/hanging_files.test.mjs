@@ -1,10 +1,12 @@
 // A start or a reload that waits says so, and claims no success.
-// Long: it waits for timeouts.
+// Long: it waits for timeouts, and needs strace.
 import assert from 'node:assert/strict';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { Cluster, runDaemon } from '../lib/cluster.mjs';
+import { Cluster, runDaemon, until } from '../lib/cluster.mjs';
 import { hang } from '../lib/hang.mjs';
+import { needs, runs } from '../lib/needs.mjs';
 
 async function start(t) {
   const cluster = await Cluster.start({ size: 1 });
@@ -21,6 +23,23 @@ describe('files that hang', { concurrency: true }, () => {
     assert.match((await node.process.event('start_waiting')).waiting_for, /data_dir/);
     release();
     await cluster.ready(node);
+  });
+
+  // Without -f, strace sees only the main thread. On a mount that hangs, even access() blocks.
+  test('the thread that starts and stops the node never touches backups.dir', needs(runs('strace', '-DD', '-qq', 'true'), 'no strace'), async (t) => {
+    const cluster = await Cluster.create({ size: 1 });
+    t.after(() => cluster.destroy());
+    const [node] = cluster.nodes;
+    const dir = join(cluster.dir, 'second-disk');
+    const trace = join(cluster.dir, 'trace');
+    node.wrapper = ['strace', '-DD', '-qq', '-e', 'trace=%file,exit_group', '-o', trace];
+    node.env = { RAFTOGRAM_BACKUPS__DIR: dir, ASAN_OPTIONS: 'detect_leaks=0' }; // that check cannot run under a tracer
+    cluster.startAll();
+    await until('the first backup', () => existsSync(dir));
+    await cluster.stopNode(0);
+    const calls = await until('the trace', () => /[^]*exit_group/.exec(readFileSync(trace, 'utf8'))?.[0]);
+    assert.ok(calls.includes(node.configPath));
+    assert.deepEqual(calls.split('\n').filter((line) => line.includes(dir)), []);
   });
 
   test('a reload of a node that does not respond fails, and falls back to SIGHUP', async (t) => {
