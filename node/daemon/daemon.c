@@ -14,6 +14,7 @@
 #include "fetch/fetch.h"
 #include "provider/provider.h"
 #include "search/search.h"
+#include "services/agreement/agreement.h"
 #include "services/backups/backups.h"
 #include "services/cluster/cluster.h"
 #include "services/files/files.h"

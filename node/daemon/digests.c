@@ -1,8 +1,8 @@
-/* Hands the digests of the configuration to the service `cluster`. */
+/* Hands the digests of the configuration to the service `agreement`. */
 #include "daemon/digests.h"
 
 #include "config/digests.h"
-#include "services/cluster/cluster.h"
+#include "services/agreement/agreement.h"
 
 #include <assert.h>
 

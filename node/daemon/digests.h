@@ -1,4 +1,5 @@
-/* Tells the service `cluster` which settings are in effect, for the comparison with other nodes. */
+/* Tells the service `agreement` which settings are in effect, for the comparison with other nodes.
+ */
 #ifndef RAFTOGRAM_DAEMON_DIGESTS_H
 #define RAFTOGRAM_DAEMON_DIGESTS_H
 

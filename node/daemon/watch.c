@@ -2,7 +2,7 @@
  * watchers of its status, for systemd's watchdog and for `systemctl status`. */
 #include "base/clock.h"
 #include "daemon/daemon_internal.h"
-#include "services/cluster/cluster.h"
+#include "services/agreement/agreement.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,6 +2,7 @@
 #include "dispatch/handler.h"
 #include "services/accounts/accounts.h"
 #include "services/admin_events/admin_events.h"
+#include "services/agreement/agreement.h"
 #include "services/apps/apps.h"
 #include "services/attention/attention.h"
 #include "services/backups/backups.h"
@@ -28,6 +29,7 @@
 #include "services/trash/trash.h"
 
 const struct service *const services[] = {
+    &agreement_service,
     &cluster_service,
     &kv_service,
     &messages_service,

@@ -34,7 +34,6 @@ struct dispatch_verify {
 struct cluster_state {
     struct dispatch *dispatch;
     struct dispatch_verify verify;
-    struct agreement *agreement;
     atomic_uint file_erasures; /* threads of Compact calls */
     atomic_bool is_backup_running;
     atomic_uint backup_copy_steps; /* odd while a backup has a file in the data_dir */

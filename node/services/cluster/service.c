@@ -1,6 +1,5 @@
 /* The methods and the life of the service `cluster`. */
 #include "dispatch/handler.h"
-#include "services/cluster/agreement.h"
 #include "services/cluster/cluster.h"
 #include "services/cluster/cluster_state.h"
 
@@ -15,16 +14,12 @@ extern const struct method_row verify_methods[];
 static int start(struct dispatch *dispatch, void *state)
 {
     ((struct cluster_state *)state)->dispatch = dispatch;
-    const int rc = agreement_start(dispatch);
-    if (rc == 0) {
-        dispatch_verify_init(dispatch);
-    }
-    return rc;
+    dispatch_verify_init(dispatch);
+    return 0;
 }
 
 static void finish(void *state)
 {
-    agreement_finish(((struct cluster_state *)state)->dispatch);
     dispatch_verify_finish(((struct cluster_state *)state)->dispatch);
 }
 

@@ -4,7 +4,7 @@
 #include "chat/records/record_queries.h"
 #include "dispatch/access/account_fields.h"
 #include "raftogram/v1/accounts.pb-c.h"
-#include "services/cluster/cluster.h"
+#include "services/agreement/agreement.h"
 #include "services/mail/awaited.h"
 #include "services/mail/letters.h"
 #include "services/mail/state.h"

@@ -3,14 +3,14 @@
  *
  * A note is its kind, a byte of flags, and for each key the hash of its name and the digest. So
  * releases with different keys compare those that both have. */
-#include "services/cluster/agreement.h"
+#include "services/agreement/agreement.h"
 
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/errors.h"
 #include "base/log.h"
 #include "base/unconst.h"
-#include "services/cluster/cluster_state.h"
+#include "dispatch/handler.h"
 #include "services/presence/presence.h"
 
 #include <stdlib.h>
@@ -46,7 +46,7 @@ struct agreement {
 
 static struct agreement *agreement_of(const struct dispatch *dispatch)
 {
-    return cluster_state_of(dispatch)->agreement;
+    return dispatch_state_of(dispatch, &agreement_service);
 }
 
 /* ---- comparing, under the lock ---- */
@@ -400,12 +400,9 @@ void agreement_exchange(struct dispatch *dispatch, uint64_t now_ns)
 
 /* ---- lifetime ---- */
 
-int agreement_start(struct dispatch *dispatch)
+static int start(struct dispatch *dispatch, void *state)
 {
-    struct agreement *agreement = calloc(1, sizeof(*agreement));
-    if (agreement == NULL) {
-        return ERR_NOMEM;
-    }
+    struct agreement *agreement = state;
     pthread_mutex_init(&agreement->lock, NULL);
     agreement->metrics = (struct metric_source){
         .rows = metric_rows,
@@ -414,15 +411,19 @@ int agreement_start(struct dispatch *dispatch)
         .read = read_figures,
         .context = dispatch,
     };
-    cluster_state_of(dispatch)->agreement = agreement;
     dispatch_add_metrics(dispatch, &agreement->metrics);
     return 0;
 }
 
-void agreement_finish(struct dispatch *dispatch)
+static void finish(void *state)
 {
-    struct agreement *agreement = agreement_of(dispatch);
-    dispatch_remove_metrics(dispatch, &agreement->metrics);
+    struct agreement *agreement = state;
+    dispatch_remove_metrics(agreement->metrics.context, &agreement->metrics);
     pthread_mutex_destroy(&agreement->lock);
-    free(agreement);
 }
+
+const struct service agreement_service = {
+    .state_size = sizeof(struct agreement),
+    .start = start,
+    .finish = finish,
+};
