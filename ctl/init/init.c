@@ -177,7 +177,6 @@ static int replace_browser_ca(const struct init *init)
                : init_stage_move(&init->stage, "", INIT_BROWSER_CA_FILE);
 }
 
-/* Comes after the node's own files, which the old nodes' must not replace. */
 static int write_config(struct init *init, const struct init_node *node)
 {
     struct init_inherit *inherit = &init->inherit;
@@ -194,7 +193,7 @@ static int write_config(struct init *init, const struct init_node *node)
     text.failed |= buf_failed(&backups) || buf_failed(&own);
     int code = 0;
     if (inherit->source != NULL && !buf_failed(&text)) {
-        code = init_inherit_write(inherit, &init->stage, node, buf_bytes(&own), &text);
+        code = init_inherit_append(inherit, node, buf_bytes(&own), &text);
     } else {
         buf_append(&text, own.data, own.size);
     }
@@ -208,8 +207,11 @@ static int write_config(struct init *init, const struct init_node *node)
 static int write_node(struct init *init, const struct init_node *node)
 {
     struct buf text = {0};
-    init_record_append(&init->cluster, node, &text);
-    int code = init_stage_write(&init->stage, node->name, INIT_RECORD_FILE, &text);
+    int code = write_config(init, node);
+    if (code == 0) {
+        init_record_append(&init->cluster, node, &text);
+        code = init_stage_write(&init->stage, node->name, INIT_RECORD_FILE, &text);
+    }
     if (code == 0 && init->cluster.old_count == 0) {
         buf_printf(&text, "%s\n", buf_text(&init->setup_code));
         code = init_stage_write(&init->stage, node->name, INIT_SETUP_CODE_FILE, &text);
@@ -229,7 +231,7 @@ static int write_node(struct init *init, const struct init_node *node)
     for (enum authority i = 0; i < AUTHORITIES_COUNT && code == 0; i++) {
         code = write_identity(init, node, i);
     }
-    return code != 0 ? code : write_config(init, node);
+    return code != 0 ? code : init_inherit_copy_files(&init->inherit, &init->stage, node);
 }
 
 static int write_new_nodes(struct init *init)

@@ -191,6 +191,7 @@ int init_inherit_read(struct init_inherit *inherit, const char *directory,
 void init_inherit_finish(struct init_inherit *inherit)
 {
     buf_finish(&inherit->text);
+    buf_finish(&inherit->files);
     buf_finish(&inherit->tasks);
 }
 
@@ -201,7 +202,6 @@ struct heir {
     const struct init_stage *stage;
     const struct init_node *node;
     char path[PATH_MAX]; /* the last result of move_path() */
-    int code;
 };
 
 static int copy_entry(const struct heir *heir, const char *from, const char *name, int depth);
@@ -299,13 +299,12 @@ static const char *move_path(void *context, const char *key, const char *path)
         buf_printf(&inherit->tasks, "%s: %s needs %s on its host.\n", key, heir->node->name, path);
         return path;
     }
-    const struct init_node *holder = find_holder(inherit, name);
-    if (holder == NULL) {
+    if (find_holder(inherit, name) == NULL) {
         buf_printf(&inherit->tasks,
                    "%s: no folder has %s. Save it in that of %s, with mode 0600.\n", key, name,
                    heir->node->name);
-    } else if (heir->code == 0) {
-        heir->code = copy_entry(heir, holder->name, name, 0);
+    } else {
+        buf_append(&inherit->files, name, strlen(name) + 1);
     }
     return init_path(heir->path, heir->node->is_in_place ? "." : INIT_SERVICE_DIRECTORY, "", name);
 }
@@ -333,10 +332,11 @@ static int check_result(const struct heir *heir, struct bytes text)
     return 0;
 }
 
-int init_inherit_write(struct init_inherit *inherit, const struct init_stage *stage,
-                       const struct init_node *node, struct bytes own, struct buf *out)
+int init_inherit_append(struct init_inherit *inherit, const struct init_node *node,
+                        struct bytes own, struct buf *out)
 {
-    struct heir heir = {.inherit = inherit, .stage = stage, .node = node};
+    struct heir heir = {.inherit = inherit, .node = node};
+    buf_reset(&inherit->files);
     const struct config_inheritance inheritance = {
         .own = own,
         .old = buf_bytes(&inherit->text),
@@ -344,9 +344,24 @@ int init_inherit_write(struct init_inherit *inherit, const struct init_stage *st
         .note_left_out = note_left_out,
         .context = &heir,
     };
-    if (config_inherit(&inheritance, out) != 0 || buf_failed(&inherit->tasks)) {
+    if (config_inherit(&inheritance, out) != 0 || buf_failed(&inherit->tasks) ||
+        buf_failed(&inherit->files)) {
         complain("out of memory");
         return EXIT_REFUSED;
     }
-    return heir.code != 0 ? heir.code : check_result(&heir, buf_bytes(out));
+    return check_result(&heir, buf_bytes(out));
+}
+
+int init_inherit_copy_files(struct init_inherit *inherit, const struct init_stage *stage,
+                            const struct init_node *node)
+{
+    const struct heir heir = {.inherit = inherit, .stage = stage, .node = node};
+    int code = 0;
+    for (size_t at = 0; at < inherit->files.size && code == 0;) {
+        const char *name = (const char *)inherit->files.data + at;
+        const struct init_node *holder = find_holder(inherit, name);
+        code = copy_entry(&heir, (holder != NULL ? holder : inherit->source)->name, name, 0);
+        at += strlen(name) + 1;
+    }
+    return code;
 }

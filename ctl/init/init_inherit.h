@@ -15,6 +15,7 @@ struct init_inherit {
     struct buf text;                /* its configuration */
     bool has_backup_bucket;
     bool has_acme;
+    struct buf files; /* the names of those to copy, each with its NUL */
     struct buf tasks; /* lines that say what the operator has to add to the new nodes */
 };
 
@@ -24,9 +25,11 @@ int init_inherit_read(struct init_inherit *inherit, const char *directory,
                       const struct init_cluster *cluster);
 void init_inherit_finish(struct init_inherit *inherit);
 
-/* Appends the configuration of a new node, whose own keys are in `own`, and copies the files that
- * it names, except those that are staged already. Needs a source. */
-int init_inherit_write(struct init_inherit *inherit, const struct init_stage *stage,
-                       const struct init_node *node, struct bytes own, struct buf *out);
+/* Appends the configuration of a new node, whose own keys are in `own`. Needs a source. */
+int init_inherit_append(struct init_inherit *inherit, const struct init_node *node,
+                        struct bytes own, struct buf *out);
+/* Copies the files that the last such configuration names, except those that are staged already. */
+int init_inherit_copy_files(struct init_inherit *inherit, const struct init_stage *stage,
+                            const struct init_node *node);
 
 #endif
