@@ -537,6 +537,7 @@ static void apply_command(struct sim *sim, raft_index index, struct bytes data)
         break;
     case COMMAND_ACCOUNT:
     case COMMAND_ACCOUNT_EXTENDED:
+    case COMMAND_FINALIZE_12:
         break;
     default:
         CHECK(!"a command that the clients send");
