@@ -5,6 +5,7 @@
 #include "services/backups/backups.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #define KEPT_BYTES_MAX (UINT64_C(256) << 20) /* for the chat to grow, beyond the reserve, */
 #define KEPT_SHARE 16                        /* or this fraction of a small volume */
@@ -25,9 +26,11 @@ static uint64_t spare_bytes(void *context)
 
 int daemon_start_backups(struct daemon *daemon, char *error, size_t error_size)
 {
+    const char *fstab = getenv("LIBMOUNT_FSTAB"); /* as for mount(8) */
     const struct backups_schedule_options options = {
         .config = &daemon->config->backups,
         .node_id = daemon->config->cluster.node_id,
+        .fstab = fstab != NULL ? fstab : "/etc/fstab",
         .spare_bytes = spare_bytes,
         .context = daemon,
     };

@@ -18,8 +18,9 @@ struct dispatch;
 extern const struct service backups_service;
 
 struct backups_schedule_options {
-    const struct config_backups *config; /* these two must outlive dispatch */
+    const struct config_backups *config; /* these three must outlive dispatch */
     const char *node_id;
+    const char *fstab; /* its path */
     /* How much of the data_dir's volume a backup may still take. Any thread. */
     uint64_t (*spare_bytes)(void *context);
     void *context;

@@ -204,8 +204,8 @@ static bool is_mounted(struct keeper *keeper)
     const struct board *board = keeper->board;
     const char *data_dir = board->dispatch->options.backups->dir->path;
     char error[BACKUPS_ERROR_BYTES];
-    if (board->is_shared ||
-        !mounts_is_missing(board->options.config->dir, data_dir, error, sizeof(error))) {
+    if (board->is_shared || !mounts_is_missing(board->options.fstab, board->options.config->dir,
+                                               data_dir, error, sizeof(error))) {
         return true;
     }
     fail(keeper, keeper->poll_error, error);

@@ -50,10 +50,9 @@ static bool is_bare(const char *mount_point)
     return stat(dirname(copy), &parent) == 0 && own.st_dev == parent.st_dev;
 }
 
-bool mounts_is_missing(const char *folder, const char *data_dir, char *error, size_t error_size)
+bool mounts_is_missing(const char *fstab, const char *folder, const char *data_dir, char *error,
+                       size_t error_size)
 {
-    const char *chosen = getenv("LIBMOUNT_FSTAB"); /* as for mount(8) */
-    const char *fstab = chosen != NULL ? chosen : "/etc/fstab";
     FILE *file = setmntent(fstab, "re");
     if (file == NULL) {
         return false;

@@ -5,8 +5,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* True, with a line in `error`, if fstab puts `folder` on a file system that is not mounted. Bind
+/* True, with a line in `error`, if `fstab` puts `folder` on a file system that is not mounted. Bind
  * mounts and those that also hold `data_dir` are ignored. Blocks if the folder's disk hangs. */
-bool mounts_is_missing(const char *folder, const char *data_dir, char *error, size_t error_size);
+bool mounts_is_missing(const char *fstab, const char *folder, const char *data_dir, char *error,
+                       size_t error_size);
 
 #endif
