@@ -31,6 +31,10 @@ usage: ./do COMMAND [ARGUMENT...]
                    prints the link that creates the first admin
   run --secure     the same nodes with TLS and logins: a throwaway CA, certificates and a token are
                    made below data/secure/
+  check [BASE]     before a commit, in about five minutes: format and lint of the changed files, generated files,
+                   whether the mutants apply, layers, man pages, and the quick tests of the changed features.
+                   Changes count from BASE: by default the upstream branch, or else main
+  check --tree     the same static checks on all files, and clang-tidy on recently changed ones; CI's first step
   test [--quick]   the quick tests, in under 10 minutes after the build: unit tests, structure, a short
                    simulation, and real clusters for each feature, frontend and library, and the web UI.
                    Installs only what these need
@@ -64,7 +68,8 @@ usage: ./do COMMAND [ARGUMENT...]
                    what is out of date
   lint [FILE...]   linters and type checkers, on all files or the named ones, except those listed in
                    scripts/lint/exempt.txt
-  format [--check] clang-format over our sources; with --check only list unformatted files
+  format [--check] [FILE...]
+                   clang-format over our sources; with --check only list unformatted files
   clean            remove what the other commands built (not data/)
   help             this text
 END
@@ -90,13 +95,14 @@ source scripts/run_secure.sh
 source scripts/run_team.sh
 source scripts/stages.sh
 source scripts/test.sh
+source scripts/check.sh
 source scripts/explore.sh
 source scripts/release.sh
 
 verb=${1:-help}
 (($# == 0)) || shift
 case $verb in
-setup | build | run | test | sim | fuzz | chaos | bench | package | release | generate | lint | format | clean) "do_$verb" "$@" ;;
+setup | build | run | check | test | sim | fuzz | chaos | bench | package | release | generate | lint | format | clean) "do_$verb" "$@" ;;
 help | -h | --help) usage ;;
 *)
     usage >&2

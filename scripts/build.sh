@@ -5,12 +5,14 @@ set -euo pipefail
 # Without it, each miss of the cache costs a second run of the preprocessor.
 export CCACHE_DEPEND=1
 
+# Lets ccache use what another clone on this machine has compiled. Debug information may then name that clone.
+share_ccache() {
+    export CCACHE_BASEDIR=$PWD CCACHE_NOHASHDIR=1
+}
+
 # configure PRESET: configures the build directory of a preset of CMakePresets.json.
 configure() {
-    local preset=$1 options=(-DCMAKE_EXPORT_COMPILE_COMMANDS=ON) log
-    if command -v ccache >/dev/null; then
-        options+=(-DCMAKE_C_COMPILER_LAUNCHER=ccache)
-    fi
+    local preset=$1 options=(-DCMAKE_EXPORT_COMPILE_COMMANDS=ON "-DCMAKE_C_COMPILER_LAUNCHER=$PWD/scripts/compile") log
     log=$(cmake --preset "$preset" "${options[@]}" 2>&1) || {
         printf '%s\n' "$log" >&2
         fail "cmake failed; ./do setup installs what is missing"
@@ -35,20 +37,21 @@ build_go_client() {
     go -C tests/clients/drivers/go build -o /dev/null . || true
 }
 
-# The version of `setup`, so that all releases of Debian format alike.
+formatted_files() {
+    find node frontends ctl tests bench release -name '*.[ch]' -not -path '*/node_modules/*' 2>/dev/null | sort
+}
+
+# do_format [--check] [FILE...]: with the version of `setup`, so that all releases of Debian format alike.
 do_format() {
-    local program=$TOOLS/python/bin/clang-format
+    local program=$TOOLS/python/bin/clang-format options=(-i) files
     [[ -x $program ]] || program=clang-format
-    local files
-    mapfile -t files < <(
-        find node frontends ctl tests bench release -name '*.[ch]' -not -path '*/node_modules/*' 2>/dev/null |
-            sort
-    )
     if [[ ${1:-} == --check ]]; then
-        "$program" --dry-run -Werror "${files[@]}"
-    else
-        "$program" -i "${files[@]}"
+        options=(--dry-run -Werror)
+        shift
     fi
+    files=("$@")
+    (($# > 0)) || mapfile -t files < <(formatted_files)
+    "$program" "${options[@]}" "${files[@]}"
 }
 
 do_clean() {

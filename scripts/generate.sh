@@ -4,6 +4,25 @@ set -euo pipefail
 
 GENERATE_PACKAGES=(protobuf-compiler protobuf-compiler-grpc python3 python3-venv ca-certificates git)
 
+# Without a full setup, the generators get a folder of their own. CI runs them before the quick tests, which must show
+# that they need none of these tools.
+use_generators() {
+    if has_venv "$TOOLS/python" "${PYTHON_PACKAGES[@]}"; then
+        setup_generators
+        return
+    fi
+    ensure_node
+    setup_go
+    local TOOLS=$TOOLS/generators plugins
+    mapfile -t plugins < <(printf '%s\n' "${GO_TOOLS[@]}" | grep /protoc-gen-)
+    local GO_TOOLS=("${plugins[@]}")
+    mkdir -p "$TOOLS/bin"
+    setup_go_tools
+    setup_python_packages mypy-protobuf protobuf types-protobuf pip
+    setup_buf
+    PATH=$PWD/$TOOLS/bin:$PWD/$TOOLS/python/bin:$PATH
+}
+
 do_generate() {
     local missing
     mapfile -t missing < <(
@@ -12,6 +31,6 @@ do_generate() {
         missing_go
     )
     ensure "${missing[@]}"
-    setup_generators
+    use_generators
     python3 -B scripts/generate.py "$@"
 }

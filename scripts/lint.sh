@@ -12,11 +12,19 @@ setup_lint() {
     setup_packages scripts/lint
 }
 
+# clang-tidy needs the compile commands and the generated headers.
+configure_for_tidy() {
+    configure dev
+    ninja -C "$BUILD" raftogram_descriptors >/dev/null || fail "lint: protoc failed; ./do build shows why"
+}
+
+run_linters() {
+    python3 -B scripts/lint/lint.py --build "$BUILD" "$@"
+}
+
 do_lint() {
     ensure_run
     setup_lint
-    # clang-tidy needs the compile commands and the generated headers.
-    configure dev
-    ninja -C "$BUILD" raftogram_descriptors >/dev/null || fail "lint: protoc failed; ./do build shows why"
-    python3 -B scripts/lint/lint.py --build "$BUILD" "$@"
+    configure_for_tidy
+    run_linters "$@"
 }

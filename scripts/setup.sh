@@ -159,13 +159,17 @@ setup_venv() {
     cp "$@" "$dir/"
 }
 
-setup_quick_python() {
-    ! has_venv "$TOOLS/python" "${PYTHON_PACKAGES[@]}" || return 0
+# setup_python_packages NAME...: a part of PYTHON_PACKAGES.
+setup_python_packages() {
     local name list=$TOOLS/requirements-quick.txt
-    for name in "${QUICK_PYTHON_PACKAGES[@]}"; do
+    for name in "$@"; do
         grep -h "^$name==" "${PYTHON_PACKAGES[@]}" || fail "setup: no version of $name in ${PYTHON_PACKAGES[*]}"
     done >"$list"
     setup_venv "$TOOLS/python" "$list"
+}
+
+setup_quick_python() {
+    has_venv "$TOOLS/python" "${PYTHON_PACKAGES[@]}" || setup_python_packages "${QUICK_PYTHON_PACKAGES[@]}"
 }
 
 # buf takes minutes to compile, and its makers publish it on npm.

@@ -4,7 +4,7 @@
 set -euo pipefail
 
 # ./do test, with only what setup_quick installs.
-QUICK_STEPS=(unit layers format integration:quick clients:quick e2e:quick)
+QUICK_STEPS=(format layers unit integration:quick clients:quick e2e:quick)
 # ./do test --rest. The steps that mostly wait come first, and those with the most to prepare last.
 REST_STEPS=(integration:long compat kubernetes clients:long e2e:long chaos mutants asan tsan integration_asan package lint)
 
@@ -39,16 +39,21 @@ stage_unit() {
 }
 
 stage_layers() {
-    run_ctest "$BUILD" -L '^layers$' --verbose
+    was_checked layers || run_ctest "$BUILD" -L '^layers$' --verbose
 }
 
 prepare_format() {
-    do_format --check
+    was_checked format || do_format --check
 }
 
 prepare_lint() {
-    do_lint
+    if was_checked "lint, apart from clang-tidy"; then
+        do_lint --tidy-only
+    else
+        do_lint
+    fi
     python3 -B tests/lint/lint_test.py
+    python3 -B tests/lint/check_test.py
 }
 
 prepare_mutants() {
@@ -120,7 +125,7 @@ stage_e2e() {
 
 # What needs no cluster.
 prepare_clients() {
-    [[ $1 == quick ]] || do_generate --check
+    [[ $1 == quick ]] || was_checked "generated files" || do_generate --check
     [[ $1 != long ]] || return 0
     go -C clients/go test -count=1 ./...
     (cd clients/python && PYTHONPATH=src python3 -B -m pytest --quiet -p no:cacheprovider)

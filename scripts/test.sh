@@ -152,8 +152,7 @@ run_steps() {
     local keeps_going=$1 step built times
     shift
     trap end_test EXIT
-    # Lets ccache use what another clone on this machine has compiled. Debug information may then name that clone.
-    export CCACHE_BASEDIR=$PWD CCACHE_NOHASHDIR=1
+    share_ccache
     set_up_and_build "$@"
     built=$SECONDS
     # Everything is there: a test that would be skipped for want of it fails.

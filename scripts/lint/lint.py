@@ -45,6 +45,9 @@ def check_list(exempt_list: exempt.ExemptList) -> list[str]:
 def main() -> int:
     parser = argparse.ArgumentParser(prog="./do lint", description=__doc__)
     parser.add_argument("--build", type=Path, required=True, help=argparse.SUPPRESS)
+    parser.add_argument("--tidy-only", action="store_true", help="run only clang-tidy")
+    parser.add_argument("--tidy-max", type=int, metavar="N",
+                        help="run clang-tidy on only the first N files that have not passed before")
     parser.add_argument("files", metavar="FILE", nargs="*", help="check only these files")
     arguments = parser.parse_args()
     named = [Path(os.path.relpath(name)) for name in arguments.files]
@@ -55,22 +58,36 @@ def main() -> int:
     exempt_list = exempt.parse(exempt.LIST.read_text())
     exempt_files = {entry.path for entry in exempt_list.entries}
     failed = set()
-    if not named and (errors := check_list(exempt_list)):
+    has_list = not arguments.tidy_only and (not named or exempt.LIST in named)
+    if has_list and (errors := check_list(exempt_list)):
         print(*errors, sep="\n")
         failed.add(exempt.LIST.name)
 
-    candidates = [file for file in named or sources.find_files() if sources.language(file)]
+    candidates = [file for file in named or sources.find_files()
+                  if sources.language(file) and not sources.is_skipped(file)]
+    if arguments.tidy_only:
+        candidates = [file for file in candidates if sources.language(file) == "c"]
+    if arguments.tidy_max == 0:
+        candidates = [file for file in candidates if sources.language(file) != "c"]
     files = [file for file in candidates if file not in exempt_files]
     with tempfile.TemporaryDirectory() as scratch, ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         jobs = plan_jobs(files, exempt_files, arguments.build, Path(scratch))
-        analyzed = sum(job.tool == "clang-tidy" for job in jobs)
+        tidy = [job for job in jobs if job.tool == "clang-tidy"]
+        analyzed = len(tidy[:arguments.tidy_max])
+        jobs = [job for job in jobs if job.tool != "clang-tidy"] + tidy[:analyzed]
         for job, findings in zip(jobs, pool.map(checkers.Job.run, jobs), strict=True):
             if findings:
                 print(f"--- {job.tool}\n{findings.rstrip()}", flush=True)
                 failed.add(job.tool)
 
-    print(f"lint: {len(files)} files checked, {len(candidates) - len(files)} exempt; "
-          f"clang-tidy ran on {analyzed}, and the other C files had passed before")
+    left_out = len(tidy) - analyzed
+    print(f"lint: {len(files) - left_out} files checked, {len(candidates) - len(files)} exempt; ", end="")
+    if arguments.tidy_max == 0:
+        print("clang-tidy did not run")
+    elif left_out:
+        print(f"clang-tidy ran on {analyzed}, and NOT on {left_out} more; ./do lint checks them")
+    else:
+        print(f"clang-tidy ran on {analyzed}, and the other C files had passed before")
     print(f"lint: failed: {', '.join(sorted(failed))}" if failed else "lint: passed")
     return 1 if failed else 0
 

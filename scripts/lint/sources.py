@@ -37,6 +37,10 @@ def is_test(path: Path) -> bool:
     return TESTS.fullmatch(str(path)) is not None
 
 
+def is_skipped(path: Path) -> bool:
+    return any(SKIPPED.fullmatch(str(directory)) for directory in path.parents)
+
+
 def find_files() -> list[Path]:
     """Returns the regular files below the working directory."""
     found: list[Path] = []

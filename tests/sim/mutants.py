@@ -74,14 +74,33 @@ def build_commands(build: Path, program: str) -> list[list[str]]:
     return [shlex.split(line.removeprefix(": && ").removesuffix(" && :")) for line in lines]
 
 
-def build_mutant(mutant: Mutant, build: Path, work: Path) -> Path:
-    commands = build_commands(build, mutant.program)
-    sources = set(re.findall(r"^\+\+\+ b/(\S+)", mutant.patch.read_text(), re.MULTILINE))
+def apply_patch(patch: Path, work: Path) -> set[str]:
+    """Patches copies of the sources, and returns their paths."""
+    sources = set(re.findall(r"^\+\+\+ b/(\S+)", patch.read_text(), re.MULTILINE))
     for source in sources:
         (work / source).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(ROOT / source, work / source)
-    succeed(["patch", "-s", "-p1", "-i", mutant.patch], work, "the code has changed; make the patch anew")
+    succeed(["patch", "-s", "-p1", "-i", patch], work, "the code has changed; make the patch anew")
+    return sources
 
+
+def check_patches(mutants: list[Mutant]) -> int:
+    patches = sorted({mutant.patch for mutant in mutants})
+    failed = 0
+    for patch in patches:
+        try:
+            with tempfile.TemporaryDirectory() as work:
+                apply_patch(patch, Path(work))
+        except (Failure, OSError) as error:
+            print(f"FAILED  {patch.relative_to(ROOT)}: {error}")
+            failed += 1
+    print(f"{len(patches) - failed} of {len(patches)} patches apply")
+    return 1 if failed else 0
+
+
+def build_mutant(mutant: Mutant, build: Path, work: Path) -> Path:
+    commands = build_commands(build, mutant.program)
+    sources = apply_patch(mutant.patch, work)
     linker, *link = commands[-1]
     for source in sources:
         command = next((command for command in commands if command[-1].endswith(f"/{source}")), None)
@@ -155,9 +174,12 @@ def main() -> int:
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--build", type=Path, required=True, help=argparse.SUPPRESS)
     parser.add_argument("--record", action="store_true", help="write the seeds that were found into the patches")
+    parser.add_argument("--check", action="store_true", help="only check that the patches apply")
     parser.add_argument("names", metavar="NAME", nargs="*", help="only these patches")
     arguments = parser.parse_args()
     mutants = read_mutants(arguments.names)
+    if arguments.check:
+        return check_patches(mutants)
     if tests := sorted({mutant.program for mutant in mutants if mutant.seed is None}):
         subprocess.run(["ninja", "-C", arguments.build, *tests], check=True)
     failed = searched = 0
