@@ -1,6 +1,24 @@
 /* A stored command never changes its meaning: the logs that releases have recorded give the same
- * descriptions, results and hashes today. */
+ * descriptions, results and hashes today, and they leave out no command. */
 #include "recorded_log.h"
+
+#include "chat/accounts/account_command.h"
+#include "chat/accounts/shares.h"
+#include "chat/attention/attention.h"
+#include "chat/attention/join_change.h"
+#include "chat/command_options.h"
+#include "chat/command_type.h"
+#include "chat/files/file.h"
+#include "chat/groups/group.h"
+#include "chat/hooks/hook.h"
+#include "chat/mail/mail.h"
+#include "chat/make_private/move.h"
+#include "chat/notifications/notifications.h"
+#include "chat/people/erasure.h"
+#include "chat/push/push.h"
+#include "chat/second_factor/second_factor.h"
+#include "chat/slack/slack.h"
+#include "chat/trash/trash.h"
 
 #include <glob.h>
 
@@ -91,6 +109,138 @@ static void test_each_command_is_encoded_as_it_was(void **state)
     for_each_log(encode_again, FLUSH_AT_END);
 }
 
+/* ---- what the logs cover ---- */
+
+#define KINDS_MAX 256
+
+/* Defines NAME_operation_of(), which returns 0 for a malformed value. */
+#define OPERATION_OF_VALUE(name)                                                          \
+    static uint64_t name##_operation_of(const struct command *command)                    \
+    {                                                                                     \
+        struct name##_change change;                                                      \
+        return name##_change_decode(command->value, &change) == 0 ? change.operation : 0; \
+    }
+
+OPERATION_OF_VALUE(erasure)
+OPERATION_OF_VALUE(file)
+OPERATION_OF_VALUE(group)
+OPERATION_OF_VALUE(hook)
+OPERATION_OF_VALUE(join)
+OPERATION_OF_VALUE(mail)
+OPERATION_OF_VALUE(move)
+OPERATION_OF_VALUE(notifications)
+OPERATION_OF_VALUE(push)
+OPERATION_OF_VALUE(share)
+OPERATION_OF_VALUE(trash)
+
+static uint64_t attend_operation_of(const struct command *command)
+{
+    return command->operation;
+}
+
+static uint64_t account_operation_of(const struct command *command)
+{
+    struct account_change change;
+    return command_read_account(command, &change) == 0 ? change.operation : 0;
+}
+
+static uint64_t second_factor_operation_of(const struct command *command)
+{
+    struct second_factor_change change;
+    struct command inner;
+    return second_factor_read_command(command, &change, &inner) == 0 ? change.operation : 0;
+}
+
+static uint64_t slack_operation_of(const struct command *command)
+{
+    struct bytes items = command->value;
+    struct slack_item item;
+    return slack_items_next(&items, &item) ? item.operation : 0;
+}
+
+/* The released operations, by kind. */
+static const struct {
+    uint64_t (*of)(const struct command *command);
+    uint64_t first;
+    uint64_t last;
+} operations[KINDS_MAX] = {
+    [COMMAND_ATTEND] = {attend_operation_of, ATTENTION_JOIN, ATTENTION_ARCHIVE},
+    [COMMAND_CHANGE_JOINS] = {join_operation_of, JOINS_ADD, JOINS_REMOVE},
+    [COMMAND_TRASH] = {trash_operation_of, TRASH_PUT, TRASH_EXPIRE},
+    [COMMAND_MAKE_PRIVATE] = {move_operation_of, MOVE_CHANNEL, MOVE_CLEAN_UP},
+    [COMMAND_ACCOUNT] = {account_operation_of, ACCOUNT_REGISTER, ACCOUNT_REVOKE},
+    [COMMAND_ACCOUNT_EXTENDED] = {account_operation_of, ACCOUNT_CREATE_USER, ACCOUNT_IMPORT},
+    [COMMAND_GUEST] = {account_operation_of, ACCOUNT_SET_GUEST, ACCOUNT_MARK_GUEST},
+    [COMMAND_FILE] = {file_operation_of, FILE_BEGIN, FILE_CHECK_MARKER},
+    [COMMAND_HOOK] = {hook_operation_of, HOOK_CREATE, HOOK_ADOPT},
+    [COMMAND_SHARES] = {share_operation_of, SHARE_BEGIN_RECOUNT, SHARE_DELETE_FILES},
+    [COMMAND_ERASURE] = {erasure_operation_of, ERASURE_BEGIN, ERASURE_END},
+    [COMMAND_PUSH] = {push_operation_of, PUSH_CREATE_KEY, PUSH_PROGRESS},
+    [COMMAND_GROUP] = {group_operation_of, GROUP_SET, GROUP_DELETE},
+    [COMMAND_MAIL] = {mail_operation_of, MAIL_REQUEST_RESET, MAIL_REVOKE_INVITE},
+    [COMMAND_NOTIFICATIONS] = {notifications_operation_of, NOTIFICATIONS_SET,
+                               NOTIFICATIONS_PROGRESS},
+    [COMMAND_SECOND_FACTOR] = {second_factor_operation_of, SECOND_FACTOR_BEGIN,
+                               SECOND_FACTOR_PROVE},
+    [COMMAND_SLACK] = {slack_operation_of, SLACK_ACQUIRE, SLACK_ADVANCE},
+};
+
+/* Of the recorded commands that have succeeded. */
+static struct {
+    unsigned format;
+    uint64_t operations[KINDS_MAX]; /* a bit for each; bit 0 for a kind that has none */
+    bool options[COMMAND_OPTIONS_MAX];
+} covered;
+
+static void note_covered(const char *path, enum pace pace)
+{
+    struct recorded_log log;
+    struct command command;
+    recorded_log_open(&log, path);
+    while (recorded_log_next(&log)) {
+        const struct bytes entry = buf_bytes(&log.entry);
+        if (command_decode(entry, &command) != 0 || log.outcome != COMMAND_OK) {
+            continue;
+        }
+        const bool has_operations = operations[command.kind].of != NULL;
+        if (!has_operations && memmem(log.lines.data, log.lines.size, " operation=", 11) != NULL) {
+            fail_msg("the operations of %s are not listed", command_type_of(entry)->name);
+        }
+        const uint64_t operation = has_operations ? operations[command.kind].of(&command) : 0;
+        assert_true(operation <= operations[command.kind].last);
+        covered.operations[command.kind] |= UINT64_C(1) << operation;
+        covered.format =
+            command_format(entry) > covered.format ? command_format(entry) : covered.format;
+        for (size_t i = 0; i < COMMAND_OPTIONS_MAX; i++) {
+            covered.options[i] |= command_option_get(&command, &command_options[i]) != 0;
+        }
+    }
+    recorded_log_close(&log);
+}
+
+static void test_the_logs_have_every_released_kind_operation_and_option(void **state)
+{
+    for_each_log(note_covered, FLUSH_AT_END);
+    /* Only the newest format can be unreleased. */
+    assert_true(covered.format >= COMMAND_FORMAT_VERSION - 1);
+    const struct command_type *type;
+    for (size_t i = 0; (type = command_type_at(i)) != NULL; i++) {
+        for (uint64_t operation = operations[type->number].first;
+             operation <= operations[type->number].last; operation++) {
+            if (type->format <= covered.format &&
+                (covered.operations[type->number] >> operation & 1) == 0) {
+                fail_msg("no log has the kind %s with the operation %" PRIu64, type->name,
+                         operation);
+            }
+        }
+    }
+    for (size_t i = 0; i < COMMAND_OPTIONS_MAX; i++) {
+        if (command_options[i].format <= covered.format && !covered.options[i]) {
+            fail_msg("no log has the option %s", command_options[i].name);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -98,6 +248,7 @@ int main(void)
         cmocka_unit_test(test_the_overlay_alone_gives_the_same),
         cmocka_unit_test(test_the_store_alone_gives_the_same),
         cmocka_unit_test(test_each_command_is_encoded_as_it_was),
+        cmocka_unit_test(test_the_logs_have_every_released_kind_operation_and_option),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

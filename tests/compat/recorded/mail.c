@@ -1,0 +1,80 @@
+/* Addresses, reset links, and mail about missed messages. */
+#include "commands.h"
+#include "scenes.h"
+
+#include "chat/mail/mail.h"
+#include "chat/notifications/notifications.h"
+#include "chat/records/record_queries.h"
+
+#define MAIL(name, ...) mail((struct mail_change){.operation = MAIL_##name, __VA_ARGS__})
+#define NOTIFICATIONS(name, ...) \
+    notifications((struct notifications_change){.operation = NOTIFICATIONS_##name, __VA_ARGS__})
+
+static struct command mail(struct mail_change change)
+{
+    struct buf entry = {0};
+    mail_encode_command(&change, &entry);
+    return decoded(&entry);
+}
+
+static struct command notifications(struct notifications_change change)
+{
+    struct buf entry = {0};
+    notifications_encode_command(&change, &entry);
+    return decoded(&entry);
+}
+
+void record_mail(void)
+{
+    const struct bytes dee = TEXT("dee"), address = TEXT("dee@example.org"),
+                       secret = TEXT("secret");
+    EXPECT(NO_EMAIL,
+           MAIL(REQUEST_RESET, .user_id = dee, .hash = hash("dee", "reset"), .email = address));
+    EXPECT(LOGIN_FAILED, MAIL(SET_EMAIL, .user_id = dee, .hash = hash("dee", "1"), .email = address,
+                              .proof = dee));
+    DO(MAIL(SET_EMAIL, .user_id = dee, .hash = hash("dee", "1"), .email = TEXT("pat@example.org"),
+            .proof = secret));
+    EXPECT(EMAIL_TAKEN, MAIL(CONFIRM_EMAIL, .user_id = dee, .hash = hash("dee", "1")));
+    DO(MAIL(SET_EMAIL, .user_id = dee, .hash = hash("dee", "2"), .email = address,
+            .proof = secret));
+    EXPECT(MAIL_CODE_INVALID, MAIL(CONFIRM_EMAIL, .user_id = dee, .hash = hash("dee", "1")));
+    DO(MAIL(CONFIRM_EMAIL, .user_id = dee, .hash = hash("dee", "2")));
+    DO(MAIL(SET_EMAIL, .user_id = dee, .hash = hash("dee", "3"), .email = TEXT("d@example.org"),
+            .proof = secret));
+    EXPECT(TOO_MANY_MAILS, MAIL(SET_EMAIL, .user_id = dee, .hash = hash("dee", "4"),
+                                .email = address, .proof = secret));
+    DO(MAIL(REQUEST_RESET, .user_id = dee, .hash = hash("dee", "reset"), .email = address));
+    DO(MAIL(NOTE_SUCCESS, .user_id = none));
+    DO(OF_GUESTS(CREATE_INVITE, .actor = TEXT("root"), .uses = 1, .token = hash("root", "mailed"),
+                 .options = ACCOUNT_WITH_MAIL, .email = TEXT("unknown@example.org")));
+    DO(MAIL(NOTE_FAILURE, .purpose = TEXT("invite"), .error = TEXT("550 unknown")));
+    DO(MAIL(NOTE_FAILURE, .user_id = TEXT("cy"), .purpose = TEXT("reset"),
+            .error = TEXT("550 unknown")));
+    DO(MAIL(REVOKE_INVITE, .hash = hash("root", "mailed")));
+}
+
+void record_notifications(void)
+{
+    const struct bytes dee = TEXT("dee"), key = named("", "mail", NOTIFICATIONS_KEY_BYTES);
+    struct buf hours = {0}, people = {0}, memory = {0};
+    notification_hours_add(&hours, &(struct notification_hours){1, 540, 1020});
+    DO(NOTIFICATIONS(SET, .user_id = TEXT("cy"), .time_zone = TEXT("Europe/Berlin"),
+                     .hours = keep(&hours)));
+    missed_mail_add(&people, TEXT("cy"), &(struct missed_mail){1, 2, 3});
+    missed_mail_add(&people, dee, &(struct missed_mail){4, 0, 6});
+    DO(NOTIFICATIONS(PROGRESS, .key = key, .position_ms = (uint64_t)log_time_ms,
+                     .people = keep(&people)));
+
+    struct account person;
+    uint8_t secret[ACCOUNT_KEY_BYTES], proof[ACCOUNT_KEY_BYTES];
+    CHECK(CHAT_READ(chat, &memory, &person, account_record, dee) == 0);
+    notifications_derive_secret(key, &person, secret);
+    buf_finish(&memory);
+    account_subject_key((struct bytes){secret, sizeof(secret)}, proof);
+    EXPECT(MAIL_CODE_INVALID,
+           NOTIFICATIONS(STOP_MAIL, .user_id = dee, .proof = {secret, sizeof(secret)}));
+    DO(NOTIFICATIONS(STOP_MAIL, .user_id = dee, .proof = {proof, sizeof(proof)}));
+    DO(NOTIFICATIONS(SET, .user_id = dee));
+    DO(NOTIFICATIONS(SET, .user_id = TEXT("bob"), .is_mail_off = 1));
+    DO(NOTIFICATIONS(PROGRESS, .position_ms = 0));
+}

@@ -1,0 +1,49 @@
+/* The parts of the recorded log. Each builds on those that record.c calls before it. */
+#ifndef RAFTOGRAM_TESTS_RECORDED_SCENES_H
+#define RAFTOGRAM_TESTS_RECORDED_SCENES_H
+
+#include <stdint.h>
+
+void record_first_formats(void);
+void record_retention(void);
+void record_accounts(void);
+void record_identities(void);
+void record_private_channels(void);
+void record_files(void);
+void record_hooks(void);
+void record_attention(void);
+void record_upgrade(void);
+void record_joins(void);
+void record_policies(void);
+void record_trash(void);
+void record_making_private(void);
+void record_guests(void);
+void record_groups(void);
+void record_organization(void);
+void record_mail(void);
+void record_notifications(void);
+void record_push(void);
+void record_second_factors(void);
+void record_renewals(void);
+void record_apps(void);
+void record_slack(void);
+void record_unbound_files(void);
+void record_imports(void);
+void record_people(void);
+void record_removals(void);
+void record_reaction_share(void);
+
+/* Threads, pins and inbox items, both read and unread. Returns the root of the thread. */
+uint64_t converse(const char *channel);
+
+/* ---- jobs.c ---- */
+
+/* `channel`: the one whose trimmed messages have left records; NULL: deleted channels and threads.
+ */
+void drop_stale_records(const char *channel);
+void finish_erasures(void);
+void finish_upkeep(void);
+void finish_moves(void);
+void finish_guests(void);
+
+#endif
