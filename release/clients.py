@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""release/clients.py VERSION OUT: builds the packages of the client libraries in the folder OUT, from the files that
-git tracks. The same tree gives the same files, byte for byte. It needs npm, and a Python with pip and setuptools.
+"""release/clients.py VERSION OUT: builds the packages of the client libraries in the folder OUT, from the files of
+release/tree. The same tree gives the same files, byte for byte. It needs npm, and a Python with pip and setuptools.
 
   raftogram-VERSION.tgz               for npm install
   raftogram-VERSION-py3-none-any.whl  for pip install
@@ -25,9 +25,10 @@ def output(*command: str | Path, cwd: Path = ROOT) -> str:
 
 
 def copy_tracked(tree: Path) -> None:
-    for name in output("git", "ls-files", "-z", "clients", "web", "package.json", "README.md").split("\0")[:-1]:
-        (tree / name).parent.mkdir(parents=True, exist_ok=True)
-        (tree / name).write_bytes((ROOT / name).read_bytes())
+    for name in output(ROOT / "release/tree", "files").split("\0"):
+        if name.partition("/")[0] in ("clients", "web", "package.json", "README.md"):
+            (tree / name).parent.mkdir(parents=True, exist_ok=True)
+            (tree / name).write_bytes((ROOT / name).read_bytes())
 
 
 def set_version(file: Path, pattern: str, version: str) -> None:
@@ -80,7 +81,7 @@ def build_go(tree: Path, version: str, out: Path) -> None:
 
 
 def main(version: str, out: Path) -> None:
-    os.environ["SOURCE_DATE_EPOCH"] = output("git", "log", "-1", "--format=%ct").strip()
+    os.environ["SOURCE_DATE_EPOCH"] = output(ROOT / "release/tree", "time").strip()
     os.umask(0o022)
     out.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory() as scratch:

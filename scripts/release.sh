@@ -4,17 +4,15 @@ set -euo pipefail
 
 PACKAGE_PACKAGES=(debhelper dpkg-dev fakeroot lintian git python3)
 
-# Builds in a fixed folder from what git knows, with the date of the last commit, so that the same tree
+# Builds in a fixed folder from the tree's own files, with the date of the last commit, so that the same tree
 # gives the same packages, byte for byte.
 do_package() {
     ensure_packages "${DAEMON_PACKAGES[@]}" "${PACKAGE_PACKAGES[@]}"
     local tree=$BUILD_PACKAGE/raftogram
     rm -rf "$BUILD_PACKAGE"
-    mkdir -p "$tree"
-    git ls-files -z | tar --null -T - -c | tar -x -C "$tree"
-    release/commit >"$tree/release/archived_commit"
+    release/tree copy "$tree"
     say "package: building in $tree"
-    SOURCE_DATE_EPOCH=$(git log -1 --format=%ct) "$tree/debian/build" "$(release/version)" \
+    SOURCE_DATE_EPOCH=$(release/tree time) "$tree/debian/build" "$(release/version)" \
         >"$BUILD_PACKAGE/log" 2>&1 || {
         tail -n 20 "$BUILD_PACKAGE/log" | cut -c -300 >&2
         fail "package: the build failed; $BUILD_PACKAGE/log has all of it"
