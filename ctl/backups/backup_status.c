@@ -2,8 +2,11 @@
 #include "backups/backup_status.h"
 
 #include "base/clock.h"
+#include "base/cluster.h"
+#include "cli/complain.h"
 #include "cli/output.h"
 #include "cli/text.h"
+#include "client/follow.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -91,4 +94,21 @@ void backup_status_print(const Raftogram__V1__StatusResponse *const *statuses, s
     } else if (is_on_data_disk) {
         puts("backups are on the disk of the data_dir, and do not survive its loss");
     }
+}
+
+int backup_series(struct cluster *cluster, const struct arguments *arguments)
+{
+    char id[CLUSTER_ID_BYTES_MAX + 1] = "";
+    const int code = follow_learn_cluster(cluster, NULL, id);
+    if (code != 0) {
+        return code;
+    }
+    if (strspn(id, "0123456789abcdef") != CLUSTER_ID_HEX_BYTES ||
+        id[CLUSTER_ID_HEX_BYTES] != '\0') {
+        complain("the node has not named its cluster; that needs the permission status, and a "
+                 "cluster that has bootstrapped");
+        return EXIT_REFUSED;
+    }
+    printf(arguments->is_json ? "{\"series\":\"%s\"}\n" : "%s\n", id);
+    return EXIT_DONE;
 }

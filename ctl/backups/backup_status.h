@@ -1,8 +1,9 @@
-/* The lines of `status` about scheduled backups. */
+/* What the nodes' status says of scheduled backups. */
 #ifndef RAFTOGRAM_CTL_BACKUP_STATUS_H
 #define RAFTOGRAM_CTL_BACKUP_STATUS_H
 
 #include "raftogram/v1/cluster.pb-c.h"
+#include "verbs.h"
 
 #include <stdbool.h>
 
@@ -10,5 +11,7 @@
 bool backup_status_is_shared(const Raftogram__V1__BackupsStatus *backups);
 /* `statuses` are those of the members that have responded. */
 void backup_status_print(const Raftogram__V1__StatusResponse *const *statuses, size_t count);
+/* The subcommand: prints what -cluster takes for the running cluster. Returns an exit code. */
+int backup_series(struct cluster *cluster, const struct arguments *arguments);
 
 #endif

@@ -2,6 +2,7 @@
 #include "backups/series_actions.h"
 
 #include "backups/backups.h"
+#include "backups/node_user.h"
 #include "base/errors.h"
 #include "base/hex.h"
 #include "base/progress.h"
@@ -10,6 +11,7 @@
 #include "cli/stop.h"
 #include "cluster/backup_save.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <libgen.h>
 #include <stdio.h>
@@ -25,6 +27,8 @@ struct session {
     struct config *config;
     struct backups *backups;
     bool has_cluster;
+    char cluster_id[CLUSTER_ID_HEX_BYTES + 1];
+    size_t cluster_count; /* in the destination */
     struct backups_entry *entries;
     size_t count;
 };
@@ -51,6 +55,7 @@ static int select_cluster(struct session *session, const uint8_t id[CLUSTER_ID_B
     session->entries = NULL;
     session->count = 0;
     session->has_cluster = true;
+    cluster_id_to_hex(id, session->cluster_id);
     backups_select(session->backups, id);
     const int rc = backups_list(session->backups, &session->entries, &session->count);
     return rc == 0 ? 0 : refuse(session, rc);
@@ -80,16 +85,17 @@ static int choose_among(struct session *session, const struct backups_cluster *c
         code = select_cluster(session, clusters[i].id);
         chosen = found_count == 0 && session->count > 0 ? i : chosen;
         if (code == 0 && is_candidate(session)) {
-            char id[CLUSTER_ID_HEX_BYTES + 1], time[64];
-            cluster_id_to_hex(clusters[i].id, id);
+            char time[64];
             output_format_time((uint64_t)session->entries[session->count - 1].unix_ms, time,
                                sizeof(time));
-            buf_printf(&found, "%s%s (newest: %s)", found_count++ > 0 ? ", " : "", id, time);
+            buf_printf(&found, "%s%s (newest: %s)", found_count++ > 0 ? ", " : "",
+                       session->cluster_id, time);
             chosen = i;
         }
     }
     if (code == 0 && found_count > 1) {
-        complain("several clusters have backups here; choose one with -cluster: %s",
+        complain("several clusters have backups here, and raftogramctl backup series names the "
+                 "running one; choose one with -cluster: %s",
                  buf_text(&found));
         code = EXIT_USAGE;
     }
@@ -105,6 +111,7 @@ static int choose_cluster(struct session *session, const uint8_t *wanted)
     if (rc != 0) {
         return refuse(session, rc);
     }
+    session->cluster_count = count;
     bool is_there = false;
     for (size_t i = 0; i < count && wanted != NULL; i++) {
         is_there |= memcmp(clusters[i].id, wanted, CLUSTER_ID_BYTES) == 0;
@@ -159,13 +166,15 @@ static int open_session(struct session *session)
     }
     const struct backups_watch watch = {.look = look, .context = session};
     if (config_load(path, &session->config, error, sizeof(error)) != 0) {
-        complain("%s", error);
+        const bool is_denied = access(path, R_OK) != 0 && errno == EACCES;
+        complain("%s%s", error, is_denied ? "; run this with sudo" : "");
         return EXIT_REFUSED;
     }
     struct config_backups *config = &session->config->backups;
     look_beside(path, config->dir);
     look_beside(path, config->s3.credentials_file);
     look_beside(path, config->s3.ca_file);
+    node_user_join_group(session->config->cluster.data_dir);
     if (backups_open(config, &watch, &session->backups, error, sizeof(error)) != 0) {
         complain("%s: %s", path, error);
         return EXIT_REFUSED;
@@ -202,6 +211,18 @@ static int refuse_empty(const struct session *session)
                  ? ", which starts at the working directory; run this where the node runs"
                  : "");
     return EXIT_REFUSED;
+}
+
+/* Returns 0, or an exit code. */
+static int prepare_writing(const struct session *session)
+{
+    const char *dir = session->config->backups.dir;
+    if (!session->has_cluster || dir[0] == '\0') {
+        return 0;
+    }
+    char series[CONFIG_PATH_BYTES_MAX + 1 + CLUSTER_ID_HEX_BYTES + 1];
+    (void)snprintf(series, sizeof(series), "%s/%s", dir, session->cluster_id);
+    return node_user_become(series);
 }
 
 /* ---- list ---- */
@@ -269,6 +290,7 @@ static int write_backup(void *context, int fd)
     struct fetching *fetching = context;
     struct session *session = fetching->session;
     const char *folder = dirname(fetching->folder);
+    node_user_give_to_caller(fd, folder);
     for (int attempt = 1;; attempt++) {
         struct backup_info info;
         char error[BACKUPS_ERROR_BYTES];
@@ -324,6 +346,10 @@ static int verify(struct session *session)
     if (session->count == 0) {
         return refuse_empty(session);
     }
+    const int code = prepare_writing(session);
+    if (code != 0) {
+        return code;
+    }
     const int rc = backups_verify(session->backups, report, NULL, &result);
     progress_end(&session->progress);
     if (rc != 0) {
@@ -362,6 +388,10 @@ static int prune(struct session *session)
     if (!session->has_cluster && keep.before_ms != 0) { /* nobody must take the data for gone */
         return refuse_empty(session);
     }
+    const int code = prepare_writing(session);
+    if (code != 0) {
+        return code;
+    }
     if (session->has_cluster) {
         free(session->entries);
         session->entries = NULL;
@@ -387,6 +417,10 @@ static int prune(struct session *session)
             complain("%s is older than -before, but stays until there is a later intact backup",
                      session->entries[i].id);
         }
+    }
+    if (keep.before_ms != 0 && session->cluster_count > 1) {
+        complain("other clusters have series here, which this does not prune; one from before a "
+                 "restore may have the same data");
     }
     if (result.is_deferred) {
         complain("no data was freed, since an unfinished or damaged backup may need it; prune "

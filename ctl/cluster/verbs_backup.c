@@ -1,6 +1,7 @@
 /* backup: saves one from a cluster, and reads files without one. */
 #include "backup/backup.h"
 #include "backups/backup_now.h"
+#include "backups/backup_status.h"
 #include "backups/series_actions.h"
 #include "base/progress.h"
 #include "cli/complain.h"
@@ -155,6 +156,7 @@ static int run_backup(struct cluster *cluster, const struct arguments *arguments
     static const struct action actions[] = {
         {"now", "", 0, 0, 0, backup_now},
         {"own", "", 0, 0, 0, backup_own},
+        {"series", "", 0, 0, 0, backup_series},
         {"save", "FILE|-", 1, 1, OPTION(ALL) | OPTION(FILES), run_on_file},
         {"info", "FILE", 1, 1, OPTION(ALL) | OPTION(FILES), run_on_file},
         {"verify", "FILE", 1, 1, OPTION(ALL) | OPTION(FILES), run_on_file},
@@ -168,9 +170,10 @@ static int run_backup(struct cluster *cluster, const struct arguments *arguments
     if (action != NULL) {
         return action_run(action, cluster, arguments);
     }
-    complain("backup is followed by now, own, list, fetch, prune, save, info, verify or export, "
-             "not by \"%s\"; see raftogramctl backup -h",
-             arguments->operands[0]);
+    complain(
+        "backup is followed by now, own, series, list, fetch, prune, save, info, verify or export, "
+        "not by \"%s\"; see raftogramctl backup -h",
+        arguments->operands[0]);
     return EXIT_USAGE;
 }
 
@@ -181,16 +184,18 @@ static bool needs_cluster(const struct arguments *arguments)
 
 const struct verb verb_backup = {
     .name = "backup",
-    .synopsis = "now|own | list|fetch|verify|prune -config FILE | save|info|verify|export FILE",
+    .synopsis =
+        "now|own|series | list|fetch|verify|prune -config FILE | save|info|verify|export FILE",
     .summary = "Manages automatic backups and backup files",
     .help =
         "now takes an automatic backup at once, and waits until it is complete: into the bucket,\n"
         "or into every node's folder. own does the same, and first makes this cluster the one "
         "that\n"
         "prunes them, which a moved or copied one is not.\n"
+        "series prints the name of the running cluster's series, for -cluster.\n"
         "\n"
         "With -config, these work on the destination in a node's section backups, without a\n"
-        "cluster. Run them as the node's user:\n"
+        "cluster. Run them with sudo, or as the node's user:\n"
         "  list                 prints the complete backups, oldest first\n"
         "  fetch ID|latest OUT  writes one as a file for raftogram -restore, with its files in S3\n"
         "  verify               reads them all: exit code 1 on damage, which the next backup "
@@ -227,6 +232,6 @@ const struct verb verb_backup = {
     .options = OPTION(ALL) | OPTION(FILES) | OPTION(CONFIG) | OPTION(CLUSTER) | OPTION(BEFORE),
     .is_local = true,
     .needs_cluster = needs_cluster,
-    .first_operand = "now|own|list|fetch|prune|save|info|verify|export",
+    .first_operand = "now|own|series|list|fetch|prune|save|info|verify|export",
     .run = run_backup,
 };
