@@ -38,12 +38,12 @@ usage: ./do COMMAND [ARGUMENT...]
   test [--quick]   the quick tests, in under 10 minutes after the build: unit tests, structure, a short
                    simulation, and real clusters for each feature, frontend and library, and the web UI.
                    Installs only what these need
-  test --rest      all other tests: long files, compat, chaos, mutants, sanitizers, packages, lint
+  test --rest      all other tests: long files, compat, chaos, mutants, sanitizers, packages, hosts, lint
   test --all       both, one after the other, as CI does
   test FEATURE...  the unit, integration and browser tests of a feature, long ones included: messages
                    channels attention accounts people files hooks push search import presence cluster kv, or another folder
   test STAGE...    whole stages: unit layers format integration clients e2e compat kubernetes chaos
-                   mutants asan tsan integration_asan package lint; only on request: chart
+                   mutants asan tsan integration_asan package hosts lint; only on request: chart
   test --keep-going ...
                    any of these, but goes on after a failed stage, and lists the failed ones at the end
   test --in RELEASE [--user] ...

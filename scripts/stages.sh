@@ -6,7 +6,7 @@ set -euo pipefail
 # ./do test, with only what setup_quick installs.
 QUICK_STEPS=(format layers unit integration:quick clients:quick e2e:quick)
 # ./do test --rest. The steps that mostly wait come first, and those with the most to prepare last.
-REST_STEPS=(integration:long compat kubernetes clients:long e2e:long chaos mutants asan tsan integration_asan package lint)
+REST_STEPS=(integration:long compat kubernetes clients:long e2e:long chaos mutants asan tsan integration_asan package hosts lint)
 
 known_stages() {
     printf '%s\n' "${QUICK_STEPS[@]%:*}" "${REST_STEPS[@]%:*}" chart | awk '!seen[$0]++' | xargs
@@ -169,6 +169,19 @@ prepare_package() {
 # The packages and the portable archive do what an operator expects.
 stage_package() {
     tests/release "$BUILD_RELEASE"
+    tests/source_archive "$BUILD_RELEASE" "$BUILD_PACKAGE"
     as_root tests/packages "$BUILD_PACKAGE"
     as_root env PATH="$PATH" tests/archive/run "$BUILD_RELEASE"/raftogram-*-linux-*.tar.gz
+}
+
+# Exits with 77 where no host can boot. Without git history, only the upgrade is left out.
+prepare_hosts() {
+    tests/hosts/run --prepare
+    tests/compat/run --build || (($? == 77))
+    [[ -e $PREPARED/package.passed || -e $PREPARED/package.failed ]] || prepare_package
+}
+
+# The manual's recipes, on hosts with a real systemd.
+stage_hosts() {
+    tests/hosts/run "$BUILD_RELEASE"/raftogram-*-linux-*.tar.gz
 }

@@ -95,6 +95,8 @@ run_step() {
     attempt do_step "$step"
     if [[ $step == compat && $STATUS == 77 ]]; then
         outcome=" (SKIPPED: no git history)"
+    elif [[ $step == hosts && $STATUS == 77 ]]; then
+        outcome=" (SKIPPED: this machine cannot boot them)"
     elif ((STATUS != 0)); then
         say "test: $step FAILED after $((SECONDS - begin)) s"
         outcome=" (FAILED)"
@@ -137,7 +139,7 @@ set_up_and_build() {
     start_background do_build
     "$setup"
     # A background job must not install anything: apt runs only once at a time, and sudo may ask for a password.
-    [[ " $* " != *" package "* ]] || ensure_packages "${PACKAGE_PACKAGES[@]}"
+    [[ " $* " != *" package "* && " $* " != *" hosts "* ]] || ensure_packages "${PACKAGE_PACKAGES[@]}"
     [[ -z ${RAFTOGRAM_REST_FOLLOWS:-} ]] || ensure_packages "${COMPAT_PACKAGES[@]}" "${LINT_PACKAGES[@]}"
     say "build: waiting for it"
     wait "$BACKGROUND" || true

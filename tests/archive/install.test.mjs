@@ -1,5 +1,5 @@
-// The archive's `install`, from an empty host to https://, through upgrades, to its removal. A script stands for
-// systemctl, and the test starts what the unit names.
+// The archive's `install`, from an empty host to https://, through upgrades, to its removal. The host has no
+// systemd, so the test starts what the unit names. tests/hosts/install.test.mjs has the service.
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readlinkSync, rmSync, statSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
@@ -10,14 +10,6 @@ import { Host } from './host.mjs';
 
 const UNIT = '/usr/local/lib/systemd/system/raftogram.service';
 const SUSE_CAS = '/etc/ssl/ca-bundle.pem';
-const SYSTEMCTL = `#!/bin/sh
-case $* in
---version) echo 'systemd 252 (252.38)' ;;
-*is-active*) [ -e /run/active ] ;;
-start*) echo "$*" >>/run/calls && touch /run/active ;;
-*) echo "$*" >>/run/calls ;;
-esac
-`;
 
 describe('install', () => {
   const host = new Host('install');
@@ -30,12 +22,6 @@ describe('install', () => {
   const versions = () => readdirSync(host.path('/opt/raftogram')).filter((name) => !['current', 'previous'].includes(name)).sort();
   const configuration = () => host.sh('cd /etc/raftogram && find . -type f | sort | xargs sha256sum');
   const ctl = (words) => host.sh(`raftogramctl ${words} -timeout 30s`);
-
-  function takeCalls() {
-    const calls = host.read('/run/calls');
-    host.write('/run/calls', '');
-    return calls.trim().split('\n');
-  }
 
   async function startService() {
     const user = (await host.sh('echo "$(id -u raftogram):$(id -g raftogram)"')).trim();
@@ -74,7 +60,7 @@ describe('install', () => {
       rmSync(host.path('/opt/raftogram'), { recursive: true });
     }
     await refuses('/root/archive/install --uninstall', /no archive is installed/);
-    await refuses('/root/archive/install --purge', /^usage/, { code: 2 });
+    for (const words of ['--purge', '--no-start', '--no-start --uninstall']) await refuses(`/root/archive/install ${words}`, /^usage/, { code: 2 });
     await host.sh('cp /root/archive/install /tmp/');
     await refuses('/tmp/install', /only root/, { user: '1000:1000' });
     assert.ok(!existsSync(host.path('/opt/raftogram')));
@@ -95,7 +81,7 @@ describe('install', () => {
     host.write('/opt/raftogram/0.2/VERSION', `${first}\n`); // as if the operator had unpacked it there
     await host.sh('/opt/raftogram/current/install --uninstall');
     assert.deepEqual(versions(), ['0.2']);
-    await host.sh('rm -r /opt/raftogram/0.2 && /root/archive/install'); // the next case must still enable the service
+    await host.sh('rm -r /opt/raftogram/0.2 && /root/archive/install');
   });
 
   test('releases its lock if nobody reads its output, as behind head', async () => {
@@ -103,16 +89,12 @@ describe('install', () => {
     assert.deepEqual(versions(), [first]);
   });
 
-  test('starts a node with the command that init prints', async () => {
-    host.write('/run/systemd/system/.exists', '');
-    host.write('/bin/systemctl', SYSTEMCTL, 0o755);
+  test('configures a node with the command that init prints', async () => {
     host.write(SUSE_CAS, host.read('/root/acme-ca.pem') + pebble.root);
     const steps = await host.sh(`cd /root/archive && bin/raftogramctl init -acme admin@example.com ~/cluster node1=chat.test \\
       -acme-directory https://127.0.0.1:${pebble.port}/dir`);
     const [, command] = /^ +sudo (.*) # on chat.test$/m.exec(steps);
-    assert.match(await host.sh(`umask 0 && ${command}`), /^raftogram .* is installed[^]*The node is running/);
-    assert.deepEqual(takeCalls(), ['daemon-reload', '--quiet reenable raftogram', 'daemon-reload', 'start raftogram']);
-    assert.match(host.read('/etc/systemd/system/raftogram.service.d/ports.conf'), /CAP_NET_BIND_SERVICE/);
+    assert.match(await host.sh(`umask 0 && ${command}`), /^raftogram .* is installed[^]*it needs the ambient capability CAP_NET_BIND_SERVICE/);
     for (const name of readdirSync(host.path('/etc/raftogram'), { recursive: true })) {
       const { uid, mode } = statSync(host.path(`/etc/raftogram/${name}`));
       assert.deepEqual([name, uid, mode & 0o027], [name, 0, 0]);
@@ -123,21 +105,19 @@ describe('install', () => {
 
   test('can be repeated, but never replaces the configuration', async () => {
     const before = await configuration();
-    assert.match(await host.sh('/root/archive/install /root/cluster/node1'), /The node is running/);
+    await host.sh('/root/archive/install /root/cluster/node1');
     await ctl('init /root/second node1=chat.test');
     assert.match(await host.sh('/root/archive/install /root/second/node1', { code: 1 }), /exists and differs/);
     assert.equal(await configuration(), before);
     assert.deepEqual(versions(), [first]);
-    assert.deepEqual(takeCalls(), ['daemon-reload']);
   });
 
   test('upgrades beside a running node, and keeps the version that it runs', async () => {
     const before = await configuration();
-    assert.match(await upgradeTo('8.0.0-a'), /still runs its earlier version/);
+    await upgradeTo('8.0.0-a');
     await upgradeTo('9.0.0-b');
     assert.deepEqual([link('current'), link('previous'), versions()], ['9.0.0-b', '8.0.0-a', [first, '8.0.0-a', '9.0.0-b']]);
     assert.ok(host.codeOf(node).every((path) => path.startsWith(`/opt/raftogram/${first}/`) && !path.endsWith('(deleted)')));
-    assert.deepEqual(takeCalls(), ['daemon-reload', 'daemon-reload']);
     assert.equal(await configuration(), before);
   });
 
@@ -170,9 +150,23 @@ describe('install', () => {
     assert.match(await host.sh('/opt/raftogram/current/install --uninstall', { code: 1 }), /still running/);
     await node.stop();
     await host.sh('/opt/raftogram/current/install --uninstall');
-    assert.ok(takeCalls().includes('--quiet disable --now raftogram'));
     assert.equal(await host.sh('find /opt /usr/local -name "*raftogram*"'), '');
     assert.equal(await configuration(), before);
     assert.ok(existsSync(host.path('/var/lib/raftogram/store')));
+  });
+
+  test('keeps an installation in /usr/local as the previous version, also after an interruption', async () => {
+    for (const program of ['raftogram', 'raftogramctl']) host.write(`/usr/local/bin/${program}`, `#!/bin/sh\necho ${program} 0.1.0\n`, 0o755);
+    host.write('/usr/local/share/doc/raftogram/README.md', 'old manual');
+    host.write(UNIT, 'old unit\n');
+    host.unpack('/root/archive');
+    // A mount point cannot be replaced.
+    await host.sh('cd /usr/local/bin && mount -o bind raftogram raftogram && ! /root/archive/install && [ -L raftogramctl ] && umount raftogram');
+    assert.match(await host.sh('/root/archive/install'), /To go back to 0\.1\.0-local-/);
+    assert.doesNotMatch(await host.sh('raftogram -version'), /0\.1\.0/);
+    assert.equal(await host.sh('/opt/raftogram/previous/install >/dev/null 2>&1; raftogramctl; cat /usr/local/share/doc/raftogram/README.md'), 'raftogramctl 0.1.0\nold manual');
+    assert.match(host.read(UNIT), /^# Written by .*\nold unit\n$/);
+    await host.sh('/opt/raftogram/current/install --uninstall');
+    assert.equal(await host.sh('find /opt /usr/local -name "*raftogram*"'), '');
   });
 });

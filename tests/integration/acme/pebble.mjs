@@ -24,9 +24,10 @@ function run(program, args, env) {
 
 // It knows no address until it is told one.
 export class Dns {
-  static async start() {
+  static async start(address) {
     const dns = new Dns();
     [dns.address, dns.management] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+    dns.address = address ?? dns.address;
     // Its other servers, which depend on the version, would listen on all interfaces.
     const usage = spawnSync('pebble-challtestsrv', ['-h'], { encoding: 'utf8' }).stderr;
     const off = ['http01', 'https01', 'tlsalpn01', 'doh', 'defaultIPv4', 'defaultIPv6'].filter((flag) => usage.includes(`-${flag} `));

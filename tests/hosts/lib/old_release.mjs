@@ -1,0 +1,31 @@
+// The release 85894dbe, installed as its own manual said: its archive for Debian, unpacked into /usr/local.
+import { spawnSync } from 'node:child_process';
+import { copyFileSync, cpSync, existsSync, mkdirSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { ROOT } from '../../integration/lib/paths.mjs';
+import { tool } from './host.mjs';
+
+export const OLD_COMMIT = '85894dbe';
+const BUILT = join(ROOT, 'build-compat', OLD_COMMIT.slice(0, 7)); // by tests/compat/run --build
+const PROGRAMS = ['raftogram', 'raftogramctl'];
+const SOURCES = { 'conf/raftogram.service': 'lib/systemd/system/raftogram.service', 'docs': 'share/doc/raftogram/docs', 'web': 'share/raftogram/web' };
+
+export const hasHistory = spawnSync('git', ['-c', 'safe.directory=*', '-C', ROOT, 'cat-file', '-e', OLD_COMMIT]).status === 0;
+
+export async function installOldRelease(host) {
+  const prefix = host.path('/usr/local');
+  for (const [from, to] of Object.entries(SOURCES)) cpSync(join(BUILT, 'source', from), join(prefix, to), { recursive: true });
+  mkdirSync(join(prefix, 'bin'), { recursive: true });
+  for (const program of PROGRAMS) {
+    copyFileSync(join(BUILT, program), join(prefix, 'bin', program));
+    // The operator got these from apt, which has no mirror here.
+    for (const [, library] of tool('ldd', join(BUILT, program)).matchAll(/=> (\/\S+)/g)) {
+      if (!existsSync(host.path(library))) copyFileSync(library, join(prefix, 'lib', basename(library)));
+    }
+  }
+  await host.asRoot(`umask 022
+    ldconfig
+    useradd --system --no-create-home --shell /usr/sbin/nologin raftogram
+    mkdir /etc/raftogram
+    systemctl daemon-reload && systemctl enable raftogram`);
+}
