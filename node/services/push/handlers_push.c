@@ -4,6 +4,7 @@
 #include "base/errors.h"
 #include "base/unconst.h"
 #include "raftogram/v1/push.pb-c.h"
+#include "services/agreement/agreement.h"
 #include "services/push/push_request.h"
 #include "services/push/push_sender.h"
 
@@ -207,6 +208,13 @@ static bool unregister_prepare(struct work *work)
 static bool test_prepare(struct work *work)
 {
     const Raftogram__V1__TestPushRequest *request = (const void *)work->call->request;
+    struct agreement_gaps off;
+    agreement_find_gaps(work->dispatch, "push.contact", &off);
+    if (off.has_leader) {
+        return refuse(
+            work, DISPATCH_FAILED_PRECONDITION, "PUSH_DISABLED",
+            "Web Push is off on the leader, which sends it: set push.contact on every node");
+    }
     return prepare_for_endpoint(work, PUSH_TEST, request->endpoint);
 }
 

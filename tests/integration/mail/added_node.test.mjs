@@ -1,4 +1,4 @@
-// Mail in a cluster that grows with init -add-node.
+// Mail and Web Push in a cluster that grows with init -add-node.
 // Long: needs aiosmtpd.
 import assert from 'node:assert/strict';
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -12,6 +12,8 @@ import { InitCluster, operands } from '../lib/init.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
 import { Relay, codeIn, needsRelay } from '../lib/relay.mjs';
 import { HTTP_SECTION } from './mailing.mjs';
+
+const CONTACT = 'mailto:admin@example.com';
 
 describe('nodes that are added to a cluster with mail', needsRelay(), () => {
   const scratch = mkdtempSync(join(tmpdir(), 'raftogram-added-'));
@@ -37,7 +39,7 @@ describe('nodes that are added to a cluster with mail', needsRelay(), () => {
     const first = JSON.parse((await ctl(['init', '-in-place', '-o', 'json', directory, ...await operands({ node1: '127.0.0.1' })])).stdout);
     writeFileSync(join(directory, 'node1/mail-credentials'), 'chat:secret\n', { mode: 0o600 });
     writeFileSync(join(directory, 'node1/tls/relay.pem'), readFileSync(authority.cert));
-    appendFileSync(configOf('node1'), HTTP_SECTION + relay.section({ credentials_file: 'mail-credentials', ca_file: './tls/relay.pem', delay: '1s' }));
+    appendFileSync(configOf('node1'), `${HTTP_SECTION}push: {contact: "${CONTACT}"}\n` + relay.section({ credentials_file: 'mail-credentials', ca_file: './tls/relay.pem', delay: '1s' }));
     run(first.nodes);
     await cluster.ready(first.nodes[0]);
     ({ token: admin } = await call('Accounts/Register', { code: first.setupUrl.split('=')[1], userId: 'ann', password: PASSWORD }));
@@ -67,17 +69,20 @@ describe('nodes that are added to a cluster with mail', needsRelay(), () => {
     assert.match((await asAdmin('mail', 'status')).stdout, /^Mail is on\./);
   });
 
-  test('mail status does not say "on" while a node has it off', async () => {
+  test('neither mail status nor a test push reports success while the leader has them off', async () => {
     const { leaderId } = await call('Cluster/Status', {});
     const leader = cluster.nodes.find(({ nodeId }) => nodeId === leaderId);
     const follower = cluster.nodes.find((node) => node !== leader);
-    writeFileSync(configOf(leaderId), readFileSync(configOf(leaderId), 'utf8').replace(relay.url, ''));
+    const testPush = async () => (await cluster.call(follower, 'Push/TestPush', { endpoint: 'https://127.0.0.1:1/none' }, admin)).text;
+    assert.doesNotMatch(await testPush(), /is off/);
+    writeFileSync(configOf(leaderId), readFileSync(configOf(leaderId), 'utf8').replace(relay.url, '').replace(CONTACT, ''));
     leader.process.signal('SIGHUP');
     const report = await until('the report', async () => {
       const { json } = await cluster.call(follower, 'Accounts/GetMailStatus', {}, admin);
       return !json.isEnabled && json;
     });
     assert.deepEqual(report.disabledNodeIds, [leaderId]);
+    assert.match(await testPush(), /off on the leader/);
     await until('the line', async () => (await asAdmin('mail', 'status')).stdout.startsWith(`Mail is OFF on ${leaderId}:`));
   });
 });

@@ -1,9 +1,11 @@
 /* The digests by which nodes compare their settings. */
 #include "config_testing.h"
 
+#include "base/write.h"
 #include "config/digests.h"
 #include "config/tables.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 static void expect_differing(const struct config *a, const struct config *b, const char *expected)
@@ -108,10 +110,9 @@ static uint64_t digest_saved(const char *folder, const char *name, const char *t
 {
     char path[PATH_MAX];
     (void)snprintf(path, sizeof(path), "%s/%s", folder, name);
-    FILE *file = fopen(path, "w");
-    assert_non_null(file);
-    assert_true(fputs(text, file) >= 0);
-    assert_int_equal(fclose(file), 0);
+    const int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    assert_int_equal(write_all(fd, text, strlen(text)), 0);
+    assert_int_equal(close(fd), 0);
     const uint64_t digest = config_digest_file(is_folder ? folder : path);
     assert_int_equal(unlink(path), 0);
     return digest;
