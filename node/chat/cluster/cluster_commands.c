@@ -5,8 +5,8 @@
 static int apply(struct chat *chat, const struct command *command, struct command_result *out)
 {
     struct finalize finalize;
-    bool is_valid = finalize_decode(command->value, &finalize) == 0 &&
-                    finalize.format == command_type_find(command->kind)->format;
+    const unsigned format = command->kind == COMMAND_FINALIZE_12 ? 12 : COMMAND_FINALIZE_FORMAT;
+    bool is_valid = finalize_decode(command->value, &finalize) == 0 && finalize.format == format;
     out->outcome = is_valid ? COMMAND_OK : COMMAND_REFUSED;
     return 0;
 }
