@@ -107,10 +107,10 @@ check_programs() {
     fi
 }
 
-# groups_of FILE: prints the groups of tests for a changed file, as STAGE:FOLDER or STAGE:TEST_FILE. In each stage, that
-# is the innermost folder of the file's path that has tests of its name.
+# groups_of FILE: prints the groups of tests for a changed file, as STAGE:FOLDER or STAGE:TEST_FILE. The folders are
+# named like the innermost folder of the file's path that has any tests.
 groups_of() {
-    local file=$1 stage folder name
+    local file=$1 folder=$1 found='' stage name
     case $file in
     *.md) echo integration:manual ;;
     tests/unit/*_test.c) [[ ! -f $file ]] || echo "unit:$file" ;;
@@ -119,16 +119,14 @@ groups_of() {
         [[ ! -f $file ]] || echo "${stage%%/*}:$file"
         ;;
     *)
-        for stage in unit integration e2e; do
-            folder=$file
-            while [[ $folder == */* ]]; do
-                folder=${folder%/*}
+        while [[ $folder == */* && -z $found ]]; do
+            folder=${folder%/*}
+            for stage in unit integration e2e; do
                 name=${folder##*/}
                 [[ $stage != unit || ${folder%/*} != frontends ]] || name=frontend_$name
-                if [[ " ${FOLDERS[$stage]} " == *" $name "* ]]; then
-                    echo "$stage:$name"
-                    break
-                fi
+                [[ " ${FOLDERS[$stage]} " == *" $name "* ]] || continue
+                echo "$stage:$name"
+                found=1
             done
         done
         ;;

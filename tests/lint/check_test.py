@@ -101,6 +101,7 @@ class Check(unittest.TestCase):
 
     def test_the_paths_select_the_tests(self):
         self.write({"node/chat/files/notes.txt": "", "docs/search/page.md": "", "conf/new.yaml": "",
+                    "node/search/manual/notes.txt": "",
                     "tests/integration/files/new.test.mjs": FAILING})
         self.commit()
         output = self.run_in_tree("./do", "check", "HEAD~", code=1)
