@@ -94,7 +94,7 @@ network.step('upgrading.md: once it is finalized, the backup leads back', async 
 network.step('nodes.md: a node restarts, and gets a new disk', async () => {
   await upgrade();
   const [restart] = recipe('operate/nodes', 'Rolling restart');
-  await hosts[1].asRoot(restart.with('curl -fs http://', 'curl -fsk https://'));
+  await hosts[1].asRoot(restart.with('curl -fs http://', 'curl -fs --cacert /etc/raftogram/ca.pem https://'));
   await hosts[1].asRoot(recipe('operate/nodes', 'Replacing a disk')[0]);
   await waitUntilReady(hosts[1], OWN_CA);
   await shell.type('raftogramctl verify');
