@@ -1,0 +1,41 @@
+# Included into a release's project. Most of an unoptimised build is spent on reading the same headers again, so each
+# target compiles its sources in groups. CMake's own unity build fails on static names that two files share.
+function(take_sources_below folder)
+  get_directory_property(targets DIRECTORY ${folder} BUILDSYSTEM_TARGETS)
+  foreach(target ${targets})
+    get_target_property(sources ${target} SOURCES)
+    set(kept "")
+    set(grouped "")
+    foreach(source ${sources})
+      get_filename_component(path ${source} ABSOLUTE BASE_DIR ${folder})
+      get_source_file_property(definitions ${path} DIRECTORY ${folder} COMPILE_DEFINITIONS)
+      get_source_file_property(is_generated ${path} DIRECTORY ${folder} GENERATED)
+      # The programs replace this object of its library, which works only while it holds nothing else.
+      string(COMPARE EQUAL ${path} ${CMAKE_SOURCE_DIR}/node/base/version.c is_replaced)
+      if(path MATCHES "\\.c$" AND EXISTS ${path} AND NOT definitions AND NOT is_generated AND NOT is_replaced)
+        list(APPEND grouped ${path})
+      else()
+        list(APPEND kept ${source})
+      endif()
+    endforeach()
+    if(grouped)
+      set_property(TARGET ${target} PROPERTY SOURCES ${kept})
+      file(APPEND ${CMAKE_BINARY_DIR}/targets.txt "${target};${grouped}\n")
+    endif()
+  endforeach()
+  get_directory_property(folders DIRECTORY ${folder} SUBDIRECTORIES)
+  foreach(each ${folders})
+    take_sources_below(${each})
+  endforeach()
+endfunction()
+
+function(group_sources)
+  file(WRITE ${CMAKE_BINARY_DIR}/targets.txt "")
+  take_sources_below(${CMAKE_SOURCE_DIR})
+  execute_process(COMMAND python3 -B ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/group.py ${CMAKE_SOURCE_DIR}
+                          ${CMAKE_BINARY_DIR}/targets.txt
+                  OUTPUT_VARIABLE code COMMAND_ERROR_IS_FATAL ANY)
+  cmake_language(EVAL CODE "${code}")
+endfunction()
+
+cmake_language(DEFER CALL group_sources)
