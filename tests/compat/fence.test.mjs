@@ -11,8 +11,8 @@ import { RELEASES, TODAY, assertNothingQuarantined, createCluster, execute, star
 const UNFENCED = RELEASES.find(({ format }) => format === 8);
 const BEFORE_FENCES = RELEASES.filter(({ format }) => format <= UNFENCED.format);
 
-async function createTeam(t, build, size) {
-  const team = await Team.create({ size, auth: '    agent: {channels: {"*": [read, send, send_as]}}\n' });
+async function createTeam(t, build, size, maxFormat) {
+  const team = await Team.create({ size, maxFormat, auth: '    agent: {channels: {"*": [read, send, send_as]}}\n' });
   t.after(() => team.destroy());
   for (const node of team.cluster.nodes) node.program = build.daemon;
   await team.start();
@@ -75,7 +75,8 @@ test('9ad814d8 returns until the first command of format 9, and no release up to
 });
 
 test('a data_dir that 9ad814d8 never used refuses older ones from its first account on', async (t) => {
-  const { cluster } = await createTeam(t, TODAY, 1);
+  // Without the limit, a new cluster is fenced from its start.
+  const { cluster } = await createTeam(t, TODAY, 1, 10);
   await cluster.kill(0);
   await assertRefused(cluster.nodes[0], RELEASES.filter(({ format }) => format < UNFENCED.format));
 });

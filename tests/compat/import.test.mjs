@@ -49,7 +49,8 @@ for (const release of RELEASES.filter((build) => build.has('Register') && !build
   });
 }
 
-for (const release of RELEASES.filter((build) => build.has('ImportUser'))) {
+// Later releases convert these exports as today's build does.
+for (const release of RELEASES.filter(({ name }) => name === '85894db')) {
   test(`on top of an import by ${release.name}, what is now converted differently is not added again`, async (t) => {
     const target = await Target.start({ size: 1, extra: 'limits: {max_payload_bytes: 4096}\nfiles: {quota: 1MiB}' });
     t.after(() => target.stop());

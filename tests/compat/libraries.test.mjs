@@ -21,6 +21,27 @@ const SCENARIOS = {
   replicas: ['leaves the voters alone'],
 };
 
+// Those that a release has added, which later releases have too.
+const ADDED = {
+  '0.2.0': {
+    attention: ['follow edits and deletions', 'has each direct message once', 'a conversation that begins later', 'a reply takes files',
+      'an imported message has its flag'],
+    apps: ['an app handles commands and presses', 'no consumer marks the commands'],
+    managed_channels: ['restricted messages fail alone', 'a restricted reply fails once', 'the former id of a private channel',
+      'a move ends a subscription', 'a move ends the consumer', 'comes again under the new id', 'is told the new id'],
+    sending: ['changes too many inbox items'],
+    subscribing: ['resumes the TLS session'],
+  },
+};
+
+function scenariosOf(release) {
+  const all = structuredClone(SCENARIOS);
+  for (const { name } of RELEASES.slice(0, RELEASES.indexOf(release) + 1)) {
+    for (const [file, names] of Object.entries(ADDED[name] ?? {})) all[file] = [...all[file] ?? [], ...names];
+  }
+  return all;
+}
+
 for (const release of RELEASES.filter(({ source }) => existsSync(join(source, 'tests/clients')))) {
   test(`the libraries of ${release.name}`, async (t) => {
     // The scenarios build their Go driver next to the daemon, where today's driver is.
@@ -33,7 +54,7 @@ for (const release of RELEASES.filter(({ source }) => existsSync(join(source, 't
       symlinkSync(join(TODAY.source, installed), join(release.source, installed));
     }
 
-    for (const [file, names] of Object.entries(SCENARIOS)) {
+    for (const [file, names] of Object.entries(scenariosOf(release))) {
       if (!existsSync(join(release.source, `tests/clients/${file}.test.mjs`))) continue;
       await t.test(file, async () => {
         const args = ['--test-reporter=spec', `--test-name-pattern=${names.join('|')}`, `${file}.test.mjs`];

@@ -39,29 +39,36 @@ async function observeBuild(t, release, build) {
 const without = (broken, exceptions) =>
   Object.fromEntries(Object.entries(broken).filter(([name]) => !exceptions.some(({ facts }) => facts?.test(name))));
 
-// Side by side, because most steps wait for a process or an election.
+// The release's raftogramctl and raftogram.js, against today's daemon.
+async function observeOldClients(t, release) {
+  const facts = new Facts();
+  await observeClients(t, facts, release, release, TODAY, await start(await createCluster(t, TODAY)));
+  return facts;
+}
+
+// Side by side and the longest first, because most steps wait for a process or an election.
 describe('releases', { concurrency: 2 }, () => {
-  for (const release of RELEASES) {
+  for (const release of RELEASES.toReversed()) {
     const exceptions = EXCEPTIONS[release.name] ?? [];
 
     test(`programs written for ${release.name}`, async (t) => {
-      const then = await observeBuild(t, release, release);
+      const runs = [observeBuild(t, release, release), observeBuild(t, release, TODAY), observeOldClients(t, release)];
+      await Promise.allSettled(runs);
+      const then = await runs[0];
       t.diagnostic(`${then.size} facts`);
       const isUsed = (subcommand) => [...then.keys()].some((name) => new RegExp(`^raftogramctl ${subcommand}[ :]`).test(name));
       assert.deepEqual((await subcommandsOf(release)).filter((name) => !isUsed(name)), [], 'subcommands without a step');
 
       await t.test("today's interfaces include those of the release", async () => {
-        const broken = then.brokenBy(await observeBuild(t, release, TODAY));
+        const broken = then.brokenBy(await runs[1]);
         assert.deepEqual(without(broken, exceptions), {});
         const unused = exceptions.filter(({ facts }) => facts && !Object.keys(broken).some((name) => facts.test(name)));
         assert.deepEqual(unused, [], 'exceptions that are no longer needed');
       });
 
       await t.test("its raftogramctl and raftogram.js work against today's daemon", async () => {
-        const now = new Facts();
-        await observeClients(t, now, release, release, TODAY, await start(await createCluster(t, TODAY)));
         const ofClients = new Facts([...then].filter(([name]) => /^raftogram\.js |^raftogramctl (?!.* without a quorum).*: /.test(name)));
-        assert.deepEqual(without(ofClients.brokenBy(now), exceptions), {});
+        assert.deepEqual(without(ofClients.brokenBy(await runs[2]), exceptions), {});
       });
     });
 

@@ -1,4 +1,5 @@
 // A stored command never changes its meaning: a release's log, applied by today's daemon, gives the release's hashes.
+// Long: it waits for the commands of each leader's jobs.
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,13 +18,26 @@ const namesIn = (text, pattern) => [...new Set([...text.matchAll(pattern)].map((
 // lib/apps.mjs needs an `attempt`.
 const UNSHOWN = ['is_import', 'is_of_bucket', 'share', 'attempt'];
 
-// A pattern for each operation of the commands that have several. Those of `attend` are shown by their numbers.
+// How `-dump-log` shows the operations of an enum, if not as "KIND ... operation=NAME".
+const SHOWN_AS = {
+  attention: (name, number) => `attend timestamp_ms=.* operation=${number}\\b`,
+  account: (name) => `(account|account_extended|guest) timestamp_ms=.* operation=${name} `,
+  join: (name) => `change_joins timestamp_ms=.* ${{ add: 'added', remove: 'removed' }[name]}=`,
+  move: (name) => `make_private timestamp_ms=.* operation=${name === 'channel' ? 'move' : name} `,
+  share: (name) => `shares timestamp_ms=.* operation=${name.replace('recount', 'census')} `,
+  second_factor: (name) => `second_factor timestamp_ms=.* operation=${name.replace('factor_', '')} `,
+};
+
+// What format 11's commands do, where no enum says it.
+const VARIANTS = [/upkeep .* task=backfill/, /upkeep .* task=sweep/, /apps .* by=admin/, /apps .* by=bot/, /interaction .* command=/,
+  /interaction .* action_id=/, /ticket timestamp_ms=\d+$/m, /ticket .* sequence=/, /guest .* operation=create_invite/, /guest .* operation=import/];
+
+// A pattern for each operation of the commands that have several.
 function operationsOf(release) {
   const headers = release.files('node/chat', /\.h$/).map((file) => release.read(`node/chat/${file}`)).join('');
-  return [...headers.matchAll(/^enum (\w+)_operation \{[^]*?^\};/gm)].flatMap(([body, kind]) =>
-    [...body.matchAll(/^ +[A-Z]+_(\w+) =\s+(\d+)/gm)].map(([, name, number]) => new RegExp(kind === 'attention'
-      ? `attend timestamp_ms=.* operation=${number}\\b`
-      : `${kind}(s|_extended)? timestamp_ms=.* operation=${name.toLowerCase()} `)));
+  return [...headers.matchAll(/^enum (\w+)_operation \{[^}]*\};/gm)].flatMap(([body, kind]) =>
+    [...body.matchAll(/\b[A-Z]+_(\w+) =\s+(\d+)/g)].map(([, name, number]) => new RegExp(
+      SHOWN_AS[kind]?.(name.toLowerCase(), number) ?? `${kind}s? timestamp_ms=.* operation=${name.toLowerCase()} `)));
 }
 
 // The kinds, operations, fields and options that the release's source defines and that `-dump-log` does not show.
@@ -42,7 +56,7 @@ async function findUncovered(release, node) {
   assert.ok(kinds.length > 0 && fields.length > 0 && (options.length > 0 || release.format === 1), 'the source is understood');
   return [
     ...kinds.filter((kind) => !dump.includes(`${kind} timestamp_ms=`)),
-    ...operationsOf(release).filter((pattern) => !pattern.test(dump)),
+    ...[...operationsOf(release), ...release.format >= 11 ? VARIANTS : []].filter((pattern) => !pattern.test(dump)),
     ...[...prefixes, ...fields, ...options].filter((name) => !new RegExp(` ${name}(_bytes)?=([1-9]|"[^"])`).test(dump)),
   ];
 }
@@ -84,6 +98,7 @@ describe('replay', { concurrency: true }, () => {
       const client = new ReleaseClient(release, cluster);
       await writeHistory(t, client);
       if (release.has('AddMember')) await changeMembers(client);
+      if (release.has('FinalizeUpgrade')) await until('the finalization', () => client.call('FinalizeUpgrade'));
       // Some commands are the leader's own, and it proposes them only every 30 s.
       await until('a log with every kind, field and option of the release', async () => {
         assert.deepEqual(await findUncovered(release, await cluster.leader()), []);

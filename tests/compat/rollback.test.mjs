@@ -1,18 +1,17 @@
-// Until finalize, the last release can take over what today's daemon has written, and can be a replica or a voter beside it.
+// Until finalize, a release can take over what today's daemon has written, and can be a replica or a voter beside it.
+// Long: it runs the whole workload for each such release.
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { until } from '../integration/lib/cluster.mjs';
 import { always } from '../integration/lib/faults.mjs';
-import { RELEASES, TODAY, assertNothingQuarantined, createCluster, start, stop, succeed } from './lib/builds.mjs';
+import { ROLLBACK_RELEASES, TODAY, assertNothingQuarantined, createCluster, start, stop, succeed } from './lib/builds.mjs';
 import { ReleaseClient } from './lib/client.mjs';
 import { readContents, writeHistory } from './lib/workload.mjs';
 
-const release = RELEASES.find(({ name }) => name === '85894db');
-
-test(`the way back to ${release.name}`, async (t) => {
-  // A cluster that today's build has bootstrapped may finalize by itself.
+async function rollBack(t, release) {
+  // A cluster that today's build has bootstrapped starts finalized.
   const cluster = await start(await createCluster(t, release, { size: 1 }));
   const [voter] = cluster.nodes;
   await stop(cluster);
@@ -65,4 +64,6 @@ test(`the way back to ${release.name}`, async (t) => {
     await cluster.ready(cluster.startNode(voter.index));
     await assertWhole();
   });
-});
+}
+
+for (const release of ROLLBACK_RELEASES) test(`the way back to ${release.name}`, (t) => rollBack(t, release));

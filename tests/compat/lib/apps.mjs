@@ -9,7 +9,7 @@ import { WebSocket } from '../../integration/lib/websocket.mjs';
 const CHANNEL = 'team-apps';
 
 /** The URLs that a node gives out name the public host, which the tests do not have. */
-const pathOf = (url) => url.replace(/^\w+:\/\/[^/]+/, '');
+export const pathOf = (url) => url.replace(/^\w+:\/\/[^/]+/, '');
 
 /**
  * @param {import('./team.mjs').TeamWorkload} team
@@ -51,8 +51,6 @@ async function useSlack(team, token) {
 
 /** @param {import('./team.mjs').TeamWorkload} team */
 export async function writeApps(team) {
-  team.settings.slack = { enabled: true };
-  await team.restart();
   await team.call('root', 'CreateChannel', { channelId: CHANNEL });
   await team.call('root', 'CreateBot', { userId: 'app', roles: ['member'] });
   const { token } = await team.acquire('app', 'root', 'CreateToken', { userId: 'app', name: 'app' });
@@ -65,7 +63,8 @@ export async function writeApps(team) {
   const { sequence } = await team.say('app', CHANNEL, 'choose', buttonsWith('first'));
   await team.say('app', CHANNEL, 'choose again', { kind: 'EDIT', targetSequence: sequence, ...buttonsWith('second') });
   const press = { channelId: CHANNEL, sequence, actionId: 'go', clientMessageId: 'press' };
-  const { channelId } = await team.call('ben', 'PressButton', press);
+  const { channelId, sequence: pressed } = await team.call('ben', 'PressButton', press);
+  await team.call('ben', 'GetInteraction', { channelId, sequence: pressed });
   await team.call('ben', 'PressButton', press);
   await team.call('ben', 'RunCommand', { channelId: CHANNEL, name: 'deploy', text: 'api' });
   await team.say('app', channelId, 'only for ben', { aboutChannelId: CHANNEL });

@@ -42,17 +42,22 @@ class Build {
 
   get hasMcp() { return /^mcp:/m.test(this.read('conf/config.yaml.dist')); }
 
+  get version() { return /^project\(raftogram VERSION (\S+)/m.exec(this.read('CMakeLists.txt'))[1]; }
+
   // The newest command format that it understands.
   get format() { return Number(/#define COMMAND_FORMAT_VERSION (\d+)/.exec(this.read('node/chat/command.h'))[1]); }
 }
 
 export const TODAY = new Build('today', BUILD, ROOT);
 
-export const RELEASES = TODAY.read('tests/compat/releases').match(/^[0-9a-f]{40}/gm).map((commit) => {
-  const name = commit.slice(0, 7);
-  const dir = join(ROOT, 'build-compat', name);
-  return new Build(name, dir, join(dir, 'source'));
+export const RELEASES = TODAY.read('tests/compat/releases').match(/^[0-9a-f]{40}.*/gm).map((line) => {
+  const [commit, version] = line.split(' ');
+  const dir = join(ROOT, 'build-compat', commit.slice(0, 7));
+  return new Build(version ?? commit.slice(0, 7), dir, join(dir, 'source'));
 });
+
+// The releases to which an upgraded cluster can return until it is finalized.
+export const ROLLBACK_RELEASES = RELEASES.filter(({ format }) => format >= 10);
 
 // A cluster of this build that is not started yet. It ends with the test `t`.
 export async function createCluster(t, build, options) {

@@ -35,8 +35,16 @@ export function observeProtos(facts, build) {
 
 const flagsIn = (help) => [...new Set(help.match(/(?<=^|[\s[|])-[a-z][a-z-]*/gm))];
 
+// Most flags are the same in all releases, so each question about help or flags is asked of a program only once.
+const outputs = new Map();
+function ask(run, program, args) {
+  const key = [program, ...args].join(' ');
+  if (!outputs.has(key)) outputs.set(key, run(program, args, { cwd: '/' }));
+  return outputs.get(key);
+}
+
 export async function subcommandsOf(build) {
-  const [, list] = /\n\n((?: {2}.*\n)+)/.exec(await succeed(build.ctl, ['-h']));
+  const [, list] = /\n\n((?: {2}.*\n)+)/.exec(await ask(succeed, build.ctl, ['-h']));
   return [...list.matchAll(/^ {2}([a-z-]+)/gm)].map(([, name]) => name);
 }
 
@@ -44,7 +52,7 @@ export async function subcommandsOf(build) {
 // programs, which the release rejects.
 export async function observeFlags(facts, release, build) {
   async function observe(program, subcommand, flags) {
-    const run = (flag) => execute(build[program], [...subcommand, flag, '-help'], { cwd: '/' });
+    const run = (flag) => ask(execute, build[program], [...subcommand, flag, '-help']);
     const unknown = await run('-no-such-flag');
     assert.equal(unknown.code, 2);
     for (const flag of flags) {
@@ -52,10 +60,10 @@ export async function observeFlags(facts, release, build) {
       if (stderr !== unknown.stderr.replace('-no-such-flag', flag)) facts.set(`flag of ${[program, ...subcommand].join(' ')}: ${flag}`, true);
     }
   }
-  await observe('daemon', [], flagsIn(await succeed(release.daemon, ['-help'])));
-  const common = flagsIn(await succeed(release.ctl, ['get', '-help']));
+  await observe('daemon', [], flagsIn(await ask(succeed, release.daemon, ['-help'])));
+  const common = flagsIn(await ask(succeed, release.ctl, ['get', '-help']));
   for (const name of await subcommandsOf(release)) {
-    const flags = flagsIn(await succeed(release.ctl, [name, '-help'])).filter((flag) => name === 'get' || !common.includes(flag));
+    const flags = flagsIn(await ask(succeed, release.ctl, [name, '-help'])).filter((flag) => name === 'get' || !common.includes(flag));
     if (flags.length > 0) await observe('ctl', [name], flags);
   }
 }
@@ -142,6 +150,10 @@ function ctlSteps(closedAddr) {
     ['backup verify absent.backup'],
     ['token new ann -key issuer.pem -roles member -ttl 1h', { varies: true, text: true, savesAs: 'ann.jwt' }],
     ['token inspect ann.jwt', varies],
+    ['backup export saved.backup -all', { ...varies, needs: 'upgrade' }],
+    ['upgrade status', varies],
+    ['upgrade finalize -dry-run', varies],
+    ['upgrade finalize', varies],
     ['transfer-leader', varies],
   ];
 }

@@ -7,14 +7,18 @@ import { until } from '../../integration/lib/cluster.mjs';
 import { exchange } from '../../integration/lib/http.mjs';
 import { PASSWORD, saveSecret } from '../../integration/lib/logins.mjs';
 import { callTool, request } from '../../integration/lib/mcp.mjs';
+import { totp } from '../../integration/lib/totp.mjs';
+import { Relay } from '../../integration/lib/relay.mjs';
 import { THREADS } from './attention.mjs';
 import { createCluster, start } from './builds.mjs';
 import { ReleaseClient } from './client.mjs';
+import { RESTRICTED } from './managers.mjs';
 import { observeMetrics, runCtl } from './observe.mjs';
-import { TeamWorkload } from './team.mjs';
+import { observeSlack } from './observe_slack.mjs';
+import { PIXEL, TeamWorkload } from './team.mjs';
 
 // Members that are random, or depend on the time or on a port: only their types are facts.
-const VOLATILE = /^(token|tokenId|code|url|path|secret|hookId|fileId|grpcAddrs|ticket|publicKey|time|lastReplyTime|timestamp|\w+UnixMs)$/;
+const VOLATILE = /^(token|tokenId|code|url|path|secret|uri|recoveryCodes|slackApiUrl|hookId|fileId|grpcAddrs|ticket|publicKey|time|lastReplyTime|timestamp|\w+UnixMs)$/;
 const RANDOM_ID = /^(pv)?[0-9a-z]{32}$/;
 
 function steady(value) {
@@ -35,6 +39,13 @@ const TOOL_CALLS = {
   send_message: { channelId: THREADS, text: 'from an agent, @root', targetSequence: 1, inThread: true, clientMessageId: 'agent' },
   react: { channelId: THREADS, targetSequence: 1, text: '🎉' },
   mark_read: { channelId: THREADS, sequence: 1 },
+  remove_reaction: { channelId: THREADS, targetSequence: 1, text: '🎉' },
+  read_versions: { channelId: THREADS, targetSequence: 5 },
+  read_file: (team) => ({ fileId: team.files[1] }),
+  list_unread: { joinedOnly: true, afterChannelId: 'team-', limit: 3 },
+  list_threads: { limit: 2 },
+  list_pins: { channelId: THREADS },
+  list_members: { channelId: RESTRICTED },
 };
 
 // Zeros that have a meaning, and queries that the web UI reads in another way.
@@ -49,6 +60,7 @@ const LITERAL_CALLS = [
  * @param {TeamWorkload} team
  */
 async function observeMcp(facts, team) {
+  const { release } = team.client;
   const caller = [team.client.cluster.knownLeader, team.people.ben.metadata];
   const { tools } = (await request(...caller, 'tools/list')).json.result;
   for (const { name, inputSchema: { properties, required = [] }, annotations } of tools) {
@@ -59,9 +71,10 @@ async function observeMcp(facts, team) {
       if (types.includes('null')) facts.addValue(`MCP tool ${name}: ${argument} takes null`, true);
     }
   }
-  for (const [name, args] of Object.entries(TOOL_CALLS)) {
+  const source = release.read('frontends/mcp/tools.c');
+  for (const [name, args] of Object.entries(TOOL_CALLS).filter(([tool]) => source.includes(`"${tool}"`))) {
     const result = await until(`a complete result of ${name}`, async () => {
-      const content = await callTool(...caller, name, args);
+      const content = await callTool(...caller, name, typeof args === 'function' ? args(team) : args);
       return !content.isPartial && content;
     });
     facts.addValue(`MCP call ${name}`, steady(result));
@@ -118,6 +131,49 @@ async function runFormat10Steps(run, team) {
 }
 
 /**
+ * The subcommands that came with 0.2.0.
+ * @param {(line: string, options?: object) => Promise<any[]>} run
+ * @param {TeamWorkload} team
+ */
+async function runFormat11Steps(run, team) {
+  const { cluster } = team.client;
+  const succeed = async (line, options) => {
+    const output = await run(line, options);
+    assert.ok(output.length > 0, `raftogramctl ${line}`);
+    return output;
+  };
+  writeFileSync(join(cluster.dir, 'logo.png'), Buffer.from(PIXEL, 'base64'));
+  const relay = await Relay.start();
+  try {
+    Object.assign(team.settings, { mail: { url: relay.url, from: 'chat@example.com' }, backups: { dir: join(cluster.dir, 'backups') } });
+    await team.restart();
+    for (const line of ['mail test root@example.com', 'mail status', 'invite -email new@example.com -mail']) await succeed(line);
+  } finally {
+    await relay.stop();
+  }
+  for (const line of [
+    'create managed', 'channel add managed ben,cat', 'channel remove managed cat', 'channel members managed',
+    'channel policy managed posting=restricted posters=ben', 'channel policy managed', 'channel policy managed none',
+    'channel trash managed', 'channel trashed', 'channel restore managed', 'channel private managed -members ben -yes',
+    'invite -guest -channels team-public', 'user guest ivy', 'user list -filter guests', 'user unguest ivy',
+    'group set staff ben,cat -name Staff', 'group list', 'group delete staff', 'events -limit 1',
+    'organization name Firm', 'organization logo logo.png', 'organization show', 'organization remove-logo',
+    'notifications mail off', 'notifications hours Europe/Berlin mon-fri=9-17:30', 'notifications show', 'notifications always',
+    'app add shipper ship-it:WHAT:Ships -name Shipper -roles member', 'app set shipper undo', 'app list', 'app token shipper -ttl 1h',
+    'search attached -without draft -has-file', 'file verify -quick', 'backup now', 'backup own',
+  ]) await succeed(line);
+  const config = `-config ${cluster.nodes[0].configPath}`;
+  for (const line of ['list', 'verify', 'prune', 'fetch latest fetched.backup']) await succeed(`backup ${line} ${config}`, { name: `backup ${line} -config` });
+  await succeed('import backup fetched.backup -channel team-shared -rename team-shared=returned');
+
+  const password = `-password-file ${join(cluster.dir, 'password')}`;
+  const [{ secret }] = await succeed(`totp setup ${password}`, { name: 'totp setup' });
+  const [{ recoveryCodes }] = await succeed(`totp confirm ${totp(secret)}`, { name: 'totp confirm' });
+  for (const line of ['totp show', 'totp list', 'totp remove tess']) await succeed(line);
+  await succeed(`totp remove ${password} -code ${recoveryCodes[0]}`, { name: 'totp remove' });
+}
+
+/**
  * Runs the raftogramctl of `tools`. It is logged in as root, apart from the steps that say otherwise.
  * @param {TeamWorkload} team
  */
@@ -154,6 +210,7 @@ async function observeCtl(facts, tools, team) {
   await run(`hook add team-public out ${team.receiver.origin}/ctl -format slack`, { name: 'hook add with a URL' });
   await run('hook list team-public');
   await run(`hook remove ${hookId}`, { name: 'hook remove' });
+  if (team.client.release.format >= 11) await runFormat11Steps(run, team);
   if (team.client.release.format >= 10) await runFormat10Steps(run, team);
   await run('logout');
   await run('whoami', { name: 'whoami without a login' });
@@ -168,8 +225,12 @@ export async function observeTeam(t, facts, release, tools, build) {
   facts.addValue('team', steady({ ...await team.run(), ...await team.readContents(), ...await team.useCredentials() }));
   if (release.hasMcp) {
     const names = await observeMcp(facts, team);
-    if (build === release) assert.deepEqual(names.filter((name) => !(name in TOOL_CALLS)), [], 'tools without a call');
+    if (build === release) {
+      const isCalled = (name) => [...facts.keys()].some((fact) => fact.startsWith(`MCP call ${name}.`));
+      assert.deepEqual(names.filter((name) => !isCalled(name)), [], 'tools without a call');
+    }
   }
+  if (release.has('SetCommands')) await observeSlack(facts, team);
   observeMetrics(facts, (await exchange(client.cluster.knownLeader, '/metrics', { headers: client.cluster.metadata })).text);
   await observeCtl(facts, tools, team);
 }

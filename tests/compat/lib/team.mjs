@@ -16,14 +16,17 @@ import { writeApps } from './apps.mjs';
 import { readAttention, writeAttention, writePush } from './attention.mjs';
 import { start, stop } from './builds.mjs';
 import { writeMail } from './mail.mjs';
+import { beginTrashExpiry, endTrashExpiry, writeManagers } from './managers.mjs';
+import { awaitGuestEnd, readOrganization, writeOrganization } from './organization.mjs';
 import { readPeople, writeImport, writeLeaver } from './people.mjs';
+import { writeSecondFactor } from './second_factor.mjs';
 import { writeStorage } from './storage.mjs';
 
 const NEW_PASSWORD = 'another long password';
 const PUBLIC = 'team-public';
 const HOOKED = 'team-hooked';
 const PROXIED = { host: 'chat.example.com', 'x-forwarded-proto': 'https' };
-const PIXEL = 'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==';
+export const PIXEL = 'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==';
 const LARGE = createHash('shake256', { outputLength: 600000 }).digest(); // several chunks
 
 /** @typedef {import('./client.mjs').ReleaseClient} ReleaseClient */
@@ -64,6 +67,8 @@ export class TeamWorkload {
       webhooks: { allowed_hosts: [receiver.host] },
       ...release.has('RegisterPush') && { push: pushService.settings() },
       ...release.hasMcp && { mcp: { enabled: true } },
+      ...release.has('SetCommands') && { slack: { enabled: true } },
+      ...release.has('TrashChannel') && { defaults: { trash: '1s' } },
     };
     const oidc = { issuer: provider.url, client_id: 'chat', ...release.has('LinkIdentity') && { link_verified_email: true, token_lifetime: '1h' } };
     const fixed = `${cluster.extra}
@@ -97,6 +102,7 @@ auth:
   async run() {
     const { release } = this.client;
     await this.accounts();
+    if (release.has('TrashChannel')) await beginTrashExpiry(this);
     await this.signOn();
     await this.privateChannels();
     await this.attachments();
@@ -106,7 +112,12 @@ auth:
     if (release.has('JoinChannel')) await writeAttention(this);
     if (release.has('ImportUser')) await writeImport(this);
     if (release.has('EraseUser')) await writeLeaver(this);
+    if (release.has('SetGuest')) await writeOrganization(this, Buffer.from(PIXEL, 'base64'));
+    if (release.has('BeginTotp')) await writeSecondFactor(this);
+    if (release.has('TrashChannel')) await endTrashExpiry(this);
     if (release.has('MoveFiles')) await writeStorage(this);
+    if (release.has('SetGuest')) await awaitGuestEnd(this);
+    if (release.has('TrashChannel')) await writeManagers(this);
     if (release.has('SetEmail')) await writeMail(this);
     if (release.has('RenewSession')) await this.renewal();
     if (release.has('SetCommands')) await writeApps(this);
@@ -159,7 +170,7 @@ auth:
       await this.call('root', 'CreateBot', { userId, displayName: 'A bot', roles: ['member'] });
       await this.acquire(userId, 'root', 'CreateToken', { userId, name: 'kept' });
     }
-    // An admin event, which finalizes a new cluster. Bots' tokens would name their creator after it.
+    // An admin event, which finalizes a new cluster of 0.2.0. Bots' tokens would name their creator after it.
     await this.call('admin', 'CreateInvite', { userId: 'cat' });
     const { tokenId } = await this.acquire('revoked', 'amy', 'CreateToken', { name: 'revoked', ttlMs: 3600000 });
     await this.call('root', 'RevokeToken', { tokenId });
@@ -283,19 +294,24 @@ auth:
     const contents = { users: await client.call('ListUsers') };
     if (client.release.has('ImportUser')) contents.people = await readPeople(client);
     if (client.release.has('ListFileUsage')) contents.usage = await client.call('ListFileUsage');
-    if (client.release.has('ListCommands')) contents.commands = await client.call('ListCommands');
+    if (client.release.has('ListCommands')) contents.commands = await client.call('ListCommands', { withApps: true });
+    if (client.release.has('ListTrash')) contents.trash = await client.call('ListTrash');
+    if (client.release.has('SetGuest')) contents.organization = await readOrganization(client);
+    if (client.release.has('BeginTotp')) contents.secondFactor = await people.nobody.attempt('Login', { userId: 'tess', password: PASSWORD });
     for (const [userId, password] of Object.entries({ ben: NEW_PASSWORD, cat: PASSWORD })) {
       const reader = client.as(bearer((await people.nobody.call('Login', { userId, password })).token));
       for (const [name, channelId] of Object.entries(this.channels)) {
         const listed = await reader.call('ListChannels', { prefix: channelId });
         // Releases up to 85894dbe refuse to list the members of a public channel.
         const isPublic = listed.channels.some((channel) => channel.channelId === channelId && !channel.isPrivate && !channel.isDirect);
-        for (const method of isPublic ? ['ReadHistory'] : ['ReadHistory', 'ListChannelMembers']) {
+        for (const method of isPublic && client.release.format <= 10 ? ['ReadHistory'] : ['ReadHistory', 'ListChannelMembers']) {
           contents[`${method} ${name} by ${userId}`] = await reader.attempt(method, { channelId });
         }
         contents[`ListChannels ${name} by ${userId}`] = listed;
       }
       if (client.release.has('JoinChannel')) contents[`attention of ${userId}`] = await readAttention(reader);
+      if (client.release.has('ListThreads')) contents[`threads of ${userId}`] = await reader.call('ListThreads');
+      if (client.release.has('GetNotifications')) contents[`notifications of ${userId}`] = await reader.call('GetNotifications');
       const { rows } = await reader.call('ListUnread', { limit: 1000 });
       for (const [name, channelId] of Object.entries(this.channels)) contents[`unread ${name} by ${userId}`] = rows.find((row) => row.channelId === channelId) ?? null;
       const { hits } = await until('the search index', async () => {

@@ -216,6 +216,10 @@ async function startAfterWrongClock(client) {
   const channelId = 'future';
   for (const node of cluster.nodes) setClock(node, DAY_MS);
   await start(cluster);
+  // Only as the first command of format 11 does a join have the option is_indexed.
+  if (client.release.format >= 11) {
+    for (const method of ['CreateChannel', 'JoinChannel']) await client.call(method, { channelId: 'joined', readerId: 'ann' });
+  }
   for (const method of ['CreateChannel', 'SendMessage', 'DeleteChannel']) await client.call(method, { channelId });
   await stop(cluster);
   for (const node of cluster.nodes) delete node.env;
