@@ -16,7 +16,7 @@ struct recorded_log {
     const char *next;
     struct bytes lines; /* of the current entry */
     struct buf entry;
-    enum command_outcome outcome;
+    bool is_ok; /* its outcome is COMMAND_OK */
     uint64_t state_hash;
 };
 
@@ -52,7 +52,7 @@ static inline bool recorded_log_next(struct recorded_log *log)
     CHECK(end != NULL);
     /* A result begins with its format, its kind and its outcome. The configuration has none. */
     const char *result = at + strlen("\n< ");
-    log->outcome = *result != ' ' ? (enum command_outcome)hex_byte(result + 4) : COMMAND_OK;
+    log->is_ok = *result == ' ' || hex_byte(result + 4) == COMMAND_OK;
     log->state_hash = strtoull(end - 2 * sizeof(log->state_hash), NULL, 16);
     log->lines = (struct bytes){log->next, (size_t)(end + 1 - log->next)};
     log->next = end + 1;

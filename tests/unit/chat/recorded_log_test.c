@@ -199,7 +199,7 @@ static void note_covered(const char *path, enum pace pace)
     recorded_log_open(&log, path);
     while (recorded_log_next(&log)) {
         const struct bytes entry = buf_bytes(&log.entry);
-        if (command_decode(entry, &command) != 0 || log.outcome != COMMAND_OK) {
+        if (command_decode(entry, &command) != 0 || !log.is_ok) {
             continue;
         }
         const bool has_operations = operations[command.kind].of != NULL;
