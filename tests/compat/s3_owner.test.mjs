@@ -72,7 +72,9 @@ for (const release of RELEASES.filter((build) => build.has('OwnFiles'))) {
     assert.equal(await deletes(await startWith(release, abandoned), 0), false);
     await assertServes(chosen.nodes[0], files);
     assert.equal(await deletes(chosen, 1), true);
-    await run(abandoned, 'file', 'own');
+    // From 0.2.0 on, a node also reports the object that the chosen cluster has deleted.
+    const { code, stderr } = await execute(TODAY.ctl, ['file', 'own', '-addr', abandoned.nodes[0].grpc, '-timeout', '30s']);
+    assert.deepEqual([code, stderr.includes(`${files[1].fileId} is missing`)], release.has('VerifyFiles') ? [1, true] : [0, false], stderr);
     assert.equal(await deletes(chosen, 2), false);
   });
 
