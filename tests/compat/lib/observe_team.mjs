@@ -18,7 +18,7 @@ import { observeSlack } from './observe_slack.mjs';
 import { PIXEL, TeamWorkload } from './team.mjs';
 
 // Members that are random, or depend on the time or on a port: only their types are facts.
-const VOLATILE = /^(token|tokenId|code|url|path|secret|uri|recoveryCodes|slackApiUrl|hookId|fileId|grpcAddrs|ticket|publicKey|time|lastReplyTime|timestamp|\w+UnixMs)$/;
+const VOLATILE = /^(token|tokenId|code|url|path|secret|uri|recoveryCodes|slackApiUrl|hookId|fileId|grpcAddrs|ticket|publicKey|time|lastReplyTime|timestamp|unixMs|\w+UnixMs)$/;
 const RANDOM_ID = /^(pv)?[0-9a-z]{32}$/;
 
 function steady(value) {
@@ -43,7 +43,7 @@ const TOOL_CALLS = {
   read_versions: { channelId: THREADS, targetSequence: 5 },
   read_file: (team) => ({ fileId: team.files[1] }),
   list_unread: { joinedOnly: true, afterChannelId: 'team-', limit: 3 },
-  list_threads: { limit: 2 },
+  list_threads: {},
   list_pins: { channelId: THREADS },
   list_members: { channelId: RESTRICTED },
 };
@@ -85,6 +85,13 @@ async function observeMcp(facts, team) {
   return tools.map(({ name }) => name);
 }
 
+// A subcommand that fails prints nothing.
+const succeeding = (run) => async (line, options) => {
+  const output = await run(line, options);
+  assert.ok(output.length > 0, `raftogramctl ${line}`);
+  return output;
+};
+
 /**
  * The subcommands that came with command formats 9 and 10.
  * @param {(line: string, options?: object) => Promise<any[]>} run
@@ -92,7 +99,7 @@ async function observeMcp(facts, team) {
  */
 async function runFormat10Steps(run, team) {
   const { cluster } = team.client;
-  const succeed = async (line, options) => assert.ok((await run(line, options)).length > 0, `raftogramctl ${line}`);
+  const succeed = succeeding(run);
   for (const line of [
     'inbox -unread', 'inbox read', `pin add ${THREADS} 1`, `pin list ${THREADS}`, `pin remove ${THREADS} 1`,
     `send ${THREADS} reply -thread 1`, `history ${THREADS} -thread 1`, 'channels -joined -query threads',
@@ -137,11 +144,7 @@ async function runFormat10Steps(run, team) {
  */
 async function runFormat11Steps(run, team) {
   const { cluster } = team.client;
-  const succeed = async (line, options) => {
-    const output = await run(line, options);
-    assert.ok(output.length > 0, `raftogramctl ${line}`);
-    return output;
-  };
+  const succeed = succeeding(run);
   writeFileSync(join(cluster.dir, 'logo.png'), Buffer.from(PIXEL, 'base64'));
   const relay = await Relay.start();
   try {
@@ -165,7 +168,14 @@ async function runFormat11Steps(run, team) {
   const config = `-config ${cluster.nodes[0].configPath}`;
   for (const line of ['list', 'verify', 'prune', 'fetch latest fetched.backup']) await succeed(`backup ${line} ${config}`, { name: `backup ${line} -config` });
   await succeed('import backup fetched.backup -channel team-shared -rename team-shared=returned');
+}
 
+/**
+ * A setup ends root's other sessions, so these come last.
+ * @param {(line: string, options?: object) => Promise<any[]>} run
+ */
+async function runTotpSteps(run, cluster) {
+  const succeed = succeeding(run);
   const password = `-password-file ${join(cluster.dir, 'password')}`;
   const [{ secret }] = await succeed(`totp setup ${password}`, { name: 'totp setup' });
   const [{ recoveryCodes }] = await succeed(`totp confirm ${totp(secret)}`, { name: 'totp confirm' });
@@ -212,6 +222,7 @@ async function observeCtl(facts, tools, team) {
   await run(`hook remove ${hookId}`, { name: 'hook remove' });
   if (team.client.release.format >= 11) await runFormat11Steps(run, team);
   if (team.client.release.format >= 10) await runFormat10Steps(run, team);
+  if (team.client.release.has('BeginTotp')) await runTotpSteps(run, cluster);
   await run('logout');
   await run('whoami', { name: 'whoami without a login' });
   await run('init new-cluster a=localhost -in-place', { text: true });
@@ -222,6 +233,10 @@ export async function observeTeam(t, facts, release, tools, build) {
   const client = new ReleaseClient(release, await createCluster(t, build, { size: 1 }));
   const team = await TeamWorkload.configure(t, client);
   await start(client.cluster);
+  // Bots' tokens name their creator once format 10 is in use, and in a new cluster of today's build it is from the start.
+  if (release.has('ArchiveChannel')) {
+    for (const method of ['CreateChannel', 'ArchiveChannel']) await client.call(method, { channelId: 'unused', isArchived: true });
+  }
   facts.addValue('team', steady({ ...await team.run(), ...await team.readContents(), ...await team.useCredentials() }));
   if (release.hasMcp) {
     const names = await observeMcp(facts, team);

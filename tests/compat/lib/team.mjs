@@ -170,7 +170,6 @@ auth:
       await this.call('root', 'CreateBot', { userId, displayName: 'A bot', roles: ['member'] });
       await this.acquire(userId, 'root', 'CreateToken', { userId, name: 'kept' });
     }
-    // An admin event, which finalizes a new cluster of 0.2.0. Bots' tokens would name their creator after it.
     await this.call('admin', 'CreateInvite', { userId: 'cat' });
     const { tokenId } = await this.acquire('revoked', 'amy', 'CreateToken', { name: 'revoked', ttlMs: 3600000 });
     await this.call('root', 'RevokeToken', { tokenId });
