@@ -10,6 +10,7 @@
 #include "config/document.h"
 #include "config/environment.h"
 #include "config/examples.h"
+#include "config/listeners.h"
 #include "config/reader.h"
 #include "config/tables.h"
 #include "config/value.h"
@@ -41,9 +42,9 @@ static const struct config_key join_item = {
 };
 static const struct config_key cluster_keys[] = {
     TEXT(struct config_cluster, node_id, CONFIG_STRING, true, CONFIG_RESTART, CONFIG_OWN),
-    TEXT(struct config_cluster, raft_bind_addr, CONFIG_ADDRESS, true, CONFIG_RESTART, CONFIG_OWN),
-    TEXT(struct config_cluster, grpc_bind_addr, CONFIG_ADDRESS, true, CONFIG_RESTART, CONFIG_OWN),
-    TEXT(struct config_cluster, health_bind_addr, CONFIG_ADDRESS, true, CONFIG_RESTART, CONFIG_OWN),
+    LISTENER("raft_bind_addr", struct config_cluster, raft_bind_addr, true),
+    LISTENER("grpc_bind_addr", struct config_cluster, grpc_bind_addr, true),
+    LISTENER("health_bind_addr", struct config_cluster, health_bind_addr, true),
     PATH_AT("data_dir", struct config_cluster, data_dir, true, CONFIG_RESTART, CONFIG_OWN),
     {
         .name = "peers",
@@ -286,22 +287,8 @@ static const struct config_key http_keys[] = {
         .reload = CONFIG_RELOAD,
         .scope = CONFIG_ALL,
     },
-    {
-        .name = "probe_bind_addr",
-        .kind = CONFIG_ADDRESS,
-        .offset = offsetof(struct config, http_probe_bind_addr),
-        .text_size = SIZE_OF(struct config, http_probe_bind_addr),
-        .reload = CONFIG_RESTART,
-        .scope = CONFIG_OWN,
-    },
-    {
-        .name = "redirect_bind_addr",
-        .kind = CONFIG_ADDRESS,
-        .offset = offsetof(struct config, http_redirect_bind_addr),
-        .text_size = SIZE_OF(struct config, http_redirect_bind_addr),
-        .reload = CONFIG_RESTART,
-        .scope = CONFIG_OWN,
-    },
+    LISTENER("probe_bind_addr", struct config, http_probe_bind_addr, false),
+    LISTENER("redirect_bind_addr", struct config, http_redirect_bind_addr, false),
     {
         .name = "token_url",
         .kind = CONFIG_STRING,
@@ -354,14 +341,7 @@ static const struct config_key websocket_keys[] = {
 static const struct config_section websocket_section = SECTION_OF(websocket_keys);
 
 static const struct config_key irc_keys[] = {
-    {
-        .name = "bind_addr",
-        .kind = CONFIG_ADDRESS,
-        .offset = offsetof(struct config_irc, bind_addr),
-        .text_size = SIZE_OF(struct config_irc, bind_addr),
-        .reload = CONFIG_RESTART,
-        .scope = CONFIG_OWN,
-    },
+    LISTENER("bind_addr", struct config_irc, bind_addr, false),
     TEXT(struct config_irc, network_name, CONFIG_STRING, false, CONFIG_RESTART, CONFIG_FREE),
 };
 static const struct config_section irc_section = SECTION_OF(irc_keys);
@@ -481,13 +461,8 @@ static struct address address_of(const char *text)
     return address;
 }
 
-struct named_address {
-    char key[64];
-    const char *text;
-};
-
-static int fail_duplicate_address(struct config_reader *reader, const struct named_address *second,
-                                  const struct named_address *first)
+static int fail_duplicate_address(struct config_reader *reader, const struct config_address *second,
+                                  const struct config_address *first)
 {
     return config_reader_fail(
         reader, config_reader_line(reader, second->text), second->key,
@@ -497,7 +472,7 @@ static int fail_duplicate_address(struct config_reader *reader, const struct nam
 
 static int check_peer_addresses(struct config_reader *reader, const struct config_cluster *cluster)
 {
-    struct named_address all[3 * CLUSTER_VOTERS_MAX];
+    struct config_address all[3 * CLUSTER_VOTERS_MAX];
     size_t count = 0;
     for (size_t i = 0; i < cluster->peer_count; i++) {
         const struct config_peer *peer = &cluster->peers[i];
@@ -507,7 +482,7 @@ static int check_peer_addresses(struct config_reader *reader, const struct confi
             if (*texts[j] == '\0') {
                 continue;
             }
-            struct named_address *added = &all[count++];
+            struct config_address *added = &all[count++];
             snprintf(added->key, sizeof(added->key), "cluster.peers[%zu].%s", i, names[j]);
             added->text = texts[j];
         }
@@ -538,20 +513,11 @@ static bool addresses_collide(const struct address *a, const struct address *b)
 
 static int check_bind_addresses(struct config_reader *reader, const struct config *config)
 {
-    const struct config_cluster *cluster = &config->cluster;
-    const struct named_address all[] = {
-        {"cluster.raft_bind_addr", cluster->raft_bind_addr},
-        {"cluster.grpc_bind_addr", cluster->grpc_bind_addr},
-        {"cluster.health_bind_addr", cluster->health_bind_addr},
-        {"http.probe_bind_addr", config->http_probe_bind_addr},
-        {"http.redirect_bind_addr", config->http_redirect_bind_addr},
-        {"irc.bind_addr", config->irc.bind_addr},
-    };
-    for (size_t i = 0; i < ARRAY_SIZE(all); i++) {
+    struct config_listeners listeners;
+    config_list_listeners(config, &listeners);
+    const struct config_address *all = listeners.items;
+    for (size_t i = 0; i < listeners.count; i++) {
         for (size_t j = 0; j < i; j++) {
-            if (all[i].text[0] == '\0' || all[j].text[0] == '\0') {
-                continue;
-            }
             struct address a = address_of(all[i].text);
             struct address b = address_of(all[j].text);
             if (!addresses_collide(&a, &b)) {

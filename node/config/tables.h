@@ -29,6 +29,12 @@
         .offset = offsetof(type, field), .text_size = SIZE_OF(type, field), .min = (required), \
         .reload = (when), .scope = (where)                                                     \
     }
+#define LISTENER(key, type, field, required)                                                   \
+    {                                                                                          \
+        .name = (key), .kind = CONFIG_ADDRESS, .is_required = (required), .is_listener = true, \
+        .offset = offsetof(type, field), .text_size = SIZE_OF(type, field), .min = (required), \
+        .reload = CONFIG_RESTART, .scope = CONFIG_OWN                                          \
+    }
 #define NUMBER(key, type, field, value_kind, least, most, when, where)                        \
     {                                                                                         \
         .name = (key), .kind = (value_kind), .offset = offsetof(type, field), .min = (least), \
