@@ -96,7 +96,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} refused changed files"
-          description: Its log says which file is invalid. The old ones stay in use, but the node may not start again.
+          description: Its log says which file or address is invalid. The node keeps running, but may not start again.
 
       - alert: RaftogramRecovering
         expr: raftogram_recovering == 1

@@ -1,13 +1,15 @@
-/* -check-config: runs the first half of a reload, opens the data_dir on fs_dry_run(), and tries
- * the bucket. */
+/* Checks what a configuration names: runs the first half of a reload, opens the data_dir on
+ * fs_dry_run(), and tries the buckets or the addresses. */
 #include "daemon/check.h"
 
 #include "auth/audit.h"
 #include "auth/auth.h"
+#include "base/address.h"
 #include "base/checksum.h"
 #include "base/errors.h"
 #include "base/listen.h"
 #include "base/log.h"
+#include "config/listeners.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/guard.h"
 #include "provider/provider.h"
@@ -96,15 +98,14 @@ struct walk {
     size_t error_size;
 };
 
-/* A file that is gone meanwhile is no error: the node may be running. */
+/* A file that is gone meanwhile is no error: the node may be running. Nothing is opened, because
+ * closing a file of the store would release the locks that this process has on it. */
 static int check_writable(const char *path, const struct walk *walk)
 {
-    struct fs *fs = fs_dry_run();
-    struct fs_file *file;
-    int rc = fs->ops->open(fs, path, FS_OPEN_READ_WRITE, &file);
-    if (rc == 0) {
-        fs->ops->close(fs, file);
-    } else if (rc != ERR_NOT_FOUND) {
+    if (faccessat(AT_FDCWD, path, R_OK | W_OK, AT_EACCESS) != 0 && errno != ENOENT) {
+        const int rc = errno == EROFS                      ? ERR_READ_ONLY
+                       : errno == EACCES || errno == EPERM ? ERR_ACCESS
+                                                           : ERR_IO;
         snprintf(walk->error, walk->error_size,
                  "%s: cannot be opened: %s; make it readable and writable for this user", path,
                  error_text(rc));
@@ -192,7 +193,23 @@ static int check_secrets(const struct config_s3 *bucket, char *error, size_t err
     return rc;
 }
 
-int daemon_check_files(const struct config *config, char *error, size_t error_size)
+/* The files that only a start reads, apart from certificates. */
+static int check_start_files(const struct config *config, char *error, size_t error_size)
+{
+    int rc = 0;
+    if (config->audit_file[0] != '\0') {
+        rc = check_audit_file(config->audit_file, error, error_size);
+    }
+    if (rc == 0) {
+        rc = check_data_dir(&config->cluster, error, error_size);
+    }
+    if (rc == 0) {
+        rc = check_secrets(&config->files.s3, error, error_size);
+    }
+    return rc == 0 ? check_secrets(&config->backups.s3, error, error_size) : rc;
+}
+
+int daemon_check_config(const struct config *config, char *error, size_t error_size)
 {
     int rc = check_certificates(config, error, error_size);
     if (rc == 0) {
@@ -213,52 +230,59 @@ int daemon_check_files(const struct config *config, char *error, size_t error_si
         rc = daemon_read_mail(config, &mail, error, error_size);
         mail_relay_release(mail.relay);
     }
-    if (rc == 0 && config->audit_file[0] != '\0') {
-        rc = check_audit_file(config->audit_file, error, error_size);
+    if (rc == 0) {
+        rc = check_start_files(config, error, error_size);
     }
     if (rc == 0) {
-        rc = check_data_dir(&config->cluster, error, error_size);
+        rc = check_bucket(config, "files.s3", &config->files.s3, error, error_size);
     }
-    if (rc == 0) {
-        rc = check_secrets(&config->files.s3, error, error_size);
-    }
-    return rc == 0 ? check_secrets(&config->backups.s3, error, error_size) : rc;
-}
-
-int daemon_check_buckets(const struct config *config, char *error, size_t error_size)
-{
-    const int rc = check_bucket(config, "files.s3", &config->files.s3, error, error_size);
     return rc == 0 ? check_bucket(config, "backups.s3", &config->backups.s3, error, error_size)
                    : rc;
 }
 
-int daemon_check_addresses(const struct config *config, const char *keys, char *error,
-                           size_t error_size)
+/* ---- the next start of a running node ---- */
+
+static uint16_t port_of(const char *text)
 {
-    const struct {
-        const char *key;
-        const char *address;
-    } all[] = {
-        {"cluster.raft_bind_addr", config->cluster.raft_bind_addr},
-        {"cluster.grpc_bind_addr", config->cluster.grpc_bind_addr},
-        {"cluster.health_bind_addr", config->cluster.health_bind_addr},
-        {"http.probe_bind_addr", config->http_probe_bind_addr},
-        {"http.redirect_bind_addr", config->http_redirect_bind_addr},
-        {"irc.bind_addr", config->irc.bind_addr},
-    };
-    for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
-        if (all[i].address[0] == '\0' || strstr(keys, all[i].key) == NULL) {
-            continue;
+    struct address address;
+    return address_split(text, &address, NULL) == 0 ? address.port : 0;
+}
+
+/* A port that is in use passes if this node holds it, since the restart releases it. */
+static int check_listener(const struct config_address *address, const struct config_listeners *held,
+                          char *error, size_t error_size)
+{
+    bool is_port_held = false;
+    for (size_t i = 0; i < held->count; i++) {
+        if (strcmp(held->items[i].text, address->text) == 0) {
+            return 0;
         }
-        struct listen_sockets sockets;
-        struct listen_fault fault = {0};
-        const int rc = listen_sockets_open(all[i].address, 1, &sockets, &fault);
-        if (rc == 0) {
-            listen_sockets_close(&sockets);
-        } else if (rc != ERR_BUSY) {
-            listen_explain(&fault, all[i].address, "connections", all[i].key, error, error_size);
-            return rc;
-        }
+        is_port_held |= port_of(held->items[i].text) == port_of(address->text);
     }
-    return 0;
+    struct listen_sockets sockets = {0};
+    struct listen_fault fault = {0};
+    const int rc = listen_sockets_open(address->text, 1, &sockets, &fault);
+    listen_sockets_close(&sockets);
+    if (rc == 0 || (rc == ERR_BUSY && is_port_held)) {
+        return 0;
+    }
+    listen_explain(&fault, address->text, "connections", address->key, error, error_size);
+    return rc;
+}
+
+int daemon_check_next_start(const struct config *running, const struct config *next, char *error,
+                            size_t error_size)
+{
+    struct config_listeners held;
+    struct config_listeners wanted;
+    config_list_listeners(running, &held);
+    config_list_listeners(next, &wanted);
+    int rc = check_certificates(next, error, error_size);
+    if (rc == 0) {
+        rc = check_start_files(next, error, error_size);
+    }
+    for (size_t i = 0; rc == 0 && i < wanted.count; i++) {
+        rc = check_listener(&wanted.items[i], &held, error, error_size);
+    }
+    return rc;
 }

@@ -1,4 +1,4 @@
-/* For -check-config and -reload: checks what the configuration names. */
+/* For -check-config and reloads: checks what the configuration names. */
 #ifndef RAFTOGRAM_DAEMON_CHECK_H
 #define RAFTOGRAM_DAEMON_CHECK_H
 
@@ -8,13 +8,11 @@
 
 /* Fails where a start or a reload would, in the same order, with one line in `error`. Creates,
  * changes and locks nothing, so the node may be running. Does not read the log or the store.
- * Touches no destination of backups, and no network. */
-int daemon_check_files(const struct config *config, char *error, size_t error_size);
-/* Writes, reads and deletes an object in each bucket, which a start does not. */
-int daemon_check_buckets(const struct config *config, char *error, size_t error_size);
-/* Tries to listen on the addresses whose keys occur in `keys`. One that is in use passes, since
- * the running node may hold its port. */
-int daemon_check_addresses(const struct config *config, const char *keys, char *error,
-                           size_t error_size);
+ * Last, it writes, reads and deletes an object in each bucket, which a start does not. */
+int daemon_check_config(const struct config *config, char *error, size_t error_size);
+/* Within a node that was started with `running` and has reloaded `next`: checks the files and
+ * addresses that only a restart would use. Touches no bucket, and no destination of backups. */
+int daemon_check_next_start(const struct config *running, const struct config *next, char *error,
+                            size_t error_size);
 
 #endif

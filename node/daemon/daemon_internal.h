@@ -88,7 +88,7 @@ struct daemon_reload {
     uint64_t stamp;        /* of the files when they were read last; set before the thread starts */
     atomic_uint_fast64_t done; /* any thread */
     atomic_uint_fast64_t failed;
-    atomic_bool is_rejected; /* any thread: the last reload was */
+    atomic_bool is_rejected; /* any thread: by the last reload, or by the next start */
     pthread_mutex_t lock;    /* guards `requests` */
     struct daemon_reload_requests requests;
     struct metric_source metrics;

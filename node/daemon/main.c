@@ -412,10 +412,7 @@ static int check(const struct config *config, const char *path, char *error, siz
 {
     daemon_let_signals_go();
     log_set_level(LOG_LEVEL_WARN);
-    int rc = daemon_check_files(config, error, error_size);
-    if (rc == 0) {
-        rc = daemon_check_buckets(config, error, error_size);
-    }
+    int rc = daemon_check_config(config, error, error_size);
     if (rc == 0) {
         printf("%s: ok\n", path != NULL ? path : CONFIG_PATH_DEFAULT);
     }
@@ -431,33 +428,17 @@ static void give_up_reload(int signal)
     _exit(EXIT_FAILED);
 }
 
-/* The node reads only what it can apply. The rest is checked here, by the program and in the
- * environment that the next start would have. Returns the exit code. */
-static int reload(const struct arguments *arguments)
+/* Returns the exit code. */
+static int reload(pid_t node)
 {
-    static char text[CONFIG_ERROR_BYTES_MAX];
-    static char error[CONFIG_ERROR_BYTES_MAX];
+    static char text[RELOAD_RESULT_BYTES_MAX];
     daemon_let_signals_go();
     (void)sigaction(SIGALRM, &(struct sigaction){.sa_handler = give_up_reload}, NULL);
     alarm(RELOAD_TIMEOUT_S);
-    log_set_level(LOG_LEVEL_ERROR); /* the node logs the same warnings */
-    if (reload_request_send(arguments->reload_pid, text, sizeof(text)) != 0) {
+    if (reload_request_send(node, text, sizeof(text)) != 0) {
         return fail(EXIT_FAILED, text);
     }
-    struct config *config = NULL;
-    int rc = config_load(arguments->config_path, &config, error, sizeof(error));
-    if (rc == 0) {
-        rc = daemon_check_files(config, error, sizeof(error));
-    }
-    if (rc == 0) {
-        rc = daemon_check_addresses(config, text, error, sizeof(error));
-    }
-    config_destroy(config);
-    if (rc != 0) {
-        fprintf(stderr, "raftogram: reloaded, but fix this before the next start: %s\n", error);
-        return EXIT_FAILED;
-    }
-    printf("reloaded%s%s\n", text[0] != '\0' ? "; these keys need a restart: " : "", text);
+    puts(text);
     return 0;
 }
 
@@ -507,7 +488,7 @@ int main(int argc, char **argv)
                  LOG_STR("ignored", arguments.ignored_config_path));
     }
     if (arguments.reload_pid != 0) {
-        return reload(&arguments);
+        return reload(arguments.reload_pid);
     }
     struct config *config = NULL;
     static char error[CONFIG_ERROR_BYTES_MAX];

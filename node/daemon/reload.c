@@ -3,13 +3,14 @@
  * since a file may be on a disk that hangs. Open connections go on with what they began with.
  *
  * The row of each key says whether it changes in a running node (config/reader.h). Other changes
- * are reported, and take effect at the next start. */
+ * are checked and reported, and take effect at the next start. */
 #include "auth/auth.h"
 #include "base/checksum.h"
 #include "base/clock.h"
 #include "base/errors.h"
 #include "base/log.h"
 #include "base/thread.h"
+#include "daemon/check.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/digests.h"
 #include "daemon/guard.h"
@@ -27,6 +28,7 @@
 #define SETTLE_NS (2 * NS_PER_S)
 #define SETTLE_LOOKS_MAX 15
 #define END_GRACE_S 1
+#define NOT_RELOADED "not reloaded, and the node keeps its settings: "
 
 /* ---- changes ---- */
 
@@ -96,7 +98,7 @@ static const struct metric rows[] = {
     METRIC_ROW(METRIC_COUNTER, reload_figures, file_reloads_failed, "file_reloads_failed_total",
                "Reloads that were refused because of a faulty file."),
     METRIC_ROW(METRIC_FLAG, reload_figures, is_rejected, "file_reload_rejected",
-               "1 while the files on disk are rejected, and the node uses earlier ones."),
+               "1 while a reload rejects the files on disk, or the next start would."),
 };
 
 static void read_figures(void *context, void *out)
@@ -285,8 +287,8 @@ static int reload(struct daemon *daemon, bool is_asked, char *text, size_t text_
         snprintf(text, text_size, "it is stopping");
         return ERR_CLOSED;
     }
-    atomic_store(&daemon->reload.is_rejected, rc != 0);
     if (rc != 0) {
+        atomic_store(&daemon->reload.is_rejected, true);
         discard(&candidate);
         atomic_fetch_add(&daemon->reload.failed, 1);
         daemon_audit_reload(daemon, "FAILED");
@@ -304,6 +306,34 @@ static int reload(struct daemon *daemon, bool is_asked, char *text, size_t text_
     return 0;
 }
 
+/* After a reload that took effect. */
+static bool would_start(struct daemon *daemon, char *error, size_t error_size)
+{
+    const int rc =
+        daemon_check_next_start(daemon->config, daemon->reload.config, error, error_size);
+    atomic_store(&daemon->reload.is_rejected, rc != 0);
+    return rc == 0;
+}
+
+/* `text` is that of reload(). `line` gets the result for the operator. */
+static bool conclude(struct daemon *daemon, int rc, const char *text, char *line, size_t line_size)
+{
+    char error[CONFIG_ERROR_BYTES_MAX];
+    if (rc != 0) {
+        snprintf(line, line_size, NOT_RELOADED "%s", text);
+        return false;
+    }
+    if (!would_start(daemon, error, sizeof(error))) {
+        log_error("daemon", "files were reloaded, but fix this before the next start",
+                  LOG_STR("reason", error), LOG_STR("event", "start_check_failed"));
+        snprintf(line, line_size, "reloaded, but fix this before the next start: %s", error);
+        return false;
+    }
+    snprintf(line, line_size, "reloaded%s%s",
+             text[0] != '\0' ? "; these keys need a restart: " : "", text);
+    return true;
+}
+
 /* A request that arrives meanwhile waits for the next reload: this one may have missed its edit. */
 static int reload_and_respond(struct daemon *daemon, bool is_asked)
 {
@@ -317,8 +347,10 @@ static int reload_and_respond(struct daemon *daemon, bool is_asked)
     }
     char text[CONFIG_ERROR_BYTES_MAX];
     const int rc = reload(daemon, is_asked, text, sizeof(text));
+    char line[RELOAD_RESULT_BYTES_MAX];
+    const bool is_success = conclude(daemon, rc, text, line, sizeof(line));
     for (size_t i = 0; i < requests.count; i++) {
-        reload_request_respond(requests.connections[i], rc == 0, text);
+        reload_request_respond(requests.connections[i], is_success, line);
     }
     return rc;
 }
@@ -353,9 +385,10 @@ static void *run_reloads(void *context)
     struct daemon *daemon = context;
     struct daemon_reload *state = &daemon->reload;
     bool is_auth_changed = false;
-    bool is_early = false; /* a certificate was not valid yet: try it again */
+    int rc = 0; /* of the last reload */
     while (!atomic_load(&state->is_ending)) {
         sleep_at_bell(state, LOOK_INTERVAL_NS);
+        const bool is_early = rc == ERR_BUSY; /* a certificate was not valid yet: try it again */
         bool has_changed = is_early || daemon_stamp_files(daemon) != state->stamp ||
                            (auth_has_changed(daemon->auth) && !is_auth_changed);
         if (has_changed && !atomic_load(&state->is_asked) && !atomic_load(&state->is_ending)) {
@@ -364,8 +397,12 @@ static void *run_reloads(void *context)
         bool is_asked = atomic_exchange(&state->is_asked, false);
         if (!atomic_load(&state->is_ending) && (is_asked || has_changed)) {
             state->stamp = daemon_stamp_files(daemon);
-            is_early = reload_and_respond(daemon, is_asked) == ERR_BUSY;
+            rc = reload_and_respond(daemon, is_asked);
             is_auth_changed = auth_has_changed(daemon->auth); /* it was not read: reported once */
+        } else if (rc == 0 && atomic_load(&state->is_rejected) && !atomic_load(&state->is_ending)) {
+            /* The cause may be gone without a change of a watched file. */
+            char error[CONFIG_ERROR_BYTES_MAX];
+            (void)would_start(daemon, error, sizeof(error));
         }
     }
     return NULL;
@@ -409,6 +446,7 @@ void daemon_reload_and_respond(struct daemon *daemon, const struct signalfd_sigi
     pthread_mutex_unlock(&state->lock);
     if (is_full) {
         reload_request_respond(connection, false,
+                               NOT_RELOADED
                                "too many reloads are waiting; check the disks of its files");
     }
     daemon_reload_soon(daemon);

@@ -1,8 +1,8 @@
 /* Both ends of a request to reload. */
 #include "daemon/reload_request.h"
 
+#include "base/clock.h"
 #include "base/errors.h"
-#include "config/config.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -14,13 +14,20 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* Unlike SIGHUP, it is never merged with one that is pending. Earlier releases ignore it. */
-#define REQUEST_SIGNAL SIGRTMIN
 #define NAME_DIGITS 5 /* hexadecimal, after a NUL: see "Autobind feature" in unix(7) */
-#define ACCEPT_TIMEOUT_MS 10000
+#define ACCEPT_TIMEOUT_NS (10 * NS_PER_S)
+#define REPEAT_MS 250
 /* The first byte of the response, whose other bytes are text. */
-#define APPLIED '+'
-#define REJECTED '-'
+#define SUCCESS '+'
+#define FAILURE '-'
+
+static bool is_peer(int connection, pid_t process)
+{
+    struct ucred peer;
+    socklen_t size = sizeof(peer);
+    return getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 &&
+           peer.pid == process;
+}
 
 /* ---- the client ---- */
 
@@ -30,66 +37,66 @@ static int fail(pid_t node, const char *reason, char *text, size_t text_size)
     return ERR_IO;
 }
 
-/* Returns false with errno. */
-static bool announce(int listener, pid_t node)
+/* Returns the name, or -1 with errno. */
+static int start_listening(int listener)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     socklen_t size = sizeof(address);
     if (bind(listener, (struct sockaddr *)&address, sizeof(address.sun_family)) != 0 ||
         listen(listener, SOMAXCONN) != 0 ||
         getsockname(listener, (struct sockaddr *)&address, &size) != 0) {
-        return false;
+        return -1;
     }
-    const union sigval name = {.sival_int = (int)strtol(address.sun_path + 1, NULL, 16)};
-    return sigqueue(node, REQUEST_SIGNAL, name) == 0;
+    return (int)strtol(address.sun_path + 1, NULL, 16);
 }
 
-/* Any local process can connect, but only the node's result counts. Returns -1 at the timeout. */
-static int accept_node(int listener, pid_t node)
+/* The signal is repeated, because it merges with another client's that is pending. Any local
+ * process can connect, but only the node's result counts. Returns the connection, or -1 with errno.
+ */
+static int call_node(int listener, pid_t node)
 {
-    while (poll(&(struct pollfd){.fd = listener, .events = POLLIN}, 1, ACCEPT_TIMEOUT_MS) > 0) {
-        struct ucred peer;
-        socklen_t size = sizeof(peer);
+    const union sigval name = {.sival_int = start_listening(listener)};
+    const uint64_t end_ns = clock_monotonic_ns(clock_system()) + ACCEPT_TIMEOUT_NS;
+    while (name.sival_int >= 0 && sigqueue(node, RELOAD_REQUEST_SIGNAL, name) == 0) {
+        (void)poll(&(struct pollfd){.fd = listener, .events = POLLIN}, 1, REPEAT_MS);
         const int connection = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
-        if (connection < 0) {
-            break;
-        }
-        if (getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 &&
-            peer.pid == node) {
+        if (connection >= 0 && is_peer(connection, node)) {
             return connection;
         }
-        close(connection);
+        if (connection >= 0) {
+            close(connection);
+        }
+        if (clock_monotonic_ns(clock_system()) >= end_ns) {
+            errno = ETIMEDOUT;
+            break;
+        }
     }
     return -1;
 }
 
 static int receive(int connection, pid_t node, char *text, size_t text_size)
 {
-    char response[CONFIG_ERROR_BYTES_MAX];
+    char response[RELOAD_RESULT_BYTES_MAX];
     const ssize_t size = recv(connection, response, sizeof(response), 0);
     if (size <= 0) {
         return fail(node, "the node has stopped before it reloaded", text, text_size);
     }
-    const bool is_applied = response[0] == APPLIED;
-    snprintf(text, text_size, "%s%.*s",
-             is_applied ? "" : "not reloaded, and the node keeps its settings: ", (int)size - 1,
-             response + 1);
-    return is_applied ? 0 : ERR_INVALID;
+    snprintf(text, text_size, "%.*s", (int)size - 1, response + 1);
+    return response[0] == SUCCESS ? 0 : ERR_INVALID;
 }
 
 int reload_request_send(pid_t node, char *text, size_t text_size)
 {
-    const int listener = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
+    const int listener = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (listener < 0) {
         return fail(node, strerror(errno), text, text_size);
     }
-    if (!announce(listener, node)) {
-        const int rc = fail(node, strerror(errno), text, text_size);
-        close(listener);
-        return rc;
-    }
-    const int connection = accept_node(listener, node);
+    const int connection = call_node(listener, node);
+    const int number = errno;
     close(listener);
+    if (connection < 0 && number != ETIMEDOUT) {
+        return fail(node, strerror(number), text, text_size);
+    }
     if (connection < 0) {
         /* Between an upgrade and the restart, this is all that the node understands. */
         (void)kill(node, SIGHUP);
@@ -107,7 +114,7 @@ int reload_request_send(pid_t node, char *text, size_t text_size)
 
 bool reload_request_is_signal(const struct signalfd_siginfo *signal)
 {
-    return (int)signal->ssi_signo == REQUEST_SIGNAL && signal->ssi_code == SI_QUEUE;
+    return (int)signal->ssi_signo == RELOAD_REQUEST_SIGNAL && signal->ssi_code == SI_QUEUE;
 }
 
 int reload_request_accept(const struct signalfd_siginfo *signal)
@@ -117,17 +124,19 @@ int reload_request_accept(const struct signalfd_siginfo *signal)
     snprintf(address.sun_path + 1, sizeof(address.sun_path) - 1, "%0*x", NAME_DIGITS,
              (unsigned)signal->ssi_int);
     const int connection = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (connection >= 0 && connect(connection, (struct sockaddr *)&address, size) != 0) {
+    /* If the client has given up, any user may have taken its name. Errors can quote the files. */
+    if (connection >= 0 && (connect(connection, (struct sockaddr *)&address, size) != 0 ||
+                            !is_peer(connection, (pid_t)signal->ssi_pid))) {
         close(connection);
         return -1;
     }
     return connection;
 }
 
-void reload_request_respond(int connection, bool is_applied, const char *text)
+void reload_request_respond(int connection, bool is_success, const char *text)
 {
-    char response[CONFIG_ERROR_BYTES_MAX];
-    snprintf(response, sizeof(response), "%c%s", is_applied ? APPLIED : REJECTED, text);
+    char response[RELOAD_RESULT_BYTES_MAX];
+    snprintf(response, sizeof(response), "%c%s", is_success ? SUCCESS : FAILURE, text);
     /* A client that gets nothing reports a failure. */
     (void)send(connection, response, strlen(response), MSG_NOSIGNAL);
     close(connection);

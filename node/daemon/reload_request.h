@@ -6,15 +6,22 @@
 #ifndef RAFTOGRAM_DAEMON_RELOAD_REQUEST_H
 #define RAFTOGRAM_DAEMON_RELOAD_REQUEST_H
 
+#include "config/config.h"
+
+#include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <sys/signalfd.h>
 #include <sys/types.h>
 
+/* A process ignores it by default, so it harms no earlier release. */
+#define RELOAD_REQUEST_SIGNAL SIGURG
 #define RELOAD_REQUESTS_MAX 16 /* that wait for the next reload */
+#define RELOAD_RESULT_BYTES_MAX (CONFIG_ERROR_BYTES_MAX + 128)
 
-/* Blocks until the node has reloaded. `text` gets the keys that wait for a restart, or the error.
- * Errors: ERR_INVALID (the node has rejected a file), ERR_IO (there is no result). */
+/* Blocks until the node has reloaded. `text` gets a line for the operator, also on error.
+ * Errors: ERR_INVALID (the node has rejected a file, or would not start again), ERR_IO (there is no
+ * result). */
 int reload_request_send(pid_t node, char *text, size_t text_size);
 
 /* True if the signal is such a request. */
@@ -22,6 +29,6 @@ bool reload_request_is_signal(const struct signalfd_siginfo *signal);
 /* Returns the connection to the signal's client, or -1 if that is gone. Never blocks. */
 int reload_request_accept(const struct signalfd_siginfo *signal);
 /* Sends what reload_request_send() returns, and closes the connection. Never blocks. */
-void reload_request_respond(int connection, bool is_applied, const char *text);
+void reload_request_respond(int connection, bool is_success, const char *text);
 
 #endif

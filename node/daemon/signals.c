@@ -23,6 +23,7 @@ static void fill_set(sigset_t *set)
     sigemptyset(set);
     sigaddset(set, SIGTERM);
     sigaddset(set, SIGINT);
+    sigaddset(set, RELOAD_REQUEST_SIGNAL);
     for (size_t i = 0; i < sizeof(ignored_signals) / sizeof(ignored_signals[0]); i++) {
         sigaddset(set, ignored_signals[i]);
     }

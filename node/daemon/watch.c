@@ -62,7 +62,7 @@ static void tell_status(struct daemon *daemon)
     }
     if (atomic_load(&daemon->reload.is_rejected)) {
         const size_t size = strlen(text);
-        snprintf(text + size, sizeof(text) - size, "; its last reload was rejected: see the log");
+        snprintf(text + size, sizeof(text) - size, "; its configuration is rejected: see the log");
     }
     if (strcmp(text, daemon->watch.status) != 0) {
         strcpy(daemon->watch.status, text);

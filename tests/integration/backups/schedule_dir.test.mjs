@@ -177,7 +177,7 @@ test('a folder that hangs shows in status and the log, and delays no chat, Compa
   await say(cluster, 'still works');
   await compact(cluster.client(node));
   assert.equal((await node.process.event('backup_destination_hangs')).destination, node.backups);
-  assert.equal((await runDaemon(['-config', node.configPath, '-reload', `${node.process.child.pid}`])).code, 0);
+  assert.equal((await runDaemon(['-reload', `${node.process.child.pid}`])).code, 0);
   assert.equal((await cluster.stopNode(0)).code, 0);
   await start(cluster);
   await say(cluster, 'after the start');

@@ -1,9 +1,12 @@
 // A start or a reload that waits says so, and claims no success.
 // Long: it waits for timeouts, and needs strace.
 import assert from 'node:assert/strict';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
+import { promisify } from 'node:util';
 import { Cluster, runDaemon, until } from '../lib/cluster.mjs';
 import { hang } from '../lib/hang.mjs';
 import { needs, runs } from '../lib/needs.mjs';
@@ -42,10 +45,38 @@ describe('files that hang', { concurrency: true }, () => {
     assert.deepEqual(calls.split('\n').filter((line) => line.includes(dir)), []);
   });
 
+  test('a process that knows only SIGHUP, as earlier releases do, survives a reload and gets SIGHUP', async (t) => {
+    const old = spawn('sh', ['-c', 'trap "echo reloaded" HUP; echo ready; read line; read line']);
+    t.after(() => old.kill('SIGKILL'));
+    let output = '';
+    old.stdout.on('data', (data) => { output += data; });
+    await once(old.stdout, 'data');
+    const { code, stderr } = await runDaemon(['-reload', `${old.pid}`]);
+    assert.deepEqual([code, /sent SIGHUP.*0\.2\.0/.test(stderr), old.signalCode], [1, true, null], stderr);
+    await until('the signal', () => output.includes('reloaded'));
+  });
+
+  test('only the process that has asked for a reload gets the result', needs(runs('python3', '-c', 'import ctypes'), 'no Python'), async (t) => {
+    const [, node] = await start(t);
+    const script = `
+import ctypes, os, signal, socket
+listener = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+listener.bind('')
+listener.listen()
+listener.settimeout(60)
+ask = lambda: ctypes.CDLL(None).sigqueue(${node.process.child.pid}, signal.SIGURG, ctypes.c_void_p(int(listener.getsockname()[1:], 16)))
+if os.fork() == 0:
+    os._exit(ask())
+print(listener.accept()[0].recv(100))
+ask()
+print(listener.accept()[0].recv(100))`;
+    assert.equal((await promisify(execFile)('python3', ['-c', script])).stdout, "b''\nb'+reloaded'\n");
+  });
+
   test('a reload of a node that does not respond fails, and falls back to SIGHUP', async (t) => {
     const [, node] = await start(t);
     await node.process.pause();
-    const { code, stderr } = await runDaemon(['-config', node.configPath, '-reload', `${node.process.child.pid}`]);
+    const { code, stderr } = await runDaemon(['-reload', `${node.process.child.pid}`]);
     assert.deepEqual([code, /no response/.test(stderr)], [1, true], stderr);
     node.process.resume();
     await node.process.event('reloaded');

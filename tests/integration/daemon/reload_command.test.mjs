@@ -1,6 +1,8 @@
 // The unit's ExecReload reports what the node has done, and fails if the node would not start again.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, afterEach, before, test } from 'node:test';
 import { Cluster, ROOT, freePorts, runDaemon, until } from '../lib/cluster.mjs';
@@ -13,8 +15,8 @@ let node;
 let manager;
 let credentials;
 
-const reload = () => runDaemon(COMMAND.split(' ').map((word) =>
-  ({ '/etc/raftogram/raftogram.yaml': node.configPath, $MAINPID: `${node.process.child.pid}` })[word] ?? word));
+// The node's -config is not the unit's, as with a drop-in.
+const reload = () => runDaemon(COMMAND.replace('$MAINPID', node.process.child.pid).split(' '));
 const configure = (extra) => writeFileSync(node.configPath, cluster.config(node) + extra);
 const isRejected = () => metric(node, 'raftogram_file_reload_rejected');
 
@@ -78,6 +80,36 @@ test('what only the next start would reject fails the reload', async () => {
     assert.match(stderr, /before the next start/);
     assert.match(stderr, cause);
   }
+});
+
+test('after SIGHUP, the log and the metrics show what the next start would reject', async () => {
+  configure('audit: {file: /absent/audit.log}\n');
+  node.process.child.kill('SIGHUP');
+  await until('the metric', async () => await isRejected() === 1);
+  await until('the log', () => /absent\/audit\.log.*start_check_failed/.test(node.process.stderr));
+});
+
+test('a new port that another program holds fails the reload', async () => {
+  const [port] = await freePorts(1);
+  const other = createServer().listen(port, '127.0.0.1');
+  await once(other, 'listening');
+  configure(`irc: {bind_addr: "127.0.0.1:${port}"}\n`);
+  const { code, stderr } = await reload();
+  await once(other.close(), 'close');
+  assert.deepEqual([code, /in use by another process.*irc\.bind_addr/.test(stderr)], [1, true], stderr);
+  assert.equal((await reload()).code, 0);
+});
+
+// A process loses its POSIX locks on a file when it closes any descriptor of that file.
+test('the check of the data_dir leaves the store locked', async () => {
+  const locks = () => readFileSync('/proc/locks', 'utf8').match(new RegExp(`POSIX +ADVISORY +\\w+ +${node.process.child.pid} .*`, 'g'))?.sort();
+  await cluster.stopNode(0);
+  cluster.startNode(0);
+  await cluster.ready(node);
+  const held = locks();
+  assert.ok(held.length > 0);
+  assert.equal((await reload()).code, 0);
+  assert.deepEqual(held.filter((lock) => !locks()?.includes(lock)), []);
 });
 
 test('credentials for backups that others can read fail the reload', async () => {
