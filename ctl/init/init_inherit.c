@@ -63,6 +63,7 @@ struct old_node {
     size_t set_count;
     bool has_backup_bucket;
     bool has_acme;
+    bool is_incomplete;
 };
 
 static void take_config(const struct init_inherit *inherit, const struct config *config,
@@ -105,6 +106,11 @@ static int read_old_node(const struct init_inherit *inherit, const struct init_n
     if (rc != 0) {
         complain("%s (new nodes take their settings from this file)", error);
         return EXIT_REFUSED;
+    }
+    out->is_incomplete = error[0] != '\0';
+    if (out->is_incomplete) {
+        complain("%s (unless environment variables supply this, which new nodes then need too)",
+                 error);
     }
     out->node = node;
     out->changed = status.st_mtim;
@@ -161,6 +167,7 @@ static void choose_source(struct init_inherit *inherit, struct old_node *olds, s
     inherit->source = best->node;
     inherit->has_backup_bucket = best->has_backup_bucket;
     inherit->has_acme = best->has_acme;
+    inherit->is_incomplete = best->is_incomplete;
     inherit->text = best->text;
     best->text = (struct buf){0};
 }
@@ -323,12 +330,13 @@ static int check_result(const struct heir *heir, struct bytes text)
 {
     char error[CONFIG_ERROR_BYTES_MAX];
     struct config *config = NULL;
-    if (config_parse_elsewhere(INIT_CONFIG_FILE, text, &config, error, sizeof(error)) != 0) {
+    const int rc = config_parse_elsewhere(INIT_CONFIG_FILE, text, &config, error, sizeof(error));
+    config_destroy(config);
+    if (rc != 0 || (error[0] != '\0' && !heir->inherit->is_incomplete)) {
         complain("the settings of %s do not work for %s, whose file would have this error: %s",
                  heir->inherit->source->name, heir->node->name, error);
         return EXIT_REFUSED;
     }
-    config_destroy(config);
     return 0;
 }
 

@@ -15,8 +15,9 @@ struct init_inherit {
     struct buf text;                /* its configuration */
     bool has_backup_bucket;
     bool has_acme;
-    struct buf files; /* the names of those to copy, each with its NUL */
-    struct buf tasks; /* lines that say what the operator has to add to the new nodes */
+    bool is_incomplete; /* it is invalid without environment variables */
+    struct buf files;   /* the names of those to copy, each with its NUL */
+    struct buf tasks;   /* lines that say what the operator has to add to the new nodes */
 };
 
 /* Reads the old nodes' configurations, chooses one, and warns of those that disagree with it.

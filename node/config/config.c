@@ -859,6 +859,16 @@ static int check_config(struct config_reader *reader, struct config *config)
     return rc;
 }
 
+/* The other host's environment may supply what a rule misses, so its error is only a warning. */
+static int check_elsewhere(struct config_reader *reader, struct config *config)
+{
+    const int rc = check_config(reader, config);
+    if (rc == 0) {
+        reader->error[0] = '\0';
+    }
+    return rc == ERR_INVALID ? 0 : rc;
+}
+
 static int parse_with(struct config_reader *reader, struct bytes text, struct config *config)
 {
     yaml_document_t document;
@@ -877,7 +887,7 @@ static int parse_with(struct config_reader *reader, struct bytes text, struct co
         rc = config_reader_read(reader, &config_root_section, config);
     }
     if (rc == 0) {
-        rc = check_config(reader, config);
+        rc = reader->is_elsewhere ? check_elsewhere(reader, config) : check_config(reader, config);
     }
     yaml_document_delete(&document);
     return rc;

@@ -4,7 +4,9 @@
 
 #include "config/config.h"
 
-/* As config_parse(), for the file of another host: it looks for nothing on this one. */
+/* As config_parse(), for the file of another host: it looks for nothing on this one. That host's
+ * environment is unknown, so a broken rule between keys is no error. On success, `error` describes
+ * that rule, or is empty. */
 int config_parse_elsewhere(const char *name, struct bytes text, struct config **out, char *error,
                            size_t error_size);
 

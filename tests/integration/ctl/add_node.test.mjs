@@ -87,6 +87,13 @@ test('the way in which a file was saved makes no difference', async () => {
   }
 });
 
+test('a configuration that environment variables complete is inherited with a warning', async () => {
+  const { read, edit, add } = await written('a=h');
+  edit('a', (text) => text + MAIL.slice(MAIL.indexOf('mail:')));
+  assert.match((await add(['b=i'])).stderr, /a\/raftogram\.yaml:\d+: mail\.url: needs http\.public_url.*environment variables/);
+  assert.match(read('b'), /^mail:\n +url: "?smtp:/m);
+});
+
 test('a configuration with an error, or a file that cannot be read, stops it before it writes', async () => {
   const { directory, path, edit, add } = await written('a=h');
   edit('a', (text) => `${text}${MAIL}  dealy: 1m\n`);
