@@ -45,6 +45,7 @@ target_include_directories(raftogram-sim PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}
                            ${CMAKE_CURRENT_SOURCE_DIR}/.. ${CMAKE_SOURCE_DIR}/node)
 target_compile_options(raftogram-sim PRIVATE -include ${CMAKE_CURRENT_SOURCE_DIR}/node_sim_bounds.h)
 target_link_libraries(raftogram-sim PRIVATE PkgConfig::XXHASH PkgConfig::LMDB PkgConfig::LIBCRYPTO Threads::Threads)
+target_link_options(raftogram-sim PRIVATE LINKER:--wrap=node_try_first_use) # node_sim_withheld.c
 
 # The seeds that once failed, and 500 fixed ones. ./do sim takes new seeds each time.
 add_test(NAME node_sim COMMAND raftogram-sim --kept tests/sim/kept_seeds --seed 1 --runs 500
@@ -69,7 +70,7 @@ set_tests_properties(node_sim_reads PROPERTIES TIMEOUT 600 LABELS sim)
 add_test(NAME node_sim_team COMMAND raftogram-sim --team --coverage --seed 8000000000 --runs 310)
 set_tests_properties(node_sim_team PROPERTIES TIMEOUT 600 LABELS sim)
 # From 9000000000 on, half of the clusters begin with the newest command format, as the daemon's do.
-add_test(NAME node_sim_finalized COMMAND raftogram-sim --seed 9000000000 --runs 43)
+add_test(NAME node_sim_finalized COMMAND raftogram-sim --seed 9000000000 --runs 86)
 set_tests_properties(node_sim_finalized PROPERTIES TIMEOUT 600 LABELS sim)
 add_test(NAME node_sim_repeats COMMAND raftogram-sim --seed 1 --runs 50 --twice)
 set_tests_properties(node_sim_repeats PROPERTIES TIMEOUT 300 LABELS sim)

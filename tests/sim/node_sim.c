@@ -272,6 +272,7 @@ static void destroy(struct sim *sim)
     sim_team_destroy(sim);
     sim_clients_destroy(sim);
     sim_check_destroy(sim);
+    sim_withheld_forget();
 }
 
 static uint64_t run_seed(uint64_t seed, struct totals *totals)

@@ -917,9 +917,11 @@ static bool commit_entry(struct sim_node *node, raft_index index, raft_term comm
         commit_change(node, index, &entry);
         return true;
     }
-    if (entry.data.size > 0) {
-        check_time(sim, index, entry.data);
-        apply_command(sim, index, entry.data);
+    const struct bytes command =
+        entry.data.size > 0 ? entry.data : sim_withheld_find(index, entry.term);
+    if (command.size > 0) {
+        check_time(sim, index, command);
+        apply_command(sim, index, command);
         place->message_count = check->message_count;
     }
     check_quorum(node, index, entry.term);

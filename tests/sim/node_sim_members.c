@@ -155,9 +155,12 @@ static void check_role(const struct change *change)
     const struct node *node = change->leader->node;
     bool wants_replica =
         request->change.kind == NODE_ADD_REPLICA || request->change.kind == NODE_DEMOTE_MEMBER;
-    /* In a later term, another leader's changes may have been applied too. */
+    /* In a later term, another leader's changes may have been applied too. A single voter may have
+     * applied its own next change before it completes this one. */
     if (!wants_replica || request->outcome != NODE_OK ||
-        wal_hard_state(node->wal)->term != request->term) {
+        wal_hard_state(node->wal)->term != request->term ||
+        (__builtin_popcount(node->config.voters) == 1 &&
+         node->members.changed_index > request->index)) {
         return;
     }
     raft_member member = node_find_member(node, bytes_of_text(request->change.who.node_id));

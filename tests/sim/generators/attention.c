@@ -368,7 +368,7 @@ static void compare_members(const struct model *model, const struct team_replica
                             int channel)
 {
     struct joined_readers list = {.life = team_life(&replica->state->channels[channel]),
-                                  .limit = TEAM_PEOPLE};
+                                  .limit = 4 * TEAM_PEOPLE}; /* other generators add accounts */
     CHECK(joined_readers_load(replica->chat, &list) == 0);
     for (int i = 0; i < TEAM_PEOPLE; i++) {
         if (!team_has_flag(replica->state, i, ACCOUNT_IS_ERASED) &&
