@@ -42,8 +42,13 @@ static struct upgrade_node describe_node(const struct upgrade_view *view,
         return node;
     }
     take_announcement(&node, best);
-    for (size_t i = 0; i < view->answer_count && node.supported_format == 0; i++) {
-        take_announcement(&node, view->answers[i].status);
+    for (size_t i = 0; i < view->answer_count && node.release[0] == '\0'; i++) {
+        /* A witness does not know its own release by name, but an upgraded one may. */
+        struct upgrade_node other = node;
+        take_announcement(&other, view->answers[i].status);
+        if (node.supported_format == 0 || other.supported_format == node.supported_format) {
+            node = other;
+        }
     }
     return node;
 }

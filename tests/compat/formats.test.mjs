@@ -54,13 +54,13 @@ test('0.2.0 refuses the data and the backup of a new cluster, unless that has ma
     await succeed(TODAY.ctl, ['create', 'a', '-addr', node.grpc]);
     await succeed(TODAY.ctl, ['backup', 'save', backup, '-addr', node.grpc]);
     const empty = await createCluster(t, LAST, { size: 1 });
-    const restore = await execute(LAST.daemon, ['-config', empty.nodes[0].configPath, '-restore', backup]);
-    assert.equal(restore.code === 0, maxFormat === 11, restore.stderr);
+    await succeed(LAST.daemon, ['-config', empty.nodes[0].configPath, '-restore', backup]);
     if (maxFormat === 11) {
+      await start(empty);
       await restartAs(cluster, node, LAST);
     } else {
       await stop(cluster);
-      assert.equal((await execute(LAST.daemon, ['-config', node.configPath])).code, 1);
+      for (const { configPath } of [node, empty.nodes[0]]) assert.equal((await execute(LAST.daemon, ['-config', configPath])).code, 1);
     }
   }
 });

@@ -87,8 +87,7 @@ for (const release of RELEASES.filter((build) => build.has('FinalizeUpgrade') &&
     await until('both announcements', async () => (await cluster.status(upgraded)).upgrade.members.length === 2);
     await cluster.stopNode(down.index);
     const { stdout } = await ctl(upgraded, 'upgrade status');
-    // The release has no name for its own format.
-    assert.match(stdout, new RegExp(`^${down.id} +unreachable +- +${release.format}( like ${release.name})? \\(last seen\\)`, 'm'));
+    assert.match(stdout, new RegExp(`^${down.id} +unreachable +- +${release.format} like ${release.version} \\(last seen\\)`, 'm'));
     const { code, stderr } = await ctl(upgraded, 'upgrade finalize');
     assert.equal(code, 1);
     assert.match(stderr, new RegExp(`${old.id} still runs ${release.version}.*\n.*${down.id} does not respond.*\n.*not finalized`));
