@@ -17,11 +17,18 @@ static void finalize_done(struct node_request *request)
     node->first_use.finalize_retry_ns = node->now_ns + node->options.heartbeat_interval_ns;
 }
 
+/* A node that was emptied can take an old cluster for a new one, if it hears only from another such
+ * node. But it has not bootstrapped that cluster, whose log has commands. */
+static bool is_new(const struct node *node)
+{
+    return node->formats.file.native_format == COMMAND_FORMAT_VERSION &&
+           (node->has_bootstrapped_empty || node->formats.log == 0);
+}
+
 static bool is_finalize_due(struct node *node)
 {
     return node->options.starts_finalized && node->formats.log < COMMAND_FORMAT_VERSION &&
-           node->formats.file.native_format == COMMAND_FORMAT_VERSION &&
-           node->first_use.finalize_command.size == 0 &&
+           is_new(node) && node->first_use.finalize_command.size == 0 &&
            node->now_ns >= node->first_use.finalize_retry_ns && node_leads(node) &&
            !node->drain.is_active && node_members_understand(node, COMMAND_FORMAT_VERSION);
 }

@@ -297,8 +297,9 @@ void node_report_formats(const struct node *node, struct node_status *status)
 {
     const struct raft_config *config = raft_newest_config(node->raft);
     unsigned used = node_used_format(node);
-    unsigned usable = announced_format(node);
-    status->announced_format = usable;
+    status->announced_format = announced_format(node);
+    unsigned usable =
+        raft_has(config->voters, node->self) ? status->announced_format : COMMAND_FORMAT_VERSION;
     RAFT_FOR_EACH (i, config->voters | config->learners) {
         if (i == node->self) {
             continue;
@@ -339,7 +340,7 @@ static bool members_understand(struct node *node, unsigned format, bool has_lear
             found = i;
         }
     }
-    if (format > announced_format(node)) {
+    if (format > announced_format(node) && raft_has(config->voters, node->self)) {
         found = node->self;
     }
     if (found != RAFT_NO_MEMBER && !node->formats.is_log_searched) {

@@ -28,7 +28,7 @@ static bool renew_prepare(struct work *work)
         .overlap_ms = overlap_ms < OVERLAP_MS_MAX ? overlap_ms : OVERLAP_MS_MAX,
     };
     auth_release(rules);
-    /* Even a command that apply refuses would end the rollback to an earlier release. */
+    /* Under a leader of 0.2.0, even a command that apply refuses would end a rollback. */
     if (change.max_ms == 0 || caller->standing.token_kind != ACCOUNT_SESSION) {
         return work_refuse(work, COMMAND_NOT_RENEWABLE);
     }

@@ -96,7 +96,7 @@ test('refused calls of new methods keep the rollback, on the leader and through 
     [kim, 'RestoreChannel', { channelId: 'absent' }],
     [ann, 'MakeChannelPrivate', { channelId: 'b' }],
     [kim, 'AddChannelMembers', { channelId: 'b', userIds: ['nobody'] }],
-    [team.root, 'SetGroup', { groupId: 'ann', userIds: ['kim'] }],
+    [team.root, 'SetGroup', { groupId: 'ann', memberIds: ['kim'] }],
     [team.root, 'SetGuest', { userId: 'nobody', isGuest: true }],
   ];
   const outcomesAt = async (node) => {

@@ -161,6 +161,20 @@ static void test_a_new_cluster_finalizes_before_the_commands_that_wait_for_it(vo
     net_destroy(net);
 }
 
+static void test_a_node_that_mistakes_an_old_cluster_for_a_new_one_does_not_finalize(void **state)
+{
+    int leader;
+    struct net *net = begin(&leader);
+    net_create_channel(net, leader);
+    struct node *node = net->nodes[leader].node;
+    node->options.starts_finalized = true;
+    node->formats.file.native_format = COMMAND_FORMAT_VERSION;
+    node->has_bootstrapped_empty = false;
+    net_run(net, NS_PER_S);
+    assert_used_format(net, 1);
+    net_destroy(net);
+}
+
 int main(void)
 {
     log_init(false, LOG_LEVEL_ERROR);
@@ -171,6 +185,7 @@ int main(void)
         cmocka_unit_test(test_a_long_log_is_applied_over_several_iterations),
         cmocka_unit_test(test_a_leader_obeys_its_own_limit),
         cmocka_unit_test(test_a_new_cluster_finalizes_before_the_commands_that_wait_for_it),
+        cmocka_unit_test(test_a_node_that_mistakes_an_old_cluster_for_a_new_one_does_not_finalize),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
