@@ -275,7 +275,7 @@ describe('the documents', () => {
     assert.ok(keys.length >= 20, JSON.stringify(keys));
     for (const [key, value] of keys) {
       const [, given] = new RegExp(`^\\| \`${key.replace('.', '\\.')}\` \\| (.*?) \\|`, 'm').exec(page('reference/configuration')) ?? [];
-      assert.equal(given, key.startsWith('cluster.') ? 'required' : value, key);
+      assert.equal(given, key.startsWith('cluster.') && key !== 'cluster.max_format' ? 'required' : value, key);
     }
   });
 });
