@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <grp.h>
+#include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,12 +27,47 @@ void node_user_join_group(const char *data_dir)
     }
 }
 
-int node_user_become(const char *folder)
+/* A link is followed only if it is root's: whoever made it would otherwise choose the user. */
+static bool find_foreign_owner(const char *series, struct stat *owner)
 {
+    return geteuid() == 0 && lstat(series, owner) == 0 &&
+           (owner->st_uid != 0 || is_root_in_foreign_folder(series, owner));
+}
+
+/* True if the effective user cannot get into `dir`. If `dir` is theirs, its own mode does not
+ * count, since they can change it. */
+static bool is_out_of_reach(const char *dir)
+{
+    char inside[PATH_MAX];
     struct stat status;
-    if (is_root_in_foreign_folder(folder, &status) &&
-        (setgid(status.st_gid) != 0 || setuid(status.st_uid) != 0)) {
-        complain("cannot become the owner of %s: %s; run this as that user", folder,
+    if (lstat(dir, &status) != 0) {
+        return errno == EACCES;
+    }
+    (void)snprintf(inside, sizeof(inside), "%s/.", dir);
+    return status.st_uid != geteuid() && stat(inside, &status) != 0 && errno == EACCES;
+}
+
+/* Returns false with errno. */
+static bool change_ids(const char *dir, const struct stat *owner)
+{
+    const gid_t own_group = getegid();
+    if (setgroups(0, NULL) != 0 || setegid(owner->st_gid) != 0 || seteuid(owner->st_uid) != 0) {
+        return false;
+    }
+    const bool stays_root = is_out_of_reach(dir);
+    if (seteuid(0) != 0 || setegid(own_group) != 0) {
+        return false;
+    }
+    return stays_root || (setgid(owner->st_gid) == 0 && setuid(owner->st_uid) == 0);
+}
+
+int node_user_become(const char *dir, const char *cluster_id)
+{
+    char series[PATH_MAX];
+    struct stat owner;
+    (void)snprintf(series, sizeof(series), "%s/%s", dir, cluster_id);
+    if (find_foreign_owner(series, &owner) && !change_ids(dir, &owner)) {
+        complain("cannot become the owner of %s: %s; run this as that user", series,
                  strerror(errno));
         return EXIT_REFUSED;
     }

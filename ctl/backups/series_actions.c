@@ -220,9 +220,7 @@ static int prepare_writing(const struct session *session)
     if (!session->has_cluster || dir[0] == '\0') {
         return 0;
     }
-    char series[CONFIG_PATH_BYTES_MAX + 1 + CLUSTER_ID_HEX_BYTES + 1];
-    (void)snprintf(series, sizeof(series), "%s/%s", dir, session->cluster_id);
-    return node_user_become(series);
+    return node_user_become(dir, session->cluster_id);
 }
 
 /* ---- list ---- */

@@ -359,6 +359,11 @@ static int restore(const struct config *config, const struct arguments *argument
                config->cluster.data_dir, result.backup.channel_count, result.backup.message_count,
                result.backup.value_count);
     }
+    if (rc == 0 && result.stays_with_root) {
+        fputs("raftogram: warning: the restored data belongs to root. If the node runs as another "
+              "user, chown -R the data_dir\n",
+              stderr);
+    }
     if (rc == 0) {
         explain_bucket(&result, config->files.s3.endpoint[0] != '\0');
     }

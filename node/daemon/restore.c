@@ -34,6 +34,7 @@ struct restore {
     char path[64]; /* it, for LMDB */
     struct backup_file backup;
     bool keeps_credentials;
+    bool stays_with_root;
     uint64_t removed_records;
     char *error;
     size_t error_size;
@@ -144,6 +145,16 @@ static int void_credentials(struct restore *restore)
     return rc;
 }
 
+/* The node runs as the owner of its data_dir, and could not open a file of root's. A failure is no
+ * error, because a root without capabilities may be the node's own user. */
+static void give_to_owner(struct restore *restore)
+{
+    struct stat dir;
+    if (geteuid() == 0 && fstat(restore->dir_fd, &dir) == 0 && dir.st_uid != 0) {
+        restore->stays_with_root = fchown(restore->fd, dir.st_uid, dir.st_gid) != 0;
+    }
+}
+
 static int make_file(struct restore *restore)
 {
     restore->fd = openat(restore->dir_fd, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
@@ -160,6 +171,9 @@ static int make_file(struct restore *restore)
     }
     if (rc == 0 && !restore->keeps_credentials) {
         rc = void_credentials(restore);
+    }
+    if (rc == 0) {
+        give_to_owner(restore);
     }
     return rc == 0 && fsync(restore->fd) != 0 ? fail_errno(restore) : rc;
 }
@@ -228,6 +242,7 @@ int daemon_restore(const struct config *config, const char *backup, bool keeps_c
     if (rc == 0) {
         *out = (struct restore_result){.backup = restore.backup.info,
                                        .has_voided = restore.removed_records > 0,
+                                       .stays_with_root = restore.stays_with_root,
                                        .object_count = restore.backup.object_count,
                                        .stored_count = stored_count};
         read_bucket(&restore, out);

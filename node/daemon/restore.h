@@ -12,6 +12,7 @@
 struct restore_result {
     struct backup_info backup;
     bool has_voided;            /* the backup had credentials, and they were removed */
+    bool stays_with_root;       /* root could not give the data to the owner of the data_dir */
     uint64_t bucket_file_count; /* files in S3 that the store describes */
     uint64_t object_count;      /* of those, how many have their contents in the backup, */
     uint64_t stored_count;      /* and how many of these files.s3 has lacked */

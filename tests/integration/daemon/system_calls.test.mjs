@@ -18,6 +18,8 @@ const WRAPPERS = {
 };
 // libwebsockets imports the first three for options that the daemon does not set. The trace has what syscall() calls.
 const NEVER_CALLED = ['chown', 'setuid', 'setgroups', 'syscall'];
+// Only root's -restore calls this, and not under the unit. The trace would still show a call by the node.
+const ONLY_IN_RESTORE = ['fchown'];
 // SQLite keeps the owner of its files if it runs as root, which the unit's user is not.
 const ONLY_AS_ROOT = process.getuid() === 0 ? ['fchown'] : [];
 // What the default profiles of Docker and containerd deny to a process without capabilities, besides these groups.
@@ -74,7 +76,7 @@ describe('system calls', needs(hasTools && runs(...TRACER, 'true'), hasTools ? '
     // The imports cover the paths that the run does not take.
     const known = new Set(expand('@known'));
     const imported = [...execFileSync('nm', ['-D', '-u', DAEMON], { encoding: 'utf8' }).matchAll(/ [Uw] (\w+)/g)]
-      .map(([, name]) => WRAPPERS[name] ?? name).filter((call) => known.has(call) && !NEVER_CALLED.includes(call));
+      .map(([, name]) => WRAPPERS[name] ?? name).filter((call) => known.has(call) && ![...NEVER_CALLED, ...ONLY_IN_RESTORE].includes(call));
     const lines = await trace('all');
     families = [...new Set(lines.match(/(?<=socket(?:pair)?\()AF_\w+/g))];
     const traced = [...lines.matchAll(/^\d+ +(\w+)\(/gm)].map(([, call]) => call);
