@@ -270,6 +270,19 @@ static int check_listener(const struct config_address *address, const struct con
     return rc;
 }
 
+/* Before a first start, a data_dir may be absent. For a running node, that is a mistake. */
+static int check_data_dir_exists(const char *path, char *error, size_t error_size)
+{
+    if (!is_absent(path)) {
+        return 0;
+    }
+    snprintf(error, error_size,
+             "cluster.data_dir: %s does not exist; correct it, or move the data there once the "
+             "node is stopped",
+             path);
+    return ERR_NOT_FOUND;
+}
+
 int daemon_check_next_start(const struct config *running, const struct config *next, char *error,
                             size_t error_size)
 {
@@ -278,6 +291,9 @@ int daemon_check_next_start(const struct config *running, const struct config *n
     config_list_listeners(running, &held);
     config_list_listeners(next, &wanted);
     int rc = check_certificates(next, error, error_size);
+    if (rc == 0) {
+        rc = check_data_dir_exists(next->cluster.data_dir, error, error_size);
+    }
     if (rc == 0) {
         rc = check_start_files(next, error, error_size);
     }

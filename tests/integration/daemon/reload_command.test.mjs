@@ -71,6 +71,7 @@ test('what only the next start would reject fails the reload', async () => {
   for (const [text, cause] of [
     [`${cluster.config(node)}tls: {cert_file: /missing.pem, key_file: /missing.key}\n`, /missing\.pem/],
     [`${cluster.config(node)}audit: {file: /missing/audit.log}\n`, /missing\/audit\.log/],
+    [cluster.config(node).replace(node.dataDir, '/var/lib/raftogram-mistyped'), /raftogram-mistyped does not exist/],
     [cluster.config(node).replaceAll('node_id: node1', 'node_id: other'), /belongs to node "node1"/],
     [cluster.config(node).replace('health_bind_addr: 127.0.0.1', 'health_bind_addr: 192.0.2.1'), /cluster\.health_bind_addr/],
   ]) {
