@@ -1,34 +1,7 @@
 /* What a reload does with each key, derived from the rows. */
-#include "base/check.h"
 #include "config/tables.h"
 
-#include <stdio.h>
 #include <string.h>
-
-#define NAME_BYTES_MAX 127
-
-static void walk_section(const struct config_section *section, const char *prefix, size_t base,
-                         void (*visit)(void *context, const struct config_leaf *leaf),
-                         void *context)
-{
-    for (size_t i = 0; i < section->key_count; i++) {
-        const struct config_key *key = &section->keys[i];
-        char name[NAME_BYTES_MAX + 1];
-        int size =
-            snprintf(name, sizeof(name), "%s%s%s", prefix, *prefix != '\0' ? "." : "", key->name);
-        CHECK(size <= NAME_BYTES_MAX);
-        if (key->kind == CONFIG_SECTION) {
-            walk_section(key->section, name, base + key->offset, visit, context);
-        } else {
-            visit(context, &(struct config_leaf){name, key, base});
-        }
-    }
-}
-
-void config_walk_keys(void (*visit)(void *context, const struct config_leaf *leaf), void *context)
-{
-    walk_section(&config_root_section, "", 0, visit, context);
-}
 
 /* ---- keys that need a restart ---- */
 
@@ -104,7 +77,7 @@ static void compare_key(void *context, const struct config_leaf *leaf)
 void config_list_restart_keys(const struct config *running, const struct config *read,
                               struct buf *out)
 {
-    config_walk_keys(compare_key,
+    config_walk_keys(&config_root_section, compare_key,
                      &(struct comparison){(const char *)running, (const char *)read, out, ""});
 }
 
@@ -134,5 +107,6 @@ static void visit_if_watched(void *context, const struct config_leaf *leaf)
 void config_walk_watched_files(const struct config *running, const struct config *latest,
                                void (*visit)(void *context, const char *path), void *context)
 {
-    config_walk_keys(visit_if_watched, &(struct watch){running, latest, visit, context});
+    config_walk_keys(&config_root_section, visit_if_watched,
+                     &(struct watch){running, latest, visit, context});
 }

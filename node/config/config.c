@@ -511,6 +511,11 @@ static bool addresses_collide(const struct address *a, const struct address *b)
     return address_equal(a, b) || (a->port == b->port && (address_is_any(a) || address_is_any(b)));
 }
 
+void config_list_listeners(const struct config *config, struct config_listeners *out)
+{
+    config_find_listeners(&config_root_section, config, out);
+}
+
 static int check_bind_addresses(struct config_reader *reader, const struct config *config)
 {
     struct config_listeners listeners;

@@ -134,7 +134,7 @@ static void add_key(void *context, const struct config_leaf *leaf)
 void config_digest_keys(const struct config *config, struct config_digests *out)
 {
     out->count = 0;
-    config_walk_keys(add_key, &(struct walk){(const char *)config, out});
+    config_walk_keys(&config_root_section, add_key, &(struct walk){(const char *)config, out});
 }
 
 /* ---- files ---- */

@@ -23,8 +23,9 @@ static void add_listener(void *context, const struct config_leaf *leaf)
     }
 }
 
-void config_list_listeners(const struct config *config, struct config_listeners *out)
+void config_find_listeners(const struct config_section *root, const struct config *config,
+                           struct config_listeners *out)
 {
     out->count = 0;
-    config_walk_keys(add_listener, &(struct walk){(const char *)config, out});
+    config_walk_keys(root, add_listener, &(struct walk){(const char *)config, out});
 }

@@ -48,7 +48,7 @@ extern const struct config_section config_root_section;
 /* As config_parse(), with a reader that has read nothing yet. */
 int config_parse_by(struct config_reader *reader, struct bytes text, struct config **out);
 
-/* ---- changes.c ---- */
+/* ---- walk.c ---- */
 
 /* A key that is no section. Its name is whole, such as "files.s3.bucket", and its offsets start at
  * `base` in struct config. */
@@ -63,7 +63,15 @@ static inline bool config_must_agree(const struct config_key *key)
     return key->scope == CONFIG_VOTERS || key->scope == CONFIG_ALL || key->scope == CONFIG_CONTENTS;
 }
 
-void config_walk_keys(void (*visit)(void *context, const struct config_leaf *leaf), void *context);
+void config_walk_keys(const struct config_section *root,
+                      void (*visit)(void *context, const struct config_leaf *leaf), void *context);
+
+/* ---- listeners.c ---- */
+
+struct config_listeners;
+
+void config_find_listeners(const struct config_section *root, const struct config *config,
+                           struct config_listeners *out);
 
 /* ---- security.c: the sections tls, peer_tls, auth and audit ---- */
 

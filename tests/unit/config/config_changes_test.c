@@ -39,7 +39,7 @@ static void check_stated(void *count, const struct config_leaf *leaf)
 static void test_every_key_says_whether_it_reloads_and_must_agree(void **state)
 {
     size_t count = 0;
-    config_walk_keys(check_stated, &count);
+    config_walk_keys(&config_root_section, check_stated, &count);
     assert_true(count > 100);
 }
 
@@ -81,7 +81,7 @@ static void test_the_manual_agrees_with_the_rows(void **state)
     assert_int_equal(text_file_read(TESTS_DIR "/../docs/reference/configuration.md",
                                     CONFIG_FILE_BYTES_MAX, &manual, error, sizeof(error)),
                      0);
-    config_walk_keys(check_documented, unconst(buf_text(&manual)));
+    config_walk_keys(&config_root_section, check_documented, unconst(buf_text(&manual)));
     buf_finish(&manual);
 }
 
@@ -100,7 +100,7 @@ static void change_and_compare(void *context, const struct config_leaf *leaf)
 static void test_each_changed_key_is_named_unless_it_reloads(void **state)
 {
     struct config *configs[] = {expect_good(CLUSTER), expect_good(CLUSTER)};
-    config_walk_keys(change_and_compare, configs);
+    config_walk_keys(&config_root_section, change_and_compare, configs);
     config_destroy(configs[0]);
     config_destroy(configs[1]);
 }

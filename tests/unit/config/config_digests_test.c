@@ -50,7 +50,7 @@ static void change_and_compare(void *context, const struct config_leaf *leaf)
 static void test_each_changed_key_differs_if_it_must_agree(void **state)
 {
     struct config *configs[] = {expect_good(CLUSTER), expect_good(CLUSTER)};
-    config_walk_keys(change_and_compare, configs);
+    config_walk_keys(&config_root_section, change_and_compare, configs);
     config_destroy(configs[0]);
     config_destroy(configs[1]);
 }
