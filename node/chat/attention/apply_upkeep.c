@@ -284,3 +284,11 @@ int apply_upkeep(struct chat *chat, const struct command *command, struct comman
     }
     return records_finish(&records);
 }
+
+int attention_skip_backfill(struct chat *chat)
+{
+    struct record_access records = {.chat = chat};
+    const struct follow_backfill done = {.stage = BACKFILL_DONE};
+    RECORDS_PUT(&records, &done, follow_backfill_record);
+    return records_finish(&records);
+}

@@ -48,6 +48,9 @@ struct inbox_sweep {
 };
 RECORD_TYPE(inbox_sweep_record, struct inbox_sweep, const struct reader_key *reader);
 
+/* For apply, in a cluster that has no follows or joins from before. */
+int attention_skip_backfill(struct chat *chat);
+
 /* ---- upkeep_steps.c; any thread ---- */
 
 /* Appends the whole command. */

@@ -1,4 +1,6 @@
 /* The commands that finalize an upgrade (finalize.h): one kind for each format. */
+#include "chat/attention/upkeep.h"
+#include "chat/chat_internal.h"
 #include "chat/cluster/finalize_value.h"
 #include "chat/command_type.h"
 
@@ -8,7 +10,10 @@ static int apply(struct chat *chat, const struct command *command, struct comman
     const unsigned format = command->kind == COMMAND_FINALIZE_12 ? 12 : COMMAND_FINALIZE_FORMAT;
     bool is_valid = finalize_decode(command->value, &finalize) == 0 && finalize.format == format;
     out->outcome = is_valid ? COMMAND_OK : COMMAND_REFUSED;
-    return 0;
+    /* So a new cluster is complete at once, and its log stays still until somebody writes. */
+    const struct store_meta *meta = &chat->applier.working;
+    const bool is_first = meta->command_format == 0 && meta->channel_count == 0;
+    return is_valid && is_first && format >= 12 ? attention_skip_backfill(chat) : 0;
 }
 
 static struct command_footprint footprint(const struct command *command)

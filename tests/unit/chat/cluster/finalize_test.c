@@ -1,4 +1,5 @@
 /* The command that finalizes an upgrade. */
+#include "chat/attention/upkeep.h"
 #include "chat/cluster/finalize.h"
 #include "unit/chat/chat_fixture.h"
 
@@ -41,6 +42,23 @@ static void test_format_12_has_a_kind_of_its_own(void **state)
     buf_finish(&encoded);
 }
 
+static void test_only_a_new_cluster_needs_no_backfill(void **state)
+{
+    for (int is_new = 0; is_new < 2; is_new++) {
+        struct fixture fixture;
+        struct record_key turn = {0};
+        struct buf step = {0};
+        fixture_open(&fixture);
+        if (!is_new) {
+            apply(&fixture, create_command("a", ""));
+        }
+        apply(&fixture, (struct command){.kind = COMMAND_FINALIZE_12, .value = {"\14", 1}});
+        assert_int_equal(upkeep_find_step(fixture.chat, &turn, &step), is_new ? ERR_NOT_FOUND : 0);
+        buf_finish(&step);
+        fixture_close(&fixture);
+    }
+}
+
 static void test_it_may_be_repeated_and_the_store_keeps_its_format(void **state)
 {
     struct fixture fixture;
@@ -73,6 +91,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_its_encoding_is_fixed),
         cmocka_unit_test(test_format_12_has_a_kind_of_its_own),
+        cmocka_unit_test(test_only_a_new_cluster_needs_no_backfill),
         cmocka_unit_test(test_it_may_be_repeated_and_the_store_keeps_its_format),
         cmocka_unit_test(test_another_value_is_refused),
     };
