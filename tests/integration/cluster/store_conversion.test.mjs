@@ -47,7 +47,7 @@ async function assertServesAll() {
 }
 
 before(async () => {
-  cluster = await Cluster.start({ size: 1 });
+  cluster = await Cluster.start({ size: 1, maxFormat: 10 }); // so that its log has no newer command
   [node] = cluster.nodes;
   // A backup flushes the first log entries, and so the membership, to the store.
   execFileSync(join(BUILD, 'raftogramctl'), ['backup', 'save', join(cluster.dir, 'backup'), '-addr', node.grpc]);
