@@ -81,3 +81,17 @@ test('a cluster that is bootstrapped with a member of 0.2.0 does not finalize on
     assert.equal((await statusAt(node)).rollback, 'open');
   }
 });
+
+test('a raftogramctl without store format 4 saves the backup of a new cluster, and says why it cannot read it', async (t) => {
+  const cluster = await start(await createCluster(t, TODAY, { size: 1 }));
+  const releases = RELEASES.filter((release) => release.has('Backup') && release.format < 9);
+  assert.equal(releases.length, 2);
+  for (const release of releases) {
+    const backup = join(cluster.dir, `${release.name}.backup`);
+    await succeed(release.ctl, ['backup', 'save', backup, '-addr', cluster.nodes[0].grpc]);
+    await succeed(TODAY.ctl, ['backup', 'verify', backup]);
+    const { code, stderr } = await execute(release.ctl, ['backup', 'verify', backup]);
+    assert.equal(code, 1);
+    assert.match(stderr, /format|version/);
+  }
+});

@@ -42,7 +42,9 @@ const without = (broken, exceptions) =>
 // The release's raftogramctl and raftogram.js, against today's daemon.
 async function observeOldClients(t, release) {
   const facts = new Facts();
-  await observeClients(t, facts, release, release, TODAY, await start(await createCluster(t, TODAY)));
+  // These read backups, but not a new cluster's store format. formats.test.mjs has their refusal.
+  const maxFormat = release.has('Backup') && release.format < 9 ? 11 : 0;
+  await observeClients(t, facts, release, release, TODAY, await start(await createCluster(t, TODAY, { maxFormat })));
   return facts;
 }
 
