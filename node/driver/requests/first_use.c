@@ -92,16 +92,28 @@ void node_first_use_finish(struct node *node)
     buf_finish(&node->first_use.finalize_command);
 }
 
-static int apply_logged(struct node *node, raft_index index, struct command_result *result)
+/* Applies the entry at `index`, of the log or of the batch behind it, and adds its weight. */
+static int apply_entry(struct node *node, raft_index index, const struct raft_entry *batch,
+                       uint64_t *weight)
 {
-    struct wal_entry entry;
-    int rc = wal_read(node->wal, index, &entry);
+    struct forecast *forecast = node->first_use.forecast;
+    const raft_index logged = wal_last_index(node->wal);
+    struct wal_entry entry = {.term = node->first_use.forecast_term, .type = RAFT_ENTRY_COMMAND};
+    if (index > logged) {
+        const struct raft_entry *proposed = &batch[index - logged - 1];
+        entry.data = (struct bytes){proposed->data, proposed->size};
+    }
+    int rc = index > logged ? 0 : wal_read(node->wal, index, &entry);
     if (rc != 0) {
         return rc;
     }
-    return entry.type == RAFT_ENTRY_COMMAND
-               ? forecast_apply(node->first_use.forecast, entry.term, entry.data, result)
-               : forecast_apply_config(node->first_use.forecast, entry.term);
+    if (entry.type != RAFT_ENTRY_COMMAND) {
+        return forecast_apply_config(forecast, entry.term);
+    }
+    struct command_result result;
+    rc = forecast_apply(forecast, entry.term, entry.data, &result);
+    *weight += rc == 0 ? 1 + (uint64_t)result.cost.weight : 0;
+    return rc;
 }
 
 /* Errors: ERR_BUSY (there is more to apply), those of the log and the forecast. */
@@ -115,15 +127,10 @@ static int catch_up(struct node *node, const struct raft_entry *batch, uint32_t 
         if (weight >= NODE_FORECAST_WEIGHT_MAX) {
             return ERR_BUSY;
         }
-        struct command_result result = {0};
-        const struct raft_entry *entry = index > logged ? &batch[index - logged - 1] : NULL;
-        int rc = entry == NULL ? apply_logged(node, index, &result)
-                               : forecast_apply(first_use->forecast, first_use->forecast_term,
-                                                (struct bytes){entry->data, entry->size}, &result);
+        int rc = apply_entry(node, index, batch, &weight);
         if (rc != 0) {
             return rc;
         }
-        weight += 1 + (uint64_t)result.cost.weight;
     }
     return 0;
 }

@@ -67,7 +67,7 @@ static void replay(const char *path)
         if (chat_applied(scene.chat) % FORECAST_ENTRIES == 1) {
             renew_forecast(&scene);
         }
-        struct command_result predicted = {0};
+        struct command_result predicted = {.kind = COMMAND_KV_SET};
         if (scene.forecast != NULL) {
             assert_int_equal(forecast_apply(scene.forecast, 1, entry, &predicted), 0);
         }
