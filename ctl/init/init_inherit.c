@@ -109,8 +109,7 @@ static int read_old_node(const struct init_inherit *inherit, const struct init_n
     }
     out->is_incomplete = error[0] != '\0';
     if (out->is_incomplete) {
-        complain("%s (unless environment variables supply this, which new nodes then need too)",
-                 error);
+        complain("%s (unless environment variables supply this; new nodes do not get them)", error);
     }
     out->node = node;
     out->changed = status.st_mtim;
@@ -337,6 +336,9 @@ static int check_result(const struct heir *heir, struct bytes text)
                  heir->inherit->source->name, heir->node->name, error);
         return EXIT_REFUSED;
     }
+    if (error[0] != '\0') {
+        complain("%s/%s (fix this there or in its environment)", heir->node->name, error);
+    }
     return 0;
 }
 
@@ -348,6 +350,7 @@ int init_inherit_append(struct init_inherit *inherit, const struct init_node *no
     const struct config_inheritance inheritance = {
         .own = own,
         .old = buf_bytes(&inherit->text),
+        .is_partial = inherit->is_incomplete,
         .move_path = move_path,
         .note_left_out = note_left_out,
         .context = &heir,

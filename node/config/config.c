@@ -867,6 +867,9 @@ static int check_config(struct config_reader *reader, struct config *config)
 /* The other host's environment may supply what a rule misses, so its error is only a warning. */
 static int check_elsewhere(struct config_reader *reader, struct config *config)
 {
+    if (reader->lacks_required) {
+        return 0; /* the rules rely on those keys */
+    }
     const int rc = check_config(reader, config);
     if (rc == 0) {
         reader->error[0] = '\0';

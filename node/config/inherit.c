@@ -188,7 +188,8 @@ static void append_path(struct merge *merge, const char *name, const char *path)
 static bool merge_leaf(struct merge *merge, const struct config_key *key, const char *name,
                        struct values values, int indent)
 {
-    if (key->scope == CONFIG_OWN || (values.old == NULL && !config_must_agree(key))) {
+    const bool inherits_absence = config_must_agree(key) && !merge->inheritance->is_partial;
+    if (key->scope == CONFIG_OWN || (values.old == NULL && !inherits_absence)) {
         merge->is_changed = true;
         if (values.own == NULL) {
             merge->inheritance->note_left_out(merge->inheritance->context, name);

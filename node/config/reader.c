@@ -611,6 +611,17 @@ static int fail_unknown_key(struct config_reader *reader, const struct config_se
     return config_reader_fail(reader, line, path, "unknown key; the keys here are %s", known);
 }
 
+/* Takes the result of reading a required key. Another host's environment may supply that key, or
+ * replace a placeholder. */
+static int excuse_elsewhere(struct config_reader *reader, int rc)
+{
+    if (rc != ERR_INVALID || !reader->is_elsewhere) {
+        return rc;
+    }
+    reader->lacks_required = true;
+    return 0;
+}
+
 /* Reads a section. `lines` has an element for each key: the line where it was found, or 0. */
 static int read_pair(struct config_reader *reader, const struct config_section *section,
                      const yaml_node_pair_t *pair, int *lines, const char *path, char *base)
@@ -637,7 +648,8 @@ static int read_pair(struct config_reader *reader, const struct config_section *
                                   config_reader_place(reader, *line).text);
     }
     *line = line_of(name);
-    return read_value(reader, key, node_at(reader, pair->value), *line, key_path, base);
+    const int rc = read_value(reader, key, node_at(reader, pair->value), *line, key_path, base);
+    return key->is_required && key->kind != CONFIG_SECTION ? excuse_elsewhere(reader, rc) : rc;
 }
 
 /* Whether the key may be left out because its alternative is there. */
@@ -677,8 +689,9 @@ static int read_mapping(struct config_reader *reader, const struct config_sectio
             join_path(key_path, path, section->keys[i].name);
             char examples[PATH_MAX];
             config_find_examples(examples);
-            return config_reader_fail(reader, line, key_path,
-                                      "is missing; %s/config.yaml.dist shows it", examples);
+            const int rc = config_reader_fail(reader, line, key_path,
+                                              "is missing; %s/config.yaml.dist shows it", examples);
+            return excuse_elsewhere(reader, rc);
         }
     }
     return 0;
@@ -690,9 +703,10 @@ int config_reader_read(struct config_reader *reader, const struct config_section
     if (node == NULL) {
         char examples[PATH_MAX];
         config_find_examples(examples);
-        return config_reader_fail(
+        const int rc = config_reader_fail(
             reader, 1, root->keys[0].name,
             "is missing, the file is empty; begin with a copy of %s/single.yaml", examples);
+        return excuse_elsewhere(reader, rc);
     }
     return read_mapping(reader, root, node, line_of(node), "", base);
 }

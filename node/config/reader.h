@@ -89,7 +89,8 @@ struct config_place {
 struct config_reader {
     const char *file;
     const char *const *environment; /* as `environ`; NULL: none */
-    bool is_elsewhere; /* the configuration is for another host, whose folders are not here */
+    bool is_elsewhere;   /* the configuration is for another host, whose folders are not here */
+    bool lacks_required; /* elsewhere: `error` names a key that the environment must supply */
     char *error;
     size_t error_size;
     yaml_document_t *document;

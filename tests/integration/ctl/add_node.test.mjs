@@ -94,6 +94,22 @@ test('a configuration that environment variables complete is inherited with a wa
   assert.match(read('b'), /^mail:\n +url: "?smtp:/m);
 });
 
+test('required keys may come from the environment, and the new node still requires a login', async () => {
+  const forms = {
+    key: (text) => text.replace(/^ {2}node_id:.*\n/m, ''),
+    placeholder: (text) => text.replace(/(raft_bind_addr:).*/, '$1 FROM_ENVIRONMENT'),
+    sections: () => MAIL,
+    everything: () => '# See the unit.\n',
+  };
+  for (const [name, form] of Object.entries(forms)) {
+    const { read, edit, add } = await written('a=h');
+    edit('a', (text) => form(text + MAIL));
+    assert.match((await add(['b=i'])).stderr, /^.*a\/raftogram\.yaml:\d+: cluster.*environment variables.*\n$/, name);
+    assert.match(read('b'), /node_id: "b"[^]*^auth:\n +mode: required/m, name);
+    assert.equal(read('b').includes(MAIL), name !== 'everything', name);
+  }
+});
+
 test('a configuration with an error, or a file that cannot be read, stops it before it writes', async () => {
   const { directory, path, edit, add } = await written('a=h');
   edit('a', (text) => `${text}${MAIL}  dealy: 1m\n`);
