@@ -209,7 +209,7 @@ static int check_start_files(const struct config *config, char *error, size_t er
     return rc == 0 ? check_secrets(&config->backups.s3, error, error_size) : rc;
 }
 
-int daemon_check_config(const struct config *config, char *error, size_t error_size)
+static int check_files(const struct config *config, char *error, size_t error_size)
 {
     int rc = check_certificates(config, error, error_size);
     if (rc == 0) {
@@ -230,9 +230,12 @@ int daemon_check_config(const struct config *config, char *error, size_t error_s
         rc = daemon_read_mail(config, &mail, error, error_size);
         mail_relay_release(mail.relay);
     }
-    if (rc == 0) {
-        rc = check_start_files(config, error, error_size);
-    }
+    return rc == 0 ? check_start_files(config, error, error_size) : rc;
+}
+
+int daemon_check_config(const struct config *config, char *error, size_t error_size)
+{
+    int rc = check_files(config, error, error_size);
     if (rc == 0) {
         rc = check_bucket(config, "files.s3", &config->files.s3, error, error_size);
     }
@@ -300,5 +303,19 @@ int daemon_check_next_start(const struct config *running, const struct config *n
     for (size_t i = 0; rc == 0 && i < wanted.count; i++) {
         rc = check_listener(&wanted.items[i], &held, error, error_size);
     }
+    return rc;
+}
+
+int daemon_check_beside_node(const char *config_path, char *error, size_t error_size)
+{
+    struct config *config = NULL;
+    int rc = config_load(config_path, &config, error, error_size);
+    if (rc == 0) {
+        rc = check_data_dir_exists(config->cluster.data_dir, error, error_size);
+    }
+    if (rc == 0) {
+        rc = check_files(config, error, error_size);
+    }
+    config_destroy(config);
     return rc;
 }

@@ -14,5 +14,8 @@ int daemon_check_config(const struct config *config, char *error, size_t error_s
  * addresses that only a restart would use. Touches no bucket, and no destination of backups. */
 int daemon_check_next_start(const struct config *running, const struct config *next, char *error,
                             size_t error_size);
+/* Loads a running node's configuration with this process's environment, and checks its files.
+ * `config_path` is as for config_load(). Touches no address, bucket or destination of backups. */
+int daemon_check_beside_node(const char *config_path, char *error, size_t error_size);
 
 #endif

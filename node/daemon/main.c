@@ -7,6 +7,7 @@
 #include "base/version.h"
 #include "chat/command.h"
 #include "config/config.h"
+#include "config/environment.h"
 #include "daemon/check.h"
 #include "daemon/daemon.h"
 #include "daemon/reload_request.h"
@@ -433,15 +434,60 @@ static void give_up_reload(int signal)
     _exit(EXIT_FAILED);
 }
 
-/* Returns the exit code. */
-static int reload(pid_t node)
+/* Returns the exit code. `failure` begins the line of an error. */
+static int check_after_reload(const char *config_path, const char *success, const char *failure)
 {
+    static char error[CONFIG_ERROR_BYTES_MAX];
+    static char line[RELOAD_RESULT_BYTES_MAX];
+    log_set_level(LOG_LEVEL_ERROR);
+    if (daemon_check_beside_node(config_path, error, sizeof(error)) != 0) {
+        snprintf(line, sizeof(line), "%s: %s", failure, error);
+        return fail(EXIT_FAILED, line);
+    }
+    puts(success);
+    return 0;
+}
+
+/* Between an upgrade and the restart, the node reports no result. Returns the exit code. */
+static int reload_earlier_release(pid_t node, const char *config_path)
+{
+    if (!reload_request_send_sighup(node, config_path)) {
+        return fail(EXIT_FAILED, "no response, so the node was sent SIGHUP, and only its log has "
+                                 "the result. If it still runs 0.2.0 or earlier, restart it");
+    }
+    return check_after_reload(config_path,
+                              "sent SIGHUP, and the files are valid; the node's log has the result",
+                              "sent SIGHUP, but fix this before the next start");
+}
+
+/* systemd gives ExecReload the environment of the next start, which the node cannot see. If that
+ * sets no key, a wrapper in ExecStart may do so, and only the node's own check counts. */
+static bool has_keys_from_unit(const struct arguments *arguments)
+{
+    const char *main_pid = getenv("MAINPID");
+    return main_pid != NULL && strtol(main_pid, NULL, 10) == arguments->reload_pid &&
+           config_environment_is_set((const char *const *)environ);
+}
+
+/* Returns the exit code. */
+static int reload(const struct arguments *arguments)
+{
+    static char path[PATH_MAX];
     static char text[RELOAD_RESULT_BYTES_MAX];
     daemon_let_signals_go();
     (void)sigaction(SIGALRM, &(struct sigaction){.sa_handler = give_up_reload}, NULL);
     alarm(RELOAD_TIMEOUT_S);
-    if (reload_request_send(node, text, sizeof(text)) != 0) {
+    const int rc = reload_request_send(arguments->reload_pid, path, text, sizeof(text));
+    if (rc == ERR_TIMEOUT) {
+        return reload_earlier_release(arguments->reload_pid, arguments->config_path);
+    }
+    if (rc != 0) {
         return fail(EXIT_FAILED, text);
+    }
+    if (has_keys_from_unit(arguments)) {
+        return check_after_reload(
+            path[0] != '\0' ? path : NULL, text,
+            "reloaded, but fix this before the next start with the unit's environment");
     }
     puts(text);
     return 0;
@@ -493,7 +539,7 @@ int main(int argc, char **argv)
                  LOG_STR("ignored", arguments.ignored_config_path));
     }
     if (arguments.reload_pid != 0) {
-        return reload(arguments.reload_pid);
+        return reload(&arguments);
     }
     struct config *config = NULL;
     static char error[CONFIG_ERROR_BYTES_MAX];

@@ -350,7 +350,7 @@ static int reload_and_respond(struct daemon *daemon, bool is_asked)
     char line[RELOAD_RESULT_BYTES_MAX];
     const bool is_success = conclude(daemon, rc, text, line, sizeof(line));
     for (size_t i = 0; i < requests.count; i++) {
-        reload_request_respond(requests.connections[i], is_success, line);
+        reload_request_respond(requests.connections[i], is_success, line, daemon->config_path);
     }
     return rc;
 }
@@ -447,7 +447,8 @@ void daemon_reload_and_respond(struct daemon *daemon, const struct signalfd_sigi
     if (is_full) {
         reload_request_respond(connection, false,
                                NOT_RELOADED
-                               "too many reloads are waiting; check the disks of its files");
+                               "too many reloads are waiting; check the disks of its files",
+                               daemon->config_path);
     }
     daemon_reload_soon(daemon);
 }

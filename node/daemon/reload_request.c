@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -17,6 +18,7 @@
 #define NAME_DIGITS 5 /* hexadecimal, after a NUL: see "Autobind feature" in unix(7) */
 #define ACCEPT_TIMEOUT_NS (10 * NS_PER_S)
 #define REPEAT_MS 250
+#define SIGHUP_TIMEOUT_MS 10000
 /* The first byte of the response, whose other bytes are text. */
 #define SUCCESS '+'
 #define FAILURE '-'
@@ -85,7 +87,7 @@ static int receive(int connection, pid_t node, char *text, size_t text_size)
     return response[0] == SUCCESS ? 0 : ERR_INVALID;
 }
 
-int reload_request_send(pid_t node, char *text, size_t text_size)
+int reload_request_send(pid_t node, char config_path[static PATH_MAX], char *text, size_t text_size)
 {
     const int listener = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (listener < 0) {
@@ -94,20 +96,29 @@ int reload_request_send(pid_t node, char *text, size_t text_size)
     const int connection = call_node(listener, node);
     const int number = errno;
     close(listener);
-    if (connection < 0 && number != ETIMEDOUT) {
-        return fail(node, strerror(number), text, text_size);
-    }
     if (connection < 0) {
-        /* Between an upgrade and the restart, this is all that the node understands. */
-        (void)kill(node, SIGHUP);
-        return fail(node,
-                    "no response, so it was sent SIGHUP, and only its log has the result. If the "
-                    "node still runs 0.2.0 or earlier, restart it",
-                    text, text_size);
+        const int rc = fail(node, strerror(number), text, text_size);
+        return number == ETIMEDOUT ? ERR_TIMEOUT : rc;
     }
     const int rc = receive(connection, node, text, text_size);
+    const ssize_t size = recv(connection, config_path, PATH_MAX - 1, 0);
+    config_path[size > 0 ? size : 0] = '\0';
     close(connection);
     return rc;
+}
+
+bool reload_request_send_sighup(pid_t node, const char *config_path)
+{
+    const int watch = config_path != NULL ? inotify_init1(IN_CLOEXEC) : -1;
+    const bool is_watched =
+        watch >= 0 && inotify_add_watch(watch, config_path, IN_CLOSE_NOWRITE) >= 0;
+    const bool is_read =
+        kill(node, SIGHUP) == 0 && is_watched &&
+        poll(&(struct pollfd){.fd = watch, .events = POLLIN}, 1, SIGHUP_TIMEOUT_MS) > 0;
+    if (watch >= 0) {
+        close(watch);
+    }
+    return is_read;
 }
 
 /* ---- the node ---- */
@@ -133,11 +144,15 @@ int reload_request_accept(const struct signalfd_siginfo *signal)
     return connection;
 }
 
-void reload_request_respond(int connection, bool is_success, const char *text)
+void reload_request_respond(int connection, bool is_success, const char *text,
+                            const char *config_path)
 {
     char response[RELOAD_RESULT_BYTES_MAX];
     snprintf(response, sizeof(response), "%c%s", is_success ? SUCCESS : FAILURE, text);
     /* A client that gets nothing reports a failure. */
     (void)send(connection, response, strlen(response), MSG_NOSIGNAL);
+    if (config_path != NULL) {
+        (void)send(connection, config_path, strlen(config_path), MSG_NOSIGNAL);
+    }
     close(connection);
 }

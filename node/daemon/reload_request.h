@@ -1,13 +1,15 @@
 /* -reload PID: asks a running node to reload, and receives the result.
  *
  * The client listens on an abstract Unix socket whose name the kernel has chosen, and queues a
- * signal that carries the name. The node connects at once, and sends one message when its reload
- * is over. So the node has no socket to protect, and whoever may send it SIGHUP may ask. */
+ * signal that carries the name. The node connects at once, and after its reload sends the result,
+ * and the path of its configuration. So the node has no socket to protect, and whoever may send it
+ * SIGHUP may ask. */
 #ifndef RAFTOGRAM_DAEMON_RELOAD_REQUEST_H
 #define RAFTOGRAM_DAEMON_RELOAD_REQUEST_H
 
 #include "config/config.h"
 
+#include <limits.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -20,15 +22,21 @@
 #define RELOAD_RESULT_BYTES_MAX (CONFIG_ERROR_BYTES_MAX + 128)
 
 /* Blocks until the node has reloaded. `text` gets a line for the operator, also on error.
- * Errors: ERR_INVALID (the node has rejected a file, or would not start again), ERR_IO (there is no
- * result). */
-int reload_request_send(pid_t node, char *text, size_t text_size);
+ * `config_path` gets the node's -config, or "" if it has none.
+ * Errors: ERR_INVALID (the node has rejected a file, or would not start again), ERR_TIMEOUT (it
+ * ignores the request), ERR_IO (there is no result). */
+int reload_request_send(pid_t node, char config_path[static PATH_MAX], char *text,
+                        size_t text_size);
+/* For 0.2.0 and earlier, which know only SIGHUP. Returns true if `config_path`, which may be NULL,
+ * is then read: the only sign that such a node reloads. */
+bool reload_request_send_sighup(pid_t node, const char *config_path);
 
 /* True if the signal is such a request. */
 bool reload_request_is_signal(const struct signalfd_siginfo *signal);
 /* Returns the connection to the signal's client, or -1 if that is gone. Never blocks. */
 int reload_request_accept(const struct signalfd_siginfo *signal);
 /* Sends what reload_request_send() returns, and closes the connection. Never blocks. */
-void reload_request_respond(int connection, bool is_success, const char *text);
+void reload_request_respond(int connection, bool is_success, const char *text,
+                            const char *config_path);
 
 #endif

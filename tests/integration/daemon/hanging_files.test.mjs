@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { promisify } from 'node:util';
@@ -54,6 +54,22 @@ describe('files that hang', { concurrency: true }, () => {
     const { code, stderr } = await runDaemon(['-reload', `${old.pid}`]);
     assert.deepEqual([code, /sent SIGHUP.*0\.2\.0/.test(stderr), old.signalCode], [1, true, null], stderr);
     await until('the signal', () => output.includes('reloaded'));
+  });
+
+  test('the reload of such a process succeeds if it reads the configuration, and that is valid', async (t) => {
+    const reload = async (action, extra) => {
+      const cluster = await Cluster.create({ size: 1, extra });
+      t.after(() => cluster.destroy());
+      const [{ configPath, dataDir }] = cluster.nodes;
+      mkdirSync(dataDir, { recursive: true });
+      const old = spawn('sh', ['-c', `trap '${action} "$0"' HUP; echo ready; read line; read line`, configPath]);
+      t.after(() => old.kill('SIGKILL'));
+      await once(old.stdout, 'data');
+      const { code, stderr } = await runDaemon(['-reload', `${old.pid}`, '-config', configPath]);
+      return [code, /log\.levle|no response/.exec(stderr)?.[0] ?? stderr];
+    };
+    assert.deepEqual(await Promise.all([reload('cat'), reload('cat', 'log: {levle: debug}'), reload('true')]),
+      [[0, ''], [1, 'log.levle'], [1, 'no response']]);
   });
 
   test('only the process that has asked for a reload gets the result', needs(runs('python3', '-c', 'import ctypes'), 'no Python'), async (t) => {

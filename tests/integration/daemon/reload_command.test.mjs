@@ -16,7 +16,7 @@ let manager;
 let credentials;
 
 // The node's -config is not the unit's, as with a drop-in.
-const reload = () => runDaemon(COMMAND.replace('$MAINPID', node.process.child.pid).split(' '));
+const reload = (env) => runDaemon(COMMAND.replace('$MAINPID', node.process.child.pid).split(' '), { env: { MAINPID: node.process.child.pid, ...env } });
 const configure = (extra) => writeFileSync(node.configPath, cluster.config(node) + extra);
 const isRejected = () => metric(node, 'raftogram_file_reload_rejected');
 
@@ -81,6 +81,18 @@ test('what only the next start would reject fails the reload', async () => {
     assert.match(stderr, /before the next start/);
     assert.match(stderr, cause);
   }
+});
+
+test("an error in the unit's edited environment fails the reload, and a shell's environment does not", async () => {
+  for (const [env, cause] of [
+    [{ RAFTOGRAM_LOG__LEVLE: 'debug' }, /next start.*RAFTOGRAM_LOG__LEVLE/],
+    [{ RAFTOGRAM_AUDIT__FILE: '/missing/audit.log' }, /next start.*missing\/audit\.log/],
+  ]) {
+    const { code, stderr } = await reload(env);
+    assert.deepEqual([code, cause.test(stderr)], [1, true], stderr);
+    assert.equal((await reload({ ...env, MAINPID: '' })).code, 0);
+  }
+  assert.equal((await reload({ RAFTOGRAM_LOG__LEVEL: 'debug' })).code, 0);
 });
 
 test('after SIGHUP, the log and the metrics show what the next start would reject', async () => {
