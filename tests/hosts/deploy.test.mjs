@@ -94,6 +94,15 @@ network.step('a reload with a wrong key fails, and the node goes on', async () =
   assert.equal(await host.property('MainPID'), pid);
 });
 
+network.step("a reload checks the keys in the unit's edited environment", async () => {
+  const folder = '/etc/systemd/system/raftogram.service.d';
+  for (const [key, code] of [['LEVLE', 1], ['LEVEL', 0]]) {
+    await host.asRoot(`mkdir -p ${folder}; printf '[Service]\\nEnvironment=RAFTOGRAM_LOG__${key}=info\\n' >${folder}/log.conf; systemctl daemon-reload`);
+    await shell.type('sudo systemctl reload raftogram', { code });
+  }
+  await host.asRoot(`rm ${folder}/log.conf; systemctl daemon-reload`);
+});
+
 // caddyserver/dist#63, hashicorp/consul#2142
 network.step('after a reboot, the node serves although its address and DNS come late', async () => {
   await host.shutDown();

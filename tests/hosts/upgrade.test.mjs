@@ -65,6 +65,10 @@ network.step('the earlier release runs on three hosts', async () => {
   await assertAllRun(/^\/usr\/local\/bin\/raftogram$/);
 });
 
+network.step('a reload succeeds between install and the restart', async () => {
+  await hosts[0].login().type('sudo /srv/archive/install && sudo systemctl reload raftogram');
+});
+
 network.step('upgrading.md: a rolling upgrade, and an open rollback', async () => {
   await upgrade();
   assert.match(await shell.type(askHowFar), new RegExp(`rollback is open.*(${OLD_COMMIT}|0\\.1\\.0)`));
