@@ -1,0 +1,93 @@
+/* Writes one backup of a series as a file. */
+#include "backups/series_fetch.h"
+
+#include "backups/node_user.h"
+#include "backups/series_session.h"
+#include "base/errors.h"
+#include "cli/complain.h"
+#include "cluster/backup_save.h"
+
+#include <libgen.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define FETCHES_MAX 4
+
+struct fetching {
+    struct series_session *session;
+    const char *id; /* the operand, or `latest` */
+    char latest[BACKUPS_ID_BYTES];
+    char folder[PATH_MAX];
+};
+
+/* Returns true, with the new id, if a running cluster has replaced the latest backup. */
+static bool find_later(struct fetching *fetching)
+{
+    struct backups_entry *entries = NULL;
+    size_t count = 0;
+    const bool is_later = backups_list(fetching->session->backups, &entries, &count) == 0 &&
+                          count > 0 && strcmp(entries[count - 1].id, fetching->latest) != 0;
+    if (is_later) {
+        memcpy(fetching->latest, entries[count - 1].id, sizeof(fetching->latest));
+    }
+    free(entries);
+    return is_later;
+}
+
+static int write_backup(void *context, int fd)
+{
+    struct fetching *fetching = context;
+    struct series_session *session = fetching->session;
+    const char *folder = dirname(fetching->folder);
+    node_user_give_to_caller(fd, folder);
+    for (int attempt = 1;; attempt++) {
+        struct backup_info info;
+        char error[BACKUPS_ERROR_BYTES];
+        const int rc = backups_fetch(session->backups, fetching->id, fd, folder, &info);
+        progress_end(&session->progress);
+        if (rc != ERR_NOT_FOUND && rc != ERR_CORRUPT) {
+            return rc == 0 ? 0 : series_refuse(session, rc);
+        }
+        (void)snprintf(error, sizeof(error), "%s", backups_error(session->backups));
+        if (fetching->id != fetching->latest || attempt == FETCHES_MAX || !find_later(fetching) ||
+            ftruncate(fd, 0) != 0) {
+            complain("%s", error);
+            return EXIT_REFUSED;
+        }
+    }
+}
+
+static int fetch(struct series_session *session)
+{
+    const struct arguments *arguments = session->arguments;
+    struct fetching fetching = {.session = session, .id = arguments->operands[1]};
+    char path[PATH_MAX];
+    if (session->count == 0) {
+        return series_refuse_empty(session);
+    }
+    if (strcmp(fetching.id, "latest") == 0) {
+        memcpy(fetching.latest, session->entries[session->count - 1].id, sizeof(fetching.latest));
+        fetching.id = fetching.latest;
+        if (session->entries[session->count - 1].is_foreign) {
+            complain("%s was taken by a node whose data_dir was copied or moved; if that was a "
+                     "drill, fetch the owner's newest from raftogramctl backup list",
+                     fetching.id);
+        }
+    }
+    int code = arguments_expand_path(arguments->operands[2], path);
+    if (code == 0) {
+        memcpy(fetching.folder, path, strlen(path) + 1);
+        code = backup_write_file(path, write_backup, &fetching);
+    }
+    return code;
+}
+
+int series_fetch(struct cluster *cluster, const struct arguments *arguments)
+{
+    if (strcmp(arguments->operands[2], "-") == 0) {
+        complain("backup fetch cannot write to stdout: name a file");
+        return EXIT_USAGE;
+    }
+    return series_run(arguments, "fetching", fetch);
+}
