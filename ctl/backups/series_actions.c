@@ -165,9 +165,9 @@ const struct action *series_find_action(const struct arguments *arguments)
 #define SERIES (OPTION(CONFIG) | OPTION(CLUSTER))
     static const struct action actions[] = {
         {"list", "no operand", 0, 0, SERIES, run_list},
-        {"fetch", "ID|latest OUT", 2, 2, SERIES, series_fetch},
+        {"fetch", "ID|latest OUT", 2, 2, SERIES | OPTION(SKIP_DAMAGED), series_fetch},
         {"verify", "either FILE or -config FILE", 0, 0, SERIES, run_verify},
-        {"prune", "no operand", 0, 0, SERIES | OPTION(BEFORE), run_prune},
+        {"prune", "no operand", 0, 0, SERIES | OPTION(BEFORE) | OPTION(YES), run_prune},
     };
     const struct action *action =
         action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);

@@ -223,6 +223,8 @@ const struct flag flags[FLAGS_COUNT] = {
                             TEXT(backup_region),
                             .value = "REGION",
                             .summary = "the bucket's region"},
+    [FLAG_BACKUP_KEY] = {.name = "backup-key", .summary = "encrypt the backups with a new key"},
+    [FLAG_SKIP_DAMAGED] = {.name = "skip-damaged", .summary = "write all that can be read"},
     [FLAG_CONFIG] = {.name = "config",
                      TEXT(config),
                      .value = "FILE",

@@ -229,7 +229,8 @@ const struct verb verb_backup = {
         "  raftogramctl backup export monday.backup -files attachments > monday.jsonl\n",
     .operands_min = 1,
     .operands_max = 3,
-    .options = OPTION(ALL) | OPTION(FILES) | OPTION(CONFIG) | OPTION(CLUSTER) | OPTION(BEFORE),
+    .options = OPTION(ALL) | OPTION(FILES) | OPTION(CONFIG) | OPTION(CLUSTER) | OPTION(BEFORE) |
+               OPTION(YES) | OPTION(SKIP_DAMAGED),
     .is_local = true,
     .needs_cluster = needs_cluster,
     .first_operand = "now|own|series|list|fetch|prune|save|info|verify|export",

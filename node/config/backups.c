@@ -25,6 +25,9 @@ static const struct config_key keys[] = {
     },
     NUMBER("every", struct config_backups, every_ns, CONFIG_DURATION, NS_PER_S, 365 * DAY_NS,
            CONFIG_RESTART, CONFIG_ALL),
+    NUMBER("verify_every", struct config_backups, verify_every_ns, CONFIG_DURATION, 0, 365 * DAY_NS,
+           CONFIG_RESTART, CONFIG_ALL),
+    PATH_AT("key_file", struct config_backups, key_file, false, CONFIG_RESTART, CONFIG_ALL),
     {.name = "keep", .kind = CONFIG_SECTION, .section = &keep_section},
 };
 const struct config_section config_backups_section = SECTION_OF(keys);
@@ -34,6 +37,7 @@ void config_set_backups_defaults(struct config_backups *backups)
     *backups = (struct config_backups){
         .s3 = {.region = CONFIG_S3_REGION_DEFAULT},
         .every_ns = 3600 * NS_PER_S,
+        .verify_every_ns = 7 * DAY_NS,
         .keep_last = 6,
         .keep_daily = 7,
         .keep_weekly = 4,

@@ -173,7 +173,9 @@ struct config_mail {
 struct config_backups {
     char dir[CONFIG_PATH_BYTES_MAX + 1];
     struct config_s3 s3;
+    char key_file[CONFIG_PATH_BYTES_MAX + 1]; /* empty: no encryption */
     uint64_t every_ns;
+    uint64_t verify_every_ns; /* 0: never */
     uint64_t keep_last;
     uint64_t keep_daily;
     uint64_t keep_weekly;
