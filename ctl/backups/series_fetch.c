@@ -1,6 +1,7 @@
 /* Writes one backup of a series as a file. */
 #include "backups/series_fetch.h"
 
+#include "backups/fetch.h"
 #include "backups/node_user.h"
 #include "backups/series_session.h"
 #include "base/errors.h"

@@ -110,11 +110,6 @@ struct backups_verified {
 int backups_verify(struct backups *backups, void (*report)(void *context, const char *line),
                    void *context, struct backups_verified *out);
 
-/* Writes a backup file (backup/backup.h) into `fd`, an empty regular file that is open for reading
- * and writing. Does not sync it. Errors: ERR_NOT_FOUND, ERR_CORRUPT, ERR_NO_SPACE. */
-int backups_fetch(struct backups *backups, const char *id, int fd, const char *scratch_dir,
-                  struct backup_info *out);
-
 /* Notes are small objects beside a cluster's backups, which the functions above ignore. A name has
  * up to 64 letters, digits, '-' and '_'. Each is replaced whole. `out` is reset first.
  * Errors: ERR_NOT_FOUND, ERR_CORRUPT, the destination's. */

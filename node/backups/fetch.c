@@ -1,4 +1,6 @@
 /* Makes a backup file: the store from its rows, the objects from their pieces, and the end. */
+#include "backups/fetch.h"
+
 #include "backup/backup_limit.h"
 #include "backups/index.h"
 #include "base/array.h"

@@ -1,5 +1,6 @@
 /* A series of backups in a real directory, with its lock and, as in a bucket, without. */
 #include "backup/backup_limit.h"
+#include "backups/fetch.h"
 #include "backups/index.h"
 #include "backups/prune.h"
 #include "base/check.h"
