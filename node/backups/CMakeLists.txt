@@ -1,1 +1,1 @@
-raftogram_module(backups DEPS base storage store backup chat s3 LIBS PkgConfig::LIBZSTD PkgConfig::LIBCRYPTO)
+raftogram_module(backups DEPS base auth storage store backup chat s3 LIBS PkgConfig::LIBZSTD PkgConfig::LIBCRYPTO)
